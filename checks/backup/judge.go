@@ -16,7 +16,8 @@ const (
 	realtimeService  = "backup-realtime"
 )
 
-// minSpaceRatio is the size that the Carbonio manual requires of the backup file system, relative to the mail.
+// minSpaceRatio is the smallest size of the backup file system that the Carbonio manual allows, as a fraction of the
+// space that the mail uses.
 const minSpaceRatio = 0.8
 
 type destinationResult = checks.LocalResult[destinationData]
@@ -57,7 +58,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return findings, nil
 }
 
-// judgeServices returns a finding on whether the backup module and its two scanners are running.
+// judgeServices returns a finding on whether the backup module and its two scanners, the real-time scanner and
+// SmartScan, are running.
 func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
@@ -121,11 +123,12 @@ func judgeSmartScan(
 		"neither carbonio backup getBackupInfo nor the files of the backup say when SmartScan last ran")
 }
 
-// judgeAge returns a failure if the backup item was older than policy.backup_age when probed, and a pass otherwise.
+// judgeAge returns a failure if a part of the backup, such as the LDAP dump, was older than the setting
+// policy.backup_age at the time of the probe. Otherwise it returns a pass.
 func judgeAge(
 	scope checks.Scope, check *checks.Check, origin checks.Origin, node, item string, created time.Time,
 ) checks.Finding {
-	// The age of a file is known even if df failed later in the same probe.
+	// Accept a partial probe result, because a file's age is known even if the probe's later call of df failed.
 	provenance := origin.Proof().AcceptPartial()
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 

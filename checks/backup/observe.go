@@ -49,7 +49,8 @@ func observeServices(ctx context.Context, host checks.Host, _ nodeTarget) (servi
 
 // smartScanData holds the time of the last SmartScan.
 type smartScanData struct {
-	// LastRun is zero if the output of getBackupInfo, whose format is not documented, does not contain the time.
+	// LastRun is the time of the last SmartScan.
+	// It is zero if the undocumented output of Carbonio's command getBackupInfo does not contain the time.
 	LastRun time.Time `json:"last,omitzero"`
 }
 
@@ -111,7 +112,8 @@ func observeDestination(ctx context.Context, host checks.Host, target nodeTarget
 		}
 	}
 
-	// df fails if any directory is missing, but still prints a line for each of the others.
+	// Ignore an error from df if the backup and the mail were both measured. df fails if any directory is missing, but
+	// still prints a line for each of the others.
 	if data.Backup != (volumeUsage{}) && len(data.Mail) > 0 {
 		return data, nil
 	}
@@ -143,8 +145,8 @@ func parseDiskFree(output string) []volumeUsage {
 	return volumes
 }
 
-// findNewestFiles returns the times of the newest configuration archive and the newest LDAP dump in backupDir.
-// The Carbonio manual calls the archives' subdirectory both "server" and "servers", and gives none for the dump.
+// findNewestFiles returns the times of the newest configuration archive and the newest LDAP dump in backupDir. The
+// Carbonio manual calls the archives' subdirectory both "server" and "servers", and names no subdirectory for the dump.
 func findNewestFiles(host checks.Host, backupDir string) (archive, dump time.Time) {
 	for _, subdir := range []string{"", "server", "servers"} {
 		// An unreadable directory proves nothing, so it is treated as empty.
@@ -218,7 +220,8 @@ func observeBuckets(ctx context.Context, host checks.Host, _ nodeTarget) ([]buck
 	return buckets, nil
 }
 
-// isBucketInUse reports whether a "usage in …" field lists any user. Carbonio writes "unused" if there is none.
+// isBucketInUse reports whether a "usage in …" field of Carbonio's bucket list names anything that uses the bucket.
+// Otherwise Carbonio writes "unused".
 func isBucketInUse(usage json.RawMessage) bool {
 	switch strings.Trim(string(usage), `" `) {
 	case "", "unused", "null", "[]", "{}":

@@ -24,8 +24,9 @@ type accessBarrier struct {
 	Owner string `json:"owner"`
 }
 
-// unprivilegedReaders names the program that reads each type of certificate and its key as the user zextras.
-// See carbonio-nginx.service and carbonio-openldap.service in carbonio-thirds. Postfix reads its files as root.
+// unprivilegedReaders maps a certificate's purpose to the program that reads the certificate and its key as the user
+// zextras. See carbonio-nginx.service and carbonio-openldap.service in carbonio-thirds. Postfix reads its files as
+// root.
 var unprivilegedReaders = map[certUse]string{
 	useDeployment: "zmcertmgr",
 	useLDAP:       "slapd",
@@ -34,8 +35,8 @@ var unprivilegedReaders = map[certUse]string{
 	useCertbot:    "nginx",
 }
 
-// findAccessBarrier returns the barrier for the first file that the user zextras cannot read.
-// It returns nil if zextras can read every file, or if that user does not exist.
+// findAccessBarrier returns the first file that the user zextras cannot read, with the path whose permissions deny
+// access. It returns nil if zextras can read every file, or if that user does not exist.
 func findAccessBarrier(ctx context.Context, host checks.Host, files ...string) *accessBarrier {
 	user, exists := lookupZextrasUser(host)
 	if !exists {

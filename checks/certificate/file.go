@@ -21,11 +21,12 @@ import (
 type fileFormat string
 
 const (
-	formatMissing       fileFormat = "missing"
-	formatEmpty         fileFormat = "empty"
-	formatPEM           fileFormat = "pem"
-	formatOtherPEM      fileFormat = "other pem" // The file is valid PEM but holds the wrong type of object.
-	formatByteOrderMark fileFormat = "marked"    // The file starts with a byte order mark that its reader rejects.
+	formatMissing  fileFormat = "missing"
+	formatEmpty    fileFormat = "empty"
+	formatPEM      fileFormat = "pem"
+	formatOtherPEM fileFormat = "other pem" // The file is valid PEM but holds the wrong type of object.
+	// The file starts with a byte order mark, which the program that reads it rejects.
+	formatByteOrderMark fileFormat = "marked"
 	formatDER           fileFormat = "der"
 	formatPKCS12        fileFormat = "pkcs12"
 	formatUnknown       fileFormat = "unknown"
@@ -42,7 +43,8 @@ type formatDetail struct {
 	ParseErr string `json:"unread,omitempty"`
 }
 
-// A pemFile is a file that is expected to be in PEM format. Its parse methods update its format and detail.
+// A pemFile is a file that is expected to be in PEM format.
+// Its parse methods record the file's real format, and any problem that they find.
 type pemFile struct {
 	formatDetail
 	format  fileFormat
@@ -90,7 +92,8 @@ func parsePEMFile(content string) *pemFile {
 	case looseMarkerPattern.MatchString(text.ReplaceOddCharacters(content)):
 		file.pemFault = skipped
 	default:
-		// The content may be base64 without BEGIN and END lines. If it is not, identifyDER returns "".
+		// The content may be base64 without BEGIN and END lines.
+		// A decoding error is ignored, because other content is then simply not recognised.
 		der, _ := base64.StdEncoding.DecodeString(strings.Join(text.Fields(content), ""))
 		file.Holds = identifyDER(der)
 	}
@@ -131,8 +134,9 @@ func (f *pemFile) keepFirstCertificate() {
 	}
 }
 
-// parseCertificates returns the certificates that a service would send from this file, after the given number of
-// certificates from other files. It returns nil if any block is damaged, because a service then rejects the file.
+// parseCertificates returns the certificates that a service would send from this file. sentBefore is the number of
+// certificates that the service sends first, from other files.
+// It returns nil if any block is damaged, because a service then rejects the file.
 func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
 	var certs []*x509.Certificate
 	for _, block := range f.blocks {
@@ -145,7 +149,8 @@ func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
 		cert, err := x509.ParseCertificate(block.firstDERValue())
 		switch {
 		case err != nil && isServerCert:
-			// Stop here, or the next certificate would be mistaken for the server's.
+			// The server's own certificate cannot be parsed.
+			// Give up, or the next certificate in the file would be mistaken for it.
 			f.ParseErr = err.Error()
 			return nil
 		case err != nil:
@@ -169,7 +174,7 @@ func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
 // firstDERValue returns the block's DER value without trailing data, such as OpenSSL's trust settings.
 func (b pemBlock) firstDERValue() []byte {
 	var value asn1.RawValue
-	// Callers have already identified the block's content, so it is valid ASN.1.
+	// The error is ignored, because callers have already identified the block's content as valid ASN.1.
 	_, _ = asn1.Unmarshal(b.der, &value)
 	return value.FullBytes
 }

@@ -29,7 +29,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgePort(scope, result, filesByNode[result.Vantage])...)
 	}
 
-	// The key, chain and names checks apply only to some certificates, so a node may have no finding for them yet.
+	// Give each node a finding from the checks on the key, the chain and the names.
+	// These checks apply only to some certificates, so add a skip where one has produced no finding.
 	for _, vantage := range scope.Vantages {
 		node := vantage.Node
 		for _, check := range []*checks.Check{keyCheck, chainCheck, namesCheck} {
@@ -201,7 +202,7 @@ func judgeChain(result filesResult, data filesData) checks.Finding {
 }
 
 // judgeNames judges whether the certificate is valid for the webmail's public name.
-// The leaf is nil if a port presented no certificate.
+// The argument leaf, the server's certificate, is nil if a port presented no certificate.
 func judgeNames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
 	publicName, problem := scope.Topology.WebmailHostname()
 	switch {
@@ -247,7 +248,8 @@ func judgeStrength(result filesResult, data filesData) checks.Finding {
 	return strengthCheck.Pass(result, certFile, "%s has strong keys and signatures", certFile)
 }
 
-// judgePort judges the certificate that a port presents. The deployed results are the certificate files of its node.
+// judgePort judges the certificate that a port presents.
+// The argument deployed holds the probe results for the certificate files on the same node.
 func judgePort(scope checks.Scope, result portResult, deployed []filesResult) []checks.Finding {
 	socket := result.Target.Name
 	params := result.Target.Ask
@@ -268,7 +270,8 @@ func judgePort(scope checks.Scope, result portResult, deployed []filesResult) []
 	case data.Leaf == nil:
 		return append(findings, servedCheck.CouldNotCheck(result, socket, "%s %s", socket, data.Contact))
 	case params.Use == useMailbox:
-		// The mailbox's keystore is never opened, because "zmcertmgr viewdeployedcrt" writes a file when it does so.
+		// Judge the certificate that the mailbox's port presents, because the mailbox's keystore is never read.
+		// Reading it with "zmcertmgr viewdeployedcrt" would write a file.
 		cert := observedCertificate{leafCertificate: *data.Leaf, target: socket, use: useMailbox, observedAt: result.At}
 		return append(findings,
 			judgeExpiry(scope, result, cert),
@@ -312,7 +315,8 @@ func judgeServed(result portResult, presented *leafCertificate, deployed []files
 		WithRemedy(checks.RunHere(reloadCommands[service]))
 }
 
-// presentingService returns the service that presents certificates with this use. The proxy presents those of domains.
+// presentingService returns the service that presents this kind of certificate to clients.
+// For a mail domain's certificate, that is the proxy.
 func (u certUse) presentingService() certUse {
 	if u == useDomain || u == useCertbot {
 		return useProxy

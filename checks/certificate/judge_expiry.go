@@ -16,7 +16,8 @@ type observedCertificate struct {
 	observedAt time.Time
 }
 
-// String returns the subject of an expiry message. If a CA in the chain has expired, it names that CA.
+// String returns the words that name the certificate in a message about its expiry.
+// If a CA in the chain has expired, they name that CA.
 func (c observedCertificate) String() string {
 	if c.use == useCarbonioCA {
 		return "Carbonio's own CA"
@@ -27,7 +28,8 @@ func (c observedCertificate) String() string {
 	return "the certificate of " + c.target
 }
 
-// judgeFileExpiry judges the validity period of the certificate in a file. The issuers are the CAs that are in use.
+// judgeFileExpiry judges the validity period of the certificate in a file.
+// The argument issuers is the set of CAs that issued any service's certificate.
 func judgeFileExpiry(scope checks.Scope, result filesResult, data filesData, issuers map[string]bool) checks.Finding {
 	cert := observedCertificate{
 		leafCertificate: *data.Leaf,
@@ -51,9 +53,9 @@ func judgeExpiry(scope checks.Scope, basis checks.Basis, cert observedCertificat
 	return judgeValidityPeriod(scope, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
 }
 
-// judgeValidityPeriod judges whether the certificate is valid now and does not expire soon.
-// The limits shrink for a certificate that lives less than four months, because such a certificate is renewed late.
-// Certbot, for example, renews when a third of the lifetime is left.
+// judgeValidityPeriod judges whether the certificate is valid now and does not expire soon. The warning and failure
+// periods are shorter for a certificate that lives less than four months, because such a certificate is normally
+// renewed close to its expiry. Certbot, for example, renews when a third of the lifetime is left.
 func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCertificate) checks.Finding {
 	daysLeft := int(cert.Until.Sub(cert.observedAt).Hours() / 24)
 	date := formatDate(cert.Until)

@@ -60,7 +60,7 @@ func (f observedFile) isMissingOrEmpty() bool {
 	return f.format == formatMissing || f.format == formatEmpty
 }
 
-// judgeFormats returns a certificate.pem finding for each of a certificate's files.
+// judgeFormats returns a finding of the check certificate.pem for each of a certificate's files.
 func judgeFormats(result filesResult, data filesData) []checks.Finding {
 	files := observedFiles(result, data)
 	certFileRef := pemCheck.Ref(result.Target.Name)
@@ -170,7 +170,8 @@ func judgeDamage(basis checks.Basis, file observedFile) checks.Finding {
 
 	if file.Flaw != (text.EncodingProblem{}) {
 		finding = pemCheck.Fail(basis, file.name, "OpenSSL cannot use %s: it has %s", file.name, file.Flaw.String())
-		// An editor replaces several hyphens with one dash, so turning the dash into one hyphen would not repair the line.
+		// Use the command that replaces the odd character, unless that character is a dash. An editor turns several
+		// hyphens into one dash, so replacing the dash with one hyphen would not repair the line.
 		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" {
 			repair = cmp.Or(file.Flaw.FixCommand(file.name), repair)
 		}
@@ -210,7 +211,8 @@ func extractPKCS12Commands(archive observedFile, allFiles []observedFile) (comma
 		}
 	}
 
-	// If the same file is configured in several roles, the converted file must keep the key and all certificates.
+	// If the same archive is configured as more than one of certificate, key and chain, the converted file must keep
+	// the key and all certificates.
 	kind, options := archive.expected, archive.pkcs12Options
 	hasOtherRole := func(file observedFile) bool {
 		return file.name == archive.name && file.pkcs12Options != archive.pkcs12Options

@@ -30,7 +30,8 @@ func identifyDER(der []byte) contentKind {
 	case len(tags) < 2:
 		return ""
 	case slices.Equal(tags, []int{sequence, sequence, bitString}):
-		// A certificate and a request are both signed structures, but a request has at most four signed fields.
+		// A certificate and a certificate signing request have the same outer structure, but a request has at most four
+		// signed fields.
 		if signedFields, _ := sequenceTags(firstElement); len(signedFields) <= 4 {
 			return kindRequest
 		}

@@ -34,7 +34,8 @@ type filesData struct {
 	ChainDetail formatDetail `json:"of_chain,omitzero"`
 	KeyDetail   formatDetail `json:"of_key,omitzero"`
 
-	// Barrier is set if the user zextras cannot read one of the files.
+	// Barrier names a file that the user zextras cannot read, and the permissions that prevent it.
+	// It is nil if all files are readable.
 	Barrier *accessBarrier `json:"barrier,omitempty"`
 	// CertParseErr is the error from crypto/x509 for a certificate that is valid PEM.
 	CertParseErr string `json:"unread,omitempty"`
@@ -55,7 +56,8 @@ type filesData struct {
 	NoCarbonioCA bool `json:"no_ca,omitempty"`
 }
 
-// A leafCertificate describes a server's certificate. The embedded validity period is that of its whole path to a root.
+// A leafCertificate describes a server's certificate.
+// Its embedded validity period is the time in which every certificate from the server's up to the root is valid.
 type leafCertificate struct {
 	peer.Certificate
 	// NotAfter is the expiry time of the server's certificate alone.
@@ -76,7 +78,7 @@ func describeLeaf(chain []*x509.Certificate, hostname string, roots *x509.CertPo
 		Fingerprint:  hex.EncodeToString(hash[:]),
 	}
 
-	// OpenSSL verifies the key usage, but crypto/x509 does not.
+	// Test the key usage here, because OpenSSL verifies it and crypto/x509 does not.
 	if leaf.Untrusted == "" && !allowsServerUse(cert) {
 		leaf.Untrusted = "its key usage is not that of a server"
 	}
@@ -123,8 +125,8 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 		certFile.keepFirstCertificate()
 	}
 
-	// Go's lenient PEM parser is the one that the service mesh uses.
-	// It also finds the certificate that matches a key anywhere in the file.
+	// Parse the file with Go's lenient PEM parser too. The service mesh (Consul) reads its certificates that way, and
+	// the result lets the key be matched against every certificate in the file.
 	lenient, _ := peer.ParseCertificates(certFile.content)
 	sent := lenient
 	if params.Use != useMesh || len(lenient) == 0 {
@@ -149,7 +151,8 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 		data.NoCarbonioCA = carbonioRoots == 0
 	}
 
-	// If a certificate seems to be missing, a damaged block that OpenSSL skipped is the likely cause.
+	// If the issuer or the key's certificate seems to be missing, the likely cause is a damaged PEM block that OpenSSL
+	// skipped.
 	lacksIssuer := untrusted && params.Use != useDeployment && params.Use != useMesh
 	lacksKeyOwner := data.KeyFormat == formatPEM && data.KeyOwner == 0
 	if lacksIssuer || lacksKeyOwner {
@@ -171,7 +174,7 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 
 // clientRoots returns the root certificates that the clients of a service are assumed to trust.
 func clientRoots(host checks.Host, use certUse) *x509.CertPool {
-	// Only Carbonio's own nodes connect to the LDAP server.
+	// The LDAP server's only clients are Carbonio's own nodes, so use the roots that Carbonio trusts.
 	if use == useLDAP {
 		roots, _ := peer.TrustedRoots(host)
 		return roots

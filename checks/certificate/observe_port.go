@@ -140,7 +140,8 @@ func startTLSForIMAP(conn net.Conn) error { return requestTLS(conn, "* OK", "a S
 
 func startTLSForPOP3(conn net.Conn) error { return requestTLS(conn, "+OK", "STLS", "+OK") }
 
-// requestTLS reads the server's greeting and sends the command. It returns errNoTLS unless the reply starts with success.
+// requestTLS reads the server's greeting and sends the given STARTTLS command.
+// It returns errNoTLS unless the reply starts with the argument success.
 func requestTLS(conn net.Conn, greeting, command, success string) error {
 	reader := newLineReader(conn)
 	line, err := reader.ReadLine()

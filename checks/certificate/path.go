@@ -16,7 +16,8 @@ import (
 // A certPath is a certificate followed by its issuers, up to a root or to the first missing issuer.
 type certPath []*x509.Certificate
 
-// buildOpenSSLPath returns the single path that "openssl verify -CAfile" tries, whereas crypto/x509 tries every path.
+// buildOpenSSLPath returns the chain of issuers that "openssl verify -CAfile" would follow from cert.
+// OpenSSL tries only this one path, whereas crypto/x509 tries every path.
 func buildOpenSSLPath(cert *x509.Certificate, authorities []*x509.Certificate, now time.Time) certPath {
 	path := certPath{cert}
 	for !peer.IsSelfSigned(cert) && len(path) < maxChainLength {
@@ -44,7 +45,8 @@ func chooseIssuer(issuers []*x509.Certificate, now time.Time) *x509.Certificate 
 	return slices.MaxFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
-// rootPool returns a pool with the path's last certificate if that is a root among the authorities, or an empty pool.
+// rootPool returns a pool that holds only the last certificate of the path, if that certificate is a root and is one of
+// the given authorities. Otherwise the pool is empty.
 func (p certPath) rootPool(authorities []*x509.Certificate) *x509.CertPool {
 	pool := x509.NewCertPool()
 	if last := p[len(p)-1]; peer.IsSelfSigned(last) && slices.ContainsFunc(authorities, last.Equal) {
@@ -83,7 +85,8 @@ type crossSignDetour struct {
 	Base64Tail string `json:"tail"`
 }
 
-// findDetour returns the first certificate in the path that was chosen over a matching root, or nil if there is none.
+// findDetour returns the first cross-signed certificate that OpenSSL follows although the authorities include a
+// matching root. It returns nil if there is none.
 func (p certPath) findDetour(authorities []*x509.Certificate) *crossSignDetour {
 	const tailLength = 24
 

@@ -14,14 +14,15 @@ import (
 type pemDamage string
 
 const (
-	damageBlankLine      pemDamage = "blank line"
-	damageGluedBlocks    pemDamage = "glued"  // One block's END and the next block's BEGIN are on the same line.
-	damageNoLineBreaks   pemDamage = "joined" // A block's BEGIN and END are on the same line.
-	damageBadMarker      pemDamage = "marker"
-	damageMissingEnd     pemDamage = "unended"
-	damageNotBase64      pemDamage = "not base64"
-	damageIncomplete     pemDamage = "incomplete"
-	damageTrustedInChain pemDamage = "unsent" // Services do not send a TRUSTED CERTIFICATE unless it is the first block.
+	damageBlankLine    pemDamage = "blank line"
+	damageGluedBlocks  pemDamage = "glued"  // One block's END and the next block's BEGIN are on the same line.
+	damageNoLineBreaks pemDamage = "joined" // A block's BEGIN and END are on the same line.
+	damageBadMarker    pemDamage = "marker"
+	damageMissingEnd   pemDamage = "unended"
+	damageNotBase64    pemDamage = "not base64"
+	damageIncomplete   pemDamage = "incomplete"
+	// A TRUSTED CERTIFICATE block follows the first block, so services do not send it.
+	damageTrustedInChain pemDamage = "unsent"
 )
 
 // A pemFault tells where and how a PEM file is damaged. It contains none of the file's content, which may be secret.
@@ -54,7 +55,8 @@ var (
 // Go's encoding/pem cannot be used, because it accepts blank lines and silently skips damaged blocks.
 type pemLines []string
 
-// parsePEMBlocks returns the blocks in the content, and the first intended block that OpenSSL treats as ordinary text.
+// parsePEMBlocks returns the blocks in the content, and the fault of the first block that is so damaged that OpenSSL
+// skips it as ordinary text.
 func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
 	lines := pemLines(strings.Split(strings.TrimSuffix(content, "\n"), "\n"))
 

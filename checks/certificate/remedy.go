@@ -77,8 +77,8 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) (remedy checks.Re
 	return checks.Advise("renew it with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, then restart the services of this node"), nil
 }
 
-// renewCarbonioCARemedy returns the remedy that renews Carbonio's own CA. Only an LDAP master can renew the CA.
-// The remedy names the master that created the CA, because the CA takes its name from that node.
+// renewCarbonioCARemedy returns the remedy that renews Carbonio's own CA. Only an LDAP master can renew the CA. The
+// remedy names the master that created the CA, which it recognises by the host name in the CA's common name.
 func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy {
 	master := ""
 	if node, _ := scope.Topology.Node(commonName); node.Has(platform.ComponentDirectory) {

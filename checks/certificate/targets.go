@@ -17,7 +17,7 @@ const (
 	useDeployment certUse = "deployment" // The certificate is about to be deployed.
 	useLDAP       certUse = "directory"
 	useMTA        certUse = "mta"
-	useProxy      certUse = "proxy"   // The proxy presents this certificate for names without a domain certificate.
+	useProxy      certUse = "proxy"   // The proxy's default, for host names that have no certificate of their own.
 	useDomain     certUse = "domain"  // The proxy presents this certificate for one mail domain.
 	useCertbot    certUse = "certbot" // This is a domain certificate that certbot obtains from Let's Encrypt.
 	useMailbox    certUse = "mailbox" // The mailbox keeps its certificate in a Java keystore.
@@ -106,8 +106,8 @@ func listBySuffix(host checks.Host, dir, suffix string) []string {
 }
 
 // tlsPortsByComponent lists the ports on which each component presents a certificate.
-// Port 7071 represents every port that uses the mailbox's keystore, and the ports that nginx only forwards.
-// Ports 5222 and 8636 are mapped by name alone.
+// Port 7071 is probed on behalf of all ports that use the mailbox's keystore.
+// Ports that nginx only forwards, 5222 and 8636, are not probed, because they are mapped by name alone.
 var tlsPortsByComponent = []struct {
 	use        certUse
 	components []platform.Component

@@ -164,7 +164,7 @@ var failOffsetSetting = &checks.Setting[platform.Duration]{
 // timeServerTargets returns the time servers in this machine's configuration.
 // If the configuration names no time source at all, it returns the servers in policy.ntp_servers.
 func timeServerTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
-	// If /proc cannot be read, the files alone decide which service is active.
+	// The error is ignored. If /proc cannot be read, the configuration files alone show which time service is active.
 	running, _, _ := runningTimeServices(context.Background(), host.Machine)
 
 	config := readActiveConfig(host, running)

@@ -67,14 +67,16 @@ type timeConfig struct {
 	Servers []timeServer `json:"servers,omitempty"`
 	// Refclocks are the reference clocks attached to the machine, such as "PHC /dev/ptp0".
 	Refclocks []string `json:"refclocks,omitempty"`
-	// MaxDistance is the largest root distance at which the service selects a server. Zero means the default.
+	// MaxDistance is the largest root distance (a time server's own maximum error) that the time service accepts.
+	// Zero means the service's default.
 	MaxDistance time.Duration `json:"max_distance,omitempty"`
 
 	// MissingDevices are the device files of reference clocks that do not exist.
 	MissingDevices []string `json:"missing,omitempty"`
 	// NoDevices is set if /dev has no devices at all, as in a system image that is not running.
 	NoDevices bool `json:"no_devices,omitempty"`
-	// IgnoredLines lists, as "file:line", the server settings that are outside the [Time] section.
+	// IgnoredLines lists, as "file:line", the server settings that systemd-timesyncd ignores because they are outside
+	// the [Time] section.
 	IgnoredLines []string `json:"ignored,omitempty"`
 	// SyntaxError is set if the service rejects its configuration.
 	// It holds the service's own error message, or else the location of the invalid line.
@@ -83,7 +85,7 @@ type timeConfig struct {
 	SuspectLine string `json:"doubted,omitempty"`
 	// FlawedFile is the first file that the service misreads because of an invisible or look-alike character.
 	FlawedFile string `json:"flawed,omitempty"`
-	// Flaw describes the misleading character in FlawedFile.
+	// Flaw describes the invisible or look-alike character that makes the time service misread a configuration file.
 	Flaw text.EncodingProblem `json:"flaw,omitzero"`
 	// ReadErr is set if a configuration file was too large to read.
 	ReadErr checks.ProbeError `json:"unread,omitzero"`
@@ -93,7 +95,7 @@ type timeConfig struct {
 }
 
 // readFile returns the content of a configuration file, or "" if it cannot be read, and records any problem in c.
-// The function significant must return the part of the content that the time service acts on.
+// The argument significant is a function that must return the part of the content that the time service acts on.
 func (c *timeConfig) readFile(host checks.Host, file string, significant func(string) any) string {
 	content, err := host.ReadFile(file)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
@@ -140,8 +142,8 @@ type timeService struct {
 	readConfig func(checks.Host) timeConfig
 }
 
-// timeServicesByPrecedence lists each time service before those that it displaces.
-// Both chrony and ntpd conflict with systemd-timesyncd, whose configuration file stays on disk.
+// timeServicesByPrecedence lists the time services, starting with the one that wins if several are installed.
+// systemd-timesyncd is last because chrony and ntpd displace it, although its configuration file stays on disk.
 var timeServicesByPrecedence = []timeService{
 	{"chronyd", []string{"chrony.service", "chronyd.service"}, readChronyConfig},
 	{"ntpd", []string{"ntp.service", "ntpd.service", "ntpsec.service", "openntpd.service"}, readNTPDConfig},
@@ -165,10 +167,12 @@ func readActiveConfig(host checks.Host, running []string) timeConfig {
 	return fallback
 }
 
-// candidateServices returns the running time services. If none is running, it returns those that systemd starts at
-// boot, and failing that, all of them. This order keeps the leftover files of a removed service from being used.
+// candidateServices returns the time services that may be in use. These are the running ones or, if none is running,
+// those that systemd starts at boot. If there are none of either, it returns all supported services. This order keeps
+// the leftover files of a removed service from being used.
 func candidateServices(host checks.Host, running []string) []timeService {
-	// phc2sys does not count, because it reads none of the NTP configuration files.
+	// The PTP service phc2sys does not count as a running time service here, because it reads no NTP configuration
+	// file.
 	if slices.ContainsFunc(running, func(name string) bool { return name != phc2sysService }) {
 		return xslices.Filter(timeServicesByPrecedence, func(service timeService) bool {
 			return slices.Contains(running, service.name)

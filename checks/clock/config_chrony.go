@@ -65,7 +65,7 @@ func (p *chronyParser) parseFile(file string) {
 	for line := range strings.Lines(p.readFile(p.host, file, significantNTPLines)) {
 		number++
 
-		// In chrony.conf, a comment always takes a whole line.
+		// Trailing comments are not stripped, because a comment in chrony.conf always takes a whole line.
 		fields := text.Fields(line)
 		if len(fields) > 0 && !strings.ContainsAny(fields[0][:1], "#!;%") {
 			p.parseDirective(file, number, strings.ToLower(fields[0]), fields[1:])
@@ -79,7 +79,7 @@ func (p *chronyParser) parseDirective(file string, line int, directive string, a
 		p.parseSource(file, line, args)
 
 	case path.Ext(file) == ".sources":
-		// In a .sources file, chronyd reads only the directives server, pool and peer.
+		// Any other directive in a .sources file is skipped, because chronyd reads only server, pool and peer there.
 
 	case directive == "refclock":
 		if len(args) < 2 {
@@ -89,7 +89,7 @@ func (p *chronyParser) parseDirective(file string, line int, directive string, a
 		p.addRefclock(file, strings.Join(args[:2], " "))
 
 	case directive == "maxdistance" && len(args) == 1:
-		// An invalid number parses as 0, which selects the default distance.
+		// An invalid number parses as 0, which stands for chrony's default maxdistance.
 		seconds, _ := strconv.ParseFloat(args[0], 64)
 		p.MaxDistance = time.Duration(seconds * float64(time.Second))
 
@@ -176,9 +176,9 @@ var chronyDirectives = text.Fields(`
 	opencommands peer pidfile pool port ptpdomain ptpport ratelimit refclock refresh reselectdist rtcautotrim rtcdevice rtcfile
 	rtconutc rtcsync sched_priority server smoothtime sourcedir stratumweight tempcomp user`)
 
-// validateOtherDirective checks a directive that does not affect the time sources.
-// An unknown directive or a trailing comment is only suspect, because a newer chronyd may accept it.
-// A directive with an invisible or look-alike character is an error in every version.
+// validateOtherDirective checks a directive that does not affect the time sources. An unknown directive or a trailing
+// comment is recorded as a possible error only, because a newer chronyd may accept it. A directive with an invisible or
+// look-alike character is an error in every version.
 func (p *chronyParser) validateOtherDirective(file string, line int, directive string, args []string) {
 	_, hasFlaw := text.FindProblemInLine(line, directive)
 	hasComment := slices.ContainsFunc(args, func(arg string) bool { return arg[0] == '#' })
@@ -231,8 +231,9 @@ func (p *chronyParser) recordMissingDevices() {
 	}
 }
 
-// validateWithChronyd replaces our parser's verdict with that of "chronyd -p", which exists since chrony 4.0.
-// It changes nothing if chronyd is not installed, or if the current user cannot read the whole configuration.
+// validateWithChronyd lets "chronyd -p" decide whether the configuration is valid, overriding this package's own
+// parser. The option exists since chrony 4.0. It changes nothing if chronyd is not installed, or if the current user
+// cannot read the whole configuration.
 func (c *timeConfig) validateWithChronyd(ctx context.Context, host checks.Host) {
 	if c.Service != "chronyd" || c.Denied {
 		return

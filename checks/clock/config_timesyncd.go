@@ -11,12 +11,13 @@ import (
 )
 
 // readTimesyncdConfig reads the files described in timesyncd.conf(5), and the servers that systemd-networkd learned
-// from DHCP. FallbackNTP applies only if neither names a server. If FallbackNTP is not set, the compiled-in list
-// applies, which the packaged file shows in a comment.
+// from DHCP. The setting FallbackNTP applies only if neither the setting NTP nor DHCP names a server. If FallbackNTP is
+// not set, systemd's compiled-in list applies, which the packaged file shows in a comment.
 func readTimesyncdConfig(host checks.Host) timeConfig {
 	const networkdStatePath = "run/systemd/netif/state"
 
-	// keys is in order of precedence, and serverLists has one element for each key.
+	// These are the timesyncd.conf keys that name time servers, in order of precedence. The commented-out key shows
+	// systemd's compiled-in default. Each key gets its own list of servers.
 	keys := []string{"NTP", "FallbackNTP", "#FallbackNTP"}
 	serverLists := make([]timeConfig, len(keys))
 

@@ -44,26 +44,26 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return append(findings, limits.compareClocks(toCompare)...), nil
 }
 
-// offsetLimits holds the clock offsets above which clock.offset warns and fails.
+// offsetLimits holds the clock offsets above which the check clock.offset warns and fails.
 type offsetLimits struct{ warn, fail time.Duration }
 
-// A nodeClock combines the results of both probes on one node.
+// A nodeClock combines one node's clock state with the replies of its time servers.
 type nodeClock struct {
 	name     string
 	address  netip.Addr
 	osFamily string
 
 	machine machineData
-	// basis is the provenance of the machine probe's result.
+	// basis identifies the probe result with the node's clock state, on which the findings about the node rest.
 	basis checks.Provenance
-	// machineErr is the reason why the machine probe returned no data. It is empty if there is data.
+	// machineErr is the reason why the node's clock state could not be read. It is empty if the state was read.
 	machineErr string
 
 	// servers holds the result for each queried time server, sorted by name.
 	servers []serverResult
-	// trusted is the majority of the usable servers that agree on the time. It is empty if there is no majority.
+	// trusted holds the usable time servers that agree on the time. It is empty unless they are a majority.
 	trusted []serverResult
-	// outliers are the usable servers that contradict the trusted majority.
+	// outliers are the usable time servers that disagree with the majority about the time.
 	outliers []serverResult
 	// offsetUnknown is set if the node's clock offset could not be measured.
 	offsetUnknown bool
@@ -82,7 +82,8 @@ func (n nodeClock) usesHostClock() bool {
 type serverResult struct {
 	checks.ProbeResult[checks.NoParams, serverData]
 	serverData
-	// maxDistance is the largest root distance that the node's time service accepts.
+	// maxDistance is the largest root distance (a time server's own maximum error) that the node's time service
+	// accepts.
 	maxDistance time.Duration
 }
 
@@ -94,7 +95,8 @@ var defaultMaxDistance = map[string]time.Duration{
 	"ntpd":              1500 * time.Millisecond,
 }
 
-// Node returns the time server's name, which lets the cluster package treat servers as members of a group.
+// Node returns the time server's name.
+// It implements [cluster.Member], so that package cluster's helpers accept time servers.
 func (s serverResult) Node() string { return s.Target.Name }
 
 // isUsable reports whether the server returned a time that the node's time service would accept.

@@ -13,7 +13,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// platformWideBasis returns the provenance of a finding that compares nodes. Nodes without data do not make it unknown.
+// platformWideBasis returns the record of the probe results on which a comparison of the nodes rests.
+// The record counts as complete even if some nodes returned no data.
 func platformWideBasis(nodes []nodeClock) checks.Provenance {
 	var bases []checks.Provenance
 	for _, node := range nodes {
@@ -60,7 +61,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 		}
 	}
 
-	// Unless most nodes share a zone, a person must choose the zone.
+	// The remedy may be automated only if most nodes share a time zone. Otherwise a person must choose the zone.
 	if 2*len(nodesByZone[common]) > len(nodes) && checks.IsShellSafe(common) {
 		remedy = remedy.Automatable("timedatectl show -p Timezone")
 	}
@@ -81,8 +82,9 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// compareClocks compares the nodes' clocks with each other. Nodes that share no time server cannot be compared.
-// That is a warning if such a group of nodes relies on a single server, whose errors would go unnoticed.
+// compareClocks compares the nodes' clocks with each other. Nodes that share no time server cannot be compared. It
+// warns if nodes that cannot be compared with the rest rely on a single time server, because that server's errors would
+// go unnoticed.
 func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 	spreadFindings := l.judgeSpread(nodes)
 	groups := groupByTimeSource(nodes)

@@ -10,10 +10,12 @@ import (
 )
 
 // maxSynchronizedError is the kernel's maximum clock error below which systemd considers the clock synchronised
-// (ntp_synced in timedated). The kernel's own flag is not enough, because chronyd sets it only with rtcsync.
+// (ntp_synced in timedated).
+// The kernel's "synchronised" flag is not enough, because chronyd sets that flag only if its directive rtcsync is on.
 const maxSynchronizedError = 16 * time.Second
 
-// judgeMachine returns the findings that need only the machine probe: service, synchronisation, RTC and time zone.
+// judgeMachine returns the findings that need no reply from a time server: on the time service, synchronisation, the
+// hardware clock and the time zone.
 func judgeMachine(node nodeClock) []checks.Finding {
 	if node.machineErr == "" {
 		return []checks.Finding{judgeService(node), judgeSynchronized(node), judgeRTC(node), judgeTimeZone(node)}

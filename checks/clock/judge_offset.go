@@ -12,7 +12,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeOffset measures the node's clock against the nearest of its trusted time servers.
+// judgeOffset measures the node's clock against the nearest of the time servers that agree with each other.
 func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	if len(node.trusted) == 0 {
 		return l.judgeOffsetWithoutMajority(node)
@@ -91,9 +91,9 @@ func (l offsetLimits) hasAccurateClock(node nodeClock) bool {
 	return len(node.trusted) > 0 && node.trusted[0].Best.Offset.Abs() <= l.warn
 }
 
-// hasUnconfirmedServer reports whether the node trusts a single time server that no other node confirms.
-// Another node confirms the server if its own clock or its other servers agree with that server.
-// The result is false if no other node has a trusted server.
+// hasUnconfirmedServer reports whether the node relies on a single time server whose time no other node confirms.
+// Another node confirms it if that node's clock or other time servers show the same time.
+// The result is false if no other node has a trustworthy time server to compare with.
 func (l offsetLimits) hasUnconfirmedServer(node nodeClock, nodes []nodeClock) bool {
 	witnesses := xslices.Filter(nodes, func(other nodeClock) bool {
 		return other.name != node.name && len(other.trusted) > 0

@@ -174,7 +174,8 @@ func (n nodeClock) judgeFlawedFile(serverMayRespond bool) checks.Finding {
 		config.FlawedFile)
 }
 
-// judgeSuspectLine returns the unknown finding that replaces a pass when only chronyd could tell if a line is valid.
+// judgeSuspectLine returns an unknown finding for a configuration line that may be invalid.
+// It is used instead of a pass if chronyd could not be run to validate the line.
 func (n nodeClock) judgeSuspectLine() checks.Finding {
 	_, file := n.serviceUnitAndFile()
 	command := "chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file"

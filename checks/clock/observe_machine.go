@@ -20,7 +20,7 @@ type machineData struct {
 	Timedatectl map[string]string `json:"timedatectl,omitempty"`
 	// Services are the names of the running time services.
 	Services []string `json:"services,omitempty"`
-	// AllProcesses is set if other users' processes were visible. The hidepid option of /proc hides them.
+	// AllProcesses is set if the probe could see other users' processes. The mount option hidepid of /proc hides them.
 	AllProcesses bool `json:"all_processes"`
 	// Zone is the time zone according to /etc/localtime.
 	Zone string `json:"zone,omitempty"`
@@ -67,7 +67,7 @@ func observeMachine(ctx context.Context, host checks.Host) (machineData, error) 
 }
 
 // queryTimedatectl returns systemd's time properties by name.
-// It uses only half of the remaining time, so that a hanging bus does not cost the probe its other data.
+// It uses only half of the remaining time, so that the probe can still collect its other data if D-Bus hangs.
 func queryTimedatectl(ctx context.Context, host checks.Host) (map[string]string, error) {
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
@@ -93,7 +93,8 @@ func queryTimedatectl(ctx context.Context, host checks.Host) (map[string]string,
 	return values, nil
 }
 
-// phc2sysService sets the system clock from a PTP clock. The timemaster program runs it alongside chronyd.
+// phc2sysService is the service that sets the system clock from a PTP clock.
+// The timemaster program runs it alongside chronyd.
 const phc2sysService = "phc2sys"
 
 // timeServiceByProcess maps a process name to the time service that it belongs to.

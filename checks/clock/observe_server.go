@@ -49,7 +49,7 @@ type ntpReply struct {
 
 const (
 	// queriesPerServer is the number of concurrent requests to a time server.
-	// It is enough for one request to avoid network delays, and too few to bother a public server.
+	// With this many, at least one request is likely to meet no network delay, and a public server is not burdened.
 	queriesPerServer = 4
 
 	// lateReplyWaitFactor limits the wait for further replies to a multiple of the first reply's delay.
@@ -59,8 +59,8 @@ const (
 	minLateReplyWait = 50 * time.Millisecond
 )
 
-// observeServer queries one time server. A server that does not respond is a result and not an error,
-// so the queries end before the probe's deadline.
+// observeServer queries one time server. The queries end before the probe's deadline, so that a silent server is
+// recorded as silent and not as a probe timeout.
 func observeServer(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) (serverData, error) {
 	queryCtx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
@@ -192,8 +192,8 @@ const (
 	rejectKissOfDeath         = "kiss-o'-death"
 	rejectUnsynchronized      = "not synchronised"   // The stratum is 16 or the leap indicator is 3.
 	rejectRootDistance        = "root distance"      // The root distance reaches maxRootDistance.
-	rejectBeforeReferenceTime = "transmitted before" // The reply is older than the server's last clock update.
-	rejectNegativeDelay       = "negative delay"     // The server claims it held the request longer than we waited.
+	rejectBeforeReferenceTime = "transmitted before" // The reply is dated before the server's last clock update.
+	rejectNegativeDelay       = "negative delay"     // The server's processing time exceeds the whole round trip.
 )
 
 const (
@@ -204,7 +204,8 @@ const (
 )
 
 // failedSanityTest returns the first sanity test that the response fails, or "" if the response is valid.
-// An old reference time is not a failure in itself, because the root dispersion grows with its age.
+// A server whose last clock update is old does not fail for that alone, because its reported error (root dispersion)
+// already grows with that age.
 func failedSanityTest(response *ntp.Response) string {
 	stamps := response.Timestamps
 	heldByServer := stamps.ServerXmit.Sub(stamps.ServerRecv)
@@ -285,7 +286,7 @@ func classifyQueryError(ctx context.Context, err error) (peer.Contact, error) {
 	case unclassified == nil, errors.Is(ctx.Err(), context.Canceled):
 		return contact, unclassified
 	case errors.Is(err, net.ErrClosed):
-		// queryNTP closes the connection when its time is up.
+		// A closed connection means that the server did not reply in time, because queryNTP closes it at the deadline.
 		return peer.Contact{State: peer.NoResponse}, nil
 	case isSocketError:
 		return peer.Contact{}, err

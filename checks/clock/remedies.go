@@ -10,8 +10,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// startServiceRemedy returns a remedy that starts a time service. It uses timedatectl only if systemd knows a time
-// service (CanNTP). Otherwise it enables the configured ntpd, or installs chrony.
+// startServiceRemedy returns a remedy that starts a time service. It uses timedatectl only if timedatectl's property
+// CanNTP shows that systemd knows a time service. Otherwise it enables the configured ntpd, or installs chrony.
 func (n nodeClock) startServiceRemedy() checks.Remedy {
 	unit, _ := n.serviceUnitAndFile()
 	switch {

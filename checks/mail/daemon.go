@@ -13,17 +13,19 @@ import (
 	"carbonio-check/checks/systemd"
 )
 
-// localReplyTimeout is long enough for a busy daemon on the same machine to reply.
+// localReplyTimeout limits the wait for a reply from a daemon on the same node. It is long enough for a busy daemon.
 const localReplyTimeout = 10 * time.Second
 
-// daemon is a server program that mail depends on. A daemon that the administrator added has only a name.
+// daemon is a server program that mail depends on. For a daemon that is not part of Carbonio, only the name is set.
 type daemon struct {
-	name   string
-	unit   string // unit is the systemd unit, without ".service".
-	script string // script controls the daemon on systems that use zmcontrol instead of systemd.
+	name string
+	unit string // unit is the systemd unit, without ".service".
+	// script is the name of the daemon's control script, for systems that use zmcontrol instead of systemd.
+	script string
 }
 
-// isStarting reports whether systemd is waiting for the daemon to become ready, and not for a restart after a crash.
+// isStarting reports whether systemd is still starting the daemon.
+// The pause before a restart after a crash does not count as starting.
 func (d daemon) isStarting(ctx context.Context, host checks.Host) bool {
 	if d.unit == "" {
 		return false
@@ -65,8 +67,8 @@ func dialAndHandshake(
 	return handshake(ctx, conn)
 }
 
-// expectGreeting reads one line and returns a successful contact if it starts with prefix.
-// Otherwise the contact names serverKind as the kind of server that was expected.
+// expectGreeting reads one line and reports the connection as open if the line starts with prefix.
+// Otherwise the returned outcome states that the peer is not the expected kind of server, which serverKind names.
 func expectGreeting(ctx context.Context, conn net.Conn, prefix, serverKind string) (peer.Contact, error) {
 	_, contact, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), prefix)
 	if contact.State == peer.WrongProtocol {

@@ -26,7 +26,8 @@ const (
 	inboxFolder = "INBOX"
 )
 
-// arrivalFolders are the IMAP folders in which a test message may arrive, since it may be classified as spam.
+// arrivalFolders are the IMAP folders in which a test message may arrive, including Junk, because the message may be
+// classified as spam.
 var arrivalFolders = []string{inboxFolder, "Junk"}
 
 var (
@@ -93,7 +94,7 @@ func openIMAPSession(ctx context.Context, host checks.Host, account mailAccount)
 
 // login authenticates, records where new messages will begin in each folder, and removes stale test messages.
 func (s *imapSession) login(user, password string) error {
-	// If the deadline cannot be set, the next read fails too.
+	// The error is ignored, because the next read fails too if the deadline cannot be set.
 	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
 	if greeting, err := s.reader.ReadLine(); err != nil || !strings.HasPrefix(greeting, "* OK") {
 		return errors.Join(errors.New("it does not greet as an IMAP server"), err)
@@ -192,7 +193,7 @@ func (s *imapSession) runCommand(command string) (string, error) {
 	s.commandCount++
 	tag := fmt.Sprintf("c%d ", s.commandCount)
 
-	// If the deadline cannot be set, the next write fails too.
+	// The error is ignored, because the next write fails too if the deadline cannot be set.
 	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
 	if _, err := io.WriteString(s.conn, tag+command+"\r\n"); err != nil {
 		return "", err

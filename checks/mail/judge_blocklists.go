@@ -12,7 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeBlocklists returns a finding on whether any DNS blocklist of an MTA lists senders that must not be listed.
+// judgeBlocklists returns a finding on whether any of an MTA's DNS blocklists wrongly lists senders that are known to
+// be clean.
 func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
@@ -50,8 +51,9 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	return blocklistsCheck.Pass(result, mta, "a clean test address is not listed by %s", joinBlocklistZones(data.Lists))
 }
 
-// listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender. One smtpd list
-// is enough for that, whereas postscreen's lists count only if their weights add up to its threshold.
+// listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender.
+// A single list in an smtpd restriction rejects the sender.
+// The lists of postscreen do so only if their weights add up to postscreen's threshold.
 func (d blocklistsData) listsRejectingEveryone() []blocklist {
 	var smtpdLists, postscreenLists []blocklist
 	score := 0
@@ -78,7 +80,7 @@ func (d blocklistsData) listsRejectingEveryone() []blocklist {
 	return smtpdLists
 }
 
-// filterOctetPattern matches one octet of a reply filter: a number, or ranges in brackets.
+// filterOctetPattern matches one octet of a Postfix filter for blocklist replies: a number, or ranges in brackets.
 var filterOctetPattern = regexp.MustCompile(`\[[^\]]*\]|\d+`)
 
 // matchesReplyFilter reports whether a blocklist's reply matches a Postfix filter such as "127.0.0.[2..11;20]".
@@ -88,7 +90,7 @@ func matchesReplyFilter(filter string, reply netip.Addr) bool {
 	for i, pattern := range filterOctetPattern.FindAllString(filter, len(octets)) {
 		containsOctet := func(span string) bool {
 			from, to, _ := strings.Cut(span, "..")
-			low, _ := strconv.Atoi(from) // Postfix accepts only numbers in a range.
+			low, _ := strconv.Atoi(from) // The error is ignored, because Postfix accepts only numbers in a range.
 			high, _ := strconv.Atoi(cmp.Or(to, from))
 			return low <= int(octets[i]) && int(octets[i]) <= high
 		}

@@ -14,9 +14,11 @@ import (
 )
 
 const (
-	// minBlockedMessages is a number of deferred messages that a mistyped domain is unlikely to reach.
+	// minBlockedMessages is how many messages each of the most frequent deferral reasons must affect before port 25 is
+	// presumed blocked. Mail to a mistyped domain is unlikely to reach this number.
 	minBlockedMessages = 10
-	// stalledDeliveryAge is long enough for a service to restart and for Postfix to retry afterwards.
+	// stalledDeliveryAge is how long mail may stay deferred before delivery counts as stalled.
+	// It is long enough for a service to restart and for Postfix to retry afterwards.
 	stalledDeliveryAge = time.Hour
 )
 
@@ -73,9 +75,9 @@ func (q queueData) hasOnlyPort25Failures() bool {
 		})
 }
 
-// isPort25Blocked reports whether no mail can leave for the Internet. Mistyped domains leave the same deferral
-// reasons in a healthy queue, so the test connection to a large provider decides. If no test connection was made,
-// the number of deferred messages decides.
+// isPort25Blocked reports whether outgoing connections to port 25 are blocked, so that no mail can leave for the
+// Internet. The deferral reasons cannot prove that, because mistyped domains produce the same reasons. The probe's test
+// connection to a large mail provider decides or, if none was made, the number of deferred messages.
 func (q queueData) isPort25Blocked() bool {
 	if !q.hasOnlyPort25Failures() {
 		return false
@@ -86,13 +88,14 @@ func (q queueData) isPort25Blocked() bool {
 	return q.Provider.State != peer.Open
 }
 
-// findStalledReason returns a deferral reason that has lasted for over an hour and lies within the platform: a node,
-// a filter, the relay host or a Postfix service. Such a reason affects all mail that takes the same route.
+// findStalledReason returns a deferral reason that has lasted for over an hour and whose cause is part of the platform:
+// a node, a filter, the relay host or a Postfix service. Such a reason affects all mail that takes the same route.
 func (q queueData) findStalledReason(scope checks.Scope, now time.Time) (deferralReason, bool) {
 	for _, reason := range q.Reasons {
 		hop := reason.unreachableHop()
 
-		// Port 25 is excluded, because any domain's MX record may point to localhost or to a node.
+		// A failed connection to loopback or to a platform node is an internal fault, except on port 25.
+		// Any foreign domain's MX record may point to such an address.
 		isInternalHop := hop.port != smtpPort && (hop.address.IsLoopback() || hop.nodeName(scope) != "")
 		isRelayFault := hop.isRelayHost(q.Relay) || strings.HasPrefix(reason.Text, "SASL authentication failed")
 		isPostfixFault := reason.Text == "mail transport unavailable"
@@ -142,7 +145,7 @@ func (r deferralReason) unreachableHop() nextHop {
 	}
 
 	address, _ := netip.ParseAddr(match[2]) // A malformed address is left as the zero value.
-	port, _ := strconv.Atoi(match[3])       // The pattern matches only digits here.
+	port, _ := strconv.Atoi(match[3])       // The error is ignored, because the pattern captures only digits.
 	return nextHop{name: match[1], address: address, port: port}
 }
 

@@ -18,7 +18,8 @@ func judgeFilters(result checks.LocalResult[[]mailFilter]) []checks.Finding {
 		}
 	}
 
-	// amavis has several ports. A failure on an earlier port of a unit explains the failures on its later ones.
+	// One daemon, such as amavis, may serve several ports. Remember the findings for each systemd unit, so that a
+	// failure on its first port is named as the cause of the failures on its other ports.
 	earlierPortsByUnit := map[string][]checks.FindingRef{}
 
 	var findings []checks.Finding
@@ -46,7 +47,7 @@ func judgeFilter(basis checks.Basis, node string, filter mailFilter) checks.Find
 	case filter.Starting:
 		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.name)
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:
-		// amavis sends its greeting only when one of its worker processes is free.
+		// This is only a warning, because a busy amavis sends no greeting until one of its worker processes is free.
 		return filtersCheck.Warn(basis, target,
 			"%s does not greet on %s: all its processes are busy, or it hangs", daemon.name, filter.Address)
 	}

@@ -70,7 +70,8 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks
 		CausedBy(data.deferralCauses(scope, mta)...)
 }
 
-// longestWait returns how long the oldest message has waited, and whether that exceeds policy.mail_incoming.
+// longestWait returns how long the oldest message has waited, and whether that exceeds the setting
+// policy.mail_incoming.
 func (t messageTally) longestWait(scope checks.Scope, now time.Time) (formatted checks.Amount, overdue bool) {
 	wait := now.Sub(t.Oldest).Round(time.Minute)
 	overdue = t.Messages > 0 && wait > time.Duration(incomingWarnSetting.Value(scope))

@@ -12,8 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// documentationAddresses are reserved by RFC 5737 and belong to no real network. If mynetworks includes one of them,
-// it includes outsiders too.
+// documentationAddresses are reserved by RFC 5737 and belong to no real network.
+// If Postfix's mynetworks includes one of them, it is so wide that it lets outsiders relay mail.
 var documentationAddresses = []netip.Addr{
 	netip.MustParseAddr("192.0.2.1"),
 	netip.MustParseAddr("198.51.100.1"),
@@ -37,8 +37,8 @@ func judgeRelays(observations checks.Observations) []checks.Finding {
 	return findings
 }
 
-// judgeMynetworks returns a failure if mynetworks includes outsiders. It never passes, because other Postfix
-// parameters can open the relay too.
+// judgeMynetworks returns a failure if Postfix's mynetworks lets outsiders relay mail.
+// It never returns a pass, because other Postfix parameters can open the relay too.
 func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
@@ -57,8 +57,8 @@ func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
 		Got("%s", mynetworks).
 		Want("the platform's own networks only")
 
-	// The remedy quotes the remaining entries. That is safe only for plain networks, whose only shell
-	// metacharacters are the brackets of IPv6.
+	// The remedy puts the mynetworks entries that are to be kept into a quoted shell argument.
+	// That is safe only for IP addresses and networks, whose only shell metacharacters are the brackets of IPv6.
 	remaining := xslices.Filter(data.Networks, func(entry string) bool { return !includesOutsiders(entry) })
 	if !xslices.All(remaining, isPlainNetwork) {
 		return finding

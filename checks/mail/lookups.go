@@ -11,8 +11,8 @@ import (
 
 const (
 	postmapPath = "/opt/zextras/common/sbin/postmap"
-	// domainLookupTable is the LDAP table in which Postfix looks up every recipient's domain. It stands for all
-	// LDAP tables, because zmmtainit writes the same servers and login into each.
+	// domainLookupTable is the LDAP table in which Postfix looks up every recipient's domain. Testing this one table is
+	// enough, because Carbonio's zmmtainit writes the same servers and login into every LDAP table.
 	domainLookupTable = "ldap:/opt/zextras/conf/ldap-vmd.cf"
 	nonexistentDomain = "carbonio-check.invalid"
 	lookupCommand     = postmapPath + " -q " + nonexistentDomain + " " + domainLookupTable
@@ -43,7 +43,7 @@ func observeLookup(ctx context.Context, host checks.Host, _ nodeTarget) (lookupD
 	return lookupData{}, err
 }
 
-// judgeLookup returns an outage if Postfix cannot query LDAP.
+// judgeLookup returns a failure, marked as an outage, if Postfix cannot query LDAP.
 func judgeLookup(scope checks.Scope, result checks.LocalResult[lookupData]) checks.Finding {
 	mta := result.Target.Name
 

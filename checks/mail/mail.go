@@ -51,7 +51,8 @@ var (
 		"messages may be on hold on an MTA before there is a warning.")
 )
 
-// newMessageCountSetting returns a limit on a number of messages. Its help text is "How many " followed by doc.
+// newMessageCountSetting returns a setting that limits a number of messages.
+// Its help text is "How many " followed by the argument doc.
 func newMessageCountSetting(key string, limit int, doc string) *checks.Setting[int] {
 	return &checks.Setting[int]{
 		Key:     key,
@@ -77,7 +78,7 @@ var (
 		platform.SourceClamAVDocs.WithDetail("a database older than 7 days is outdated"))
 )
 
-// newAgeSetting returns a limit on an age, which may be set to between one minute and one year.
+// newAgeSetting returns a setting that limits an age. Its value must be between one minute and one year.
 func newAgeSetting(
 	key string, limit time.Duration, doc string, source platform.Source,
 ) *checks.Setting[platform.Duration] {
@@ -165,7 +166,8 @@ var (
 		Targets: socketTargets,
 		Observe: observeSocket,
 	}
-	// The timeout of relayProbe allows for postscreen, which makes an unknown client wait for six seconds.
+	// relayProbe tries to relay mail through an MTA.
+	// Its timeout allows for Postfix's postscreen, which makes an unknown client wait for six seconds.
 	relayProbe = &checks.Probe[checks.NoParams, relayAttempt]{
 		Kind:    "relay",
 		Timeout: 12 * time.Second,

@@ -26,11 +26,12 @@ type clamdData struct {
 	Running bool `json:"running,omitempty"`
 	// Disabled is set if clamd does not run and the antivirus service is not enabled on the node.
 	Disabled bool `json:"disabled,omitempty"`
-	// EnabledErr is the error from reading the node's enabled services.
+	// EnabledErr is the error from reading which Carbonio services are enabled on the node.
 	EnabledErr checks.ProbeError `json:"unasked,omitzero"`
 }
 
-// observeAntivirus sends PING and VERSION to clamd and returns its state. clamd needs a new connection for each.
+// observeAntivirus sends PING and VERSION to clamd and returns its state. clamd needs a new connection for each
+// command.
 func observeAntivirus(ctx context.Context, host checks.Host, target nodeTarget) (clamdData, error) {
 	pong, contact, err := sendClamdCommand(ctx, host.Network, target.Address, "PING")
 	data := clamdData{Contact: contact}

@@ -47,7 +47,7 @@ type blocklist struct {
 	Restriction string `json:"restriction,omitempty"`
 	// Entry is the list as configured, such as "zen.spamhaus.org=127.0.0.[2..11]*2".
 	Entry string `json:"entry"`
-	// Answers are the DNS replies for a sender that must not be listed. A working list returns none.
+	// Answers are the blocklist's DNS replies about a sender that is known to be clean. A working list returns none.
 	Answers  []netip.Addr      `json:"answers,omitempty"`
 	QueryErr checks.ProbeError `json:"unasked,omitzero"`
 }
@@ -56,7 +56,8 @@ type blocklist struct {
 func (b blocklist) parseEntry() (zone, filter string, weight int) {
 	site, weightText, _ := strings.Cut(b.Entry, "*")
 	zone, filter, _ = strings.Cut(site, "=")
-	weight, _ = strconv.Atoi(cmp.Or(weightText, "1")) // postscreen does not start unless the weight is a number.
+	// The error is ignored, because Postfix's postscreen does not start unless the weight is a number.
+	weight, _ = strconv.Atoi(cmp.Or(weightText, "1"))
 	return strings.TrimSuffix(zone, "."), filter, weight
 }
 
@@ -114,15 +115,16 @@ func parseBlocklists(parameters map[string]string) blocklistsData {
 		data.Lists = append(data.Lists, blocklist{Entry: entry})
 	}
 	if parameters["postscreen_dnsbl_action"] != "ignore" {
-		// postscreen does not start unless the threshold is a number.
+		// The error is ignored, because Postfix's postscreen does not start unless the threshold is a number.
 		data.Threshold, _ = strconv.Atoi(parameters["postscreen_dnsbl_threshold"])
 	}
 	return data
 }
 
-// queryCleanSenders returns the list's replies if it lists two senders that it must not, and nil otherwise. It uses
-// the node's resolver, as Postfix does. The first sender is the test entry of RFC 5782, section 5. A list of reserved
-// addresses rightly includes that one, so the second is a DNS root server, or iana.org for a list of domains.
+// queryCleanSenders queries the blocklist about two senders that are known to be clean. It returns the replies if both
+// are listed, and nil otherwise. It uses the node's resolver, as Postfix does. The first sender is the test entry of
+// RFC 5782, section 5, which a blocklist of reserved addresses rightly includes. The second is therefore a DNS root
+// server, or iana.org for a blocklist of domains.
 func (b blocklist) queryCleanSenders(ctx context.Context, network checks.Network) ([]netip.Addr, checks.ProbeError) {
 	senders := []string{"1.0.0.127", "4.0.41.198"}
 	if strings.HasPrefix(b.Restriction, "reject_rhsbl_") {

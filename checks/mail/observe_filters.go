@@ -33,7 +33,8 @@ type mailFilter struct {
 var (
 	amavisDaemon = daemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
 
-	// filterDaemonsByPort lists Carbonio's own filters. The source is postfix_master.cf.in in carbonio-mta.
+	// filterDaemonsByPort maps a TCP port to the Carbonio mail filter that listens on it.
+	// The source is postfix_master.cf.in in carbonio-mta.
 	filterDaemonsByPort = map[string]daemon{
 		"10024": amavisDaemon,
 		"10032": amavisDaemon,
@@ -92,9 +93,9 @@ var (
 	filterEndpointPattern = regexp.MustCompile(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
 )
 
-// parseFilters returns the filters that mail reaches from main.cf and from the public services in master.cf.
-// The filters of a loopback service count only if mail is routed to that service, because Carbonio keeps the
-// service for OpenDKIM even when OpenDKIM is switched off.
+// parseFilters returns the content filters and milters that mail passes through, according to main.cf and the public
+// services in master.cf. The filters of a master.cf service on loopback count only if mail is routed to that service,
+// because Carbonio keeps OpenDKIM's service even when OpenDKIM is switched off.
 func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilter, error) {
 	overrides := masterOverridePattern.FindAllStringSubmatch(masterConfig, -1)
 	if len(overrides) == 0 && strings.TrimSpace(masterConfig) != "" {
@@ -169,7 +170,7 @@ func smtpHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 
 // A milter packet consists of a length, a command letter and the data. The source is mfdef.h in libmilter.
 const (
-	// milterOptionsPacket opens a milter session with protocol version 6, all actions and all steps.
+	// milterOptionsPacket opens a milter session and offers protocol version 6, with every action and protocol step.
 	milterOptionsPacket = "\x00\x00\x00\x0dO" + "\x00\x00\x00\x06" + "\x00\x00\x01\xff" + "\x00\x1f\xff\xff"
 	milterQuitPacket    = "\x00\x00\x00\x01Q"
 )

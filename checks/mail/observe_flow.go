@@ -15,7 +15,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// A test message is found by its subject, and is deleted only if its Message-ID has the prefix too.
+// These texts identify a test message.
+// It is found by its subject, and is deleted only if its Message-ID also has testMessageIDPrefix.
 const (
 	testMessageSubject  = "carbonio-check: test message"
 	testMessageIDPrefix = "carbonio-check-"
@@ -67,7 +68,7 @@ func (a mailAccount) serverAddress() string {
 type deliveryData struct {
 	// OpenErr is the error from opening the test mailbox. If it is set, no message was sent.
 	OpenErr checks.ProbeError `json:"closed,omitzero"`
-	// Contact is the outcome of the connection to the MTA.
+	// The embedded peer.Contact is the outcome of the connection to the MTA.
 	peer.Contact
 	// Refusal is the SMTP reply with which the MTA rejected the message.
 	Refusal string `json:"reply,omitempty"`

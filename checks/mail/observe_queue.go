@@ -37,7 +37,7 @@ const (
 	maxQueueNames      = 10
 	maxCorruptMessages = 1000
 
-	// providerDialTimeout allows for two lost SYN packets.
+	// providerDialTimeout limits the test connection to a large mail provider. It allows for two lost SYN packets.
 	providerDialTimeout = 5 * time.Second
 )
 
@@ -91,6 +91,7 @@ func observeQueue(ctx context.Context, host checks.Host, _ nodeTarget) (queueDat
 	data, parseErr := parseQueueListing(listing)
 	data.Corrupt, data.CorruptErr = countCorruptMessages(host)
 
+	// Record the relay host if mail is deferred.
 	// An error from reading main.cf is ignored, because postqueue has just read the same file.
 	if parameter, value, _ := carbonio.RelayHost(host); parameter == "relayhost" && len(data.Reasons) > 0 {
 		data.Relay = value
@@ -99,7 +100,8 @@ func observeQueue(ctx context.Context, host checks.Host, _ nodeTarget) (queueDat
 		data.Provider = dialMailProvider(ctx, host.Network)
 	}
 
-	// The command's error comes first, because a failed command leaves a truncated line that cannot be parsed.
+	// Prefer the command's error to the parser's, because a failed command leaves a truncated line that cannot be
+	// parsed.
 	return data, cmp.Or(commandErr, parseErr)
 }
 
@@ -149,7 +151,8 @@ func parseQueueListing(listing string) (queueData, error) {
 			reasons[reason] = reasons[reason].withMessage(arrival)
 		}
 
-		// To bound memory, drop the reasons that occurred only once. A frequent reason has recurred by now.
+		// To bound memory, drop the deferral reasons that occurred only once.
+		// Any frequent reason has occurred at least twice by now.
 		if len(reasons) > maxTrackedReasons {
 			maps.DeleteFunc(reasons, func(_ string, tally messageTally) bool { return tally.Messages == 1 })
 		}

@@ -33,8 +33,8 @@ func splitPostfixList(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
-// trusts reports whether the client is in mynetworks. It returns Unknown if that depends on a file, a lookup table
-// or an exclusion, which postconf(5) also allows there.
+// trusts reports whether the client is in mynetworks.
+// It returns Unknown if the answer depends on an entry that is a file, a lookup table or an exclusion; see postconf(5).
 func (d mynetworksData) trusts(client netip.Addr) cluster.Tristate {
 	trusted := cluster.No
 	for _, entry := range d.Networks {

@@ -50,7 +50,7 @@ func sendEnvelope(conn net.Conn, host checks.Host, recipient string) (*smtp.Clie
 		func() error { return client.Rcpt(recipient) },
 	} {
 		if err := step(); err != nil {
-			_ = client.Quit() // The error of the failed step is the one to report.
+			_ = client.Quit() // An error from QUIT is ignored, because the earlier SMTP error is the one to report.
 			return nil, err
 		}
 	}

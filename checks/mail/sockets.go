@@ -52,11 +52,11 @@ func findSocketDaemon(name string) socketDaemon {
 
 // socketData is the outcome of a connection to a daemon's Unix socket.
 type socketData struct {
-	// Path is empty if no socket is configured.
+	// Path is the path of the Unix socket. It is empty if no socket is configured.
 	Path string `json:"path,omitempty"`
 	peer.Contact
 	Starting bool `json:"starting,omitempty"`
-	// PortAlsoDown is set if clamd does not respond on its TCP port either, in which case it may be disabled.
+	// PortAlsoDown is set if clamd does not respond on its TCP port either, in which case clamd may be disabled.
 	PortAlsoDown bool `json:"away,omitempty"`
 }
 
@@ -152,7 +152,8 @@ func judgeSocket(result checks.LocalResult[socketData]) checks.Finding {
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))
 	if server.component == platform.ComponentMailstore {
-		// zmcontrol treats MariaDB as a part of the mailbox service.
+		// A stopped mailbox service also explains a stopped MariaDB, because zmcontrol treats MariaDB as a part of that
+		// service.
 		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node))
 	}
 	return finding

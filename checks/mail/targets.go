@@ -9,7 +9,8 @@ import (
 
 type nodeTarget = checks.Target[checks.NoParams]
 
-// localMTATargets returns a Targets function that yields the local node, at the given address, if it is an MTA.
+// localMTATargets returns a function that lists a probe's targets: the given address on the local node if that node is
+// an MTA, and nothing otherwise.
 func localMTATargets(address string) func(checks.Scope, checks.Host) ([]nodeTarget, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 		self := scope.Node(scope.Self().Node)
@@ -31,7 +32,8 @@ func relayTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 	return targets, nil
 }
 
-// flowTargets returns every MTA, including the local node. It returns none unless --mail-flow is given on an MTA.
+// flowTargets returns every MTA, including the local node.
+// It returns targets only if --mail-flow is given and the local node is an MTA.
 func flowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[mailAccount], error) {
 	if !mailFlowSetting.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.ComponentMTA) {
 		return nil, nil

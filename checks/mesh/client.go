@@ -21,12 +21,12 @@ const (
 	// With fifteen nodes the list takes about 400 KiB.
 	maxHealthReplyBytes = 32 << 20
 
-	// requestTimeout keeps one hung request from using up the time of the others. Older Consul servers report
-	// "no leader" after 7.2 seconds. Newer ones back off, and usually take longer than this timeout (getWaitTime
-	// in Consul's agent/consul/rpc.go).
+	// requestTimeout limits one request to Consul, so that a hung request does not use up the time of the others.
+	// Older Consul servers report "no leader" after 7.2 seconds.
+	// Newer ones back off, and usually take longer than this timeout (getWaitTime in Consul's agent/consul/rpc.go).
 	requestTimeout = 9 * time.Second
-	// maxRequestAttempts allows one attempt for each mesh server. If an agent forwards a request to a dead server,
-	// it returns an error and uses the next server for the next request.
+	// maxRequestAttempts limits the attempts at one request, and allows one for each of three Consul servers. An agent
+	// that has forwarded a request to a dead server returns an error, and uses the next server for the next request.
 	maxRequestAttempts = 3
 
 	leaderPath    = "/v1/status/leader"
@@ -42,7 +42,7 @@ const (
 	codeNoServer checks.ErrorCode = "no-server"
 	// codeForbidden means that the token is unknown or lacks a permission.
 	codeForbidden checks.ErrorCode = "forbidden"
-	// codeLeaderUntracked means that Raft has a leader, but the gossip pool has lost that server.
+	// codeLeaderUntracked means that Raft has a leader, but that server is missing from Consul's gossip member list.
 	codeLeaderUntracked checks.ErrorCode = "untracked"
 	// codeRateLimited means that the agent has too many connections or requests.
 	codeRateLimited checks.ErrorCode = "limited"
@@ -56,7 +56,7 @@ type agentError struct {
 
 func (e *agentError) Error() string { return e.Reason.Words }
 
-// errFilteredByACL means that the agent left entries out of its reply because the token may not read them.
+// errFilteredByACL means that the agent left entries out of its reply because the token lacks permission to read them.
 var errFilteredByACL = &agentError{
 	Status: http.StatusForbidden,
 	Reason: checks.ProbeError{
@@ -101,9 +101,10 @@ type consulClient struct {
 	token string
 }
 
-// getUnfiltered requests a list that Consul filters by ACL. Agents before Consul 1.11 do so without any notice, so
-// the administration token is always tried first. If that token is missing, is rejected or sees nothing, the request
-// is repeated with the agent's own token. hasEntries must report whether the decoded list is non-empty.
+// getUnfiltered requests a list from which Consul omits the entries that the token may not read.
+// Agents before Consul 1.11 omit them silently, so the administration token is always tried first.
+// If that token is missing, is rejected or gets an empty list, the request is repeated with the agent's own token.
+// hasEntries must report whether the decoded list is non-empty.
 func (c consulClient) getUnfiltered(ctx context.Context, path string, into any, hasEntries func() bool) error {
 	if c.token != "" {
 		err := c.getAsAdmin(ctx, path, into)
@@ -124,8 +125,9 @@ func (c consulClient) getUnfiltered(ctx context.Context, path string, into any, 
 	return err
 }
 
-// isHealthFilteredForAdmin reports whether Consul filters the health checks for the administration token. If so,
-// getUnfiltered fell back to the agent's own token, and an agent without one does not mark its reply as filtered.
+// isHealthFilteredForAdmin reports whether Consul hides some health checks from the administration token.
+// In that case the list that getUnfiltered returned may be incomplete, because an agent that has no token of its own
+// omits entries silently.
 func (c consulClient) isHealthFilteredForAdmin(ctx context.Context) bool {
 	return c.token != "" && errors.Is(c.getAsAdmin(ctx, healthPath, new([]healthCheck)), errFilteredByACL)
 }
@@ -135,7 +137,7 @@ func (c consulClient) getAsAdmin(ctx context.Context, path string, into any) err
 	return c.getWithRetries(ctx, path, c.token, into)
 }
 
-// getWithoutToken sends a request without a token, to which the agent applies its own default token.
+// getWithoutToken sends a request without a token, so that the Consul agent uses its own default token.
 func (c consulClient) getWithoutToken(ctx context.Context, path string, into any) error {
 	return c.getWithRetries(ctx, path, "", into)
 }
@@ -173,7 +175,7 @@ func (c consulClient) getOnce(ctx context.Context, path, token string, into any)
 	switch {
 	case response.Status == http.StatusTooManyRequests && path == autopilotPath &&
 		bytes.HasPrefix(response.Body, []byte("{")):
-		// Autopilot reports an unhealthy mesh with status 429 and a normal JSON body.
+		// This is no error. Consul's autopilot reports an unhealthy mesh with status 429 and a normal JSON body.
 	case response.Status != http.StatusOK:
 		return newAgentError(response.Status, response.ErrorText(c.token))
 	case response.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true":

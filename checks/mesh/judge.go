@@ -10,7 +10,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judge returns the findings of all mesh checks, and the mesh as a cluster from the vantage of each node.
+// judge returns the findings of all mesh checks, and the state of the Consul server cluster as each probing node sees
+// it.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var clusters []checks.Cluster
@@ -37,7 +38,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 }
 
 // judgeMesh returns the findings of every check that relies on this node's agent.
-// The witnesses are the states of all nodes that are not cut off from the mesh.
+// The argument witnesses holds the mesh as reported by each node that is still connected to it.
 func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []checks.Finding {
 	agentFinding, unusableReason := s.judgeAgent()
 	if unusableReason != "" {
@@ -55,8 +56,8 @@ func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []ch
 	return slices.Concat(findings, s.judgeMembers(witnesses), s.judgeServices())
 }
 
-// unknownFromRequest returns the unknown finding for a check whose request failed, usually because the agent could
-// not forward it to the leader. A zero error means that the request was skipped because there is no leader.
+// unknownFromRequest returns the unknown finding for a check whose request failed, usually because the agent could not
+// forward it to the leader. A zero requestErr means that the request was skipped because there is no leader.
 func (s meshState) unknownFromRequest(check *checks.Check, requestErr checks.ProbeError) checks.Finding {
 	if requestErr == (checks.ProbeError{}) {
 		return check.Unknown(s, meshTarget, "not asked: the mesh has no leader").CausedBy(leaderCheck.Ref(meshTarget))
@@ -79,7 +80,7 @@ func (s meshState) adminRemedy(command string) checks.Remedy {
 	return checks.RunOn(s.servers[0].Node(), command)
 }
 
-// formatCount returns a number with its noun, such as "1 peer" or "3 peers", as an amount for a message.
+// formatCount returns a number with its noun, such as "1 peer" or "3 peers", for use in a message.
 func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
 
 // judgePendingSetups returns a warning if any setup script is waiting to be run.

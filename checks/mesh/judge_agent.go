@@ -71,7 +71,8 @@ func (s meshState) reachesNoServer() bool {
 	return s.Leader.Err.Code == codeNoServer || s.Leader.Err.Code == checks.CodeTimeout
 }
 
-// seesOnlyItself reports whether the agent knows no other alive member, although other servers should exist.
+// seesOnlyItself reports whether the agent lists no live Consul member except itself, although other servers should
+// exist.
 func (s meshState) seesOnlyItself() bool {
 	expectsOtherServers := slices.ContainsFunc(s.servers, func(server serverName) bool {
 		return server.Node() != s.Vantage && !s.scope.IsJoining(server.Node())
@@ -80,7 +81,7 @@ func (s meshState) seesOnlyItself() bool {
 		return false
 	}
 
-	// A server that has never had a peer accepts no token, and so cannot list its members.
+	// A Consul server that has never had a peer rejects every token, so its member list may be unavailable.
 	if !s.Members.succeeded() {
 		return s.Peers.succeeded() && len(s.Peers.Value) == 0
 	}
@@ -89,10 +90,10 @@ func (s meshState) seesOnlyItself() bool {
 	return len(alive) == 1
 }
 
-// isCutOff reports whether the agent is separated from the mesh, so that its report on other nodes is worthless.
+// isCutOff reports whether this node's agent is separated from the mesh, so that its report on other nodes is worthless.
 //
-// To such an agent a working mesh looks like a dead one, and restarting the servers that it misses would cost the
-// rest their quorum. So the fault is the agent's, unless the servers themselves report that they have no leader.
+// To such an agent a working mesh looks dead, and restarting the servers that it cannot reach would break the quorum
+// of the others. The agent is therefore blamed, unless the servers themselves report that they have no leader.
 func (s meshState) isCutOff() bool {
 	isMajority := func(servers []serverName) bool { return 2*len(servers) > len(s.servers) }
 
@@ -156,8 +157,8 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 }
 
 // judgeUnknownAgentToken returns the failure for an agent whose default token the mesh does not know. The remedy
-// creates a token as Carbonio's setup does, which names the policy after the member. The source is CreateACLToken in
-// pkg/command/common.go of service-discover.
+// creates a token as Carbonio's setup does, with a policy that is named after the agent's Consul member name. The
+// source is CreateACLToken in pkg/command/common.go of service-discover.
 func (s meshState) judgeUnknownAgentToken() checks.Finding {
 	rolePrefix := "agent-"
 	if s.Target.Ask.Server {

@@ -7,7 +7,7 @@ import (
 	"carbonio-check/checks/cluster"
 )
 
-// judgeAutopilot returns a finding on autopilot's own assessment of the servers.
+// judgeAutopilot returns a finding on the servers' health as Consul's autopilot reports it.
 func (s meshState) judgeAutopilot() checks.Finding {
 	health := s.Autopilot.Value
 	if health == nil {
@@ -64,7 +64,7 @@ func (s meshState) judgeMissingAutopilot() checks.Finding {
 }
 
 // unhealthyServersRemedy returns commands that restart the dead servers and inspect those that are alive but lag.
-// It consults the member list too, because that shows a returning server earlier than autopilot does.
+// It also consults Consul's member list, which shows that a server is back before autopilot does.
 func (s meshState) unhealthyServersRemedy() checks.Remedy {
 	var dead, lagging []serverName
 	for _, server := range s.Autopilot.Value.Servers {
@@ -84,7 +84,8 @@ func (s meshState) unhealthyServersRemedy() checks.Remedy {
 		Then(cluster.RunOnEach(lagging, inspectAgentCommand).Repeatable())
 }
 
-// judgeToken returns a finding on whether the administration token was found and let the probe read autopilot.
+// judgeToken returns a finding on whether the administration token was found and Consul accepted it for reading the
+// autopilot report.
 func (s meshState) judgeToken() checks.Finding {
 	const consequence = "votes and autopilot stay unknown"
 	source := s.Token.From

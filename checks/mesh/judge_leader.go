@@ -12,7 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeLeader returns a finding on whether this node sees a leader, and the same one as the witnesses.
+// judgeLeader returns a finding on whether this node sees a Consul leader, and whether the other connected nodes
+// (witnesses) see the same leader.
 func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 	switch {
 	case s.isLeaderless():
@@ -30,7 +31,8 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		leaders := fmt.Sprintf("%s reports %s, %s reports %s",
 			s.Vantage, s.Leader.Value, other.Vantage, other.Leader.Value)
 
-		// Unless the peers differ too, the two nodes probably probed before and after an election.
+		// Two nodes that report different leaders but the same Raft peers were probably probed before and after an
+		// election.
 		if !s.hasDifferentPeers(other) {
 			return leaderCheck.Warn(s, meshTarget,
 				"this node and %s report different leaders: the leader is changing", other.Vantage).
@@ -41,7 +43,9 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 
 		otherMesh := nodesWithPeers(witnesses, other.Peers.Value)
 		if len(nodesWithPeers(witnesses, s.Peers.Value)) > len(otherMesh) {
-			continue // The nodes of the smaller mesh report the split.
+			// The mesh is split.
+			// This node is in the larger part, and only the nodes of the smaller part report the split.
+			continue
 		}
 		return leaderCheck.Fail(s, meshTarget,
 			"there are two meshes: this node and %s report different leaders and different peers",
@@ -54,7 +58,8 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 	return leaderCheck.Pass(s, meshTarget, "the mesh has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
 }
 
-// judgeMissingLeader returns the failure for a node that sees no leader. It is an outage unless other nodes see one.
+// judgeMissingLeader returns the failure for a node that sees no leader.
+// The failure counts as an outage unless another node sees a leader.
 func (s meshState) judgeMissingLeader() checks.Finding {
 	reply, _ := s.noLeaderReply()
 	if s.summary.someNodeSeesLeader {
@@ -110,8 +115,8 @@ func (s meshState) noLeaderReply() (string, bool) {
 	return s.Leader.Err.String(), s.reachesNoServer()
 }
 
-// isLeaderUnresponsive reports whether the agent names a leader, but a request that it forwarded there failed.
-// A dead leader is still named until the other servers notice that it is gone.
+// isLeaderUnresponsive reports whether the agent names a leader, but a request that was forwarded to the leader failed.
+// Agents keep naming a dead leader until the other servers notice its loss.
 func (s meshState) isLeaderUnresponsive() bool {
 	requestErr := s.Services.Err
 	return s.Leader.Value != "" &&

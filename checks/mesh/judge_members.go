@@ -12,10 +12,12 @@ import (
 	"carbonio-check/platform"
 )
 
-// minFlappingFailures is the number of failures within an hour that a single restart cannot explain.
+// minFlappingFailures is the number of failures within an hour from which a Consul member counts as flapping.
+// A single restart cannot explain that many.
 const minFlappingFailures = 2
 
-// judgeMembers returns a finding for each node of the topology, and a warning for each member that is left over.
+// judgeMembers returns a finding for each node of the topology, and a warning for each Consul member that is stale or
+// belongs to no node.
 func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 	if !s.Members.succeeded() {
 		return []checks.Finding{s.unknownFromRequest(membersCheck, s.Members.Err)}
@@ -31,7 +33,8 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 		isReplaced := isKnown && member.Status == memberFailed &&
 			s.currentMember(s.nodeOfMember(member.Name)).Status == memberAlive
 
-		// A member that has left needs no action, because Consul forgets it within three days.
+		// A member that belongs to no inventory node is reported, unless it has left the mesh.
+		// Consul forgets such a member within three days.
 		isForeign := !isKnown && s.hasInventory() && member.Status != memberLeft
 
 		switch {
@@ -72,7 +75,8 @@ func (s meshState) judgeForeignMember(member gossipMember) checks.Finding {
 		WithRemedy(remedy)
 }
 
-// judgeNodeMembership returns a finding on whether a node is steadily alive, at its own address and in its own role.
+// judgeNodeMembership returns a finding on whether a node's Consul member is alive without flapping, has the node's
+// address, and is a server or a client agent as expected.
 func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState) checks.Finding {
 	name := node.Name
 	member := s.currentMember(name)
@@ -124,7 +128,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 	return membersCheck.Pass(s, name, "%s is alive in the mesh", name)
 }
 
-// judgeAbsentNode returns the finding for a node that has no member in the mesh.
+// judgeAbsentNode returns the finding for a node that is missing from Consul's member list.
 func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	if !s.hasInventory() {
 		return membersCheck.Skip(s, node, "not in the mesh, and there is no inventory to say whether it should be")
@@ -140,7 +144,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 		WithRemedy(checks.RunOn(node, "systemctl status service-discover\npending-setups -a"))
 }
 
-// judgeDeadMember returns the failure for a node whose member is not alive.
+// judgeDeadMember returns the failure for a node whose Consul member is not alive.
 func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses []meshState) checks.Finding {
 	status := formatMemberStatus(member.Status)
 	finding := membersCheck.Fail(s, node, "%s is %s in the mesh", node, status).Got("%s", status).Want("alive")
@@ -154,8 +158,8 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 			WithRemedy(checks.RunOn(node, grepRecentLogCommand+" probe"+gossipPortsHint).Repeatable())
 	}
 
-	// A node without a quorum may itself be the one that is cut off. Restarting the servers that it misses would
-	// then cost the rest their quorum, so the remedy only starts them.
+	// If the probing node sees no quorum, it may itself be cut off from a working mesh. Restarting a server that only
+	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
 	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.pollWorkingVoters().Yes) < s.quorum()
 	if member.isServer() && lacksQuorum {
 		return finding.WithRemedy(checks.RunOn(node,
@@ -170,7 +174,7 @@ func unreachableNodeCauses(node string) []checks.FindingRef {
 	return []checks.FindingRef{checks.PingRef(node), checks.PortRef(node, gossipPort, "tcp"), agentCheck.Ref(node)}
 }
 
-// withAddressRemedy returns the finding with the member's address and the commands that show where it comes from.
+// withAddressRemedy adds to the finding the member's address, and commands that show where that address is configured.
 func withAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
 	command := "getent ahosts $(hostname -f)   # must show its own address and no other\n" +
 		showAddressCommand + "   # correct it there, and restart service-discover"
@@ -199,8 +203,8 @@ func (s meshState) describeWrongAddress(node platform.Node, member gossipMember)
 	return ""
 }
 
-// hasUnexpectedAddress reports whether the member's address differs from its node's, while most members' match.
-// If most differ, the mesh simply runs on another network than the inventory.
+// hasUnexpectedAddress reports whether a Consul member's address differs from the node's address in the inventory. It
+// returns false unless most members do have their node's address, because the mesh may simply run on another network.
 func (s meshState) hasUnexpectedAddress(node platform.Node, member gossipMember) bool {
 	isComparable := member.Name != "" && node.Address.IsValid() && !node.Address.IsLoopback()
 	mostMatch := 2*s.matchingAddressCount > len(s.membersByNode)
@@ -227,7 +231,7 @@ func (s meshState) describeUnusableAddress(node platform.Node, member gossipMemb
 }
 
 // judgeFlapping returns a pass if no member is flapping, or unknown if the journal could not be read.
-// It returns nothing if a member is flapping, because the finding on that member's node reports it.
+// It returns nothing if a member is flapping, because judgeNodeMembership reports that for the member's node.
 func (s meshState) judgeFlapping() []checks.Finding {
 	if s.journal.Vantage == "" {
 		return nil // The journal probe was not run.

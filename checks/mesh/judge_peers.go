@@ -39,7 +39,8 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			WithRemedy(s.adminRemedy(listPeersAndMembersCommand).Repeatable())
 
 	case len(foreign) > 0 && !s.Members.succeeded():
-		// Without the member list, a server that uses another address than the inventory's would look foreign.
+		// The result is unknown, because only Consul's member list could show whether these unrecognized peers are
+		// inventory nodes with a second address.
 		return peersCheck.Unknown(s, meshTarget,
 			"could not check which nodes have the addresses %s: %s", joinServerNames(foreign), s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage)).
@@ -83,8 +84,9 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 	return peersCheck.Pass(s, meshTarget, "the mesh has %s", formatCount(len(peers), "peer")).Got("%s", peerList)
 }
 
-// peersRemedy returns commands that restart the missing servers and remove the peers that are only an address.
-// A foreign peer that is a member of the mesh must be added to the inventory, or must leave.
+// peersRemedy returns commands that restart the missing servers and deal with the Raft peers that the inventory does
+// not list as servers. A peer that is known only by its address is removed. Any other peer must be added to the
+// inventory, or must leave the mesh.
 func (s meshState) peersRemedy(missing, foreign []serverName) checks.Remedy {
 	remedy := cluster.RunOnEach(missing, restartAgentCommand)
 	for _, peer := range foreign {

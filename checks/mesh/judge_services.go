@@ -13,12 +13,12 @@ import (
 
 const (
 	sidecarSuffix = "-sidecar-proxy"
-	// patroniService is the Consul service that Patroni registers, named after the scope of its cluster.
-	// Its health check tests whether a member still has the role with which it last registered.
+	// patroniService is the Consul service that Patroni registers, named after Patroni's setting "scope". Its health
+	// check tests whether a PostgreSQL node still has the role (leader or replica) with which it last registered.
 	patroniService = "carbonio-psql-cluster"
 )
 
-// serviceInstance is a Consul service on one node. With an empty service, it is the node itself.
+// serviceInstance is a Consul service on one node. If the service name is empty, it stands for the node itself.
 type serviceInstance struct{ service, node string }
 
 func (i serviceInstance) String() string {
@@ -49,8 +49,9 @@ func (s meshState) judgeServices() []checks.Finding {
 	}
 	findings = append(findings, s.judgeMissingSidecars()...)
 
-	// Consul does not mark a reply as filtered if the request has no token at all (maskResultsFilteredByACLs in its
-	// agent/consul/rpc.go). A report from autopilot proves that the probe had a valid token.
+	// An empty service list may mean that Consul silently hid everything, as it does for a request without any token
+	// (maskResultsFilteredByACLs in its agent/consul/rpc.go).
+	// Only a report from autopilot proves that the probe had a valid token.
 	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
 		hidden := servicesCheck.Unknown(s, meshTarget,
 			"the agent shows no check of any service: it may not be allowed to read them").
@@ -135,8 +136,8 @@ func (c healthCheck) isSidecarAlias() bool {
 	return strings.HasPrefix(c.Name, "Connect Sidecar Aliasing")
 }
 
-// irregularUnitsByService lists the systemd units that are not named after their Consul service. On Ubuntu 22.04 and
-// RHEL 8, zmcontrol manages Carbonio's services instead, and systemctl prints a note to that effect.
+// irregularUnitsByService maps a Consul service to its systemd unit, if the two names differ. On Ubuntu 22.04 and RHEL
+// 8, zmcontrol manages Carbonio's services instead, and systemctl prints a note to that effect.
 var irregularUnitsByService = map[string]string{
 	"carbonio-mailbox": "carbonio-appserver.target",
 	"carbonio-mta":     "carbonio-mta.target",
@@ -159,7 +160,8 @@ func unitForService(service string) string {
 	return cmp.Or(irregularUnitsByService[name], name+".service")
 }
 
-// judgeMissingSidecars returns a warning for each instance without a sidecar whose service has one on another node.
+// judgeMissingSidecars returns a warning for each service instance that lacks a sidecar proxy although the same service
+// has a sidecar on another node.
 func (s meshState) judgeMissingSidecars() []checks.Finding {
 	nodesByService := s.Services.Value.NodesByService
 

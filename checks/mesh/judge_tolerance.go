@@ -14,8 +14,8 @@ func (s meshState) quorum() int {
 	return voters/2 + 1
 }
 
-// possibleVoters returns the mesh servers, and any other Raft peer that is a member. Such a peer votes even though
-// the inventory does not list it.
+// possibleVoters returns the mesh servers, and any other Raft peer that is in Consul's member list.
+// Such a peer votes even though the inventory does not list it as a server.
 func (s meshState) possibleVoters() []serverName {
 	voters := slices.Clone(s.servers)
 	for _, address := range s.Peers.Value {
@@ -27,7 +27,8 @@ func (s meshState) possibleVoters() []serverName {
 	return voters
 }
 
-// pollWorkingVoters returns the possible voters, divided by whether each is alive, has a vote and is healthy.
+// pollWorkingVoters sorts the Consul servers that may vote into working, not working and unknown.
+// A working server is alive, has a vote and is healthy.
 func (s meshState) pollWorkingVoters() cluster.PollResult[serverName] {
 	isPeer := map[serverName]bool{}
 	for _, address := range s.Peers.Value {
@@ -47,7 +48,7 @@ func (s meshState) pollWorkingVoters() cluster.PollResult[serverName] {
 }
 
 // serverCluster returns the mesh servers as a cluster, for judgeTolerance and for other modules.
-// Without a leader no server counts as able, even if it is alive.
+// If there is no leader, no server counts as working, even if it is alive.
 func (s meshState) serverCluster() checks.Cluster {
 	servers := checks.Cluster{
 		Check:   toleranceCheck,
@@ -73,7 +74,8 @@ func (s meshState) serverCluster() checks.Cluster {
 	servers.Able = cluster.NodeNames(working.Yes)
 	servers.Unseen = cluster.NodeNames(working.Unseen)
 
-	// If autopilot reports a lower failure tolerance than the votes suggest, autopilot's figure wins.
+	// If Consul's autopilot reports that fewer servers may fail than the count of voters suggests, use autopilot's
+	// number.
 	if s.summary.failureTolerance >= 0 {
 		servers.Needs = max(servers.Needs, len(servers.Able)-s.summary.failureTolerance)
 	}

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// daemonRole is the role in which the systemd unit starts service-discoverd: as a server or as an agent.
+// daemonRole records whether the systemd unit starts service-discoverd as a Consul server or as a client agent.
 type daemonRole struct {
 	Agent bool `json:"agent,omitempty"`
 }
@@ -21,8 +21,8 @@ var daemonRolePattern = regexp.MustCompile(`(?m)^ExecStart=\S*/service-discoverd
 
 const unlistServerCommand = "su - zextras -c 'zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover' && systemctl start service-discover"
 
-// ldapTargets returns the local node with the role from its systemd unit. The inventory alone never makes a node an
-// agent, because the remedy would then take a server that the inventory lacks out of the mesh.
+// ldapTargets returns the local node, marked as a Consul server or a client agent according to its systemd unit. The
+// inventory is not trusted for this. If it omitted a real server, the remedy would take that server out of the mesh.
 func ldapTargets(scope checks.Scope, host checks.Host) ([]checks.Target[daemonRole], error) {
 	self := scope.Self().Node
 
@@ -42,7 +42,8 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ checks.Targ
 	return carbonio.EnabledServices(ctx, host)
 }
 
-// judgeLDAP returns a failure unless LDAP lists service-discover exactly on the nodes that run a mesh server.
+// judgeLDAP returns a failure if a node's LDAP entry is wrong.
+// The entry must list the service service-discover if the node runs a mesh server, and must not list it otherwise.
 func judgeLDAP(result checks.ProbeResult[daemonRole, []string]) checks.Finding {
 	node := result.Target.Name
 	enabled, ok := result.Data()

@@ -30,7 +30,7 @@ var allChecks = []*checks.Check{
 	servicesCheck, toleranceCheck, tokenCheck, ldapCheck, pendingCheck,
 }
 
-// meshTarget is the target of findings about the mesh as a whole.
+// meshTarget is the name under which findings about the mesh as a whole are reported.
 const meshTarget = "mesh"
 
 const (
@@ -43,9 +43,10 @@ const (
 	// pendingSetupsDir holds the scripts that the command pending-setups would run.
 	pendingSetupsDir = "/etc/zextras/pending-setups.d"
 
-	// agentTimeout leaves time to query the leader again after another request has timed out.
+	// agentTimeout is the time limit for probing the Consul agent.
+	// It leaves time to query the leader again after another request has timed out.
 	agentTimeout = 12 * time.Second
-	// ldapTimeout is long because the LDAP query starts a JVM.
+	// ldapTimeout is the time limit for the LDAP probe. It is long because the query starts a JVM.
 	ldapTimeout = time.Minute
 )
 

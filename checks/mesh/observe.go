@@ -23,15 +23,16 @@ const (
 )
 
 // selfMonitoringService is the Consul service whose health check runs carbonio-check (packaging/monitoring/consul.hcl).
-// It is ignored, because reporting it as critical would keep it critical for ever.
+// The probe ignores this service.
+// Otherwise one failed run would make the service critical, which would fail every later run.
 const selfMonitoringService = "carbonio-check"
 
-// errAgentSilent means that the agent does not even reply to a request that involves no server.
+// errAgentSilent means that the Consul agent itself hangs: it does not reply even to a request that it can serve alone.
 var errAgentSilent = errors.New("the agent does not respond")
 
 // agentParams tells the agent probe where to find the administration token.
 type agentParams struct {
-	// Token is the setting logins.mesh_token.
+	// Token refers to the administration token that the user configured in the setting logins.mesh_token.
 	Token platform.SecretRef `json:"token,omitzero"`
 	// Server is set if the node is a mesh server, which holds the token in its credentials file.
 	Server bool `json:"server,omitempty"`
@@ -94,8 +95,8 @@ func observeAgent(ctx context.Context, host checks.Host, target checks.Target[ag
 	return report, nil
 }
 
-// fetchLeader returns the leader's address, and waits a while if an election is in progress. It repeats a request
-// that hangs once, because the agent may have forwarded it to a server that has just died.
+// fetchLeader returns the leader's address, and waits a while if an election is in progress.
+// If a request hangs, it retries once, because the agent may have forwarded the request to a server that has just died.
 func fetchLeader(ctx context.Context, client consulClient) (apiReply[string], error) {
 	var leader apiReply[string]
 	request := func() error {
@@ -148,7 +149,8 @@ func isAgentTokenUnknown(ctx context.Context, client consulClient) bool {
 	return requestErr.Code == codeForbidden && strings.Contains(requestErr.Words, "ACL not found")
 }
 
-// fetchAutopilot returns autopilot's report. While that is still settling, it retries for half of the time left.
+// fetchAutopilot returns the server health that Consul's autopilot reports.
+// If the report is about to change, as after an election, it retries for up to half of the remaining time.
 func fetchAutopilot(ctx context.Context, client consulClient) apiReply[*autopilotHealth] {
 	retryCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
@@ -172,8 +174,8 @@ func fetchAutopilot(ctx context.Context, client consulClient) apiReply[*autopilo
 	}
 }
 
-// fetchServiceHealth returns a summary of the health checks. It reads all of them, because a list of only the
-// critical ones is empty both when all is well and when the token may read nothing.
+// fetchServiceHealth returns a summary of the health checks. It requests all checks and not only the critical ones,
+// because an empty list of critical checks could also mean that the token lacks permission.
 func fetchServiceHealth(ctx context.Context, client consulClient) apiReply[serviceHealth] {
 	// Raise the size limit on a copy, because other requests are using the HTTP client concurrently.
 	httpClient := *client.HTTPClient
@@ -223,8 +225,9 @@ func fetchValue[T any](ctx context.Context, get func(context.Context, string, an
 	return apiReply[T]{Value: value}
 }
 
-// fetchList returns the members or the health checks. Every agent is a member and has a health check, so an empty
-// list is an error: Consul filters a list silently if neither the probe nor the agent has a token.
+// fetchList requests a list from Consul, either its members or its health checks.
+// An empty list is an error, because every agent is a member and has a health check.
+// Consul silently returns an empty list if neither the probe nor the agent has a token.
 func fetchList[T any](ctx context.Context, client consulClient, path string, limit int) apiReply[[]T] {
 	var list []T
 	if err := client.getUnfiltered(ctx, path, &list, func() bool { return len(list) > 0 }); err != nil {

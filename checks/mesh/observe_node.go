@@ -14,7 +14,8 @@ import (
 
 type nodeTarget = checks.Target[checks.NoParams]
 
-// namedLocalTarget returns a Targets function that yields one target with the given name on the local node.
+// namedLocalTarget returns a function that lists a probe's only target, which has the given name and is on the local
+// node.
 func namedLocalTarget(name string) func(checks.Scope, checks.Host) ([]nodeTarget, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
 		return []nodeTarget{{Name: name, Node: scope.Self().Node}}, nil
@@ -28,7 +29,7 @@ const maxJournalLines = "3000"
 
 var memberFailedPattern = regexp.MustCompile(`serf\.lan: serf: EventMemberFailed: (\S+)`)
 
-// observeJournal returns the member failures in the last hour of the local agent's log.
+// observeJournal returns how often each Consul member failed in the last hour, according to the local agent's log.
 func observeJournal(ctx context.Context, host checks.Host, _ nodeTarget) (memberFailureCounts, error) {
 	if host.Machine.UID() != 0 {
 		return nil, fmt.Errorf("%w: only root can read the log of service-discover", fs.ErrPermission)

@@ -11,14 +11,16 @@ import (
 
 // agentReport holds the replies of one node's Consul agent.
 type agentReport struct {
-	// Contact is set only if the agent does not listen or does not respond. All other fields are then empty.
+	// Contact is the outcome of a failed connection.
+	// It is set only if the agent does not listen or does not respond, and all other fields are then empty.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// Leader is the leader's Raft address, such as "172.16.0.12:8300", or "" if there is no leader.
 	Leader   apiReply[string]         `json:"leader,omitzero"`
 	Peers    apiReply[[]string]       `json:"peers,omitzero"`
 	Members  apiReply[[]gossipMember] `json:"members,omitzero"`
 	Services apiReply[serviceHealth]  `json:"services,omitzero"`
-	// Autopilot is empty if it was not requested, because there was no administration token or no leader.
+	// Autopilot is the server health that Consul's autopilot reports.
+	// It is empty if the request was skipped for lack of an administration token or a leader.
 	Autopilot apiReply[*autopilotHealth] `json:"autopilot,omitzero"`
 	Token     tokenSource                `json:"token,omitzero"`
 	// AgentTokenUnknown is set if the mesh does not know the agent's own default token.
@@ -70,7 +72,8 @@ type raftServer struct {
 	Healthy    bool   `json:"Healthy"`
 	// StableSince is the time at which Healthy last changed.
 	StableSince time.Time `json:"StableSince,omitzero"`
-	// Joining is set by the probe if StableSince is within maxVoteDelay of the local clock.
+	// Joining is set if the server's health changed so recently (within maxVoteDelay) that it may still be waiting for
+	// its vote. The probe computes it; Consul does not send it.
 	Joining bool `json:"joining,omitempty"`
 }
 
@@ -116,7 +119,7 @@ type healthCheck struct {
 	Output  string `json:"Output,omitempty"`
 	// ServiceName is empty for a health check of the node itself.
 	ServiceName string `json:"ServiceName,omitempty"`
-	// Notes is the reason for maintenance mode. It is dropped for any other health check.
+	// Notes is the reason that was given for maintenance mode. It is empty unless this check marks maintenance mode.
 	Notes string `json:"Notes,omitempty"`
 }
 

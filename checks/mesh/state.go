@@ -17,16 +17,18 @@ type meshState struct {
 	agentReport
 
 	scope checks.Scope
-	// journal holds the member failures in the log of the same node.
+	// journal holds how often each Consul member failed, according to the log of the probing node's agent.
 	journal checks.LocalResult[memberFailureCounts]
-	// summary is shared by the states of all nodes.
+	// summary combines the reports of all nodes' agents. Every meshState points to the same summary.
 	summary *meshSummary
 
-	// nodeByMemberName maps each name that a node may have in the mesh, in lower case, to the node.
+	// nodeByMemberName maps each Consul member name that a node may have, in lower case, to the node's name.
 	nodeByMemberName map[string]string
-	// membersByNode groups the members by node. A member of no known node is listed under its member name.
+	// membersByNode maps a node's name to its Consul members.
+	// A member that belongs to no known node is keyed by its own name.
 	membersByNode map[string][]gossipMember
-	// matchingAddressCount is the number of nodes whose member has the address from the topology.
+	// matchingAddressCount is the number of nodes whose address in Consul equals their address in the platform's
+	// topology.
 	matchingAddressCount int
 
 	// servers lists the mesh servers of the inventory or, without an inventory, those in the member list.
@@ -39,7 +41,8 @@ type meshState struct {
 	unhealthy []serverName
 }
 
-// meshSummary combines the reports of all agents. Except in idleServers, it ignores agents that see no other member.
+// meshSummary combines the reports of all agents.
+// An agent that sees no other member contributes only to the field idleServers.
 type meshSummary struct {
 	someNodeSeesLeader     bool
 	someServerSeesNoLeader bool
@@ -47,14 +50,15 @@ type meshSummary struct {
 	idleServers []serverName
 	// unhealthy lists the servers that autopilot reports as unhealthy to any node.
 	unhealthy []serverName
-	// failureTolerance is the lowest FailureTolerance that autopilot reports to any node, or -1 if there is none.
+	// failureTolerance is the number of servers that the mesh can lose, according to Consul's autopilot.
+	// It is the lowest value that any node received, or -1 if no node received one.
 	failureTolerance int
 }
 
 // serverName identifies a mesh server by its node, or by its address if it belongs to no known node.
 type serverName string
 
-// Node implements [cluster.Member].
+// Node returns the server's name as a string. It implements [cluster.Member].
 func (n serverName) Node() string { return string(n) }
 
 func joinServerNames(servers []serverName) string {
@@ -64,7 +68,7 @@ func joinServerNames(servers []serverName) string {
 // Node returns the node whose agent reported this state. It implements [cluster.Member].
 func (s meshState) Node() string { return s.Vantage }
 
-// buildMeshStates returns the state of the mesh from each node, ordered by node name.
+// buildMeshStates returns the state of the mesh as each node's agent reports it, ordered by node name.
 func buildMeshStates(scope checks.Scope, observations checks.Observations) []meshState {
 	journals := map[string]checks.LocalResult[memberFailureCounts]{}
 	for result := range journalProbe.Results(observations) {
@@ -112,7 +116,8 @@ func (m *meshSummary) include(state meshState) {
 	}
 }
 
-// newMeshState returns the state that one agent reports, without the journal and the summary.
+// newMeshState returns the state of the mesh that one agent reports.
+// The caller fills in the fields journal and summary.
 func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, agentReport]) meshState {
 	report, _ := result.Data()
 	slices.Sort(report.Peers.Value)
@@ -126,7 +131,8 @@ func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, age
 	return state
 }
 
-// indexMembers fills in nodeByMemberName, membersByNode and matchingAddressCount.
+// indexMembers matches Consul's members to the platform's nodes.
+// It fills in the fields nodeByMemberName, membersByNode and matchingAddressCount.
 func (s *meshState) indexMembers() {
 	s.nodeByMemberName = map[string]string{}
 	for _, node := range s.scope.Topology.Nodes {
@@ -151,7 +157,8 @@ func (s *meshState) indexMembers() {
 	}
 }
 
-// classifyServers fills in nonVoters, awaitingVote and unhealthy from autopilot's report.
+// classifyServers records which servers autopilot's report shows as having no vote, as awaiting their vote, or as
+// unhealthy.
 func (s *meshState) classifyServers(health *autopilotHealth) {
 	for _, server := range health.Servers {
 		name := s.serverAtAddress(server.Address)
@@ -167,8 +174,8 @@ func (s *meshState) classifyServers(health *autopilotHealth) {
 	}
 }
 
-// findServers returns the mesh servers of the inventory. Without an inventory it returns the servers in the member
-// list, and without a member list those that the topology assumes.
+// findServers returns the mesh servers from the first source that is available: the inventory, Consul's member list, or
+// the topology's assumption.
 func (s meshState) findServers() []serverName {
 	var servers []serverName
 	if s.hasInventory() || len(s.Members.Value) == 0 {
@@ -195,7 +202,7 @@ func (s meshState) nodeOfMember(memberName string) string {
 }
 
 // currentMember returns the member that represents a node, or the zero value if the node is not in the mesh.
-// It prefers an alive member to the remains of an earlier setup.
+// If the node has several members, it prefers a live one to one that is left from an earlier setup.
 func (s meshState) currentMember(node string) gossipMember {
 	members := s.membersByNode[node]
 	if len(members) == 0 {
@@ -204,8 +211,9 @@ func (s meshState) currentMember(node string) gossipMember {
 	return slices.MinFunc(members, func(a, b gossipMember) int { return cmp.Compare(a.Status, b.Status) })
 }
 
-// serverAtAddress returns the server with the given Raft address. It tries the members before the topology, because
-// the mesh may use other addresses than the inventory. For an unknown address it returns the address itself.
+// serverAtAddress returns the server with the given Raft address. It searches Consul's member list before the
+// platform's topology, because the mesh may use other addresses than the inventory. For an unknown address it returns
+// the address itself.
 func (s meshState) serverAtAddress(address string) serverName {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

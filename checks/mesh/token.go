@@ -20,7 +20,8 @@ const (
 	passphrasePath    = "/var/lib/service-discover/password" //nolint:gosec // This is a path, not a password.
 	aclSecretFileName = "consul-acl-secret.json"
 	maxACLSecretBytes = 64 << 10
-	// uuidCharacters are the only characters allowed in a token. None of them can end an HTTP header.
+	// uuidCharacters are the only characters allowed in a token.
+	// This keeps a malformed token from breaking the HTTP header that carries it.
 	uuidCharacters = "0123456789abcdefABCDEF-"
 )
 
@@ -29,7 +30,8 @@ type tokenSource struct {
 	From string `json:"from,omitempty"`
 	// Err is the reason why no token was found.
 	Err checks.ProbeError `json:"unseen,omitzero"`
-	// OnlyOnServers is set if no token is configured and the node is not a mesh server, which would hold one.
+	// OnlyOnServers is set if no token was available because none is configured and only mesh servers store one, which
+	// this node is not.
 	OnlyOnServers bool `json:"elsewhere,omitempty"`
 }
 

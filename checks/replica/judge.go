@@ -8,12 +8,13 @@ import (
 	"carbonio-check/checks/carbonio"
 )
 
-// judge returns the findings of all replica checks except replica.promotable, which conclude adds.
+// judge returns the findings of all replica checks.
+// The exception is the check replica.promotable, whose findings the function conclude adds later.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 
-	// Without an inventory, only the list of brokers shows whether the platform is meant to replicate mailboxes.
-	// Both maps are keyed by the node that ran the probe.
+	// These maps record, for each probing node, whether mailbox replication is switched off and whether that is
+	// unknown. Without an inventory, only Carbonio's list of Kafka brokers shows whether replication is intended.
 	replicationOff := map[string]bool{}
 	intentUnknown := map[string]bool{}
 	for result := range brokersProbe.Results(observations) {
@@ -59,8 +60,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return findings, nil
 }
 
-// softenIfIntentUnknown turns a failure into an unknown finding if its node cannot tell whether the platform is meant
-// to replicate mailboxes. It returns any other finding unchanged.
+// softenIfIntentUnknown turns a failure into an unknown finding if the probing node cannot tell whether the platform is
+// meant to replicate mailboxes. It returns any other finding unchanged.
 func softenIfIntentUnknown(finding checks.Finding, basis checks.Basis, intentUnknown map[string]bool) checks.Finding {
 	if finding.Status != checks.Fail || !intentUnknown[finding.Vantage] {
 		return finding

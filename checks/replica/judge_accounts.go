@@ -12,7 +12,8 @@ import (
 
 type accountsResult = checks.ProbeResult[accountsParams, accountsData]
 
-// problemDescriptions holds the phrase for each problem that follows a number of replicas, as in "2 paused".
+// problemDescriptions maps each replication problem to the words that follow a count in a message, such as "paused" in
+// "2 paused".
 var problemDescriptions = map[replicaProblem]string{
 	problemSameMailstore:      "only on the account's own mailstore",
 	problemUnavailable:        "not available",
@@ -27,7 +28,8 @@ var problemDescriptions = map[replicaProblem]string{
 }
 
 // judgeAccounts returns a finding on whether another mailstore could serve each account with all of its changes.
-// A missing replica is only a warning, because the licence counts replicated accounts and some may be left out.
+// A missing replica is only a warning, because the licence limits the number of replicated accounts, so some accounts
+// may have no replica on purpose.
 func judgeAccounts(result accountsResult) checks.Finding {
 	mailstore := result.Target.Name
 	data, ok := result.Data()
@@ -79,8 +81,9 @@ func judgeAccounts(result accountsResult) checks.Finding {
 		WithRemedy(worstAccountsRemedy(result))
 }
 
-// worstAccountsRemedy returns the command that fixes the worst account, together with the other listed accounts that
-// have the same problem and destination. It returns nil if there is no such command.
+// worstAccountsRemedy returns the command that fixes the account with the most severe replication problem.
+// The command also covers the other recorded accounts with the same problem and destination mailstore.
+// It returns nil if no command fixes that problem.
 func worstAccountsRemedy(result accountsResult) checks.Remedy {
 	data, _ := result.Data()
 	if len(data.Worst) == 0 {
@@ -142,7 +145,8 @@ func judgeOrphans(result accountsResult) checks.Finding {
 			"every replica belongs to an account on %s, and is on a mailstore", mailstore)
 	}
 
-	// A replica on an unknown destination is a failure, because its account has fewer replicas than intended.
+	// An orphaned replica is normally a warning. It is a failure if its destination mailstore is unknown, because the
+	// account then has fewer replicas than intended.
 	newFinding := orphansCheck.Warn
 	if data.Problems[problemUnknownDestination] > 0 {
 		newFinding = orphansCheck.Fail

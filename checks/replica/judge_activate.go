@@ -2,7 +2,8 @@ package replica
 
 import "carbonio-check/checks"
 
-// judgeActivate returns a finding on whether activateReplica is scheduled, and one for each configuration file.
+// judgeActivate returns a finding on whether Carbonio's script activateReplica is scheduled, and one for each
+// configuration file.
 func judgeActivate(scope checks.Scope, result checks.LocalResult[activateData]) []checks.Finding {
 	script := result.Target.Name
 	if !result.Proof().IsComplete() {
@@ -23,7 +24,8 @@ func judgeActivate(scope checks.Scope, result checks.LocalResult[activateData]) 
 	return findings
 }
 
-// judgeActivateConfig returns a finding on whether a configuration file of activateReplica is usable and private.
+// judgeActivateConfig returns a finding on whether a configuration file of the script activateReplica is usable, and
+// hidden from other users.
 func judgeActivateConfig(scope checks.Scope, basis checks.Basis, config activateConfig) checks.Finding {
 	path := config.Path
 

@@ -13,17 +13,20 @@ import (
 
 type habeatResult = checks.LocalResult[habeatData]
 
-// maxHabeatRunInterval allows for a few missed runs, since habeat.timer starts habeat every five minutes.
+// maxHabeatRunInterval is the longest acceptable time since the failover tool habeat last ran.
+// It allows for a few missed runs, since habeat.timer starts habeat every five minutes.
 const maxHabeatRunInterval = 20 * time.Minute
 
-// grantNodeReadCommands let the token that habeat's requests get from the Consul agent read the member list.
+// grantNodeReadCommands give the Consul agent's default token permission to read the member list.
+// The failover tool habeat needs that, because its requests use this token.
 const grantNodeReadCommands = `consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
 token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
 token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
 consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
   consul acl token update -merge-policies -policy-name habeat -id $token     # with an older Consul`
 
-// judgeHabeat returns findings on habeat's timer, its last run, its lock files and the mailstore that it watches.
+// judgeHabeat returns findings on the failover tool habeat: its timer, its last run, its lock files and the mailstore
+// that it watches.
 func judgeHabeat(scope checks.Scope, result habeatResult) []checks.Finding {
 	habeat, ok := result.Data()
 	if !ok {
@@ -102,7 +105,8 @@ func formatAge(age time.Duration) checks.Amount {
 }
 
 // judgeHabeatLock returns a finding and true if a lock file is stale, or might be. habeat removes its lock files as
-// soon as the mailstore responds again. A stale one makes it mistake the next outage for a promotion in progress.
+// soon as the watched mailstore responds again.
+// A stale lock file makes habeat mistake the next outage for a promotion in progress.
 func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (checks.Finding, bool) {
 	age := result.At.Sub(lock.Since)
 	if habeat.AnswersPing == nil {
@@ -127,8 +131,8 @@ func (l habeatLock) removalCommand() string {
 	return fmt.Sprintf("[ ! -e %s ] || find %[1]s ! -newermt @%d -delete", l.Path, l.Since.Unix()+1)
 }
 
-// judgeWatchedMailstore returns a finding on whether habeat watches a real mailstore, and whether a single lost ping
-// would make it promote that mailstore's accounts.
+// judgeWatchedMailstore returns a finding on whether the failover tool habeat watches a real mailstore, and whether a
+// single lost ping would make habeat promote the replicas of that mailstore's accounts.
 func judgeWatchedMailstore(scope checks.Scope, result habeatResult, habeat habeatData) checks.Finding {
 	configPath, watched := result.Target.Name, habeat.Watched
 
@@ -168,8 +172,8 @@ func isFullMailstoreName(scope checks.Scope, name string) bool {
 	return platform.IsValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
 }
 
-// judgeInvalidWatchedName returns the failure for a watched name that is not a mailstore's full name.
-// If it is a mailstore's short name, the remedy corrects it.
+// judgeInvalidWatchedName returns the failure for a habeat configuration whose watched host is not a mailstore's full
+// name. If the host is a mailstore's short name, the remedy replaces it with the full name.
 func judgeInvalidWatchedName(scope checks.Scope, result habeatResult, watched string) checks.Finding {
 	configPath := result.Target.Name
 	finding := habeatCheck.Fail(result, configPath,
@@ -190,8 +194,8 @@ func judgeInvalidWatchedName(scope checks.Scope, result habeatResult, watched st
 		WithRemedy(checks.RunHere(command), watched, fullName, configPath)
 }
 
-// judgeHiddenMailstore returns the failure for a mailstore that is alive, but that Consul does not show to habeat as
-// alive. One lost ping would then trigger a promotion.
+// judgeHiddenMailstore returns the failure for a mailstore that is running but is not listed as alive in the Consul
+// reply that the failover tool habeat gets. One lost ping would then trigger a promotion.
 func judgeHiddenMailstore(result habeatResult, habeat habeatData) checks.Finding {
 	reply := checks.Textf("%d members without %s", habeat.Member.Listed, habeat.Watched)
 	if habeat.Member.Status != 0 {

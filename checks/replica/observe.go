@@ -15,7 +15,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A licence lists mailbox replication as an add-on if it is new, as a feature, or as a module if it is old.
+// These are the three names under which a licence may list mailbox replication: as an add-on (new licences), as a
+// feature, or as a module (old licences).
 const (
 	licenceAddonName   = "replica_addon"
 	licenceFeatureName = "ha_basic"
@@ -24,7 +25,7 @@ const (
 
 const (
 	maxBrokers = 32
-	// brokerDialTimeout is ample for one connection within the platform.
+	// brokerDialTimeout limits the test connection to a Kafka broker. It is ample within the platform's network.
 	brokerDialTimeout = 5 * time.Second
 )
 
@@ -131,7 +132,7 @@ type configuredBroker struct {
 	// Address is the broker as it is configured, such as "svc1.example.com:9092".
 	Address string       `json:"address"`
 	Contact peer.Contact `json:"contact"`
-	// DialError is set if the connection failed for a reason that says nothing about the broker.
+	// DialError is set if the connection failed for a reason that does not show whether the broker is up.
 	DialError string `json:"unseen,omitempty"`
 }
 

@@ -22,9 +22,10 @@ type replicaProblem string
 const (
 	// problemSameMailstore means that the only replica is on the account's own mailstore.
 	problemSameMailstore replicaProblem = "on-itself"
-	// problemUnavailable means that the destination neither offers the replica nor receives changes for it.
+	// problemUnavailable means that the destination mailstore reports the replica as unavailable, and the replica
+	// receives no changes.
 	problemUnavailable replicaProblem = "unavailable"
-	// problemNoKafka means that the destination cannot connect to Kafka.
+	// problemNoKafka means that the replica's destination mailstore cannot connect to Kafka.
 	problemNoKafka replicaProblem = "cut-off"
 	// problemPaused means that an administrator has paused the replication.
 	problemPaused replicaProblem = "paused"
@@ -61,7 +62,8 @@ type accountsData struct {
 	Replicated int                    `json:"replicated"`
 	Problems   map[replicaProblem]int `json:"troubles,omitempty"`
 	Worst      []problemAccount       `json:"worst,omitempty"`
-	// LDAPError is the error from listing the accounts in LDAP. If it is set, accounts without a replica are unknown.
+	// LDAPError is the error from listing the accounts in LDAP.
+	// If it is set, the probe could not find out which accounts lack a replica.
 	LDAPError string `json:"unlisted,omitempty"`
 }
 
@@ -77,10 +79,10 @@ type problemAccount struct {
 	position replicaPosition
 }
 
-// replicaPosition is how far a replica has got. It changes whenever the replica receives anything.
+// replicaPosition records the progress of a replica. It changes whenever the replica receives any data.
 type replicaPosition struct{ sequence, item lenientInt }
 
-// accountStatus is one account in the output of getAccountStatus.
+// accountStatus is one account in the output of Carbonio's command getAccountStatus.
 type accountStatus struct {
 	Name     string          `json:"accountName"`
 	ID       string          `json:"accountId"`
@@ -89,7 +91,7 @@ type accountStatus struct {
 	Replicas []replicaStatus `json:"replicas"`
 }
 
-// replicaStatus is one replica in the output of getAccountStatus.
+// replicaStatus is one replica in the output of Carbonio's command getAccountStatus.
 type replicaStatus struct {
 	Destination string       `json:"destination"`
 	Available   *lenientBool `json:"available"`
@@ -107,7 +109,7 @@ func (r replicaStatus) position() replicaPosition {
 // a summary.
 func observeAccounts(ctx context.Context, host checks.Host, target checks.Target[accountsParams]) (accountsData, error) {
 	mailstore, params := target.Name, target.Ask
-	if !platform.IsValidFQDN(mailstore) { // The name becomes a part of an LDAP filter.
+	if !platform.IsValidFQDN(mailstore) { // Validate the name, because it becomes a part of an LDAP filter.
 		return accountsData{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateDetail(mailstore))
 	}
 
@@ -139,7 +141,7 @@ func observeAccounts(ctx context.Context, host checks.Host, target checks.Target
 		}
 	}
 
-	// Without the second query, a replica that is catching up would be reported as broken.
+	// Query the lagging replicas a second time. Otherwise a replica that is catching up would be reported as broken.
 	if err := data.detectCatchingUp(ctx, host, params.Command); err != nil {
 		return accountsData{}, err
 	}
@@ -157,8 +159,8 @@ func listMailstoreAccounts(
 	return accounts, exempt, errors.Join(accountsErr, exemptErr)
 }
 
-// fetchAccountStatuses runs getAccountStatus with a selector, "mailHost" or "accounts", and returns the accounts.
-// If it returns no error, Available is set on every replica.
+// fetchAccountStatuses runs Carbonio's command getAccountStatus with a selector, "mailHost" or "accounts", and returns
+// the accounts. If it returns no error, the field Available of every replica is non-nil.
 func fetchAccountStatuses(
 	ctx context.Context, host checks.Host, subcommand, selector, value string,
 ) ([]accountStatus, error) {
@@ -209,8 +211,9 @@ func (p accountsParams) classifyAccount(mailstore string, status accountStatus, 
 	return account
 }
 
-// classifyReplica returns the problem of one replica, or "" if it has none. earlier holds the account's preceding
-// replicas. The order of the cases matters, because each problem can cause the ones after it.
+// classifyReplica returns the problem of one replica, or "" if it has none.
+// The argument earlier holds the replicas that Carbonio lists before this one for the same account.
+// The order of the cases matters, because each problem can cause the ones after it.
 func (p accountsParams) classifyReplica(
 	account accountStatus, replica replicaStatus, earlier []replicaStatus,
 ) replicaProblem {
@@ -233,8 +236,8 @@ func (p accountsParams) classifyReplica(
 	return ""
 }
 
-// lagOf returns the number of changes that a replica is behind the account. It returns 0 while either mailstore is
-// down, because Carbonio then reports that mailstore's sequence number as 0.
+// lagOf returns the number of changes that a replica is behind the account. It returns 0 while the account's or the
+// replica's mailstore is down, because Carbonio then reports that mailstore's sequence number as 0.
 func (a accountStatus) lagOf(replica replicaStatus) int64 {
 	if replica.Sequence <= 0 {
 		return 0
@@ -261,7 +264,8 @@ func (d *accountsData) countAccount(account problemAccount) {
 	d.recordProblem(account)
 }
 
-// recordProblem counts the account's problem, if it has one, and keeps the account if it is among the worst.
+// recordProblem counts the account's problem, if it has one, and keeps the account in the list of examples if its
+// problem is among the most severe.
 func (d *accountsData) recordProblem(account problemAccount) {
 	if account.Problem == "" {
 		return
@@ -286,9 +290,10 @@ func compareWorstFirst(a, b problemAccount) int {
 // accountIDPattern matches a UUID. Only such an ID is copied from Carbonio's output to a command line.
 var accountIDPattern = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
-// detectCatchingUp queries the worst stalled or unavailable replicas again, to see whether they are advancing. A new
-// replica is unavailable until it is complete. No pause is needed, because the command itself takes seconds.
-// If all the sampled replicas with a problem have advanced, every account with that problem counts as catching up.
+// detectCatchingUp queries a sample of the stalled or unavailable replicas again, to see whether they are advancing.
+// Unavailable replicas are included because a new replica is unavailable until it is complete.
+// No pause is needed before the query, because the command itself takes seconds.
+// If all sampled replicas with one problem have advanced, every account with that problem counts as catching up.
 func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, subcommand string) error {
 	stuckByID := map[string]problemAccount{}
 	var ids []string
@@ -326,7 +331,8 @@ func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, s
 	return nil
 }
 
-// hasAdvancedIn reports whether a later status shows the account's troubled replica at a new position.
+// hasAdvancedIn reports whether the replica that has the problem has made progress, according to a later status of the
+// account.
 func (a problemAccount) hasAdvancedIn(later accountStatus) bool {
 	return slices.ContainsFunc(later.Replicas, func(replica replicaStatus) bool {
 		return replica.Destination == a.Destination && replica.position() != a.position

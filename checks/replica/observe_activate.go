@@ -13,8 +13,8 @@ import (
 
 const (
 	activateScriptPath = "/usr/local/sbin/activateReplica.pl"
-	// defaultActivateConfigPath is where the Carbonio manual puts the script's configuration. The job that runs the
-	// script may name any other path.
+	// defaultActivateConfigPath is where the Carbonio manual puts the configuration of the script activateReplica.
+	// The job that runs the script may name any other path.
 	defaultActivateConfigPath = "/usr/local/sbin/activateReplica.yml"
 )
 
@@ -43,12 +43,13 @@ type activateConfig struct {
 	// WorldReadable is set if every user can read the file, and with it the passwords.
 	WorldReadable bool   `json:"public,omitempty"`
 	ReadError     string `json:"unread,omitempty"`
-	// Denied is set if the probe may not read the file. The script still can, because it runs as root.
+	// Denied is set if the probe lacks permission to read the file.
+	// The script activateReplica can still read it, because the script runs as root.
 	Denied bool `json:"denied,omitempty"`
 }
 
 // observeActivate returns whether a job runs activateReplica, and the configuration files that the jobs name.
-// If no job does, it reads the default configuration file.
+// If there is no such job, it reads the default configuration file.
 func observeActivate(_ context.Context, host checks.Host, _ plainTarget) (activateData, error) {
 	var data activateData
 	alreadyRead := map[string]bool{}

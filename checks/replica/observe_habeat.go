@@ -25,12 +25,12 @@ const (
 	habeatLogPath   = "/var/log/habeat.log"
 	// habeatSampleToken is the Consul token in config/habeat.yml, the sample file that habeat ships with.
 	habeatSampleToken = "4546546-7725-ff01-07e1-b55a4b90620a" //nolint:gosec // The sample token is public.
-	// promotingRole is the only role in which habeat promotes replicas.
+	// promotingRole is the only value of habeat's role setting with which habeat promotes replicas.
 	promotingRole = "appserver"
-	// consulProvider is the setting that makes habeat confirm a lost ping with Consul.
+	// consulProvider is the provider name that makes the failover tool habeat consult Consul when a ping is lost.
 	consulProvider = "consul"
 
-	// maxLogTailBytes covers a few hundred runs of habeat.
+	// maxLogTailBytes limits how much of the end of habeat's log is read. It covers a few hundred runs.
 	maxLogTailBytes    = 64 << 10
 	maxMemberListBytes = 4 << 20
 )
@@ -43,7 +43,8 @@ type habeatData struct {
 	Side string `json:"self"`
 	// Watched is the name of the mailstore that habeat pings.
 	Watched string `json:"watched,omitempty"`
-	// Provider is the system with which habeat confirms a lost ping, such as "consul".
+	// Provider is the system, such as "consul", that habeat consults after a lost ping to confirm that the mailstore is
+	// down.
 	Provider string `json:"witness,omitempty"`
 	// Address is the IP address of the watched mailstore.
 	Address        string       `json:"address,omitempty"`
@@ -58,7 +59,7 @@ type habeatData struct {
 	Member      meshMembership `json:"member,omitzero"`
 }
 
-// habeatLock is a file in which habeat remembers a step that it has already taken.
+// habeatLock is a file in which the failover tool habeat records a failover step that it has already taken.
 type habeatLock struct {
 	Path  string    `json:"path"`
 	Since time.Time `json:"since"`
@@ -149,7 +150,8 @@ func readHabeatConfig(host checks.Host, path string) (habeatConfig, error) {
 	return config, nil
 }
 
-// findHabeatLocks returns the lock files that exist. habeat appends its role to two of the three configured names.
+// findHabeatLocks returns those of habeat's three configured lock files that exist.
+// For two of them, habeat appends its configured role to the file name.
 func findHabeatLocks(host checks.Host, config habeatConfig) ([]habeatLock, error) {
 	roleSuffix := "-" + config.value("local", "role")
 	paths := []string{
@@ -224,8 +226,8 @@ func readLogTail(host checks.Host, path string) (string, time.Time, error) {
 }
 
 // queryMeshMembership looks up the watched mailstore in Consul's member list, exactly as habeat does after a lost ping
-// (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. It never sends the token in its
-// configuration, so a placeholder token is not a fault by itself.
+// (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. habeat never sends the Consul
+// token from its configuration file, so a placeholder there is not a fault by itself.
 func queryMeshMembership(ctx context.Context, host checks.Host, agentAddress, watched string) meshMembership {
 	client := peer.NewHTTPClient(host.Network, maxMemberListBytes, 0)
 	defer client.Close()

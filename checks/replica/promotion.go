@@ -12,8 +12,8 @@ import (
 // clustersNeededForPromotion names the clustered services without which no replica can be promoted.
 var clustersNeededForPromotion = []string{"Kafka", "PostgreSQL", "directory", "directory writes", "mesh"}
 
-// conclude returns a finding for each mailstore whose accounts were probed, on whether their replicas could be
-// promoted now. It uses the findings and clusters that all modules reported from the same node.
+// conclude returns a finding for each probed mailstore on whether the replicas of its accounts could be promoted now.
+// It derives that from the findings and cluster states that all modules reported from the same probing node.
 func conclude(_ checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	var conclusions []checks.Finding
 	for _, finding := range findings {
@@ -25,7 +25,7 @@ func conclude(_ checks.Scope, findings []checks.Finding, clusters []checks.Clust
 }
 
 // judgePromotion returns a finding on whether the replicas could be promoted if one mailstore were lost.
-// accounts is the finding of replica.accounts for that mailstore.
+// The argument accounts is the finding of the check replica.accounts for that mailstore.
 func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters []checks.Cluster) checks.Finding {
 	mailstore := accounts.Target
 	basis := checks.Inferred(accounts.Vantage)
@@ -60,8 +60,8 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 		WithEvidence("works", "%s", strings.Join(working, "\n"))
 }
 
-// classifyNeededClusters returns the services in clustersNeededForPromotion by their state, as seen from the given
-// node or from the platform as a whole.
+// classifyNeededClusters sorts the clustered services that a promotion needs into working, stopped and unknown.
+// It uses the cluster states that the probing node (vantage) reported, and those that hold for the whole platform.
 func classifyNeededClusters(clusters []checks.Cluster, vantage string) (working, stopped, unknown []string) {
 	for _, candidate := range clusters {
 		isVisible := candidate.Vantage == vantage || candidate.Vantage == ""
@@ -81,9 +81,10 @@ func classifyNeededClusters(clusters []checks.Cluster, vantage string) (working,
 	return working, stopped, unknown
 }
 
-// promotionPrerequisites returns the findings from the same node that a promotion depends on: the licence, the object
-// storage, the accounts and the local replication service. That service does not count on the mailstore that would
-// be lost. The services of other mailstores show in whether their replicas are available.
+// promotionPrerequisites returns the findings that a promotion depends on: those on the licence, the object storage,
+// the accounts and the replication service, all from the node that probed the accounts.
+// It omits the replication service of the mailstore that would be lost.
+// The services of other mailstores need no finding here, because their replicas are unavailable if they are down.
 func promotionPrerequisites(accounts checks.Finding, findings []checks.Finding) []checks.Finding {
 	return xslices.Filter(findings, func(finding checks.Finding) bool {
 		isSurvivingService := finding.Check == serviceCheck && finding.Target != accounts.Target

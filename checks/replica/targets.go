@@ -12,15 +12,16 @@ import (
 
 type plainTarget = checks.Target[checks.NoParams]
 
-// mayReplicate reports whether the platform has Kafka and at least two mailstores. Without an inventory that is
-// unknown, so it returns true and leaves the decision to Carbonio's own configuration.
+// mayReplicate reports whether the platform has Kafka and at least two mailstores.
+// Without an inventory it returns true, and Carbonio's own configuration later shows whether replication is set up.
 func mayReplicate(scope checks.Scope) bool {
 	topology := scope.Topology
 	return topology.Inventory == nil ||
 		len(topology.NodesWith(platform.ComponentMailstore)) > 1 && len(topology.NodesWith(platform.ComponentKafka)) > 0
 }
 
-// platformWideTarget returns a Targets function for a thing that all mailstores share, such as the licence.
+// platformWideTarget returns a function that lists a probe's only target, for something that all mailstores share, such
+// as the licence.
 func platformWideTarget(name string) func(checks.Scope, checks.Host) ([]plainTarget, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]plainTarget, error) {
 		if !mayReplicate(scope) {
@@ -43,7 +44,7 @@ type serviceParams struct {
 	Command string `json:"command"`
 }
 
-// serviceTargets returns the local node, unless the platform cannot replicate mailboxes.
+// serviceTargets returns the local node as the only target if the platform may replicate mailboxes.
 func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serviceParams], error) {
 	if !mayReplicate(scope) {
 		return nil, nil
@@ -64,10 +65,11 @@ type accountsParams struct {
 	Mailstores []string `json:"mailstores,omitempty"`
 }
 
-// accountTargets returns the local mailstore, or the mailstore named by --of, which may be down.
+// accountTargets returns the mailstore whose accounts are probed: the local one, or the one named by the flag --of,
+// which may be down.
 //
-// Each mailstore probes only its own accounts. getAccountStatus could list the whole platform from each of them, but
-// every mailstore would then pay for a JVM that loads all accounts.
+// Each mailstore probes only its own accounts. Carbonio's command getAccountStatus could list those of the whole
+// platform, but every mailstore would then start a JVM that loads all accounts.
 func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accountsParams], error) {
 	if !mayReplicate(scope) {
 		return nil, nil

@@ -11,8 +11,8 @@ import (
 // janusSettingPattern matches a setting in libconfig syntax whose value is a string or a word. It ignores lists.
 var janusSettingPattern = regexp.MustCompile(`(?m)^[\t ]*(\w+)[\t ]*[=:][\t ]*(?:"([^"\n]*)"|([\w.-]+))`)
 
-// janusPerNodeSettings are expected to differ between video servers. The video module checks nat_1_1_mapping and
-// rtp_port_range, and the others name the server or its interfaces.
+// janusPerNodeSettings are the Janus settings that are expected to differ between video servers. Package video checks
+// nat_1_1_mapping and rtp_port_range. The other settings name the server or its interfaces.
 var janusPerNodeSettings = []string{"nat_1_1_mapping", "rtp_port_range", "server_name", "interface", "ice_enforce_list"}
 
 // readJanusSettings returns the settings in the main configuration file of the video server.

@@ -18,9 +18,11 @@ import (
 const (
 	// maxNginxFiles limits how many included files are read. A proxy has about thirty.
 	maxNginxFiles = 200
-	// maxNginxFileBytes is large because every domain adds 30 KB to the generated files.
+	// maxNginxFileBytes limits the size of one nginx configuration file.
+	// The limit is high because every mail domain adds 30 KB to the generated files.
 	maxNginxFileBytes = 128 << 20
-	// carbonioConfigDir holds the files that Carbonio generates. Includes outside it are not followed.
+	// carbonioConfigDir holds the files that Carbonio generates. nginx includes outside this directory are not
+	// followed.
 	carbonioConfigDir = "/opt/zextras/conf/"
 )
 

@@ -10,7 +10,8 @@ import (
 	"carbonio-check/checks/carbonio"
 )
 
-// postfixPerNodeSettings name the node or select one of its addresses, so they are expected to differ between MTAs.
+// postfixPerNodeSettings are the Postfix settings that are expected to differ between MTAs, because they name the node
+// or select one of its addresses.
 var postfixPerNodeSettings = []string{
 	"myhostname", "smtp_helo_name", "smtpd_banner",
 	"inet_interfaces", "proxy_interfaces", "smtp_bind_address", "smtp_bind_address6",
@@ -40,7 +41,7 @@ func readPostfixSettings(ctx context.Context, host checks.Host) (settingCounts, 
 			continue
 		}
 
-		// The order of mynetworks matters only if it contains an exclusion.
+		// The order of the entries in mynetworks matters only if one of them is an exclusion, which starts with "!".
 		if name == "mynetworks" && !strings.Contains(value, "!") {
 			settings.add(name, 1, strings.Fields(value)...)
 		} else {

@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// meshDefinitionsDir is where Carbonio's packages install the services that the Consul agent registers.
+	// meshDefinitionsDir is where Carbonio's packages install the definitions of their Consul services.
 	meshDefinitionsDir = "etc/zextras/service-discover"
-	// maxDefinitionFiles limits how many files are read. A single-server installation has about thirty.
+	// maxDefinitionFiles limits how many Consul service definition files are read.
+	// A single-server installation has about thirty.
 	maxDefinitionFiles = 200
 	// maxHCLDepth limits the nesting depth that the HCL parser considers, so that deep nesting costs no time.
 	maxHCLDepth = 8
@@ -52,7 +53,7 @@ func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
 			return nil, err
 		}
 
-		// A full disk can leave the file empty. Its name still shows which service should exist.
+		// A full disk can leave a definition file empty. The file's name still shows which service should exist.
 		if strings.TrimSpace(content) == "" && checks.IsShellSafe(name) {
 			definitions = append(definitions, meshServiceDefinition{Name: name})
 		} else {
@@ -80,7 +81,7 @@ func parseDefinitions(content string) []meshServiceDefinition {
 	for _, token := range hclTokenPattern.FindAllString(content, -1) {
 		switch {
 		case token[0] == '#' || strings.HasPrefix(token, "//") || strings.HasPrefix(token, "/*"):
-			// Comments are skipped.
+			// The token is an HCL comment, which is skipped.
 		case token == "=":
 			expectValue = true
 
@@ -151,8 +152,8 @@ func (n hclNesting) isServiceBlock() bool {
 	return len(blocks) == 1 && (blocks[0] == "service" || blocks[0] == "services")
 }
 
-// pathInService returns the open blocks below the top-level one, such as "check" or "connect".
-// It returns "" directly inside a top-level block, and "outside" if no block is open.
+// pathInService returns the path of the open HCL blocks inside a service's top-level block, such as "check" or
+// "connect". It returns "" directly inside a top-level block, and "outside" if no block is open.
 func (n hclNesting) pathInService() string {
 	blocks := n.blockNames()
 	if len(blocks) == 0 {

@@ -15,7 +15,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// descriptorWarnPercent is the usage of file descriptors at which the next burst of clients may exhaust them.
+// descriptorWarnPercent is the percentage of its open-file limit at which a daemon gets a warning, because the next
+// burst of clients may exhaust its file descriptors.
 const descriptorWarnPercent = 80
 
 // daemonProcessNames are the kernel's names for the Carbonio processes that hold a connection for each client.

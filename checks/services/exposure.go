@@ -17,7 +17,8 @@ import (
 // carrierNATNetwork is the shared address space of RFC 6598, which the Internet does not route.
 var carrierNATNetwork = netip.MustParsePrefix("100.64.0.0/10")
 
-// clientFacingPorts are the ports that the Requirements in the Carbonio manual open to the Internet, and SSH.
+// clientFacingPorts are the ports that may be open to the Internet: SSH, and those that the Carbonio manual lists under
+// "Requirements".
 var clientFacingPorts = []int{22, 25, 80, 110, 143, 443, 465, 587, 993, 995, 5222, 8636}
 
 // exposureData holds the public addresses of a node, and the ports that listen on them.
@@ -63,7 +64,8 @@ func observeExposure(ctx context.Context, host checks.Host, _ nodeTarget) (expos
 		}
 	}
 
-	// Process names sort in reverse, so that of two duplicates the one with a known process is kept.
+	// Sort by port, protocol and descending process name.
+	// If a port is listed twice, the entry with a process name then comes first and survives the removal of duplicates.
 	slices.SortStableFunc(data.Ports, func(a, b exposedPort) int {
 		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol), cmp.Compare(b.Process, a.Process))
 	})

@@ -8,7 +8,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// On Ubuntu 22.04 and RHEL 8, an init script runs zmcontrol at boot. The source is the PKGBUILD of carbonio-core.
+// These constants locate zmcontrol and the init script that runs it at boot on Ubuntu 22.04 and RHEL 8.
+// They are taken from the PKGBUILD of carbonio-core.
 const (
 	zmcontrolPath  = "/opt/zextras/bin/zmcontrol"
 	initScriptPath = "/etc/init.d/carbonio"

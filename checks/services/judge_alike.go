@@ -23,7 +23,8 @@ const (
 
 type configurationResult = checks.ProbeResult[platform.Component, configDigests]
 
-// judgeConfigurations returns a finding for each redundant role on whether its nodes are configured alike.
+// judgeConfigurations returns a finding for each component that runs on several nodes, such as the MTA, on whether
+// those nodes are configured alike.
 func judgeConfigurations(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 	for _, role := range redundantRoles {
@@ -43,7 +44,7 @@ func judgeConfigurations(scope checks.Scope, observations checks.Observations) [
 
 func (r redundantRole) findingTarget() string { return "all " + r.pluralName }
 
-// judgeNodes returns the finding on the configurations of the role's nodes.
+// judgeNodes returns the finding on whether the nodes that run this component are configured alike.
 func (r redundantRole) judgeNodes(scope checks.Scope, results []configurationResult) checks.Finding {
 	target := r.findingTarget()
 	basis := checks.Combine(results...).PlatformWide()
@@ -76,8 +77,8 @@ func (r redundantRole) judgeNodes(scope checks.Scope, results []configurationRes
 	return alikeCheck.Pass(basis, target, "the %d %s have the same configuration", len(complete), r.pluralName)
 }
 
-// judgeUnprobedNodes returns an unknown finding and true if the configuration of any node of the role is missing.
-// It ignores nodes that are still joining the platform, because they have no configuration yet.
+// judgeUnprobedNodes returns an unknown finding and true if the configuration of any of the component's nodes is
+// missing. It ignores nodes that are still joining the platform, because they have no configuration yet.
 func (r redundantRole) judgeUnprobedNodes(scope checks.Scope, results []configurationResult) (checks.Finding, bool) {
 	var names, reasons []string
 	var causes []checks.FindingRef
@@ -147,7 +148,8 @@ func (r redundantRole) judgeDifferences(results []configurationResult, differenc
 		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers), nodes...)
 }
 
-// reconfigureRemedy returns commands that show how two nodes differ, and then fix the configuration on nodesToFix.
+// reconfigureRemedy returns commands that show how the node outlier differs from the node reference, and then fix the
+// configuration on nodesToFix.
 func (r redundantRole) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
 	var remedy checks.Remedy
 	for i, node := range nodesToFix {
@@ -160,17 +162,17 @@ func (r redundantRole) reconfigureRemedy(reference, outlier string, nodesToFix [
 	return remedy
 }
 
-// settingDifference is a setting whose value is not the same on all nodes of a role.
+// settingDifference is a setting whose value is not the same on all nodes of one component.
 type settingDifference struct {
 	name string
-	// groups has an entry for each value, with the most common value first.
+	// groups holds the nodes that share each value of the setting, with the most common value first.
 	groups []valueGroup
 }
 
 // valueGroup is the set of nodes on which a setting has one particular value.
 type valueGroup struct {
 	digest string
-	// value is empty if the value may not be displayed.
+	// value is the setting's value on these nodes. It is empty if the value may not be displayed.
 	value string
 	nodes []string
 }
@@ -187,8 +189,9 @@ func findDifferences(results []configurationResult) []settingDifference {
 
 	var differences []settingDifference
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		// A value that is each node's own name agrees only in its neutral digest. A list of all nodes agrees only
-		// in its exact digest. So the grouping with fewer groups is used.
+		// Group the nodes twice: by the hash of the exact value, and by the hash with the node's own name masked.
+		// A value that names each node itself matches only when masked, and a list of all nodes matches only unmasked.
+		// The grouping with fewer distinct values is used.
 		groups := groupNodesByValue(results, name, func(s settingDigest) string { return s.Digest })
 		neutral := groupNodesByValue(results, name, func(s settingDigest) string { return cmp.Or(s.Neutral, s.Digest) })
 		if len(neutral) < len(groups) {
@@ -243,8 +246,8 @@ func (d settingDifference) formatMajorityValue() string {
 	return d.name + ": " + value
 }
 
-// formatValue returns the value of the i-th group, or a placeholder if the value is hidden or looks the same as
-// another group's. Two groups look the same if they differ only in how often the value is set.
+// formatValue returns the setting's i-th distinct value for a message. It returns a placeholder if the value is hidden
+// or would print the same as another value, as happens if nodes differ only in how often they set it.
 func (d settingDifference) formatValue(i int) string {
 	value := d.groups[i].value
 	lookalikes := xslices.Filter(d.groups, func(group valueGroup) bool { return group.value == value })

@@ -72,15 +72,17 @@ func enableUnitsRemedy(node string, units []string) checks.Remedy {
 }
 
 // startsAtBoot reports whether systemd starts the unit at boot. "systemctl is-enabled" cannot tell, because Carbonio's
-// targets pull their services in through links in the packages, and systemd calls such a service disabled. So this
-// follows WantedBy and RequiredBy up to a target of the operating system.
+// targets pull their services in through links in the packages, and systemd calls such a service disabled.
+// This method therefore follows WantedBy and RequiredBy up to a target of the operating system.
 func (d unitsData) startsAtBoot(name string) bool { return d.leadsToSystemTarget(name, len(d.Units)) }
 
 // leadsToSystemTarget reports whether a chain of at most maxSteps unmasked units leads from name to a system target.
 func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
 	unit, isCarbonioUnit := d.findUnit(name)
 	if !isCarbonioUnit {
-		return strings.HasSuffix(name, ".target") // Examples are multi-user.target and timers.target.
+		// The unit belongs to the operating system.
+		// Its targets, such as multi-user.target and timers.target, start at boot.
+		return strings.HasSuffix(name, ".target")
 	}
 	if maxSteps <= 0 || unit.Load == "masked" {
 		return false
@@ -92,9 +94,10 @@ func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
 }
 
 // findUnitToEnable returns the unit to enable so that the named unit starts at boot: the topmost Carbonio unit that
-// wants it, or else the unit itself. It stops at a mail target, because zmcontrol tests whether those are enabled.
+// wants it, or else the unit itself.
+// The search stops at a systemd target of the mail services, because zmcontrol tests whether those targets are enabled.
 func (d unitsData) findUnitToEnable(name string) string {
-	// The number of steps is limited, because units may want each other in a cycle.
+	// Take at most one step for each unit, because systemd units may want each other in a cycle.
 	for range d.Units {
 		if slices.Contains(mailTargetUnits, name) {
 			break

@@ -16,7 +16,8 @@ import (
 
 type healthResult = checks.ProbeResult[healthEndpoint, healthReply]
 
-// unitsByDependencyName maps the names that Chats and the mailbox give their dependencies to systemd units.
+// unitsByDependencyName maps the name of a dependency, as the health replies of Chats and the mailbox spell it, to its
+// systemd unit.
 var unitsByDependencyName = map[string]string{
 	"MariaDb":                "carbonio-appserver-db",
 	"xmpp_server":            "carbonio-message-dispatcher",
@@ -28,7 +29,8 @@ var unitsByDependencyName = map[string]string{
 	"videoserver_service":    "carbonio-videoserver",
 }
 
-// optionalComponentsByDependency maps a dependency to its component, if a platform may be planned without it.
+// optionalComponentsByDependency maps the name of a dependency to the Carbonio component that provides it.
+// It lists only components that a platform may be installed without.
 var optionalComponentsByDependency = map[string]platform.Component{
 	"previewer_service":       platform.ComponentPreview,
 	"carbonio-preview":        platform.ComponentPreview,
@@ -86,7 +88,7 @@ func (nodes nodeStates) judgeHealth(scope checks.Scope, result healthResult) che
 			WithRemedy(checks.RunHere(command).Repeatable(), url)
 
 	case reply.Status == http.StatusTooManyRequests:
-		// carbonio-preview uses status 429 to report that it works with a dependency missing.
+		// carbonio-preview uses HTTP status 429 to report that it works with a dependency missing.
 		return healthCheck.Warn(result, target, "%s on %s works, but reports that something is missing", service, node).
 			Got("%s", status).
 			Want("HTTP 200").

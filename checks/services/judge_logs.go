@@ -7,7 +7,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeLog returns a warning for each known signature in a log, or a pass if there is none.
+// judgeLog returns a warning for each known fault message that was found in a log, or a pass if there is none.
 func judgeLog(result checks.ProbeResult[logSource, []signatureMatch]) []checks.Finding {
 	logName, node := result.Target.Name, result.Vantage
 	target := checks.ServiceTarget(logName, node)

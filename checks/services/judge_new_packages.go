@@ -38,8 +38,9 @@ func judgeNewPackages(scope checks.Scope, results []packagesResult) []checks.Fin
 	return findings
 }
 
-// nodesLackingPackage returns the results of the nodes that should get the package. If the platform needs only one
-// copy, it returns the first such node, and only if every node that might have the package was probed.
+// nodesLackingPackage returns the probe results of the nodes on which the required package should be installed but is
+// not. If the platform needs only one copy, it returns only the first such node. In that case it returns nothing unless
+// every node that might have the package was probed.
 func nodesLackingPackage(scope checks.Scope, results []packagesResult, required platform.AddedPackage) []packagesResult {
 	isDeployed := func(component platform.Component) bool { return len(scope.Topology.NodesWith(component)) > 0 }
 	i := slices.IndexFunc(required.On, isDeployed)

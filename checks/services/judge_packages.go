@@ -14,7 +14,8 @@ import (
 
 type packagesResult = checks.LocalResult[packagesData]
 
-// relocatedComponents are the components whose packages the playbooks install on other nodes than the component's.
+// relocatedComponents are the components whose packages the Ansible playbooks do not install on the nodes that the
+// inventory lists for the component, but on other nodes.
 var relocatedComponents = []platform.Component{
 	platform.ComponentDatabase,
 	platform.ComponentDBConnector,
@@ -74,7 +75,8 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 			continue
 		}
 
-		// An LDAP replica has the same package as an LDAP master, so both are judged here.
+		// An LDAP replica has the same package as an LDAP master, so the message for that package names both inventory
+		// groups.
 		groups := "[" + string(component) + "]"
 		if component == platform.ComponentDirectory {
 			groups += " or [" + string(platform.ComponentDirectoryReplica) + "]"
@@ -131,7 +133,8 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		return packagesCheck.Pass(basis, allNodesTarget, "each package of Carbonio has the same version on all nodes")
 	}
 
-	// The message names the package with the largest majority, because it shows best which nodes deviate.
+	// Use as the example the package whose most common version is on the most nodes, because that package shows best
+	// which nodes deviate.
 	example := slices.MaxFunc(mixed, func(a, b packageVersions) int {
 		return cmp.Compare(len(a.versions[0].nodes), len(b.versions[0].nodes))
 	})
@@ -166,7 +169,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 // apart, because the name of the distribution is a part of each package version.
 type packageVersions struct {
 	name, system string
-	// versions has the most common version first.
+	// versions holds the nodes that have each version, with the most common version first.
 	versions []versionGroup
 }
 

@@ -9,7 +9,8 @@ import (
 )
 
 // judgePlatform returns a finding on whether the mail services are managed by the right tool, systemd or zmcontrol.
-// Carbonio's scripts leave the services to systemd as soon as one mail target is enabled (Systemd.pm).
+// Carbonio's scripts leave the services to systemd as soon as one of the mail services' systemd targets is enabled (see
+// Carbonio's Systemd.pm).
 func (n *nodeState) judgePlatform() checks.Finding {
 	data, ok := n.units.Data()
 	if !ok {

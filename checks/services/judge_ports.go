@@ -32,8 +32,8 @@ func (nodes nodeStates) judgePorts(scope checks.Scope, observations checks.Obser
 	return findings
 }
 
-// excuseDisabledPort turns the failure for a closed port into a skip if LDAP disables that port, or into unknown if
-// the port could be disabled but LDAP was not read. It returns any other finding unchanged.
+// excuseDisabledPort turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a
+// setting may exist but LDAP was not read, the finding becomes unknown. Any other finding is returned unchanged.
 func excuseDisabledPort(finding checks.Finding, result portResult, ldapResult disabledPortsResult) checks.Finding {
 	contact, _ := result.Data()
 	if finding.Status != checks.Fail || contact.State != peer.Refused {
@@ -96,7 +96,7 @@ func (nodes nodeStates) judgePort(scope checks.Scope, result portResult) checks.
 	return finding.Want("%s", protocol.Name).WithRemedy(checks.RunHere(command).Repeatable())
 }
 
-// portCauses returns the findings, mostly of units, that would explain why a port does not respond.
+// portCauses returns the findings, mostly about systemd units, that would explain why a port does not respond.
 func portCauses(scope checks.Scope, node string, protocol portProtocol) []checks.FindingRef {
 	if protocol.Service != "" {
 		return []checks.FindingRef{checks.UnitRef(checks.UnitOfMeshService(protocol.Service), node)}

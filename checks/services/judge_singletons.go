@@ -13,12 +13,13 @@ type singletonService struct {
 	name        string
 	// impact describes the effect of losing the service.
 	impact string
-	// since is the first release in which the service is a singleton. Zero means every release.
+	// since is the first release in which the service runs on only one node. Zero means every release.
 	since    platform.Release
 	neededBy platform.Component
 }
 
-// singletonServices come from the redundant scenario in the Carbonio manual, and for memcached from release 26.3.
+// singletonServices lists the services that run on only one node. The list comes from the redundant scenario in the
+// Carbonio manual. Release 26.3 added memcached.
 var singletonServices = []singletonService{
 	{
 		packageName: "carbonio-message-broker",

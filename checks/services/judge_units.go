@@ -40,7 +40,8 @@ func (n *nodeState) judgeUnits() []checks.Finding {
 		findings = append(findings, finding)
 	}
 
-	// If the probes are incomplete, Pass returns an unknown finding that gives the reason.
+	// Add an overall finding if no service has a problem, or if a probe was incomplete.
+	// In the second case the check's Pass method returns an unknown finding that gives the reason.
 	if len(findings) == 0 || !n.provenance().IsComplete() {
 		findings = append(findings, unitsCheck.Pass(n.provenance(), n.Node,
 			"everything of Carbonio that %s needs is running: %d units", n.Node, len(running)))
@@ -87,7 +88,8 @@ func (n *nodeState) judgeNodeWideStop(down, running []serviceStatus) checks.Find
 		WithRemedy(checks.RunHere(command))
 }
 
-// blockingServices returns the services in a restart loop that a waiting service or target may be waiting for.
+// blockingServices returns references to the findings on the services that may keep the waiting unit from starting,
+// because they are in a restart loop.
 func (n *nodeState) blockingServices(waiting serviceStatus) []checks.FindingRef {
 	if waiting.problem != problemWaiting {
 		return nil
@@ -159,13 +161,14 @@ func (n *nodeState) startRemedy(service serviceStatus) checks.Remedy {
 		Repeatable()
 }
 
-// clusteredUnitPattern matches the units that are or start a cluster member, or a service that another node may have
-// taken over. Their own node cannot tell whether it is safe to start them.
+// clusteredUnitPattern matches the systemd units that are unsafe to start without knowing the state of the other nodes.
+// Such a unit is a cluster member, starts one, or runs a service that another node may have taken over.
 var clusteredUnitPattern = regexp.MustCompile(
 	`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|memcached|^carbonio\.target`)
 
-// startRemedyVia returns the systemctl command that starts the service through unit, which is its own unit or one
-// that wants it. A playbook may run the command unless a clustered unit is involved.
+// startRemedyVia returns the systemctl command that starts the service through the given unit, which is either the
+// service's own unit or a unit that wants it.
+// The remedy is marked as safe to automate unless one of the two units matches clusteredUnitPattern.
 func (s serviceStatus) startRemedyVia(verb, unit string) checks.Remedy {
 	if !checks.IsShellSafe(unit) {
 		return nil

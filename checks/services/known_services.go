@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// meshAgentUnit is the Consul agent, which systemd starts on every operating system.
+// meshAgentUnit is the systemd unit of the Consul agent. systemd starts it even where zmcontrol starts the other
+// services.
 const meshAgentUnit = "service-discover"
 
 // mailTargetUnits are the four systemd targets that group the mail services.
@@ -16,7 +17,8 @@ var mailTargetUnits = []string{
 	"carbonio-mta.target",
 }
 
-// serviceInfo holds the fixed facts about a Carbonio service. For an unknown service, only the unit is set.
+// serviceInfo holds the fixed facts about a Carbonio service.
+// For a service that is not listed in this file, only the unit is set.
 type serviceInfo struct {
 	unit string
 	// zmcontrolNames lists the names that zmcontrol and configd use for the service, separated by commas.
@@ -27,12 +29,13 @@ type serviceInfo struct {
 	requires string
 	// minor is set if users do not notice that the service is down.
 	minor bool
-	// optional is set if the service runs only on servers where it is enabled, so that being stopped is no fault.
+	// optional is set if the service runs only on servers where it is enabled.
+	// It may therefore be stopped on a healthy node.
 	optional bool
 }
 
-// knownServices lists the services of the four mail targets, and the mesh agent. The sources are targets.rst in the
-// Carbonio manual, control.pl in carbonio-core-utils, and the units in carbonio-thirds.
+// knownServices lists the Consul agent and the services in Carbonio's four systemd targets for mail. The sources are
+// targets.rst in the Carbonio manual, control.pl in carbonio-core-utils, and the units in carbonio-thirds.
 var knownServices = []serviceInfo{
 	{
 		unit:           "carbonio-openldap",
@@ -108,8 +111,8 @@ var knownServices = []serviceInfo{
 	},
 }
 
-// serviceForUnit returns the known service behind a systemd unit. For any other unit it returns a new entry, which is
-// minor if the unit is a Prometheus exporter.
+// serviceForUnit returns the description of the Carbonio service behind a systemd unit.
+// For an unlisted unit it returns a default description, which marks a Prometheus exporter as a minor service.
 func serviceForUnit(unit string) serviceInfo {
 	unit = strings.TrimSuffix(unit, ".service")
 	for _, service := range knownServices {

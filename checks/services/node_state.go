@@ -17,13 +17,14 @@ import (
 type runState int
 
 const (
-	stateIdle       runState = iota // The service does not run, and does not need to.
+	stateIdle       runState = iota // The service is not running and is not expected to run.
 	stateRunning                    // The service is active.
 	stateTransition                 // The service is starting, stopping or waiting to start.
 	stateDown                       // The service should run, but does not.
 )
 
-// These phrases describe in messages why a service does not run. They also select the remedy and the root cause.
+// These phrases describe in messages why a service does not run.
+// The judge also compares them to choose the remedy and the root cause.
 const (
 	problemMasked      = "is masked"
 	problemRestartLoop = "keeps failing"
@@ -54,7 +55,7 @@ type serviceStatus struct {
 	unitToEnable string
 	// stoppedTarget is the systemd target that should start the service, if that target is stopped too.
 	stoppedTarget string
-	// onlyWarns is set if the service being down is a warning and not a failure.
+	// onlyWarns is set if a stop of this service is reported as a warning instead of a failure.
 	onlyWarns bool
 }
 
@@ -69,7 +70,7 @@ type zmcontrolResult = checks.LocalResult[[]zmcontrolService]
 type nodeState struct {
 	checks.Vantage
 	units checks.LocalResult[unitsData]
-	// zmcontrol is nil on a node where systemd starts every service.
+	// zmcontrol is the result of "zmcontrol status". It is nil on a node where systemd starts every service.
 	zmcontrol *zmcontrolResult
 	services  []serviceStatus
 }
@@ -91,8 +92,8 @@ func buildNodeStates(scope checks.Scope, observations checks.Observations) nodeS
 	return nodes
 }
 
-// isInTransition reports whether ref names a unit that is starting or stopping. The replies of such a service prove
-// nothing.
+// isInTransition reports whether ref refers to the finding on a unit that is starting or stopping.
+// A failed request to such a service does not prove a fault.
 func (nodes nodeStates) isInTransition(ref checks.FindingRef) bool {
 	for name, node := range nodes {
 		for _, service := range node.services {
@@ -109,7 +110,8 @@ func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcon
 	node := &nodeState{Vantage: scope.Vantage(units.Vantage), units: units, zmcontrol: zmcontrol}
 	data, _ := units.Data()
 
-	// On a single server without monitoring, the 26.6 installer disables the exporters but leaves their definitions.
+	// Without a monitoring node, the Prometheus exporters need not run. On such a single server, the installer of
+	// Carbonio 26.6 disables the exporters but leaves their Consul service definitions.
 	if len(scope.Topology.NodesWith(platform.ComponentMonitoring)) == 0 {
 		data.MeshServices = xslices.Filter(data.MeshServices, func(name string) bool {
 			return !strings.HasPrefix(name, "carbonio-prometheus-")
@@ -123,7 +125,9 @@ func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcon
 
 		isMailUnit := serviceForUnit(unit.Name).isMailService() || slices.Contains(mailTargetUnits, unit.Name)
 		if isMailUnit && node.OS.UsesZmcontrol() {
-			continue // zmcontrol starts the mail services here. services.platform reports any conflict with systemd.
+			// On this node zmcontrol starts the mail services.
+			// The check services.platform reports any conflict with systemd.
+			continue
 		}
 		node.services = append(node.services, data.statusOfUnit(unit))
 	}
@@ -135,8 +139,9 @@ func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcon
 	return node
 }
 
-// mergeZmcontrolServices adds the services that zmcontrol lists. If systemd knows a service too, zmcontrol's state
-// wins only if it is down. systemd always wins for the mesh agent, because it has more details.
+// mergeZmcontrolServices adds the services that zmcontrol lists.
+// If systemd lists a service too, systemd's status is kept unless zmcontrol reports the service as down.
+// For the Consul agent systemd's status is always kept, because it has more details.
 func (n *nodeState) mergeZmcontrolServices(listed []zmcontrolService, isBooting bool) {
 	for _, entry := range listed {
 		service := n.statusFromZmcontrol(entry)
@@ -177,7 +182,7 @@ func (n *nodeState) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
 	}
 }
 
-// provenance returns the basis for a finding on all of the node's services.
+// provenance returns a record of the probe results on which a finding about all of the node's services rests.
 func (n *nodeState) provenance() checks.Provenance {
 	if n.zmcontrol == nil {
 		return n.units.Proof()
@@ -229,7 +234,7 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (runState, string) {
 		return stateDown, "has failed"
 
 	case unit.Type == "oneshot" && unit.Triggered && unit.Active != "active":
-		return stateIdle, "" // A timer's job is "activating" for as long as it runs.
+		return stateIdle, "" // A service that a timer starts is "activating" for as long as it runs, which is normal.
 	case isWaitingToStart(unit):
 		return stateTransition, problemWaiting
 	case unit.Active == "activating":
@@ -251,8 +256,8 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (runState, string) {
 	return stateIdle, ""
 }
 
-// isRequired reports whether the node needs a service even if its unit is disabled. That holds for the mail services,
-// for the mesh agent, and for each service that the node's packages define in Consul, with its sidecar.
+// isRequired reports whether the node needs a service even if its unit is disabled. The node needs the mail services,
+// the Consul agent, and each Consul service that its packages define, together with that service's sidecar.
 func (d unitsData) isRequired(service serviceInfo) bool {
 	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
 		return service.unit == name || service.unit == name+"-sidecar"
@@ -274,8 +279,9 @@ func isInRestartLoop(unit systemd.UnitDetails) bool {
 	return unit.Restarts >= minLoopRestarts && (isStarting || isDying || startedRecently)
 }
 
-// formatRestartHistory returns the end of the message for a unit in a restart loop. The count and the time are one
-// amount, so that the fingerprint stays the same whether or not the time was known at the moment of the probe.
+// formatRestartHistory returns the end of the message for a unit in a restart loop: how often and when it restarted.
+// Both are formatted as one [checks.Amount], so that the finding's fingerprint (its identity across runs) does not
+// depend on whether the time was known.
 func formatRestartHistory(unit systemd.UnitDetails) checks.Text {
 	history := fmt.Sprintf("%d times", unit.Restarts)
 	if unit.For > 0 {
@@ -291,7 +297,7 @@ func formatTimeAgo(elapsed time.Duration) string {
 	return fmt.Sprintf("%d minutes ago", int(elapsed.Minutes()))
 }
 
-// findStoppedTarget returns an inactive target that wants the unit and should have started at boot, or "".
+// findStoppedTarget returns an inactive systemd target that wants the unit and should have started at boot, or "".
 func (d unitsData) findStoppedTarget(unit systemd.UnitDetails) string {
 	for _, target := range slices.Backward(d.Units) {
 		isStoppedTarget := strings.HasSuffix(target.Name, ".target") && target.Active == "inactive" && !target.Queued

@@ -17,21 +17,21 @@ import (
 
 const maxDisplayedValueBytes = 100
 
-// configDigests maps the name of each setting to its digest. The judge needs to know only whether two nodes differ,
-// so most values never leave the node.
+// configDigests maps the name of each setting to a hash of its value.
+// The judge needs to know only whether two nodes differ, so most values never leave the node.
 type configDigests map[string]settingDigest
 
 // settingDigest identifies the value of a setting without revealing it.
 type settingDigest struct {
 	Digest string `json:"digest"`
-	// Neutral is the digest with the node's own name and addresses replaced by a placeholder.
-	// It is empty if the value contains none of them.
+	// Neutral is the hash of the value after the node's own name and addresses were replaced by a placeholder.
+	// It is empty if the value contains neither.
 	Neutral string `json:"neutral,omitempty"`
-	// Value is set only if the value is short and cannot be a secret.
+	// Value is the setting's value in clear text. It is recorded only if it is short and cannot be a secret.
 	Value string `json:"value,omitempty"`
 }
 
-// observeConfiguration returns the digests of the settings of one redundant role on the local node.
+// observeConfiguration returns hashes of the local configuration settings of one component, such as the MTA.
 func observeConfiguration(
 	ctx context.Context, host checks.Host, target checks.Target[platform.Component],
 ) (configDigests, error) {
@@ -76,14 +76,14 @@ var (
 		`(?i)pass(w|phrase)|pwd|_pw\b|secret|token|credential|authoriz|cookie|api.?key|://[^/\s]*@`)
 	// fileReferencePattern matches a setting that only names a file or a lookup table.
 	fileReferencePattern = regexp.MustCompile(`_(file|maps) ([a-z]+:)*/(opt|etc|usr|var)/[\w./-]*$`)
-	// harmlessWordPattern matches words that no real credential looks like: numbers with a unit, addresses, paths,
-	// host names, and words without digits or capitals.
+	// harmlessWordPattern matches words that are safe to display because they do not look like a credential: numbers
+	// with a unit, addresses, paths, host names, and words without digits or capitals.
 	harmlessWordPattern = regexp.MustCompile(
 		`^(\d+[a-zA-Z%]{0,2}|\[?[0-9a-f]*[.:][0-9a-f.:]*\]?(/\d+)?|([a-z]+:)*/(opt|etc|usr|var)/[\w./*-]*|[a-z][a-z0-9-]*(\.[a-z0-9-]+)+(:\d+)?|\$?[a-z][a-z_-]*)$`)
 )
 
-// add counts the values of a setting. It omits a setting that may hold a credential, because a weak password can be
-// guessed from its digest.
+// add records count occurrences of a setting's values.
+// It omits a setting that may hold a credential, because a weak password can be guessed from its hash.
 func (s settingCounts) add(name string, count int, values ...string) {
 	for _, value := range values {
 		line := name + " " + value

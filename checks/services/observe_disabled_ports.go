@@ -13,8 +13,8 @@ import (
 
 const mailProxyDisabledAttribute = "zimbraReverseProxyMailEnabled: FALSE"
 
-// disablingAttributesByPort lists the LDAP attribute values of a server that keep a port closed. The sources are
-// ProxyConfGen.java in carbonio-proxy and ServerManager.java in carbonio-mailbox.
+// disablingAttributesByPort maps a port to the LDAP attribute values that switch that port off on a server.
+// The sources are ProxyConfGen.java in carbonio-proxy and ServerManager.java in carbonio-mailbox.
 var disablingAttributesByPort = map[int][]string{
 	80:   {"zimbraReverseProxyMailMode: https"},
 	110:  {"zimbraReverseProxyMailPop3Enabled: FALSE", mailProxyDisabledAttribute},
@@ -30,7 +30,8 @@ var disablingAttributesByPort = map[int][]string{
 // disabledPorts maps each port that is closed on purpose to the LDAP setting that closes it.
 type disabledPorts map[int]string
 
-// disabledPortsTargets returns the local node with those of its ports that LDAP can disable, if it has any.
+// disabledPortsTargets returns the local node as the probe's target, with the ports that a setting in LDAP can disable.
+// It returns no target if the node has no such port.
 func disabledPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]int], error) {
 	node := scope.Node(scope.Self().Node)
 

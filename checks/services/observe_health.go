@@ -19,22 +19,22 @@ const (
 	maxDependencies     = 50
 )
 
-// Consul checks the Auth module at authLivePath, which passes as soon as the port is open. Only authReadyPath queries
-// the database (_helpers.tpl in carbonio-dockerization-tools). The Auth module is recognized by the path, because
-// the name of its Consul service is in a closed-source package.
+// These are the health paths of Carbonio's Auth module. Consul requests authLivePath, which passes as soon as the port
+// is open. Only authReadyPath queries the database (_helpers.tpl in carbonio-dockerization-tools). The probe recognizes
+// the Auth module by authLivePath, because its Consul service name is in a closed-source package.
 const (
 	authLivePath  = "/zx/auth/health/live"
 	authReadyPath = "/zx/auth/health/ready"
 )
 
-// Newer releases of Tasks are built on Quarkus and have only its health paths. Consul checks quarkusLivePath, which
-// does not test the database.
+// These are the health paths of the Quarkus framework, the only ones that newer releases of Carbonio Tasks have.
+// Consul requests quarkusLivePath, which does not test the database.
 const (
 	quarkusLivePath  = "/q/health/live"
 	quarkusReadyPath = "/q/health/ready"
 )
 
-// detailedHealthPaths maps a Consul service to the URL path at which it tests and lists its dependencies.
+// detailedHealthPaths maps a Consul service to the URL path at which the service tests and lists its dependencies.
 var detailedHealthPaths = map[string]string{
 	"carbonio-mailbox":          "/service/health",
 	"carbonio-files":            "/health/",
@@ -61,7 +61,8 @@ type healthReply struct {
 	Dependencies []serviceDependency `json:"dependencies,omitempty"`
 	// ErrorText is the start of the body of an error response that lists no dependencies.
 	ErrorText string `json:"said,omitempty"`
-	// NoDetails is set if the detailed path does not exist in this release, so that Consul's URL was used instead.
+	// NoDetails is set if this Carbonio release lacks the health path that lists dependencies, so the probe requested
+	// the URL of Consul's health check instead.
 	NoDetails bool `json:"no_details,omitempty"`
 }
 
@@ -72,8 +73,8 @@ type serviceDependency struct {
 	Down     bool   `json:"down,omitempty"`
 }
 
-// healthTargets returns the local services that Consul checks over plain HTTP. The services that it checks over HTTPS
-// are parts of the mailbox, which is already a target.
+// healthTargets returns the local services that Consul checks over plain HTTP. The services that Consul checks over
+// HTTPS are left out, because they are parts of the mailbox service, which is probed anyway.
 func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[healthEndpoint], error) {
 	definitions, err := readMeshDefinitions(host)
 	if err != nil {
@@ -109,7 +110,8 @@ func findDetailedHealthPath(service, consulPath string) string {
 	return detailedHealthPaths[service]
 }
 
-// observeHealth returns a service's reply at its detailed health path or, if it has none, at the URL that Consul uses.
+// observeHealth requests a service's health and returns the reply. It uses the path that lists the service's
+// dependencies or, if there is no such path, the URL of Consul's health check.
 func observeHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
 	// Give up before the probe's deadline, so that a hung service is reported as hung and not as a timeout.
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
@@ -193,8 +195,8 @@ func parseCarbonioDependencies(response peer.HTTPResponse) []serviceDependency {
 		})
 	}
 
-	// If Chats reports an error although only optional dependencies seem to be down, this release requires more
-	// than chatsRequiredDependencies lists.
+	// If Chats reports an error although no required dependency is down, then chatsRequiredDependencies is incomplete
+	// for this Carbonio release.
 	isRequiredDown := slices.ContainsFunc(dependencies, func(d serviceDependency) bool { return d.Down && !d.Optional })
 	if strings.EqualFold(report.Status, "error") && !isRequiredDown {
 		for i := range dependencies {

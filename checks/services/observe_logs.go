@@ -37,7 +37,7 @@ type signatureMatch struct {
 	LastLine string `json:"last"`
 }
 
-// distinctLogSources returns every log for which there is a signature.
+// distinctLogSources returns every log that is searched for known fault messages, without duplicates.
 func distinctLogSources() []logSource {
 	var sources []logSource
 	for _, signature := range logSignatures {
@@ -48,7 +48,8 @@ func distinctLogSources() []logSource {
 	return sources
 }
 
-// logTargets returns the logs with known signatures, except missing files and the journals of absent components.
+// logTargets returns the logs to search for known fault messages.
+// It omits missing files, and the journals of components that the node does not have.
 func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource], error) {
 	self := scope.Self().Node
 
@@ -68,7 +69,7 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 	return targets, nil
 }
 
-// observeLog returns the known signatures in the last hour of a journal, or in the end of a log file.
+// observeLog returns the known fault messages that occur in the last hour of a journal, or in the end of a log file.
 func observeLog(ctx context.Context, host checks.Host, target checks.Target[logSource]) ([]signatureMatch, error) {
 	source := target.Ask
 
@@ -134,7 +135,8 @@ func readLogTail(host checks.Host, name string) (string, error) {
 	return string(tail), err
 }
 
-// findSignatures returns the signatures of source that occur in text. In mailbox.log it ignores lines before since.
+// findSignatures returns the known fault messages of the given log that occur in text.
+// In mailbox.log it ignores the lines that were logged before the time since.
 func findSignatures(text string, source logSource, since time.Time) []signatureMatch {
 	if source.File == mailboxLogPath {
 		text = dropLinesBefore(text, since)
@@ -152,7 +154,7 @@ func findSignatures(text string, source logSource, since time.Time) []signatureM
 			if strings.Contains(line, signature.pattern) {
 				match.Count++
 				match.LastLine = line
-				lines[i] = "" // A line counts only for the first signature that it contains.
+				lines[i] = "" // Blank the line, so that it counts only for the first fault pattern that it matches.
 			}
 		}
 

@@ -22,7 +22,7 @@ type registrationData struct {
 	Services []string `json:"services,omitempty"`
 	// Sidecars names the services that have a registered sidecar proxy.
 	Sidecars []string `json:"sidecars,omitempty"`
-	// Hidden is set if a missing service may merely be invisible to the agent's own token.
+	// Hidden is set if the list of services may be incomplete, because the Consul agent's token may not read them all.
 	Hidden bool `json:"hidden,omitempty"`
 }
 
@@ -45,8 +45,8 @@ func registrationTargets(scope checks.Scope, host checks.Host) ([]checks.Target[
 	}, nil
 }
 
-// observeRegistration returns the services that the local Consul agent has registered. The agent's own token may
-// usually read all of them. If it may not, the agent marks the reply as filtered.
+// observeRegistration returns the services that the local Consul agent has registered. The agent's own token usually
+// has permission to read all of them. Otherwise the agent marks the reply as filtered.
 func observeRegistration(
 	ctx context.Context, host checks.Host, target checks.Target[[]meshServiceDefinition],
 ) (registrationData, error) {
@@ -81,11 +81,11 @@ func observeRegistration(
 		return data, nil
 	}
 
-	// An agent without any token returns an empty list and does not mark it as filtered. It differs from a node that
-	// has registered nothing only in that the catalog of the whole mesh looks empty too.
+	// An empty service list has two possible causes: nothing is registered, or the agent has no token and Consul
+	// silently hides everything. Read the catalog of the whole mesh, which looks empty only in the second case.
 	var catalog map[string][]string
 	_, err = queryMeshAgent(ctx, client, "/v1/catalog/services", &catalog)
-	delete(catalog, "consul") // The service "consul" is visible without a token.
+	delete(catalog, "consul") // Ignore the service "consul", because it is visible even without a token.
 	data.Hidden = len(catalog) == 0
 	return data, err
 }

@@ -22,10 +22,10 @@ const (
 	xmppPort      = 5222
 	memcachedPort = 11211
 
-	// smtpGreetingTimeout allows for postscreen, which makes an unknown client wait for six seconds
-	// (postscreen_greet_wait).
+	// smtpGreetingTimeout limits the wait for an SMTP greeting.
+	// Postfix's postscreen makes an unknown client wait for six seconds (postscreen_greet_wait).
 	smtpGreetingTimeout = 9 * time.Second
-	// portReplyTimeout applies to every port except 25.
+	// portReplyTimeout limits the wait for a server's first reply on every port except SMTP's port 25.
 	portReplyTimeout = 5 * time.Second
 )
 
@@ -71,7 +71,7 @@ func (p portProtocol) overTLS() portProtocol {
 	return p
 }
 
-// protocolsByPort lists the ports of Carbonio's components on which the server can be recognized.
+// protocolsByPort maps a port of a Carbonio component to the protocol by which the probe recognizes its server.
 var protocolsByPort = map[int]portProtocol{
 	smtpPort: smtpProtocol,
 	587:      smtpProtocol,
@@ -103,13 +103,15 @@ var protocolsByPort = map[int]portProtocol{
 	memcachedPort: {Name: "memcached", Request: "version\r\n", ReplyPrefix: "VERSION"},
 }
 
-// protocolsByMeshService lists the services whose Consul health check only tests that a port is open.
+// protocolsByMeshService maps a Consul service to the protocol that the probe speaks to it.
+// It lists the services whose own Consul health check only tests that a port is open.
 var protocolsByMeshService = map[string]portProtocol{
 	"carbonio-message-broker":          amqpProtocol,
 	"carbonio-message-dispatcher-xmpp": xmppProtocol,
 }
 
-// meshPortTargets returns the local services in protocolsByMeshService, each at the address of its health check.
+// meshPortTargets returns the local Consul services that protocolsByMeshService lists, each at the address of its
+// Consul health check.
 func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[portProtocol], error) {
 	definitions, err := readMeshDefinitions(host)
 	if err != nil {
@@ -137,8 +139,8 @@ func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[port
 	return targets, nil
 }
 
-// portTargets returns the ports of the local node's components that are in protocolsByPort. A local port is probed on
-// loopback, and any other port at the address that other nodes use.
+// portTargets returns the ports of the local node's components that are in protocolsByPort.
+// A port that listens only on loopback is probed there, and any other port at the address that other nodes use.
 func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtocol], error) {
 	self := scope.Self()
 	node := scope.Node(self.Node)
@@ -218,7 +220,8 @@ func observePort(ctx context.Context, host checks.Host, target checks.Target[por
 	return contact, err
 }
 
-// tryTLSHandshake returns an open contact if the server speaks TLS, even if it rejects the handshake with an alert.
+// tryTLSHandshake returns the connection outcome peer.Open if the server speaks TLS, even if it rejects the handshake
+// with an alert.
 func tryTLSHandshake(ctx context.Context, conn *tls.Conn) (peer.Contact, error) {
 	err := conn.HandshakeContext(ctx)
 	if _, isNotTLS := errors.AsType[tls.RecordHeaderError](err); isNotTLS {

@@ -25,7 +25,8 @@ type unitsData struct {
 	Units []systemd.UnitDetails `json:"units"`
 	// MeshServices names the Consul services that the node's packages define. Their units must run.
 	MeshServices []string `json:"meshed,omitempty"`
-	// Init is empty if zmcontrol is not installed, and in observations from before carbonio-check 0.3.0.
+	// Init records whether Carbonio's init script exists and is linked into a runlevel.
+	// It is empty if zmcontrol is not installed, and in observations from before carbonio-check 0.3.0.
 	Init initScriptState `json:"init,omitempty"`
 }
 
@@ -89,7 +90,8 @@ func listCarbonioUnitFiles(host checks.Host) ([]string, error) {
 	return names, nil
 }
 
-// isCarbonioUnitFile reports whether a file is a Carbonio unit that can be queried by name, which a template cannot.
+// isCarbonioUnitFile reports whether a file is a Carbonio systemd unit.
+// It rejects template units, because they cannot be queried by name.
 func isCarbonioUnitFile(name string) bool {
 	extension := path.Ext(name)
 	return packages.IsCarbonioName(strings.TrimSuffix(name, extension)) &&

@@ -23,7 +23,8 @@ type redundantRole struct {
 	// configPath is the main configuration file, which may include others.
 	configPath   string
 	readSettings func(context.Context, checks.Host) (settingCounts, error)
-	// diffFormat is a command that shows why two nodes differ, with a %s for each node. It may be empty.
+	// diffFormat is the format string of a shell command that shows why two nodes differ, with a %s for each node.
+	// It may be empty.
 	diffFormat string
 	// fixCommands regenerate or correct the configuration, and reload it.
 	fixCommands string
@@ -57,8 +58,8 @@ var redundantRoles = []redundantRole{
 	},
 }
 
-// configurationTargets returns the redundant roles of the local node, except those that the inventory gives to no
-// other node.
+// configurationTargets returns the components of the local node whose configuration is compared between nodes.
+// It omits a component that no other node of the inventory has.
 func configurationTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[platform.Component], error) {
 	self := scope.Node(scope.Self().Node)
 

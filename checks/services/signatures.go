@@ -25,15 +25,16 @@ const (
 	restartMeshCommand  = "systemctl restart service-discover"
 )
 
-// componentsByJournal lists the journals that are read only on nodes with certain components.
-// All other journals are read on every node.
+// componentsByJournal maps a systemd unit to the components on whose nodes its journal is read.
+// The journal of any other unit is read on every node.
 var componentsByJournal = map[string][]platform.Component{
 	patroniJournal: {platform.ComponentDatabase},
 	kafkaJournal:   {platform.ComponentKafka},
 	slapdJournal:   {platform.ComponentDirectory, platform.ComponentDirectoryReplica},
 }
 
-// Each of these Kafka faults has two signatures, because the wording depends on Kafka's version.
+// These messages describe two Kafka faults.
+// Each fault is matched by two log patterns, because Kafka's wording depends on its version.
 const (
 	kafkaUnformattedMessage  = "Kafka does not start: its data directory has no meta.properties"
 	kafkaWrongClusterMessage = "Kafka does not start: its meta.properties is of another cluster"
@@ -44,7 +45,8 @@ var (
 	compareClusterIDsRemedy = checks.RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue     # compare with the other brokers; if all fail so, ZooKeeper has lost its data").Repeatable()
 )
 
-// logSignatures come from the troubleshooting pages of the Carbonio manual and from the programs' sources.
+// logSignatures lists the log texts that indicate known faults.
+// They come from the troubleshooting pages of the Carbonio manual and from the programs' sources.
 // The order matters, because a log line counts only for the first signature that it contains.
 var logSignatures = []logSignature{
 	{

@@ -20,7 +20,7 @@ type nodeComparison struct {
 	property string
 	// value returns the node's value of the property, or "" if the value is not known.
 	value func(checks.Vantage) string
-	// mismatch makes the finding for nodes that differ. It is the check's Warn or Fail method.
+	// mismatch creates the finding for the case that the nodes differ. It is the check's Warn or Fail method.
 	mismatch func(basis checks.Basis, target, format string, args ...any) checks.Finding
 }
 

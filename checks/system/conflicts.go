@@ -40,7 +40,8 @@ type conflictingProgram struct {
 	packages []string
 	// processes holds the program's process names, as the kernel reports them.
 	processes []string
-	// listener is the name of the process that holds the program's ports, if processes does not list it.
+	// listener is the name of the process that holds the program's ports.
+	// It is set only if that process is not among the program's other process names.
 	listener string
 }
 
@@ -107,8 +108,8 @@ func observeConflictingProcesses(ctx context.Context, host checks.Host) ([]strin
 	return xslices.SortedUnique(names), err
 }
 
-// judgeConflicts returns the findings on each node's packages and processes.
-// It ignores the processes of an installed node, because Carbonio runs its own Postfix and nginx from /opt/zextras.
+// judgeConflicts returns the findings on each node's packages and processes. It ignores the processes of a node where
+// Carbonio is installed, because Carbonio runs its own Postfix and nginx from /opt/zextras.
 func judgeConflicts(input judgeInput) []checks.Finding {
 	processResults := map[string]checks.LocalResult[[]string]{}
 	for result := range conflictingProcessesProbe.Results(input.observations) {

@@ -11,7 +11,7 @@ func isUbuntu(os checks.OS) bool { return os.ID == "ubuntu" }
 // isRHEL reports whether os is RHEL or a rebuild of RHEL, such as Rocky Linux.
 func isRHEL(os checks.OS) bool { return os.Family() == "rhel" }
 
-// ubuntuOrRHEL returns rhel on the RHEL family, and ubuntu on any other system.
+// ubuntuOrRHEL returns the argument rhel on the RHEL family, and the argument ubuntu on any other system.
 func ubuntuOrRHEL(os checks.OS, ubuntu, rhel string) string {
 	if isRHEL(os) {
 		return rhel

@@ -25,7 +25,7 @@ var hostnameCheck = &checks.Check{
 	},
 	Probes: []checks.AnyProbe{hostnameProbe},
 
-	FixFirst: true, // the remedies for /etc/hosts depend on the hostname
+	FixFirst: true, // Fix the hostname first, because the remedies for /etc/hosts depend on it.
 }
 
 var hostnameProbe = checks.NewLocalProbe("hostname", observeHostname)

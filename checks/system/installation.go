@@ -50,8 +50,8 @@ type installationData struct {
 	HasVersionFile bool `json:"version,omitempty"`
 	// Stage is the last stage that carbonio-bootstrap completed. It is "END" after a complete run.
 	Stage string `json:"stage,omitempty"`
-	// HasServerName is set if localconfig has the server name that carbonio-bootstrap writes.
-	// It is collected only if Stage is empty.
+	// HasServerName is set if Carbonio's localconfig has the server name that carbonio-bootstrap writes.
+	// It is collected only if the installation history records no completed stage.
 	HasServerName bool `json:"named,omitempty"`
 }
 
@@ -96,7 +96,8 @@ func observeInstallation(ctx context.Context, host checks.Host) (installationDat
 		return data, nil
 	}
 
-	// A node that was restored from a backup is configured but may have no installation history.
+	// Look for a configured server name instead, because a node that was restored from a backup may have no
+	// installation history.
 	serverName, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
 	data.HasServerName = serverName != ""
 	if errors.Is(err, fs.ErrNotExist) {
@@ -105,8 +106,9 @@ func observeInstallation(ctx context.Context, host checks.Host) (installationDat
 	return data, err
 }
 
-// lastBootstrapStage returns the last stage in lines such as "1766000000: CONFIGURED configSetupLdap", which is how
-// carbonio-bootstrap reads its history. Once a run has finished, later runs do not change the result.
+// lastBootstrapStage returns the last completed stage in the installation history, whose lines look like "1766000000:
+// CONFIGURED configSetupLdap". It reads the history as carbonio-bootstrap does. Once a run has finished, later runs do
+// not change the result.
 func lastBootstrapStage(history string) string {
 	stage := ""
 	for line := range strings.Lines(history) {
@@ -165,7 +167,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 }
 
 // compareEditions returns the finding on whether all mailstores have the same edition.
-// Only the Community Edition lacks carbonio-advanced, and then every mailstore lacks that package.
+// The package carbonio-advanced must be on every mailstore or, in the Community Edition, on none.
 func compareEditions(input judgeInput) []checks.Finding {
 	const target = "edition"
 

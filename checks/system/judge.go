@@ -4,14 +4,14 @@ import (
 	"carbonio-check/checks"
 )
 
-// A judgeInput holds the scope and the observations of all nodes.
+// A judgeInput holds the description of the platform (scope) and the probe results of all nodes.
 type judgeInput struct {
 	scope        checks.Scope
 	observations checks.Observations
 }
 
 // A nodeResult is a probe's result on one node, together with the context that a judge needs.
-// Its field Vantage is the node's name.
+// Its promoted field Vantage holds the name of that node.
 type nodeResult[Data any] struct {
 	checks.LocalResult[Data]
 	scope checks.Scope

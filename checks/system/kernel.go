@@ -28,7 +28,8 @@ type sysctlValues = map[string]string
 
 const kernelReleaseSysctl = "kernel.osrelease"
 
-// comparedSysctls are the kernel settings that may affect a service and that do not depend on the machine's size.
+// comparedSysctls are the kernel settings that are compared between nodes.
+// They are those that may affect a service and that do not depend on the machine's size.
 var comparedSysctls = []string{
 	kernelReleaseSysctl,
 	"vm.swappiness",
@@ -45,8 +46,8 @@ var comparedSysctls = []string{
 	"net.ipv6.conf.all.disable_ipv6",
 }
 
-// observeKernel returns the values of comparedSysctls, without those that this kernel does not have.
-// Every kernel has a release, so a failure to read the release is an error.
+// observeKernel returns the values of comparedSysctls, and omits any setting that this kernel lacks.
+// Only a failure to read the kernel release is an error, because every kernel has that setting.
 func observeKernel(_ context.Context, host checks.Host) (sysctlValues, error) {
 	values := sysctlValues{}
 	for _, name := range comparedSysctls {
@@ -72,7 +73,8 @@ func judgeKernels(input judgeInput) []checks.Finding {
 			continue
 		}
 
-		// A node whose components are not known is compared with no other node.
+		// Nodes are compared if they have the same components.
+		// A node with unknown components is keyed by its own name, so it is compared with no other node.
 		role := result.Vantage
 		if components := input.scope.Node(result.Vantage).Components; len(components) > 0 {
 			role = fmt.Sprint(components)

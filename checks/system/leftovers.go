@@ -38,7 +38,7 @@ var carbonioDataDirs = []string{"/opt/zextras", "/etc/zextras", "/etc/carbonio",
 
 // leftoversData describes the remains of an earlier installation.
 type leftoversData struct {
-	// Paths lists the setup markers and data directories that exist.
+	// Paths lists the files and data directories that remain from an earlier Carbonio installation.
 	Paths []string `json:"paths,omitempty"`
 	// Installed is set if Carbonio packages are installed. The probe then does not search for leftovers.
 	Installed bool `json:"installed,omitempty"`
@@ -70,7 +70,8 @@ func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, err
 	return data, firstErr
 }
 
-// judgeLeftovers returns a failure if a setup marker exists. Data directories without a marker do no harm.
+// judgeLeftovers returns a failure if a leftover file would make the installer treat a step as done.
+// Leftover data directories alone do no harm.
 func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 	if result.data.Installed {
 		return leftoversCheck.Skip(result, result.Vantage, "packages of Carbonio are installed")

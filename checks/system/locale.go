@@ -55,7 +55,8 @@ const (
 	rhelLocalePath   = "/etc/locale.conf"
 	// debianTmpfilesPath lists the links that Ubuntu and Debian create at boot.
 	debianTmpfilesPath = "/usr/lib/tmpfiles.d/debian.conf"
-	// environmentPath is read by pam_env(8) at every login. Its LC_ variables apply on top of the system locale.
+	// environmentPath is the file that pam_env(8) reads at every login.
+	// Its LC_ variables apply on top of the system locale.
 	environmentPath = "/etc/environment"
 )
 
@@ -163,13 +164,14 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 	return judgeLoginLocale(result, loginFiles)
 }
 
-// filesAt returns the locale file with that path, or nil if the file does not exist.
+// filesAt returns a slice with the one locale file at that path, or nil if the file does not exist.
 func (d localeData) filesAt(path string) []localeFile {
 	return xslices.Filter(d.Files, func(file localeFile) bool { return file.Path == path })
 }
 
-// systemFiles returns the file that sets the system locale: the distribution's own file, or else the other one.
-// A second file follows if the next boot will use it instead and its variables differ.
+// systemFiles returns the file that sets the system locale: /etc/locale.conf on RHEL and /etc/default/locale elsewhere,
+// or whichever of the two exists. It returns both if their variables differ and the next boot will replace
+// /etc/default/locale with a link to /etc/locale.conf.
 func (d localeData) systemFiles(os checks.OS) []localeFile {
 	ubuntu, rhel := d.filesAt(ubuntuLocalePath), d.filesAt(rhelLocalePath)
 
@@ -188,6 +190,7 @@ func (d localeData) remedy(os checks.OS) checks.Remedy {
 
 	files := d.systemFiles(os)
 	if len(files) > 1 {
+		// Restore /etc/default/locale as a link to /etc/locale.conf.
 		// Somebody replaced the link with a file, and the next boot would restore the link anyway.
 		commands = append(commands, "ln -sf ../locale.conf "+ubuntuLocalePath)
 	}
@@ -208,13 +211,14 @@ func (d localeData) remedy(os checks.OS) checks.Remedy {
 	return localeRemedy(commands)
 }
 
-// localeRemedy returns a remedy that runs the commands, and that a playbook may apply without a person's decision.
+// localeRemedy returns a remedy that runs the commands, and marks the remedy as safe to automate.
 func localeRemedy(commands []string) checks.Remedy {
 	showState := "locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFilePaths, " ")
 	return checks.RunHere(strings.Join(commands, "\n")).Automatable(showState)
 }
 
-// removeOverridesCommands returns the commands that delete the variables that override the system locale from files.
+// removeOverridesCommands returns commands that edit the given files to delete any variable that overrides the system
+// locale.
 func removeOverridesCommands(files []localeFile) []string {
 	var commands []string
 	for _, file := range files {

@@ -13,8 +13,8 @@ import (
 var localeCategories = strings.Fields(`LC_ALL LC_CTYPE LC_NUMERIC LC_TIME LC_COLLATE LC_MONETARY LC_MESSAGES
 	LC_PAPER LC_NAME LC_ADDRESS LC_TELEPHONE LC_MEASUREMENT LC_IDENTIFICATION`)
 
-// readLoginLocale returns the locale variables of the current SSH login, including those that the client forwarded.
-// It returns nil outside an SSH login. Under "carbonio-check fleet" the login is Ansible's own.
+// readLoginLocale returns the locale variables of the current SSH login, including those that the client forwarded. It
+// returns nil outside an SSH login. Under "carbonio-check fleet" that is Ansible's SSH login.
 func readLoginLocale(host checks.Host) (map[string]string, error) {
 	vars, err := host.Environ("LANG", "LC_", "SSH_CONNECTION")
 	if vars["SSH_CONNECTION"] == "" {
@@ -27,7 +27,8 @@ func readLoginLocale(host checks.Host) (map[string]string, error) {
 	return vars, nil
 }
 
-// firstForeignVariable returns the name of the first variable whose value the installer refuses, or "".
+// firstForeignVariable returns the name of the first locale variable that is not US English, which Carbonio's installer
+// refuses, or "".
 func firstForeignVariable(vars map[string]string) string {
 	for _, key := range slices.Sorted(maps.Keys(vars)) {
 		if isForeignLocale(key, vars[key]) {
@@ -49,8 +50,9 @@ func isForeignLocale(key, value string) bool {
 	})
 }
 
-// judgeLoginLocale returns the finding on the locale that a login gets on a system whose own locale is right.
-// It only warns, because the installer's changelog announces this test for 26.12 and the 26.9 installer continues.
+// judgeLoginLocale returns the finding on the locale variables of an SSH login. It is called only if the system locale
+// is right. A wrong login locale is only a warning, because the 26.9 installer continues despite it. The installer's
+// changelog announces that 26.12 will refuse it.
 func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.Finding {
 	const refused = ", which the installer refuses from 26.12 on"
 	source := platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale")

@@ -55,7 +55,7 @@ var minimizedCheck = &checks.Check{
 
 var osProbe = checks.NewLocalProbe("base", observeOS)
 
-// osData holds the facts about the operating system that the scope lacks. The scope has its name and version.
+// osData holds facts about the operating system other than its name and version, which [checks.Scope] already has.
 type osData struct {
 	Architecture string `json:"architecture"`
 	Minimized    bool   `json:"minimized"`

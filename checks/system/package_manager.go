@@ -50,7 +50,7 @@ func observePackageManager(_ context.Context, host checks.Host) (packageManagerD
 }
 
 // judgePackageManager returns a warning if the package manager is busy, or a failure for half-installed packages.
-// A busy package manager comes first, because it may be about to finish those packages.
+// The warning takes precedence, because a busy package manager may be about to finish those packages.
 func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 	node, data := result.Vantage, result.data
 

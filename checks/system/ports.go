@@ -55,7 +55,8 @@ func judgePorts(result nodeResult[[]checks.Listener]) []checks.Finding {
 			CausedBy(port.conflictRefs()...))
 	}
 
-	// If the socket list is incomplete, Pass returns an unknown finding, which stands for the remaining ports.
+	// Add an overall finding if no port is occupied, or if the socket list is incomplete. In the second case the
+	// check's Pass method returns an unknown finding, which stands for the ports that could not be checked.
 	if len(findings) == 0 || !result.Proof().IsComplete() {
 		findings = append(findings,
 			portsCheck.Pass(result, result.Vantage, "every port that the node's components need is free"))
@@ -109,11 +110,11 @@ var ipv4Loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 // A port that Carbonio binds on all addresses is blocked by a listener on any address.
 // A port that it binds on 127.0.0.1 is not blocked by a listener on 127.0.0.53 or on the LAN.
 func blocksPort(listener checks.Listener, port platform.Port) bool {
-	// An SSH server is expected to be running already.
+	// A listener on port 22 is no conflict, because an SSH server is expected to be running already.
 	isSSH := port.Number == 22
 
-	// The video server uses whichever UDP ports of its range are free. Any program may hold one of them, because the
-	// range overlaps the kernel's ephemeral ports.
+	// A listener in the video server's UDP range is no conflict, because the video server uses whichever ports are
+	// free. Any program may hold one of them, since the range overlaps the kernel's ephemeral ports.
 	isMediaRange := port.Protocol == "udp" && port.Last != 0
 
 	if isSSH || isMediaRange || !port.Covers(listener.Port, listener.Protocol) {
@@ -122,7 +123,8 @@ func blocksPort(listener checks.Listener, port platform.Port) bool {
 	return !port.Local || listener.Address.IsUnspecified() || listener.Address == ipv4Loopback
 }
 
-// conflictRefs returns the finding about the conflicting program that holds the port, or nil for another program.
+// conflictRefs returns a reference to the finding on the program that holds the port, if that program is known to
+// conflict with Carbonio, and nil otherwise.
 // That finding is the root cause, because the program has to be removed anyway.
 func (p occupiedPort) conflictRefs() []checks.FindingRef {
 	process := p.listeners[0].Process

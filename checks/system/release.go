@@ -8,7 +8,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// releaseCheck is judged from the scope. It needs osProbe only as proof that the node was examined.
+// releaseCheck checks the installed Carbonio release, which [checks.Scope] already holds.
+// It lists the operating system probe only as proof that the node was examined.
 var releaseCheck = &checks.Check{
 	ID:    "system.release",
 	Title: "All nodes run the same Carbonio release, and carbonio-check knows it",
@@ -63,7 +64,8 @@ func warnOfNewerRelease(input judgeInput) []checks.Finding {
 		return nil
 	}
 
-	// releaseCheck applies only to installed nodes, so osCheck carries the warning before the installation.
+	// Report the warning under the operating system check unless Carbonio is installed on some node, because the
+	// release check applies only to installed nodes.
 	check := osCheck
 	if slices.ContainsFunc(input.scope.Vantages, isInstalled) {
 		check = releaseCheck
@@ -80,7 +82,7 @@ func warnOfNewerRelease(input judgeInput) []checks.Finding {
 func isInstalled(node checks.Vantage) bool { return node.Phase == checks.Health }
 
 // compareReleases returns the finding on whether all installed nodes run the same Carbonio release.
-// A different patch release is a warning, and a different series is a failure.
+// A different patch number is a warning, and a different year or month (26.3 and 26.6) is a failure.
 func compareReleases(input judgeInput) []checks.Finding {
 	nodes := xslices.Filter(input.scope.Vantages, func(node checks.Vantage) bool {
 		return isInstalled(node) && !node.LacksVersionFile()

@@ -31,8 +31,8 @@ var rhelRepositoriesProbe = func() *checks.LocalProbe[[]string] {
 // observeEnabledRepositories returns the IDs of the repositories that dnf has enabled.
 // It does not use subscription-manager, which needs root and knows neither EPEL nor a cloud's mirrors.
 func observeEnabledRepositories(ctx context.Context, host checks.Host) ([]string, error) {
-	// Debian and Ubuntu may have dnf to build images of other systems. The check is skipped there, and dnf would take
-	// longer than all other probes together.
+	// Do not run dnf on Debian or Ubuntu, which may have it to build images of other systems.
+	// The check is skipped there, and dnf would take longer than all other probes together.
 	if isDebian, err := host.Exists("etc/debian_version"); isDebian || err != nil {
 		return []string{}, err
 	}
@@ -127,6 +127,6 @@ func judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
 			WithRemedy(checks.RunHere(strings.Join(commands, "\n")).Automatable("dnf repolist --enabled"))
 	}
 
-	// If the repository list is incomplete, Pass returns an unknown finding.
+	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.
 	return rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
 }

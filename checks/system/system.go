@@ -57,7 +57,7 @@ var catalogue = []*checks.Check{
 	rhelRepositoriesCheck,
 }
 
-// judge returns the findings of every check in the catalogue. This module has no clusters.
+// judge returns the findings of every check in the catalogue. It returns no cluster states.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	input := judgeInput{scope, observations}
 

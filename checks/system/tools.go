@@ -33,7 +33,7 @@ var toolsProbe = checks.NewLocalProbe("tools", observeTools)
 // toolData describes a program that Carbonio or Ansible needs.
 type toolData struct {
 	Name string `json:"name"`
-	// Path is empty if the program was not found.
+	// Path is the location of the program. It is empty if the program was not found.
 	Path             string   `json:"path,omitempty"`
 	Version          string   `json:"version,omitempty"`
 	MissingLibraries []string `json:"missing,omitempty"`
@@ -86,8 +86,8 @@ func parseMissingLibraries(lddOutput string) []string {
 	return missing
 }
 
-// judgeTools returns one finding for each program.
-// It judges netcat only on an installed RHEL node, where service-discover calls it and it may lack a library.
+// judgeTools returns one finding for each program. It judges netcat only on a RHEL node with Carbonio installed,
+// because service-discover calls netcat there and netcat may lack a shared library.
 func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
 	needsNetcat := isInstalled(result.node) && isRHEL(result.node.OS)
 

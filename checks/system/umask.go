@@ -40,7 +40,7 @@ var umaskProbe = func() *checks.LocalProbe[umaskData] {
 // umaskData is root's umask and the file that sets it.
 type umaskData struct {
 	Bits uint64 `json:"bits"`
-	// File is empty if no file sets a umask.
+	// File is the path of the file that sets the umask. It is empty if no file does.
 	File string `json:"file,omitempty"`
 	// BashrcDenied is set if the probe may not read root's .bashrc, which can override every other umask setting.
 	BashrcDenied bool `json:"unread,omitempty"`
@@ -135,8 +135,8 @@ func bashStartupScripts(host checks.Host) ([]string, error) {
 	return slices.Concat([]string{"/etc/bashrc"}, profileScripts, []string{rootBashrcPath}), err
 }
 
-// judgeUmask returns a warning for a restrictive umask, or a failure if the node will run Patroni.
-// If root's .bashrc could not be read, a good umask is a skip, because that file may override it.
+// judgeUmask returns a warning for a restrictive umask, or a failure if the node will run Patroni. If the umask looks
+// right but root's .bashrc could not be read, the check is skipped, because that file may override the umask.
 func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	octal := fmt.Sprintf("%03o", data.Bits)

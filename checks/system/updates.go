@@ -11,8 +11,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// updatesCheck warns even about Ubuntu 24.04's default, which restarts every service that uses an updated library.
-// All nodes do that within the same hour, and one line in needrestart's configuration exempts Carbonio.
+// updatesCheck warns about automatic updates that would disturb Carbonio. That includes Ubuntu 24.04's default, which
+// restarts every service that uses an updated library. The default deserves a warning because all nodes restart their
+// services within the same hour, and one line in needrestart's configuration prevents it.
 var updatesCheck = &checks.Check{
 	ID:    "system.updates",
 	Title: "No node upgrades Carbonio, or restarts it, by itself",
@@ -35,7 +36,7 @@ var updatesCheck = &checks.Check{
 
 var updatesProbe = checks.NewLocalProbe("updates", observeUpdates)
 
-// carbonioCorePackage is installed on every Carbonio node.
+// carbonioCorePackage is the package that every Carbonio node has.
 const carbonioCorePackage = "carbonio-core"
 
 // autoUpdateData describes the effects of a node's automatic updates. An empty field means that an effect is absent.
@@ -90,7 +91,7 @@ func isAnyTimerEnabled(ctx context.Context, host checks.Host, timers []string) (
 }
 
 // requirePackageDatabase returns an error if the file system has no database of dpkg or rpm.
-// On such a file system, the absence of a program for automatic updates proves nothing.
+// Without such a database, the probe cannot conclude that automatic updates are not installed.
 func requirePackageDatabase(host checks.Host) error {
 	for _, database := range []string{"var/lib/dpkg/status", "var/lib/rpm", "usr/lib/sysimage/rpm"} {
 		if exists, err := host.Exists(database); exists || err != nil {

@@ -47,7 +47,7 @@ func observeUnattendedUpgrades(ctx context.Context, host checks.Host) (autoUpdat
 		return data, nil
 	}
 
-	// The package list is long, so it is read last, and only if a held package would change the result.
+	// Check for held packages last, and only if a hold would change the result, because dpkg's package list is long.
 	heldOrIncomplete, err := packages.HeldOrIncomplete(host)
 	isCoreHeld := slices.ContainsFunc(heldOrIncomplete, func(p packages.Package) bool {
 		return p.Name == carbonioCorePackage && p.Want == "hold"
@@ -111,7 +111,8 @@ func findNeedrestartSetting(host checks.Host, config aptConfig) (string, error) 
 	return detectNeedrestartBug(host)
 }
 
-// detectNeedrestartBug returns a description of the bug if needrestart ignores its configured restart mode, or "".
+// detectNeedrestartBug returns a description if the installed needrestart has the bug that makes it ignore its
+// configured restart mode, and "" otherwise.
 // Ubuntu 24.04 was released with that bug, and needrestart 3.6-7ubuntu4.1 fixed it.
 func detectNeedrestartBug(host checks.Host) (string, error) {
 	script, err := host.ReadFile("usr/sbin/needrestart")
@@ -124,8 +125,8 @@ func detectNeedrestartBug(host checks.Host) (string, error) {
 	return "", err
 }
 
-// An aptConfig holds the output of "apt-config dump". A list has several values.
-// The keys are in lower case, because apt ignores their case.
+// An aptConfig holds the output of "apt-config dump". It maps each key to its values, of which only a list setting has
+// several. The keys are in lower case, because apt ignores their case.
 type aptConfig map[string][]string
 
 var aptSettingPattern = regexp.MustCompile(`(?m)^([^" ]+) "(.+)";$`)
@@ -147,8 +148,8 @@ func (c aptConfig) valueOr(key, fallback string) string {
 	return fallback
 }
 
-// excludesPackage reports whether the blacklist or the whitelist keeps a package from being upgraded.
-// Their entries are regular expressions that match the beginning of a package name.
+// excludesPackage reports whether the package blacklist or whitelist of unattended-upgrades keeps a package from being
+// upgraded. Their entries are regular expressions that match the beginning of a package name.
 func (c aptConfig) excludesPackage(name string) bool {
 	matches := func(expression string) bool {
 		pattern, err := regexp.Compile("^(?:" + expression + ")")
@@ -176,11 +177,13 @@ func (c aptConfig) originPatterns() []string {
 	return append(patterns, c["unattended-upgrade::origins-pattern"]...)
 }
 
-// releaseFileFields describes Carbonio's apt repository, with the field names that an origin pattern may use.
-// Before the first "apt update", only the site and the component are known.
+// releaseFileFields holds the fields of the Release file of Carbonio's apt repository, keyed by the names that
+// unattended-upgrades uses in its origin patterns.
+// Before the first "apt update", only the fields "site" and "component" are known.
 type releaseFileFields map[string]string
 
-// maxReleaseHeaderLines is how many lines of an apt Release file are read. The checksums of the package lists follow.
+// maxReleaseHeaderLines is how many lines of an apt Release file are read.
+// The rest of the file holds only the checksums of the package lists.
 const maxReleaseHeaderLines = 30
 
 // readCarbonioReleaseFile returns the fields of the Release file that apt has cached for Carbonio's repository.
@@ -226,7 +229,8 @@ var originFieldAbbreviations = map[string]string{
 func (f releaseFileFields) matchesOrigin(pattern string) bool {
 	variables := strings.NewReplacer("${distro_id}", "Ubuntu", "${distro_codename}", cmp.Or(f["codename"], "unknown"))
 
-	// In an origin pattern "*" also matches a slash, but in path.Match it does not.
+	// Replace the slashes before matching, because "*" matches a slash in the origin patterns of unattended-upgrades
+	// but not in path.Match.
 	hideSlashes := func(s string) string { return strings.ReplaceAll(s, "/", "_") }
 
 	for part := range strings.SplitSeq(variables.Replace(pattern), ",") {

@@ -8,7 +8,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// userCheck is the catalogue entry. The reports, the command "explain" and the reference pages show its texts.
+// userCheck declares the check that the user zextras does not exist yet.
+// The reports, the command "explain" and the reference pages show its texts.
 var userCheck = &checks.Check{
 	ID:    "system.user",
 	Title: "No user zextras exists before the installation",
@@ -32,8 +33,8 @@ type passwdEntry struct {
 	Home string `json:"home,omitempty"`
 }
 
-// observeUser returns the entry of the user zextras. Like every probe, it collects facts through host and decides
-// nothing. If it returns an error and no data, the check is reported as unknown.
+// observeUser returns the entry of the user zextras. Like every probe, it collects facts through the argument host and
+// decides nothing. If it returns an error and no data, the check is reported as unknown.
 func observeUser(_ context.Context, host checks.Host) (passwdEntry, error) {
 	passwd, err := host.ReadFile("/etc/passwd")
 	if err != nil {

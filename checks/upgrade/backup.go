@@ -47,7 +47,7 @@ func estimateBackupSize(host checks.Host) (uint64, error) {
 }
 
 // allocatedBytes returns the disk space that a file occupies.
-// The length would mislead, because an LMDB file is sparse and as long as the database may ever become.
+// The file's length would mislead, because an LMDB file is sparse and as long as the database may ever become.
 func allocatedBytes(info fs.FileInfo) uint64 {
 	const bytesPerBlock = 512
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
@@ -73,7 +73,7 @@ func findNewestLDAPDump(host checks.Host) (dumpPath string, modified time.Time, 
 	return dumpPath, modified, err
 }
 
-// judgeBackupSpace returns a failure unless /bck has room for the playbook's backup, with a margin of a tenth.
+// judgeBackupSpace returns a failure unless /bck has room for the playbook's backup, with a margin of 10%.
 func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 	data, hasData := result.Data()
 	if !hasData {
@@ -94,7 +94,8 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 		WithRemedy(checks.RunHere(findSpace).Repeatable())
 }
 
-// judgeLDAPDump returns one finding on the age of the newest dump on any LDAP master, or nil if none ran the probe.
+// judgeLDAPDump returns one finding on the age of the newest dump on any LDAP master, or nil if no master ran the
+// probe.
 func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Finding {
 	const target = "directory"
 

@@ -38,9 +38,9 @@ func findingsWithStatus(findings []checks.Finding, status checks.Status) []check
 	return xslices.Filter(findings, func(f checks.Finding) bool { return f.Status == status })
 }
 
-// judgeClustersSettled returns one finding on whether the clusters have finished their work, or nil if none was checked.
-// Its argument holds the findings about temporary states, such as a replica that is catching up. A warning among them
-// is reason enough to postpone the upgrade.
+// judgeClustersSettled returns one finding on whether all clusters are in a steady state, or nil if no cluster was
+// checked. Its argument holds the findings about temporary states, such as a replica that is catching up. A warning
+// among them is reason enough to postpone the upgrade.
 func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	const target = "clusters"
 	basis := checks.Inferred("")
@@ -86,8 +86,9 @@ func distinctMessages(findings []checks.Finding) checks.TextLines {
 	return lines
 }
 
-// judgeRestart returns the finding on whether a node can be restarted now, given the finding on the loss of that node.
-// If it cannot, the failures among the earlier conclusions are named as possible causes.
+// judgeRestart returns the finding on whether a node can be restarted now.
+// The argument loss is the finding on which services would stop without that node.
+// If a restart is unsafe, the failures in the argument earlier are named as possible causes.
 func judgeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
 	basis, node := checks.Inferred(loss.Vantage), loss.Target
 

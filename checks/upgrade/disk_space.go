@@ -42,7 +42,7 @@ func observeDiskSpace(ctx context.Context, host checks.Host) (diskSpaceData, err
 	for _, dir := range []string{"/", "/opt/zextras", "/var"} {
 		usage, err := host.Machine.Usage(ctx, dir)
 		if errors.Is(err, fs.ErrNotExist) && dir != "/" {
-			// A node that runs only Kafka has no /opt/zextras.
+			// Skip a missing directory. For example, a node that runs only Kafka has no /opt/zextras.
 			continue
 		}
 		if err != nil {

@@ -17,10 +17,12 @@ import (
 // knownIssuesSource is the section of the upgrade manual that lists the problems that interrupt the package manager.
 var knownIssuesSource = platform.SourceManualUpgrade.WithDetail("known issues")
 
-// configGeneratorPackage conflicts with service-discover-template, which replaced it in Carbonio 24.5.
+// configGeneratorPackage is an obsolete package.
+// It conflicts with service-discover-template, which replaced it in Carbonio 24.5.
 const configGeneratorPackage = "config-generator"
 
-// conffilePrompts lists the configuration files for which dpkg prompts if they were modified, with the manual's answer.
+// conffilePrompts lists the configuration files for which dpkg prompts if they were modified, each with the answer that
+// the Carbonio manual recommends.
 var conffilePrompts = []struct{ packageName, file, answer string }{
 	{
 		packageName: "carbonio-prometheus",
@@ -45,7 +47,7 @@ func findModifiedConffiles(ctx context.Context, host checks.Host, installed []st
 			continue
 		}
 
-		// ErrNotExist means that the file or dpkg is absent. Either way there is no prompt, because rpm never prompts.
+		// If the file or dpkg is absent (ErrNotExist), the upgrade will not prompt about the file. rpm never prompts.
 		differs, err := differsFromPackage(ctx, host, installed[i], prompt.file)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return modified, err
@@ -66,7 +68,7 @@ func differsFromPackage(ctx context.Context, host checks.Host, packageName, file
 
 	conffiles, err := host.Run(ctx, "dpkg-query", "-W", "-f", "${Conffiles}", packageName)
 	for line := range strings.Lines(conffiles) {
-		// A line holds a path and a sum. A line with a third field, "obsolete", is ignored.
+		// Each line of dpkg's output holds a path and an MD5 sum. A line with a third field, "obsolete", is ignored.
 		if fields := strings.Fields(line); len(fields) == 2 && fields[0] == file {
 			return fields[1] != fmt.Sprintf("%x", md5.Sum([]byte(content))), err
 		}

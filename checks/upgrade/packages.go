@@ -42,7 +42,7 @@ func observePackages(ctx context.Context, host checks.Host) (packagesData, error
 }
 
 // findUnmergedConfigs returns the new versions of configuration files that dpkg or rpm put beside the old ones.
-// It leaves out the two files of which the Carbonio manual says to keep the old version.
+// It leaves out two files for which the Carbonio manual recommends keeping the old version.
 func findUnmergedConfigs(host checks.Host) ([]string, error) {
 	configDirs := []string{"etc/carbonio", "etc/zextras", "etc/janus", "opt/zextras/conf"}
 
@@ -107,7 +107,7 @@ func isRebootPending(ctx context.Context, host checks.Host) (bool, error) {
 	return false, err
 }
 
-// judgePackages returns a finding for each kind of obstacle on a node, or one pass.
+// judgePackages returns a finding for each kind of obstacle to the package manager on a node, or one pass.
 func judgePackages(result checks.LocalResult[packagesData]) []checks.Finding {
 	node := result.Vantage
 

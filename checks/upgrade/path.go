@@ -9,8 +9,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgePath returns a finding for each node on whether it can be upgraded to the new release.
-// It adds a finding if some nodes were not checked, and one if the release is newer than carbonio-check knows.
+// judgePath returns a finding for each node on whether it can be upgraded to the new release. It adds a finding if some
+// nodes were not checked, and another if the new release is newer than any that carbonio-check knows.
 func judgePath(scope checks.Scope, results []softwareResult) []checks.Finding {
 	if len(results) == 0 {
 		return nil

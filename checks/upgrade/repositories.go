@@ -70,7 +70,8 @@ func parseDNFRepolist(output string) []enabledRepository {
 	return repositories
 }
 
-// These identify the repositories of the operating system, Carbonio and PostgreSQL: for apt by host, for dnf by ID.
+// These lists identify the expected repositories, those of the operating system, Carbonio and PostgreSQL: for apt by
+// host, for dnf by ID.
 var (
 	expectedHostSuffixes = []string{".ubuntu.com", ".debian.org", ".postgresql.org", ".zextras.io", ".zextras.com"}
 

@@ -25,7 +25,8 @@ type softwareData struct {
 	HasConfigGenerator bool `json:"generator,omitempty"`
 	// ModifiedConffiles lists the changed configuration files for which dpkg may prompt during the upgrade.
 	ModifiedConffiles []string `json:"modified,omitempty"`
-	// ConffilesErr is set if not all of those configuration files could be compared with their packages.
+	// ConffilesErr is the error from comparing configuration files with the versions in their packages.
+	// If it is set, the list of modified files may be incomplete.
 	ConffilesErr checks.ProbeError `json:"modified_unseen,omitzero"`
 }
 

@@ -10,8 +10,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeSteps returns a finding for each manual step that the releases between the oldest installed one and the new one
-// require, or one pass if there is none.
+// judgeSteps returns a finding for each manual step of the upgrade, or one pass if there is none.
+// It considers every release from the oldest installed one to the new one.
 func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 	if len(results) == 0 {
 		return nil
@@ -29,7 +29,8 @@ func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 			"could not list the steps to %s: no node reports which release is installed", scope.Upgrade))
 	}
 
-	// These findings follow from the release numbers alone, so they hold even if a probe was incomplete.
+	// The manual upgrade steps follow from the release numbers alone, so they are reported even if a probe was
+	// incomplete.
 	for _, change := range scope.Upgrade.ChangesSince(oldest) {
 		for _, step := range change.Steps {
 			if stepApplies(step, scope, results) {

@@ -73,8 +73,8 @@ func judgeStores(scope checks.Scope, result checks.LocalResult[[]s3Connector]) c
 	return storesCheck.Pass(result, target, "no connector is of a type that must be migrated")
 }
 
-// droppedStoreTypes returns the connector types that the releases between the node's and the new one drop.
-// If the node's release is unknown, every release up to the new one counts.
+// droppedStoreTypes returns the S3 connector types that lose support between the node's installed release and the new
+// release. If the installed release is unknown, every release up to the new one counts.
 func droppedStoreTypes(scope checks.Scope, node checks.Vantage) []string {
 	var installed platform.Release
 	if node.HasKnownRelease() {

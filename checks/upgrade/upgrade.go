@@ -49,7 +49,7 @@ const (
 	maxListedItems = 50
 )
 
-// judge returns the findings of every check that has a probe. This module has no clusters.
+// judge returns the findings of every check that has a probe. It returns no cluster states.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	software := slices.Collect(softwareProbe.Results(observations))
 	findings := slices.Concat(judgePath(scope, software), judgeSteps(scope, software))

@@ -139,7 +139,8 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 	return natCheck.Pass(s, s.Vantage, "%s announces the address %s", s.Vantage, strings.Join(addresses, ","))
 }
 
-// failPublicAddress returns a failure of video.nat. If the inventory has a public address, the remedy sets it.
+// failPublicAddress returns a failure of the check video.nat.
+// If the inventory has a public address for the server, the remedy writes that address to janus.jcfg.
 func (s videoServer) failPublicAddress(format string, args ...any) checks.Finding {
 	finding := natCheck.Fail(s, s.Vantage, format, args...).
 		Got("nat_1_1_mapping = %s", quoteConfigValue(s.config.PublicAddress)).
@@ -152,8 +153,8 @@ func (s videoServer) failPublicAddress(format string, args ...any) checks.Findin
 	return finding.WithRemedy(checks.RunHere(command), s.inventoryAddress)
 }
 
-// judgePortRange checks that the server's UDP ports are forwarded, and that no other server behind the same
-// public address uses them. Both maps are keyed by node name.
+// judgePortRange checks that the server's UDP ports are forwarded, and that no other server behind the same public
+// address uses them. The arguments configs and inventoryAddresses are keyed by node name.
 func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAddresses map[string]string) checks.Finding {
 	const forwardedRange = "20000-40000"
 
@@ -207,7 +208,7 @@ func (s videoServer) serversSharingAddress(
 }
 
 // overlapsPorts reports whether the configured range is certain to overlap the ports from first to last.
-// An unknown range might use only the remaining ports, so it overlaps only if no forwarded port remains.
+// If the configured range is unknown, an overlap is certain only if first to last covers all forwarded ports.
 func (c janusConfig) overlapsPorts(first, last int) bool {
 	from, to, known := parsePortRange(valueOrEmpty(c.PortRange))
 	if !known {
