@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // playbookSettings holds the cluster-wide Patroni settings from the playbook's patroni.config.yaml.
@@ -64,14 +65,16 @@ func (c clusterState) judgePaused() checks.Finding {
 
 // judgePending warns about pending or scheduled restarts and switchovers, which will interrupt the service.
 func (c clusterState) judgePending() checks.Finding {
-	// The replicas come first, so that the remedy restarts the leader last.
-	members := slices.Concat(
-		c.filterMembers(func(m clusterMember) bool { return m.hasResponded() && !m.latestStatus().hasLeaderRole() }),
-		c.filterMembers(func(m clusterMember) bool { return m.hasResponded() && m.latestStatus().hasLeaderRole() }),
-	)
-	if len(members) == 0 {
+	responding := c.filterMembers(clusterMember.hasResponded)
+	if len(responding) == 0 {
 		return c.Unknown(pendingCheck, "no member reports what is scheduled")
 	}
+
+	// The replicas come first, so that the remedy restarts the leader last.
+	members := slices.Concat(
+		xslices.Filter(responding, func(m clusterMember) bool { return !m.latestStatus().hasLeaderRole() }),
+		xslices.Filter(responding, func(m clusterMember) bool { return m.latestStatus().hasLeaderRole() }),
+	)
 
 	restarts, restartRemedy := describePendingRestarts(members)
 	switchover, switchoverRemedy := c.describeScheduledSwitchover(members)
@@ -93,12 +96,9 @@ func (c clusterState) judgePending() checks.Finding {
 func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.Remedy) {
 	var lines checks.TextLines
 	var remedy checks.Remedy
-	leaderNeedsRestart := false
-
 	for _, member := range members {
 		node := member.Node()
 		status := member.latestStatus()
-		leaderNeedsRestart = leaderNeedsRestart || status.hasLeaderRole() && status.RestartPending
 
 		switch {
 		case status.ScheduledRestart != nil:
@@ -113,6 +113,9 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 		}
 	}
 
+	leaderNeedsRestart := slices.ContainsFunc(members, func(m clusterMember) bool {
+		return m.latestStatus().hasLeaderRole() && m.latestStatus().RestartPending
+	})
 	if leaderNeedsRestart && len(remedy) > 1 {
 		remedy = remedy.Then(checks.Advise(
 			"then check again: a setting that was lowered reaches the replicas only after the leader"))
