@@ -1131,3 +1131,14 @@ func FuzzResponses(f *testing.F) {
 		l.observeAndJudge(t, 200*time.Millisecond)
 	})
 }
+
+// Without Carbonio's CA files, the probing node cannot judge the issuer, so a missing certificate is no warning.
+func TestMissingCertificateWithoutKnownCA(t *testing.T) {
+	server := serverWithCSNs("a", csn1)
+	server.LDAP.Certificate = &peer.Certificate{None: true}
+	state := stateWithInventory(t, server)
+	require.Equal(t, checks.Pass, state.judgeReachable(state.Members[0]).Status)
+
+	state.CarbonioCAFiles = 1
+	require.Equal(t, checks.Warn, state.judgeReachable(state.Members[0]).Status)
+}

@@ -825,3 +825,14 @@ func TestBrokersThatRefuseOneNodeAreNotRestarted(t *testing.T) {
 	require.NotContains(t, checkstest.RenderFindings(findings), restartCommand)
 	require.Contains(t, checkstest.RenderFindings(findings), startCommand)
 }
+
+func TestConnectivityRemedyOmitsUnsafeNodeNames(t *testing.T) {
+	var state clusterState
+	for _, node := range []string{"svc1.example.com", "svc2.example.com", "svc3; reboot"} {
+		state.Members = append(state.Members, newBrokerState(brokerResult{Target: brokerTarget{Node: node}}))
+	}
+
+	remedy := state.controllerConnectivityRemedy(state.Members[:1]).String()
+	require.Contains(t, remedy, "nc -zv svc2.example.com 9093")
+	require.NotContains(t, remedy, "reboot")
+}
