@@ -26,7 +26,7 @@ func Assemble(modules ...*Module) (Suite, error) {
 		settingByName: map[string]AnySetting{},
 	}
 
-	builder.addSettings(globalSettings)
+	builder.addSettings(globalSettingsModule)
 	for _, module := range modules {
 		builder.addModule(module)
 	}
@@ -181,7 +181,7 @@ func (b *suiteBuilder) addSettings(module *Module) {
 		if info.Doc == "" {
 			b.errorf("%s: the setting %s has no Doc", module.Name, setting.Name())
 		}
-		if info.Flag != "" && !isFlagType(info.Default) {
+		if info.Flag != "" && !isFlagCompatibleValue(info.Default) {
 			b.errorf("%s: the setting %s has a Flag, and is neither yes or no nor a word", module.Name, setting.Name())
 		}
 		if err := setting.validate(); err != nil {
@@ -205,8 +205,8 @@ func (b *suiteBuilder) claimSettingName(module *Module, name string, setting Any
 	b.settingByName[name] = setting
 }
 
-// isFlagType reports whether a setting with this value can be a command-line flag.
-func isFlagType(value any) bool {
+// isFlagCompatibleValue reports whether a setting with this value can be a command-line flag.
+func isFlagCompatibleValue(value any) bool {
 	switch value.(type) {
 	case bool, string:
 		return true

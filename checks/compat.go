@@ -5,15 +5,15 @@ import (
 	"sync"
 )
 
-// probeFieldsMutex guards the probe fields of all checks. Checks are package-level values, and several goroutines
+// checkProbesMutex guards the probe fields of all checks. Checks are package-level values, and several goroutines
 // may assemble them at once.
-var probeFieldsMutex sync.Mutex
+var checkProbesMutex sync.Mutex
 
 // syncProbeFields makes the field Probes and its deprecated alias, the field Looks, equal, and returns their value. The
 // field that was changed since the last call wins. If both were changed, Probes wins.
 func (c *Check) syncProbeFields() []AnyProbe {
-	probeFieldsMutex.Lock()
-	defer probeFieldsMutex.Unlock()
+	checkProbesMutex.Lock()
+	defer checkProbesMutex.Unlock()
 
 	switch {
 	case !slices.Equal(c.Probes, c.assembledProbes):

@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// defaultTimeLeft is the time that WithTimeFraction divides if the context has no deadline.
-	defaultTimeLeft = 5 * time.Second
-	// retryInterval is the pause between two queries of a service that is in transition.
-	retryInterval = 200 * time.Millisecond
+	// timeBudgetWithoutDeadline is the time that WithTimeFraction divides if the context has no deadline.
+	timeBudgetWithoutDeadline = 5 * time.Second
+	// queryRetryInterval is the pause between two queries of a service that is in transition.
+	queryRetryInterval = 200 * time.Millisecond
 )
 
 // WithTimeFraction returns a context that ends after a fraction of the time that ctx has left.
 // With 0.9, for example, a probe still has time to record which server did not respond.
 func WithTimeFraction(ctx context.Context, fraction float64) (context.Context, context.CancelFunc) {
-	timeLeft := defaultTimeLeft
+	timeLeft := timeBudgetWithoutDeadline
 	if deadline, ok := ctx.Deadline(); ok {
 		timeLeft = time.Until(deadline)
 	}
@@ -44,4 +44,4 @@ func CleanupContext(ctx context.Context, timeout time.Duration) (context.Context
 
 // WaitBeforeRetry pauses between two queries of a service that is in transition, such as during a leader election.
 // It reports whether there is time left for another query.
-func WaitBeforeRetry(ctx context.Context) bool { return xtime.Sleep(ctx, retryInterval) }
+func WaitBeforeRetry(ctx context.Context) bool { return xtime.Sleep(ctx, queryRetryInterval) }

@@ -91,7 +91,7 @@ func (c *Check) Pass(basis Basis, target, format string, args ...any) Finding {
 	provenance := basis.Proof()
 	switch {
 	case !provenance.hasData:
-		return c.verdictWithoutData(provenance, Pass, target)
+		return c.missingDataDefect(provenance, Pass, target)
 	case !provenance.complete:
 		return c.CouldNotCheck(provenance, target, "%s", provenance.err)
 	}
@@ -102,7 +102,7 @@ func (c *Check) Pass(basis Basis, target, format string, args ...any) Finding {
 func (c *Check) Warn(basis Basis, target, format string, args ...any) Finding {
 	provenance := basis.Proof()
 	if !provenance.hasData {
-		return c.verdictWithoutData(provenance, Warn, target)
+		return c.missingDataDefect(provenance, Warn, target)
 	}
 	return c.newFinding(provenance, Warn, target, format, args...)
 }
@@ -111,7 +111,7 @@ func (c *Check) Warn(basis Basis, target, format string, args ...any) Finding {
 func (c *Check) Fail(basis Basis, target, format string, args ...any) Finding {
 	provenance := basis.Proof()
 	if !provenance.hasData {
-		return c.verdictWithoutData(provenance, Fail, target)
+		return c.missingDataDefect(provenance, Fail, target)
 	}
 	return c.newFinding(provenance, Fail, target, format, args...)
 }
@@ -149,9 +149,9 @@ func (c *Check) UnknownAddress(basis Basis, target, node string) Finding {
 		CausedBy(AddressRefs(node)...)
 }
 
-// verdictWithoutData returns a finding that reports a bug in a judge, which gave a verdict although the probe had
+// missingDataDefect returns a finding that reports a bug in a judge, which gave a verdict although the probe had
 // collected no data.
-func (c *Check) verdictWithoutData(provenance Provenance, status Status, target string) Finding {
+func (c *Check) missingDataDefect(provenance Provenance, status Status, target string) Finding {
 	message := DefectMessage("%s says %s of what was not seen", c.ID, status)
 	finding := c.newFinding(provenance, Unknown, target, "%s", message)
 	finding.Defect = true

@@ -52,7 +52,7 @@ func (h Host) Exists(name string) (bool, error) {
 // Glob returns the files that match a pattern of [path.Match]. Unlike [fs.Glob], it returns an error if it may not
 // read a directory, so that an unreadable directory is not mistaken for an empty one.
 func (h Host) Glob(pattern string) ([]string, error) {
-	files := &denialRecordingFS{FS: h.Files}
+	files := &permissionErrorRecordingFS{FS: h.Files}
 	matches, err := fs.Glob(files, toFSPath(pattern))
 	return matches, cmp.Or(err, files.denied)
 }
@@ -78,13 +78,13 @@ func (h Host) Environ(prefixes ...string) (map[string]string, error) {
 	return variables, err
 }
 
-// A denialRecordingFS remembers the last permission error of ReadDir, which fs.Glob ignores.
-type denialRecordingFS struct {
+// A permissionErrorRecordingFS remembers the last permission error of ReadDir, which fs.Glob ignores.
+type permissionErrorRecordingFS struct {
 	fs.FS
 	denied error
 }
 
-func (d *denialRecordingFS) ReadDir(name string) ([]fs.DirEntry, error) {
+func (d *permissionErrorRecordingFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(d.FS, name)
 	if errors.Is(err, fs.ErrPermission) {
 		d.denied = err

@@ -100,14 +100,14 @@ func (o Observations) ByVantage() iter.Seq2[string, Observations] {
 	return func(yield func(string, Observations) bool) {
 		remaining := maps.Clone(o.byKind)
 		for {
-			vantage, found := firstVantage(remaining)
+			vantage, found := lowestVantageName(remaining)
 			if !found {
 				return
 			}
 
 			ofVantage := Observations{byKind: map[string][]Observation{}, cache: o.cache}
 			for kind, ofKind := range remaining {
-				ofVantage.byKind[kind], remaining[kind] = cutVantage(ofKind, vantage)
+				ofVantage.byKind[kind], remaining[kind] = cutLeadingObservations(ofKind, vantage)
 			}
 			if !yield(vantage, ofVantage) {
 				return
@@ -116,8 +116,8 @@ func (o Observations) ByVantage() iter.Seq2[string, Observations] {
 	}
 }
 
-// firstVantage returns the alphabetically first name among the nodes that made the observations.
-func firstVantage(byKind map[string][]Observation) (vantage string, found bool) {
+// lowestVantageName returns the alphabetically first name among the nodes that made the observations.
+func lowestVantageName(byKind map[string][]Observation) (vantage string, found bool) {
 	for _, ofKind := range byKind {
 		if len(ofKind) > 0 && (!found || ofKind[0].Vantage < vantage) {
 			vantage, found = ofKind[0].Vantage, true
@@ -126,8 +126,8 @@ func firstVantage(byKind map[string][]Observation) (vantage string, found bool) 
 	return vantage, found
 }
 
-// cutVantage splits off the leading observations that the given node made.
-func cutVantage(sorted []Observation, vantage string) (ofVantage, rest []Observation) {
+// cutLeadingObservations splits off the leading observations that the given node made.
+func cutLeadingObservations(sorted []Observation, vantage string) (ofVantage, rest []Observation) {
 	n := 0
 	for n < len(sorted) && sorted[n].Vantage == vantage {
 		n++

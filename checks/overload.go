@@ -2,7 +2,7 @@ package checks
 
 import "reflect"
 
-var probeErrorType = reflect.TypeFor[ProbeError]()
+var probeErrorReflectType = reflect.TypeFor[ProbeError]()
 
 // containsOverloadError reports whether value holds a [ProbeError] with [CodeOverloaded] at any depth.
 // A probe that makes several requests records the error of each in its data, and returns no error itself.
@@ -12,7 +12,7 @@ func containsOverloadError(value reflect.Value) bool {
 		return containsOverloadError(value.Elem())
 
 	case reflect.Struct:
-		if value.Type() == probeErrorType {
+		if value.Type() == probeErrorReflectType {
 			return ErrorCode(value.FieldByName("Code").String()) == CodeOverloaded
 		}
 		for field, fieldValue := range value.Fields() {

@@ -89,8 +89,8 @@ type AnyProbe interface {
 	Plan(Scope, Host) ([]PlannedProbe, error)
 
 	validate() error
-	// newValues returns pointers to a zero Params and a zero Data, to decode an observation into.
-	newValues() (params, data any)
+	// newParamsAndData returns pointers to a zero Params and a zero Data, to decode an observation into.
+	newParamsAndData() (params, data any)
 }
 
 // A PlannedProbe is a probe that is bound to one target and ready to run. Kind, Timeout, Grace and Alone are copied
@@ -121,12 +121,12 @@ type ProbeOutput struct {
 
 // Size limits of a single target, in bytes.
 const (
-	maxTargetNameSize = 4 << 10
-	maxParamsSize     = 1 << 20
+	maxTargetNameBytes  = 4 << 10
+	maxProbeParamsBytes = 1 << 20
 )
 
-// reservedKind is the kind of the observation that the runner records if a probe's targets could not be listed.
-const reservedKind = "plan"
+// planFailureKind is the kind of the observation that the runner records if a probe's targets could not be listed.
+const planFailureKind = "plan"
 
 // Name returns the probe's kind.
 func (p *Probe[Params, Data]) Name() string { return p.Kind }
@@ -157,13 +157,13 @@ func (p *Probe[Params, Data]) Plan(scope Scope, host Host) ([]PlannedProbe, erro
 		}
 
 		listed[key] = true
-		planned[i] = p.bind(target, params)
+		planned[i] = p.bindToTarget(target, params)
 	}
 	return planned, nil
 }
 
-// bind returns the probe bound to a target whose parameters are already encoded.
-func (p *Probe[Params, Data]) bind(target Target[Params], params json.RawMessage) PlannedProbe {
+// bindToTarget returns the probe bound to a target whose parameters are already encoded.
+func (p *Probe[Params, Data]) bindToTarget(target Target[Params], params json.RawMessage) PlannedProbe {
 	if p.Repeats {
 		params = nil
 	}
@@ -200,7 +200,7 @@ func (p *Probe[Params, Data]) isConclusive(encoded json.RawMessage) bool {
 
 func (p *Probe[Params, Data]) validate() error {
 	switch {
-	case p.Kind == "" || p.Kind == reservedKind:
+	case p.Kind == "" || p.Kind == planFailureKind:
 		return fmt.Errorf("a probe cannot be of kind %q", p.Kind)
 	case p.Targets == nil:
 		return fmt.Errorf("the probe %q lacks Targets", p.Kind)
@@ -210,7 +210,7 @@ func (p *Probe[Params, Data]) validate() error {
 	return nil
 }
 
-func (p *Probe[Params, Data]) newValues() (params, data any) { return new(Params), new(Data) }
+func (p *Probe[Params, Data]) newParamsAndData() (params, data any) { return new(Params), new(Data) }
 
 // A targetKey identifies a target within one probe.
 type targetKey struct{ name, address string }
@@ -220,10 +220,10 @@ func validateTarget(key targetKey, params json.RawMessage, listed map[targetKey]
 	switch {
 	case listed[key]:
 		return errors.New(DefectMessage("the target is listed twice"))
-	case len(key.name)+len(key.address) > maxTargetNameSize:
-		return fmt.Errorf("the name is longer than %d bytes", maxTargetNameSize)
-	case len(params) > maxParamsSize:
-		return fmt.Errorf("what is asked takes %d bytes, more than %d", len(params), maxParamsSize)
+	case len(key.name)+len(key.address) > maxTargetNameBytes:
+		return fmt.Errorf("the name is longer than %d bytes", maxTargetNameBytes)
+	case len(params) > maxProbeParamsBytes:
+		return fmt.Errorf("what is asked takes %d bytes, more than %d", len(params), maxProbeParamsBytes)
 	}
 	return nil
 }

@@ -64,8 +64,8 @@ var ErrNotInEdition = errors.New("not available in the Community Edition")
 // ErrNoAddress is returned by a probe of a node that has no known address.
 var ErrNoAddress = errors.New("no address was found in the inventory, /etc/hosts or DNS")
 
-// maxDetailSize limits the details of a ProbeError, in bytes, because they may come from a server.
-const maxDetailSize = 1 << 10
+// maxErrorDetailBytes limits the details of a ProbeError, in bytes, because they may come from a server.
+const maxErrorDetailBytes = 1 << 10
 
 // ClassifyError converts the error of a probe to a ProbeError. It returns the zero value for nil.
 func ClassifyError(err error) ProbeError {
@@ -99,21 +99,21 @@ func errorDetail(err error) string {
 
 // TruncateDetail returns text shortened to the size that a [ProbeError] may hold.
 func TruncateDetail(text string) string {
-	if len(text) <= maxDetailSize {
+	if len(text) <= maxErrorDetailBytes {
 		return text
 	}
-	return strings.ToValidUTF8(text[:maxDetailSize], "") + "…"
+	return strings.ToValidUTF8(text[:maxErrorDetailBytes], "") + "…"
 }
 
-// exhaustionErrnos are the errors of a machine that has run out of file descriptors, memory or local ports.
-var exhaustionErrnos = []syscall.Errno{
+// resourceExhaustionErrnos are the errors of a machine that has run out of file descriptors, memory or local ports.
+var resourceExhaustionErrnos = []syscall.Errno{
 	syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL, syscall.EAGAIN,
 }
 
 // IsResourceExhausted reports whether err means that this machine has run out of file descriptors, memory or
 // local ports. Such an error must never be blamed on the target.
 func IsResourceExhausted(err error) bool {
-	return slices.ContainsFunc(exhaustionErrnos, func(errno syscall.Errno) bool { return errors.Is(err, errno) })
+	return slices.ContainsFunc(resourceExhaustionErrnos, func(errno syscall.Errno) bool { return errors.Is(err, errno) })
 }
 
 // DefectMessage returns the message for a bug in this program. It asks the user to report the bug.

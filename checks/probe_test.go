@@ -15,12 +15,12 @@ import (
 // Planning refuses a target that is too large for an observations file, or is listed twice.
 func TestTargetsAreBoundedAndUnique(t *testing.T) {
 	a, b := Target[string]{Name: "a", Address: "1"}, Target[string]{Name: "a", Address: "2"}
-	long := strings.Repeat("x", maxParamsSize)
+	long := strings.Repeat("x", maxProbeParamsBytes)
 	tests := map[string][]Target[string]{
 		"": {a, b},
 		"port a: a defect in carbonio-check, please report it: the target is listed twice": {a, b, a},
 		"port a: what is asked takes 1048578 bytes, more than 1048576":                     {{Name: "a", Ask: long}},
-		"port " + long[:maxDetailSize] + "…: the name is longer than 4096 bytes":           {{Name: long}},
+		"port " + long[:maxErrorDetailBytes] + "…: the name is longer than 4096 bytes":     {{Name: long}},
 	}
 
 	for wantErr, targets := range tests {
@@ -42,8 +42,8 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 
 // A server's long error text is cut at a character boundary.
 func TestErrorDetailIsTruncated(t *testing.T) {
-	probeError := ClassifyError(errors.New("x" + strings.Repeat("é", maxDetailSize)))
-	require.LessOrEqual(t, len(probeError.Words), maxDetailSize+len("…"))
+	probeError := ClassifyError(errors.New("x" + strings.Repeat("é", maxErrorDetailBytes)))
+	require.LessOrEqual(t, len(probeError.Words), maxErrorDetailBytes+len("…"))
 	require.True(t, utf8.ValidString(probeError.Words))
 	require.True(t, strings.HasSuffix(probeError.Words, "é…"))
 }
@@ -64,6 +64,6 @@ func TestWithTimeFraction(t *testing.T) {
 
 		time.Sleep(6 * time.Second) // The clock is fake, so this takes no real time.
 		require.Equal(t, time.Second, left(whole))
-		require.Equal(t, defaultTimeLeft/2, left(t.Context()), "without a deadline, the default applies")
+		require.Equal(t, timeBudgetWithoutDeadline/2, left(t.Context()), "without a deadline, the default applies")
 	})
 }

@@ -30,9 +30,9 @@ type Step struct {
 	Here bool `json:"-"`
 }
 
-// everyAffectedNode is shown in place of a node name in a remedy step if several nodes report the same fault about
+// everyAffectedNodeLabel is shown in place of a node name in a remedy step if several nodes report the same fault about
 // themselves.
-const everyAffectedNode = "each node that sees it"
+const everyAffectedNodeLabel = "each node that sees it"
 
 // Run returns a remedy of commands that can be pasted on any machine.
 // If commands is empty, Run, RunHere and RunOn return nil, so that the check's general remedy applies.
@@ -105,7 +105,7 @@ func (r Remedy) ForVantage(vantage string) Remedy {
 	steps := slices.Clone(r)
 	for i, step := range steps {
 		if step.Here {
-			steps[i].Node = cmp.Or(vantage, everyAffectedNode)
+			steps[i].Node = cmp.Or(vantage, everyAffectedNodeLabel)
 		}
 	}
 	return steps
@@ -125,7 +125,7 @@ func (r Remedy) String() string {
 	var lines []string
 	currentNode := ""
 	for _, step := range r {
-		if step.Node != currentNode && (step.Node == everyAffectedNode || IsShellSafe(step.Node)) {
+		if step.Node != currentNode && (step.Node == everyAffectedNodeLabel || IsShellSafe(step.Node)) {
 			currentNode = step.Node
 			lines = append(lines, "# on "+step.Node)
 		}

@@ -1,9 +1,9 @@
 package checks
 
-// renamedRefs maps the module names, check IDs and targets that earlier releases used to the current ones.
+// currentRefByOldRef maps the module names, check IDs and targets that earlier releases used to the current ones.
 // An entry without a target renames a module, or a check on all its targets.
 // Waivers, scripts and stored reports still use the old names, so every rename needs an entry here.
-var renamedRefs = map[FindingRef]FindingRef{
+var currentRefByOldRef = map[FindingRef]FindingRef{
 	{check: "platform"}:                  {check: "resilience"},
 	{check: "platform.tolerance"}:        {check: "resilience.tolerance"},
 	{"repository.mixed", "the platform"}: {"repository.mixed", "all nodes"},
@@ -13,10 +13,10 @@ var renamedRefs = map[FindingRef]FindingRef{
 // this release's.
 // Call it right after reading names from users or stored files, so that all other code sees only current names.
 func CurrentName(check, target string) (string, string) {
-	if current, found := renamedRefs[FindingRef{check, target}]; found {
+	if current, found := currentRefByOldRef[FindingRef{check, target}]; found {
 		return current.check, current.target
 	}
-	if current, found := renamedRefs[FindingRef{check: check}]; found {
+	if current, found := currentRefByOldRef[FindingRef{check: check}]; found {
 		return current.check, target
 	}
 	return check, target

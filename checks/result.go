@@ -57,10 +57,10 @@ func (p *Probe[Params, Data]) Results(observations Observations) iter.Seq[ProbeR
 	return func(yield func(ProbeResult[Params, Data]) bool) {
 		for rest := observations.byKind[p.Kind]; len(rest) > 0; {
 			var ofVantage []Observation
-			ofVantage, rest = cutVantage(rest, rest[0].Vantage)
+			ofVantage, rest = cutLeadingObservations(rest, rest[0].Vantage)
 
 			results := p.decodeAll(ofVantage, observations.cache)
-			for _, target := range expandTargets(ofVantage) {
+			for _, target := range listObservedTargets(ofVantage) {
 				result := &results[target.observation]
 				result.Target.Node = target.node
 				result.Target.Name = target.name
@@ -73,29 +73,30 @@ func (p *Probe[Params, Data]) Results(observations Observations) iter.Seq[ProbeR
 	}
 }
 
-// An indexedTarget is a target with the index of its observation. Sorting these is cheaper than sorting results.
-type indexedTarget struct {
+// A targetWithObservationIndex is a target with the index of its observation.
+// Sorting these is cheaper than sorting results.
+type targetWithObservationIndex struct {
 	node, name, address string
 	observation         int
 }
 
-// expandTargets returns all targets of the observations in order, including those listed in [Observation.Alike].
-func expandTargets(observations []Observation) []indexedTarget {
+// listObservedTargets returns all targets of the observations in order, including those listed in [Observation.Alike].
+func listObservedTargets(observations []Observation) []targetWithObservationIndex {
 	count := len(observations)
 	for i := range observations {
 		count += observations[i].Alike.Count()
 	}
 
-	targets := make([]indexedTarget, 0, count)
+	targets := make([]targetWithObservationIndex, 0, count)
 	for i := range observations {
 		first := &observations[i].Target
-		targets = append(targets, indexedTarget{first.Node, first.Name, first.Address, i})
+		targets = append(targets, targetWithObservationIndex{first.Node, first.Name, first.Address, i})
 		for name, address := range observations[i].Alike.All() {
-			targets = append(targets, indexedTarget{name, name, address, i})
+			targets = append(targets, targetWithObservationIndex{name, name, address, i})
 		}
 	}
 
-	slices.SortFunc(targets, func(a, b indexedTarget) int {
+	slices.SortFunc(targets, func(a, b targetWithObservationIndex) int {
 		if order := strings.Compare(a.node, b.node); order != 0 {
 			return order
 		}
@@ -143,8 +144,8 @@ func (p *Probe[Params, Data]) decode(observation *Observation) ProbeResult[Param
 func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resultCache) ProbeResult[Params, Data] {
 	key := resultCacheKey{
 		kind:       observation.Kind,
-		paramsHash: maphash.Bytes(hashSeed, observation.Target.Ask),
-		dataHash:   maphash.Bytes(hashSeed, observation.Data),
+		paramsHash: maphash.Bytes(resultCacheHashSeed, observation.Target.Ask),
+		dataHash:   maphash.Bytes(resultCacheHashSeed, observation.Data),
 	}
 
 	// The cache key is a hash and can collide, so a cached result is used only if its bytes match too.
@@ -175,7 +176,7 @@ type resultCacheKey struct {
 
 const maxCachedResults = 10_000
 
-var hashSeed = maphash.MakeSeed()
+var resultCacheHashSeed = maphash.MakeSeed()
 
 // MemoizeByData returns a function that applies derive to a result's data. It calls derive only once for results
 // that share their data; see [Probe.Common]. The probe argument only supplies the type parameters.

@@ -134,8 +134,8 @@ func (s *Setting[T]) validate() error {
 	return nil
 }
 
-// number is the constraint for the types that can have [Bounds].
-type number interface {
+// numericSettingType is the constraint for the types that can have [Bounds].
+type numericSettingType interface {
 	~int | ~int64 | ~float64
 }
 
@@ -146,7 +146,7 @@ type Bounds[T any] struct {
 }
 
 // Between returns bounds that include both ends. NaN is out of bounds.
-func Between[T number](low, high T) Bounds[T] {
+func Between[T numericSettingType](low, high T) Bounds[T] {
 	description := FormatSetting(low) + " to " + FormatSetting(high)
 	return Bounds[T]{description, func(value T) error {
 		if value >= low && value <= high {
@@ -159,7 +159,7 @@ func Between[T number](low, high T) Bounds[T] {
 // Clamped returns bounds that replace a value outside them by the nearest bound; see [OutOfRangeError].
 // They are for settings that had no bounds in 0.1.0, where users gave extreme values to turn a warning on or off.
 // Negative values and NaN are still rejected.
-func Clamped[T number](low, high T) Bounds[T] {
+func Clamped[T numericSettingType](low, high T) Bounds[T] {
 	strict := Between(low, high)
 	return Bounds[T]{strict.description, func(value T) error {
 		err := strict.validate(value)

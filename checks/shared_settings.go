@@ -19,10 +19,10 @@ var SizingProfiles = &Setting[[]platform.Profile]{
 		platform.SourceManualRequirements,
 	},
 	Sample: "- {name: mailstore, components: [applicationServers], cpus: 8, memory_gb: 32, disk_gb: 50}",
-	Check:  validateProfiles,
+	Check:  validateSizingProfiles,
 }
 
-func validateProfiles(profiles []platform.Profile) error {
+func validateSizingProfiles(profiles []platform.Profile) error {
 	for _, profile := range profiles {
 		// Test for the valid range rather than the invalid one, so that NaN is rejected too.
 		validMemory := profile.MemoryGB >= 0 && profile.MemoryGB <= 1e6
@@ -36,16 +36,16 @@ func validateProfiles(profiles []platform.Profile) error {
 
 // LoginSetting returns a setting for an optional login. Its default is the zero value.
 func LoginSetting(key, doc, sample string, sources ...platform.Source) *Setting[platform.Login] {
-	return optionalSetting(key, doc, sample, sources, platform.Login.Validate)
+	return newOptionalSetting(key, doc, sample, sources, platform.Login.Validate)
 }
 
 // SecretSetting returns a setting for an optional reference to a secret. Its default is the zero value.
 func SecretSetting(key, doc, sample string, sources ...platform.Source) *Setting[platform.SecretRef] {
-	return optionalSetting(key, doc, sample, sources, platform.SecretRef.Validate)
+	return newOptionalSetting(key, doc, sample, sources, platform.SecretRef.Validate)
 }
 
-// optionalSetting returns a setting that accepts the zero value, and validates any other.
-func optionalSetting[T comparable](
+// newOptionalSetting returns a setting that accepts the zero value, and validates any other.
+func newOptionalSetting[T comparable](
 	key, doc, sample string, sources []platform.Source, validate func(T) error,
 ) *Setting[T] {
 	return &Setting[T]{

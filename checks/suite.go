@@ -53,7 +53,7 @@ func (s Suite) Module(check *Check) *Module { return s.moduleByCheck[check] }
 // Settings returns the distinct settings of all modules, followed by those that belong to no module.
 func (s Suite) Settings() []AnySetting {
 	var settings []AnySetting
-	for _, module := range append(slices.Clip(s.modules), globalSettings) {
+	for _, module := range append(slices.Clip(s.modules), globalSettingsModule) {
 		for _, setting := range module.Settings {
 			if !slices.Contains(settings, setting) {
 				settings = append(settings, setting)
@@ -65,18 +65,18 @@ func (s Suite) Settings() []AnySetting {
 
 // ValidateKind returns an error if the suite has no probe with the observation's module name and probe kind.
 func (s Suite) ValidateKind(observation Observation) error {
-	_, err := s.probeOf(observation)
+	_, err := s.probeForObservation(observation)
 	return err
 }
 
 // ValidateData returns an error if the observation's probe is unknown, or cannot decode its parameters and data.
 func (s Suite) ValidateData(observation Observation) error {
-	probe, err := s.probeOf(observation)
+	probe, err := s.probeForObservation(observation)
 	if err != nil {
 		return err
 	}
 
-	params, data := probe.newValues()
+	params, data := probe.newParamsAndData()
 	if _, probeErr := decodeObservation(&observation, params, data); probeErr.Code == CodeDefect {
 		return errors.New(probeErr.Words)
 	}
@@ -86,12 +86,12 @@ func (s Suite) ValidateData(observation Observation) error {
 // ValidateFields returns an error if the observation has a field that its probe does not know. In an observations
 // file, such a field may come from a newer version. In a recorded test case, it is misspelled or obsolete.
 func (s Suite) ValidateFields(observation Observation) error {
-	probe, err := s.probeOf(observation)
+	probe, err := s.probeForObservation(observation)
 	if err != nil {
 		return err
 	}
 
-	params, data := probe.newValues()
+	params, data := probe.newParamsAndData()
 	return errors.Join(decodeStrictly(observation.Target.Ask, params), decodeStrictly(observation.Data, data))
 }
 
@@ -105,8 +105,8 @@ func decodeStrictly(encoded json.RawMessage, into any) error {
 	return decoder.Decode(into)
 }
 
-// probeOf returns the probe that made an observation.
-func (s Suite) probeOf(observation Observation) (AnyProbe, error) {
+// probeForObservation returns the probe that made an observation.
+func (s Suite) probeForObservation(observation Observation) (AnyProbe, error) {
 	probe := s.probes[probeKey{observation.Subject, observation.Kind}]
 	if probe == nil {
 		return nil, fmt.Errorf("%s has no look %q", observation.Subject, observation.Kind)

@@ -24,24 +24,24 @@ type Tally struct {
 	listed  []Finding
 	// listedCount counts the passes of each check, and separately its other findings.
 	// Once a count exceeds MaxListedFindings, those findings are merged.
-	listedCount map[findingClass]int
+	listedCount map[findingCountKey]int
 	// passTotals holds the merged passes of a check, by probing node.
 	passTotals map[*Check]map[string]*Finding
 	// merged holds the merged findings that are not passes, in the order of their first occurrence. mergedByKey indexes
 	// them.
 	merged      []*mergedFinding
-	mergedByKey map[mergeKey]*mergedFinding
+	mergedByKey map[findingMergeKey]*mergedFinding
 }
 
-// A findingClass is a set of findings that count together towards MaxListedFindings: either the passes of one check, or
-// all its other findings.
-type findingClass struct {
+// A findingCountKey identifies a set of findings that count together towards MaxListedFindings: either the passes of
+// one check, or all its other findings.
+type findingCountKey struct {
 	check  *Check
 	isPass bool
 }
 
-// A mergeKey is equal for findings that differ only in the node that made them.
-type mergeKey struct {
+// A findingMergeKey is equal for findings that differ only in the node that made them.
+type findingMergeKey struct {
 	check                   *Check
 	status                  Status
 	target, message, remedy string
@@ -59,9 +59,9 @@ type mergedFinding struct {
 func (s Scope) NewTally() *Tally {
 	return &Tally{
 		listAll:     s.EveryPass,
-		listedCount: map[findingClass]int{},
+		listedCount: map[findingCountKey]int{},
 		passTotals:  map[*Check]map[string]*Finding{},
-		mergedByKey: map[mergeKey]*mergedFinding{},
+		mergedByKey: map[findingMergeKey]*mergedFinding{},
 	}
 }
 
@@ -75,17 +75,17 @@ func (t *Tally) Add(findings ...Finding) {
 			continue
 		}
 
-		class := classOf(finding)
+		class := findingCountKeyOf(finding)
 		switch count := t.listedCount[class]; {
 		case count < MaxListedFindings:
 			t.listedCount[class]++
 			t.listed = append(t.listed, *finding)
 		case count == MaxListedFindings:
 			t.listedCount[class]++
-			t.mergeListed(class)
-			t.merge(finding)
+			t.mergeEarlierFindings(class)
+			t.mergeFinding(finding)
 		default:
-			t.merge(finding)
+			t.mergeFinding(finding)
 		}
 	}
 }
@@ -124,33 +124,33 @@ func (t *Tally) Findings() []Finding {
 	return findings
 }
 
-func classOf(finding *Finding) findingClass {
-	return findingClass{check: finding.Check, isPass: finding.Status == Pass}
+func findingCountKeyOf(finding *Finding) findingCountKey {
+	return findingCountKey{check: finding.Check, isPass: finding.Status == Pass}
 }
 
-// mergeListed replaces the individual findings of one kind, a check's passes or its other findings, by merged ones.
-// It is called when their number first exceeds MaxListedFindings.
-func (t *Tally) mergeListed(class findingClass) {
+// mergeEarlierFindings replaces the individual findings of one kind, a check's passes or its other findings, by merged
+// ones. It is called when their number first exceeds MaxListedFindings.
+func (t *Tally) mergeEarlierFindings(class findingCountKey) {
 	if class.isPass {
 		t.passTotals[class.check] = map[string]*Finding{}
 	}
 
 	t.listed = slices.DeleteFunc(t.listed, func(finding Finding) bool {
-		if finding.Sums || classOf(&finding) != class {
+		if finding.Sums || findingCountKeyOf(&finding) != class {
 			return false
 		}
-		t.merge(&finding)
+		t.mergeFinding(&finding)
 		return true
 	})
 }
 
-func (t *Tally) merge(finding *Finding) {
+func (t *Tally) mergeFinding(finding *Finding) {
 	if finding.Status == Pass {
 		t.mergePass(finding)
 		return
 	}
 
-	key := mergeKey{
+	key := findingMergeKey{
 		check:   finding.Check,
 		status:  finding.Status,
 		target:  finding.Target,

@@ -45,8 +45,8 @@ func (t Text) String() string { return fmt.Sprintf(t.format, t.args...) }
 // The result stays the same from run to run as long as nothing but the amounts changes.
 func (t Text) WithoutAmounts() string {
 	return t.mapArgs(func(arg any) any {
-		if isAmount(arg) {
-			return verbatimString("#")
+		if isQuantityArg(arg) {
+			return verbIgnoringString("#")
 		}
 		return arg
 	}).String()
@@ -55,7 +55,7 @@ func (t Text) WithoutAmounts() string {
 // WithoutValues returns the message with a [Placeholder] for each argument, so that it is the same for the same fault
 // on different targets. If that would leave no letters, it returns the result of [Text.WithoutAmounts] instead.
 func (t Text) WithoutValues() string {
-	template := t.mapArgs(func(any) any { return verbatimString(Placeholder) }).String()
+	template := t.mapArgs(func(any) any { return verbIgnoringString(Placeholder) }).String()
 	if strings.ContainsFunc(template, unicode.IsLetter) {
 		return template
 	}
@@ -68,8 +68,8 @@ func (t Text) WithoutName(name string) string {
 	return t.mapArgs(func(arg any) any {
 		switch arg.(type) {
 		case string, fmt.Stringer, error:
-			if !isAmount(arg) && len(name) > 2 {
-				return verbatimString(strings.ReplaceAll(fmt.Sprint(arg), name, Placeholder))
+			if !isQuantityArg(arg) && len(name) > 2 {
+				return verbIgnoringString(strings.ReplaceAll(fmt.Sprint(arg), name, Placeholder))
 			}
 		}
 		return arg
@@ -107,12 +107,12 @@ func JoinTexts(texts []Text, separator string) Text {
 	return Text{strings.Join(slices.Repeat([]string{"%s"}, len(texts)), separator), args}
 }
 
-// A verbatimString prints unchanged under any formatting verb, so it can replace an argument of any type.
-type verbatimString string
+// A verbIgnoringString prints unchanged under any formatting verb, so it can replace an argument of any type.
+type verbIgnoringString string
 
-func (s verbatimString) Format(state fmt.State, _ rune) { _, _ = io.WriteString(state, string(s)) }
+func (s verbIgnoringString) Format(state fmt.State, _ rune) { _, _ = io.WriteString(state, string(s)) }
 
-func isAmount(arg any) bool {
+func isQuantityArg(arg any) bool {
 	switch arg.(type) {
 	case Amount, time.Time:
 		return true

@@ -38,9 +38,9 @@ var MaintenanceWindows = &Setting[[]MaintenanceWindow]{
 		"  reason: security updates",
 }
 
-// globalSettings holds the settings that apply to the findings of all modules. It has the form of a module so that
-// it can be validated like one.
-var globalSettings = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindows}}
+// globalSettingsModule holds the settings that apply to the findings of all modules.
+// It has the form of a module so that it can be validated like one.
+var globalSettingsModule = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindows}}
 
 // A Waiver accepts the findings of one check until a date. It cannot cover all checks of a module, because that would
 // hide new faults. Target and Vantage are patterns of [path.Match], in which * also matches a slash. An empty pattern
@@ -76,12 +76,12 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 	case targetErr != nil || vantageErr != nil:
 		return errors.New("target and vantage are patterns, in which a [ needs its ]")
 	}
-	return requireReasonAndEnd("a waiver", w.Reason, w.Until)
+	return requireReasonAndEndDate("a waiver", w.Reason, w.Until)
 }
 
-// requireReasonAndEnd returns an error if a waiver or maintenance window would silence findings without a reason,
+// requireReasonAndEndDate returns an error if a waiver or maintenance window would silence findings without a reason,
 // or for ever.
-func requireReasonAndEnd(kind, reason string, until Date) error {
+func requireReasonAndEndDate(kind, reason string, until Date) error {
 	switch {
 	case strings.TrimSpace(reason) == "":
 		return fmt.Errorf("%s needs its reason", kind)
@@ -92,13 +92,13 @@ func requireReasonAndEnd(kind, reason string, until Date) error {
 }
 
 // MatchesVantage reports whether the waiver applies to findings from the given node.
-func (w Waiver) MatchesVantage(vantage string) bool { return matchesPattern(w.Vantage, vantage) }
+func (w Waiver) MatchesVantage(vantage string) bool { return matchesWaiverPattern(w.Vantage, vantage) }
 
 // Matches reports whether the waiver names the finding's check, target and vantage.
 // A matching waiver may still not cover the finding; see [Waiver.RefusalReason].
 func (w Waiver) Matches(finding Finding) bool {
 	return w.Check == finding.Check.ID &&
-		matchesPattern(w.Target, cmp.Or(finding.Target, finding.Vantage)) &&
+		matchesWaiverPattern(w.Target, cmp.Or(finding.Target, finding.Vantage)) &&
 		w.MatchesVantage(finding.Vantage)
 }
 
@@ -115,8 +115,8 @@ func (w Waiver) RefusalReason(finding Finding, now time.Time) string {
 	return ""
 }
 
-// matchesPattern reports whether text matches a waiver's pattern.
-func matchesPattern(pattern, text string) bool {
+// matchesWaiverPattern reports whether text matches a waiver's pattern.
+func matchesWaiverPattern(pattern, text string) bool {
 	// Hide the slashes from path.Match, so that * matches them too.
 	matched, _ := path.Match(strings.ReplaceAll(pattern, "/", "\x00"), strings.ReplaceAll(text, "/", "\x00"))
 	return matched || pattern == "" || pattern == text
@@ -143,7 +143,7 @@ func (w *MaintenanceWindow) UnmarshalYAML(node *platform.YAMLNode) error {
 	case w.Until != Date{} && !w.From.Start().Before(w.Until.End()):
 		return errors.New("maintenance ends before it begins")
 	}
-	return requireReasonAndEnd("maintenance", w.Reason, w.Until)
+	return requireReasonAndEndDate("maintenance", w.Reason, w.Until)
 }
 
 // AppliesTo reports whether the window names the node, by its full or its short name.

@@ -81,7 +81,7 @@ func expandHostRanges(pattern string) ([]string, error) {
 		return nil, errors.New("expected ] after the range")
 	}
 
-	items, err := listRangeItems(bounds)
+	items, err := listHostRangeValues(bounds)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,8 @@ func expandHostRanges(pattern string) ([]string, error) {
 	return names, nil
 }
 
-// listRangeItems returns the numbers or letters of a range written as "first:last" or "first:last:step".
-func listRangeItems(bounds string) ([]string, error) {
+// listHostRangeValues returns the numbers or letters of a range written as "first:last" or "first:last:step".
+func listHostRangeValues(bounds string) ([]string, error) {
 	parts := strings.Split(bounds, ":")
 	if len(parts) == 2 {
 		parts = append(parts, "1")
@@ -170,7 +170,7 @@ func parseRangeBounds(begin, end string) (first, last int, formatItem func(int) 
 // parseRangeNumber returns the value of an unsigned decimal number. It accepts at most nine digits,
 // which always fit into an int.
 func parseRangeNumber(s string) (int, bool) {
-	if s == "" || len(s) > 9 || !consistsOf(s, decimalDigits) {
+	if s == "" || len(s) > 9 || !hasOnlyCharsFrom(s, decimalDigits) {
 		return 0, false
 	}
 
@@ -197,7 +197,7 @@ func validateHostName(name string) error {
 		}
 	}
 
-	if consistsOf(name, ".-_") {
+	if hasOnlyCharsFrom(name, ".-_") {
 		return fmt.Errorf("expected a host name, found %q", name)
 	}
 	return nil

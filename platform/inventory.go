@@ -122,10 +122,11 @@ const HiddenValue = "(hidden)"
 
 // Ansible defines these two groups implicitly.
 const (
-	// allGroup is the Ansible group that contains every host.
-	allGroup = "all"
-	// ungroupedGroup is the Ansible group of the hosts that are in no other group, such as those before any section.
-	ungroupedGroup = "ungrouped"
+	// implicitGroupAll is the Ansible group that contains every host.
+	implicitGroupAll = "all"
+	// implicitGroupUngrouped is the Ansible group of the hosts that are in no other group, such as those before any
+	// section.
+	implicitGroupUngrouped = "ungrouped"
 )
 
 // Group returns the group with exactly this name.
@@ -148,12 +149,12 @@ func (inv *Inventory) Members(name string) []InventoryHost {
 	queue := []string{name}
 	skipHost := map[string]bool{}
 	switch name {
-	case allGroup:
+	case implicitGroupAll:
 		for _, group := range inv.Groups {
 			queue = append(queue, group.Name)
 		}
-	case ungroupedGroup:
-		queue = append(queue, allGroup)
+	case implicitGroupUngrouped:
+		queue = append(queue, implicitGroupAll)
 		skipHost = inv.hostsInExplicitGroups()
 	}
 
@@ -182,7 +183,7 @@ func (inv *Inventory) Members(name string) []InventoryHost {
 func (inv *Inventory) hostsInExplicitGroups() map[string]bool {
 	hosts := map[string]bool{}
 	for _, group := range inv.Groups {
-		if group.Name == ungroupedGroup || group.Name == allGroup {
+		if group.Name == implicitGroupUngrouped || group.Name == implicitGroupAll {
 			continue
 		}
 		for _, host := range group.Hosts {

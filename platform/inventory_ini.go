@@ -16,17 +16,17 @@ const (
 	// would only warn about them and then use a different group from the one that the administrator sees.
 	groupNameRegexp = `([^:\]\s\p{Z}\p{Cf}]+)`
 
-	// lineEndRegexp matches optional white space and an optional # comment at the end of a line.
-	lineEndRegexp = `[\s\p{Z}]*(?:#.*)?$`
+	// trailingCommentRegexp matches optional white space and an optional # comment at the end of a line.
+	trailingCommentRegexp = `[\s\p{Z}]*(?:#.*)?$`
 )
 
 var (
-	sectionHeaderPattern = regexp.MustCompile(`^\[` + groupNameRegexp + `(?::(\w+))?\]` + lineEndRegexp)
-	groupNameLinePattern = regexp.MustCompile(`^` + groupNameRegexp + lineEndRegexp)
+	sectionHeaderPattern = regexp.MustCompile(`^\[` + groupNameRegexp + `(?::(\w+))?\]` + trailingCommentRegexp)
+	groupNameLinePattern = regexp.MustCompile(`^` + groupNameRegexp + trailingCommentRegexp)
 
-	// attemptedHeaderPattern matches any line that is meant to be a section header, even a malformed one.
+	// lenientSectionHeaderPattern matches any line that is meant to be a section header, even a malformed one.
 	// It does not match a host pattern that starts with a bracket, such as [01:03].example.com.
-	attemptedHeaderPattern = regexp.MustCompile(`^\[[^\]]*(\]\s*([;#].*)?)?$`)
+	lenientSectionHeaderPattern = regexp.MustCompile(`^\[[^\]]*(\]\s*([;#].*)?)?$`)
 )
 
 // parseINIInventory adds the content of an inventory file in INI format to the inventory.
@@ -34,7 +34,7 @@ func (p *inventoryParser) parseINIInventory(content string) error {
 	for line := range strings.Lines(pythonLineBreakReplacer.Replace(content)) {
 		p.line++
 		if err := p.parseINILine(strings.TrimSuffix(line, "\n")); err != nil {
-			return p.withPosition(err)
+			return p.errorWithFileAndLine(err)
 		}
 	}
 	return nil
@@ -50,7 +50,7 @@ func (p *inventoryParser) parseINILine(line string) error {
 		return nil
 	}
 
-	if i := strings.IndexFunc(line, isTerminalControl); i >= 0 {
+	if i := strings.IndexFunc(line, isTerminalControlChar); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(line[i:])
 		return fmt.Errorf("a control character, %U, which an inventory must not contain", r)
 	}
@@ -61,7 +61,7 @@ func (p *inventoryParser) parseINILine(line string) error {
 	if match := sectionHeaderPattern.FindStringSubmatch(line); match != nil {
 		return p.startINISection(match[1], match[2])
 	}
-	if attemptedHeaderPattern.MatchString(line) {
+	if lenientSectionHeaderPattern.MatchString(line) {
 		return errors.New(
 			"expected a section: [group], [group:vars] or [group:children], a comment after it begins with #",
 		)
@@ -76,8 +76,8 @@ func (p *inventoryParser) parseINILine(line string) error {
 	return p.parseINIHostLine(line)
 }
 
-// isTerminalControl reports whether a terminal could interpret r as a command. A tab is harmless.
-func isTerminalControl(r rune) bool { return r != '\t' && unicode.IsControl(r) }
+// isTerminalControlChar reports whether a terminal could interpret r as a command. A tab is harmless.
+func isTerminalControlChar(r rune) bool { return r != '\t' && unicode.IsControl(r) }
 
 func isBlankOrINIComment(line string) bool { return line == "" || line[0] == '#' || line[0] == ';' }
 

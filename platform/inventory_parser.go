@@ -73,7 +73,7 @@ func newInventoryParser(firstFile string) *inventoryParser {
 	return &inventoryParser{
 		inventory:      &Inventory{File: firstFile, Groups: []InventoryGroup{}},
 		groupIndex:     map[string]int{},
-		declaredGroups: map[string]bool{allGroup: true, ungroupedGroup: true},
+		declaredGroups: map[string]bool{implicitGroupAll: true, implicitGroupUngrouped: true},
 	}
 }
 
@@ -126,8 +126,8 @@ func (p *inventoryParser) parseContent(file string, format inventoryFormat, cont
 	return p.parseINIInventory(content)
 }
 
-// withPosition returns err prefixed with the file and the line being parsed. A lineError keeps its own line.
-func (p *inventoryParser) withPosition(err error) error {
+// errorWithFileAndLine returns err prefixed with the file and the line being parsed. A lineError keeps its own line.
+func (p *inventoryParser) errorWithFileAndLine(err error) error {
 	if lineErr, ok := errors.AsType[lineError](err); ok {
 		return lineErr.inFile(p.path)
 	}
@@ -208,7 +208,7 @@ func (p *inventoryParser) enterGroup(name string) error {
 // Before the first section, that is the group "ungrouped".
 func (p *inventoryParser) currentGroup() *InventoryGroup {
 	if p.groupName == "" {
-		p.groupName = ungroupedGroup
+		p.groupName = implicitGroupUngrouped
 	}
 
 	i, exists := p.groupIndex[p.groupName]
@@ -323,7 +323,7 @@ func (p *inventoryParser) rejectGroupCycles(name string, verified, ancestors map
 
 	ancestors[name] = true
 	for _, child := range p.inventory.Groups[i].Children {
-		if ancestors[child.Name] || child.Name == allGroup {
+		if ancestors[child.Name] || child.Name == implicitGroupAll {
 			return fmt.Errorf(
 				"%s:%d: the group %s contains itself: remove %s from [%s:children]",
 				cmp.Or(child.File, p.inventory.File), child.Line, child.Name, child.Name, name,

@@ -174,7 +174,7 @@ func inventoryBaseDir(path string) string {
 // loadGroupAndHostVars adds the files in baseDir/group_vars and baseDir/host_vars to the parser's inventory.
 // sourceIndex is the position of the corresponding inventory among the paths given.
 func (l *inventoryLoader) loadGroupAndHostVars(parser *inventoryParser, baseDir string, sourceIndex int) error {
-	groups := map[string]bool{allGroup: true, ungroupedGroup: true}
+	groups := map[string]bool{implicitGroupAll: true, implicitGroupUngrouped: true}
 	hosts := map[string]bool{}
 	for _, group := range parser.inventory.Groups {
 		groups[group.Name] = true
@@ -211,7 +211,7 @@ func (l *inventoryLoader) loadVarsDir(
 			// The whole file name is the host or group name, as for a host whose name ends in .json.
 			owner = name
 		}
-		if !owners[owner] || isShadowedVarsFile(names, owner, name) {
+		if !owners[owner] || isSupersededVarsFile(names, owner, name) {
 			continue
 		}
 
@@ -222,9 +222,9 @@ func (l *inventoryLoader) loadVarsDir(
 	return nil
 }
 
-// isShadowedVarsFile reports whether Ansible ignores the named file in favour of another file in the same directory.
+// isSupersededVarsFile reports whether Ansible ignores the named file in favour of another file in the same directory.
 // For a host or group NAME, Ansible reads only the first of NAME, NAME.yml, NAME.yaml and NAME.json that exists.
-func isShadowedVarsFile(sortedNames []string, owner, name string) bool {
+func isSupersededVarsFile(sortedNames []string, owner, name string) bool {
 	for _, extension := range append([]string{""}, yamlExtensions...) {
 		if owner+extension == name {
 			return false

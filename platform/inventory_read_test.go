@@ -252,6 +252,6 @@ func TestPythonScalars(t *testing.T) {
 	}
 
 	for text, want := range tests {
-		assert.Equal(t, want, resolvePlainScalar(text), text)
+		assert.Equal(t, want, unquotedScalarAsPythonText(text), text)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxTemplateDepth limits the length of a chain of templates that refer to each other.
-const maxTemplateDepth = 8
+// maxJinjaReferenceDepth limits the length of a chain of templates that refer to each other.
+const maxJinjaReferenceDepth = 8
 
 // defaultGroupPriority is the priority of an Ansible group that does not set ansible_group_priority.
 const defaultGroupPriority = 1
@@ -30,7 +30,7 @@ const defaultGroupPriority = 1
 //
 // Within one level, the last assignment wins.
 func (inv *Inventory) VarByHost(key string) map[string]InventoryVar {
-	return inv.resolveVar(key, maxTemplateDepth)
+	return inv.resolveVar(key, maxJinjaReferenceDepth)
 }
 
 // resolveVar implements VarByHost. It follows templates to at most depthLeft further variables.
@@ -103,7 +103,7 @@ func (inv *Inventory) GroupVar(component Component, key string) (InventoryVar, b
 		return variable, ok
 	}
 
-	for _, name := range []string{string(component), allGroup} {
+	for _, name := range []string{string(component), implicitGroupAll} {
 		group, _ := inv.Group(name)
 		if variable, ok := findLastVar(group.Vars, key); ok {
 			return variable, true
@@ -135,7 +135,7 @@ func (inv *Inventory) groupVarsFilesByPrecedence(groupOrder []string) []VarsFile
 
 	slices.SortStableFunc(files, func(a, b VarsFile) int {
 		byGroup := slices.Index(groupOrder, a.Group) - slices.Index(groupOrder, b.Group)
-		if (a.Group == allGroup) != (b.Group == allGroup) {
+		if (a.Group == implicitGroupAll) != (b.Group == implicitGroupAll) {
 			return byGroup
 		}
 		return cmp.Or(cmp.Compare(a.Source, b.Source), byGroup)
@@ -155,19 +155,19 @@ func (inv *Inventory) groupsByPrecedence() []string {
 	depths := inv.groupDepths()
 	var ranked []rankedGroup
 	for _, group := range inv.Groups {
-		if group.Name != allGroup {
+		if group.Name != implicitGroupAll {
 			ranked = append(ranked, rankedGroup{group.Name, depths[group.Name], group.priority()})
 		}
 	}
-	if _, exists := inv.Group(ungroupedGroup); !exists {
-		ranked = append(ranked, rankedGroup{name: ungroupedGroup, depth: 1, priority: defaultGroupPriority})
+	if _, exists := inv.Group(implicitGroupUngrouped); !exists {
+		ranked = append(ranked, rankedGroup{name: implicitGroupUngrouped, depth: 1, priority: defaultGroupPriority})
 	}
 
 	slices.SortStableFunc(ranked, func(a, b rankedGroup) int {
 		return cmp.Or(cmp.Compare(a.depth, b.depth), cmp.Compare(a.priority, b.priority), cmp.Compare(a.name, b.name))
 	})
 
-	names := []string{allGroup}
+	names := []string{implicitGroupAll}
 	for _, group := range ranked {
 		names = append(names, group.name)
 	}
@@ -206,7 +206,7 @@ func (inv *Inventory) groupDepths() map[string]int {
 	}
 
 	for _, group := range inv.Groups {
-		if group.Name != allGroup {
+		if group.Name != implicitGroupAll {
 			descend(group.Name, 1)
 		}
 	}

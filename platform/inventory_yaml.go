@@ -17,7 +17,7 @@ const (
 	maxRecordedDuplicateKeys = 100
 )
 
-var errNameNotString = errors.New("a name that is a number, or yes or no, needs quotes")
+var errYAMLKeyNotString = errors.New("a name that is a number, or yes or no, needs quotes")
 
 // parseYAMLInventory adds the content of an inventory file in YAML format to the inventory. It follows
 // https://docs.ansible.com/ansible/latest/collections/ansible/builtin/yaml_inventory.html.
@@ -30,12 +30,12 @@ func (p *inventoryParser) parseYAMLInventory(content string) error {
 	var walker yamlWalker
 	groups, err := walker.mappingEntries(root, maxYAMLGroupDepth)
 	if err != nil {
-		return p.withPosition(err)
+		return p.errorWithFileAndLine(err)
 	}
 
 	for _, group := range groups {
 		if err := p.parseYAMLGroup(&walker, group, maxYAMLGroupDepth); err != nil {
-			return p.withPosition(err)
+			return p.errorWithFileAndLine(err)
 		}
 	}
 	return nil
@@ -43,7 +43,7 @@ func (p *inventoryParser) parseYAMLInventory(content string) error {
 
 // recordIfDuplicate records the entry as a duplicate key if it overrides an earlier entry.
 // A duplicate is recorded only once, even if several aliases lead to it.
-func (p *inventoryParser) recordIfDuplicate(entry mappingEntry, kind KeyKind) {
+func (p *inventoryParser) recordIfDuplicate(entry yamlMappingEntry, kind KeyKind) {
 	if entry.overriddenLine <= 0 || len(p.inventory.Doubled) >= maxRecordedDuplicateKeys {
 		return
 	}
@@ -65,13 +65,13 @@ func (p *inventoryParser) recordIfDuplicate(entry mappingEntry, kind KeyKind) {
 }
 
 // parseYAMLGroup adds a group with its hosts, variables and child groups to the inventory.
-func (p *inventoryParser) parseYAMLGroup(walker *yamlWalker, group mappingEntry, depthLeft int) error {
+func (p *inventoryParser) parseYAMLGroup(walker *yamlWalker, group yamlMappingEntry, depthLeft int) error {
 	p.line = group.line
 	switch {
 	case depthLeft == 0:
 		return errYAMLTooDeep
 	case !group.isStringKey:
-		return errNameNotString
+		return errYAMLKeyNotString
 	case !groupNameLinePattern.MatchString(group.key):
 		return errors.New("expected the name of a group")
 	}
@@ -99,7 +99,7 @@ func (p *inventoryParser) parseYAMLGroup(walker *yamlWalker, group mappingEntry,
 func (p *inventoryParser) parseYAMLSection(
 	walker *yamlWalker,
 	groupName string,
-	section mappingEntry,
+	section yamlMappingEntry,
 	depthLeft int,
 ) error {
 	p.groupName = groupName
@@ -137,18 +137,18 @@ func (p *inventoryParser) parseYAMLSection(
 
 // sectionEntries returns the entries below a group's "hosts", "children" or "vars" key.
 // Ansible also accepts a single string there, which counts as one key without a value.
-func (w *yamlWalker) sectionEntries(node *YAMLNode) ([]mappingEntry, error) {
+func (w *yamlWalker) sectionEntries(node *YAMLNode) ([]yamlMappingEntry, error) {
 	node = cmp.Or(node.Alias, node)
 	if node.Value != "" && isYAMLString(node) {
-		return []mappingEntry{{key: node.Value, line: node.Line, isStringKey: true}}, nil
+		return []yamlMappingEntry{{key: node.Value, line: node.Line, isStringKey: true}}, nil
 	}
 	return w.mappingEntries(node, maxYAMLGroupDepth)
 }
 
 // parseYAMLHost adds the hosts of a host pattern, with their variables, to the current group.
-func (p *inventoryParser) parseYAMLHost(walker *yamlWalker, host mappingEntry) error {
+func (p *inventoryParser) parseYAMLHost(walker *yamlWalker, host yamlMappingEntry) error {
 	if !host.isStringKey {
-		return errNameNotString
+		return errYAMLKeyNotString
 	}
 	p.recordIfDuplicate(host, KeyKindHost)
 
@@ -176,8 +176,8 @@ func (p *inventoryParser) parseYAMLHost(walker *yamlWalker, host mappingEntry) e
 }
 
 // parseYAMLGroupVar adds one variable to the current group.
-func (p *inventoryParser) parseYAMLGroupVar(walker *yamlWalker, entry mappingEntry) error {
-	vars, err := p.parseYAMLVars(walker, []mappingEntry{entry})
+func (p *inventoryParser) parseYAMLGroupVar(walker *yamlWalker, entry yamlMappingEntry) error {
+	vars, err := p.parseYAMLVars(walker, []yamlMappingEntry{entry})
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (p *inventoryParser) parseYAMLGroupVar(walker *yamlWalker, entry mappingEnt
 }
 
 // parseYAMLVars returns one variable for each of the mapping entries.
-func (p *inventoryParser) parseYAMLVars(walker *yamlWalker, entries []mappingEntry) ([]InventoryVar, error) {
+func (p *inventoryParser) parseYAMLVars(walker *yamlWalker, entries []yamlMappingEntry) ([]InventoryVar, error) {
 	var vars []InventoryVar
 	for _, entry := range entries {
 		p.line = entry.line
@@ -246,12 +246,12 @@ func (p *inventoryParser) parseVarsFile(file, content string) ([]InventoryVar, e
 	var walker yamlWalker
 	entries, err := walker.mappingEntries(root, maxYAMLGroupDepth)
 	if err != nil {
-		return nil, p.withPosition(err)
+		return nil, p.errorWithFileAndLine(err)
 	}
 
 	vars, err := p.parseYAMLVars(&walker, entries)
 	if err != nil {
-		return nil, p.withPosition(err)
+		return nil, p.errorWithFileAndLine(err)
 	}
 	return vars, nil
 }

@@ -31,7 +31,7 @@ func IsValidFQDN(name string) bool {
 	}
 
 	topLevelLabel := labels[len(labels)-1]
-	return xslices.All(labels, isValidDNSLabel) && !consistsOf(topLevelLabel, decimalDigits)
+	return xslices.All(labels, isValidDNSLabel) && !hasOnlyCharsFrom(topLevelLabel, decimalDigits)
 }
 
 func isValidDNSLabel(label string) bool {
@@ -40,11 +40,11 @@ func isValidDNSLabel(label string) bool {
 	}
 
 	hasOuterHyphen := label[0] == '-' || label[len(label)-1] == '-'
-	return !hasOuterHyphen && consistsOf(label, asciiLetters+decimalDigits+"-")
+	return !hasOuterHyphen && hasOnlyCharsFrom(label, asciiLetters+decimalDigits+"-")
 }
 
-// consistsOf reports whether every character of s is in allowed. It is true for the empty string.
-func consistsOf(s, allowed string) bool { return strings.Trim(s, allowed) == "" }
+// hasOnlyCharsFrom reports whether every character of s is in allowed. It is true for the empty string.
+func hasOnlyCharsFrom(s, allowed string) bool { return strings.Trim(s, allowed) == "" }
 
 // PublicNames holds the DNS names under which users reach the proxies and the MTAs. The two may be the same.
 type PublicNames struct {

@@ -13,8 +13,8 @@ var PlaybookVars = []string{
 	"patroni_role", "ldap_role", "broker_id", "zookeeper_id",
 }
 
-// neededAnsibleVars lists Ansible's built-in variables whose values a probe or a judge reads.
-var neededAnsibleVars = []string{
+// ansibleVarsReadByChecks lists Ansible's built-in variables whose values a probe or a judge reads.
+var ansibleVarsReadByChecks = []string{
 	"ansible_host", "ansible_ssh_host", "ansible_port", "ansible_ssh_port", "ansible_user", "ansible_ssh_user",
 	"ansible_connection", "ansible_ssh_executable", "ansible_group_priority",
 }
@@ -27,7 +27,7 @@ var sshArgumentVars = []string{"ansible_ssh_args", "ansible_ssh_common_args", "a
 // All other values become [HiddenValue], because any variable may hold a secret, whatever its name.
 // A check that starts to read another variable must add it to one of the lists in this file.
 func (inv *Inventory) WithOnlyNeededValues() *Inventory {
-	needed := inv.neededVarNames()
+	needed := inv.varNamesReadByChecks()
 
 	return inv.mapVars(func(variable InventoryVar) InventoryVar {
 		isHarmlessSSHArgs := slices.Contains(sshArgumentVars, variable.Key) && AreUsualSSHArgs(variable.Value)
@@ -45,8 +45,8 @@ func (inv *Inventory) WithOnlyNeededValues() *Inventory {
 	})
 }
 
-// neededVarNames returns the set of variables that checks read, plus all variables that their templates refer to.
-func (inv *Inventory) neededVarNames() map[string]bool {
+// varNamesReadByChecks returns the set of variables that checks read, plus all variables that their templates refer to.
+func (inv *Inventory) varNamesReadByChecks() map[string]bool {
 	references := map[string][]string{}
 	inv.mapVars(func(variable InventoryVar) InventoryVar {
 		for _, match := range varReferencePattern.FindAllStringSubmatch(variable.Value, -1) {
@@ -56,7 +56,7 @@ func (inv *Inventory) neededVarNames() map[string]bool {
 	})
 
 	needed := map[string]bool{}
-	for queue := slices.Concat(PlaybookVars, neededAnsibleVars); len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Concat(PlaybookVars, ansibleVarsReadByChecks); len(queue) > 0; queue = queue[1:] {
 		if key := queue[0]; !needed[key] {
 			needed[key] = true
 			queue = append(queue, references[key]...)

@@ -60,7 +60,7 @@ var (
 // Ports lists the ports of every component. They come from the Requirements and Monitoring pages of the
 // Carbonio manual, from carbonio-bootstrap, and from the high-availability playbooks.
 var Ports = slices.Concat(
-	portsOfComponent(ComponentAny, []Port{
+	assignComponentToPorts(ComponentAny, []Port{
 		{Number: 22, Protocol: protocolTCP, Purpose: "SSH", Sources: portTableSources},
 		{Number: 8301, Protocol: protocolTCP, Purpose: "mesh gossip", Sources: portTableSources},
 		{Number: 8301, Protocol: protocolUDP, Purpose: "mesh gossip", Sources: portTableSources},
@@ -90,7 +90,7 @@ var Ports = slices.Concat(
 		{Number: 20000, Last: 21255, Protocol: protocolTCP, Purpose: "mesh sidecars", Sources: portTableSources},
 	}),
 
-	portsOfComponent(ComponentDatabase, []Port{
+	assignComponentToPorts(ComponentDatabase, []Port{
 		{Number: 5432, Protocol: protocolTCP, Purpose: "PostgreSQL", Sources: portTableSources},
 		{
 			Number:   8008,
@@ -101,18 +101,18 @@ var Ports = slices.Concat(
 		{Number: 9187, Protocol: protocolTCP, Purpose: "PostgreSQL exporter", Exporter: true, Sources: portTableSources},
 	}),
 
-	portsOfComponent(ComponentDirectory, []Port{
+	assignComponentToPorts(ComponentDirectory, []Port{
 		{Number: 389, Protocol: protocolTCP, Purpose: "LDAP", Sources: portTableSources},
 		{Number: 636, Protocol: protocolTCP, Purpose: "LDAPS", Sources: portTableSources},
 		{Number: 9330, Protocol: protocolTCP, Purpose: "LDAP exporter", Exporter: true, Sources: portTableSources},
 	}),
 
-	portsOfComponent(ComponentDirectoryReplica, []Port{
+	assignComponentToPorts(ComponentDirectoryReplica, []Port{
 		{Number: 389, Protocol: protocolTCP, Purpose: "LDAP", Sources: portTableSources},
 		{Number: 636, Protocol: protocolTCP, Purpose: "LDAPS", Sources: portTableSources},
 	}),
 
-	portsOfComponent(ComponentDBConnector, []Port{
+	assignComponentToPorts(ComponentDBConnector, []Port{
 		{
 			Number:   5432,
 			Protocol: protocolTCP,
@@ -129,7 +129,7 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentMTA, []Port{
+	assignComponentToPorts(ComponentMTA, []Port{
 		{Number: 25, Protocol: protocolTCP, Purpose: "SMTP", Sources: portTableAndBootstrapSources},
 		{Number: 465, Protocol: protocolTCP, Purpose: "submission over TLS", Sources: portTableSources},
 		{Number: 587, Protocol: protocolTCP, Purpose: "submission", Sources: portTableSources},
@@ -153,7 +153,7 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentProxy, []Port{
+	assignComponentToPorts(ComponentProxy, []Port{
 		{Number: 80, Protocol: protocolTCP, Purpose: "HTTP", Sources: portTableAndBootstrapSources},
 		{Number: 110, Protocol: protocolTCP, Purpose: "POP3", Sources: portTableAndBootstrapSources},
 		{Number: 143, Protocol: protocolTCP, Purpose: "IMAP", Sources: portTableAndBootstrapSources},
@@ -173,7 +173,7 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentMailstore, []Port{
+	assignComponentToPorts(ComponentMailstore, []Port{
 		{Number: 7025, Protocol: protocolTCP, Purpose: "LMTP", Sources: portTableAndBootstrapSources},
 		{Number: 7071, Protocol: protocolTCP, Purpose: "SOAP and administration", Sources: portTableAndBootstrapSources},
 		{Number: 7072, Protocol: protocolTCP, Purpose: "nginx lookup", Sources: portTableAndBootstrapSources},
@@ -205,7 +205,7 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentMesh, []Port{
+	assignComponentToPorts(ComponentMesh, []Port{
 		{Number: 8300, Protocol: protocolTCP, Purpose: "mesh server RPC", Sources: portTableSources},
 		{Number: 8302, Protocol: protocolTCP, Purpose: "mesh gossip, WAN", Sources: portTableSources},
 		{Number: 8302, Protocol: protocolUDP, Purpose: "mesh gossip, WAN", Sources: portTableSources},
@@ -214,7 +214,7 @@ var Ports = slices.Concat(
 		{Number: 9107, Protocol: protocolTCP, Purpose: "mesh exporter", Exporter: true, Sources: portTableSources},
 	}),
 
-	portsOfComponent(ComponentVideo, []Port{
+	assignComponentToPorts(ComponentVideo, []Port{
 		{Number: 8090, Protocol: protocolTCP, Purpose: "video servlet", Sources: portTableSources},
 		{Number: 8188, Protocol: protocolTCP, Purpose: "Janus", Sources: portTableSources},
 		{
@@ -226,11 +226,11 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentMonitoring, []Port{
+	assignComponentToPorts(ComponentMonitoring, []Port{
 		{Number: 9090, Protocol: protocolTCP, Purpose: "Prometheus", Sources: portTableSources},
 	}),
 
-	portsOfComponent(ComponentSyslog, []Port{
+	assignComponentToPorts(ComponentSyslog, []Port{
 		{
 			Number:   514,
 			Protocol: protocolTCP,
@@ -245,7 +245,7 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentKafka, []Port{
+	assignComponentToPorts(ComponentKafka, []Port{
 		{
 			Number:   9092,
 			Protocol: protocolTCP,
@@ -261,7 +261,7 @@ var Ports = slices.Concat(
 		},
 	}),
 
-	portsOfComponent(ComponentZooKeeper, []Port{
+	assignComponentToPorts(ComponentZooKeeper, []Port{
 		{
 			Number:   2181,
 			Protocol: protocolTCP,
@@ -294,8 +294,8 @@ var Ports = slices.Concat(
 	}),
 )
 
-// portsOfComponent sets the Component field of each port and returns the ports.
-func portsOfComponent(component Component, ports []Port) []Port {
+// assignComponentToPorts sets the Component field of each port and returns the ports.
+func assignComponentToPorts(component Component, ports []Port) []Port {
 	for i := range ports {
 		ports[i].Component = component
 	}

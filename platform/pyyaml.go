@@ -34,7 +34,7 @@ func parseYAMLLikeAnsible(file, content string) (*YAMLNode, error) {
 	}
 
 	root := documents[0].Root
-	if lineErr := findNodeRejectedByPyYAML(root, false, map[string]bool{}); lineErr != nil {
+	if lineErr := findPyYAMLLoadError(root, false, map[string]bool{}); lineErr != nil {
 		return nil, lineErr.inFile(file)
 	}
 	if lineErr := findIndentingTab(root, content); lineErr != nil {
@@ -43,41 +43,41 @@ func parseYAMLLikeAnsible(file, content string) (*YAMLNode, error) {
 	return root, nil
 }
 
-// findNodeRejectedByPyYAML returns an error for the first node, at or below node, that PyYAML cannot load.
-func findNodeRejectedByPyYAML(node *YAMLNode, isKey bool, usedAnchors map[string]bool) *lineError {
+// findPyYAMLLoadError returns an error for the first node, at or below node, that PyYAML cannot load.
+func findPyYAMLLoadError(node *YAMLNode, isKey bool, usedAnchors map[string]bool) *lineError {
 	if node.Anchor != "" && usedAnchors[node.Anchor] {
 		return &lineError{node.Line, "an anchor (&name) that was given before: Ansible wants each name once"}
 	}
 	usedAnchors[node.Anchor] = true
 
-	if reason := nodeRejectionReason(node, isKey); reason != "" {
+	if reason := pyYAMLRejectionReason(node, isKey); reason != "" {
 		return &lineError{node.Line, reason}
 	}
 
 	for i, child := range node.Content {
 		isChildKey := IsYAMLMapping(node) && i%2 == 0
-		if lineErr := findNodeRejectedByPyYAML(child, isChildKey, usedAnchors); lineErr != nil {
+		if lineErr := findPyYAMLLoadError(child, isChildKey, usedAnchors); lineErr != nil {
 			return lineErr
 		}
 	}
 	return nil
 }
 
-// nodeRejectionReason returns the reason why PyYAML rejects the node itself, or "" if it accepts it.
+// pyYAMLRejectionReason returns the reason why PyYAML rejects the node itself, or "" if it accepts it.
 // It does not descend into the node's children.
-func nodeRejectionReason(node *YAMLNode, isKey bool) string {
+func pyYAMLRejectionReason(node *YAMLNode, isKey bool) string {
 	switch {
 	case isKey && IsYAMLMapping(node):
 		return unquotedTemplateMessage
 	case isKey && IsYAMLList(node):
 		return "a key that begins with [ needs quotes"
-	case !consistsOf(node.Anchor, asciiLetters+"0123456789-_"):
+	case !hasOnlyCharsFrom(node.Anchor, asciiLetters+"0123456789-_"):
 		return "the name of an anchor (&name) is of letters, digits, - and _: a value that begins with & needs quotes"
-	case isFlowStyle(node) && slices.ContainsFunc(node.Content, startsWithUnquotedColon):
+	case isYAMLFlowStyle(node) && slices.ContainsFunc(node.Content, startsWithUnquotedColon):
 		return "within brackets, a value that begins with a colon needs quotes"
-	case hasExplicitTag(node):
-		return tagRejectionReason(node)
-	case !IsYAMLScalar(node) || !isPlainStyle(node):
+	case hasExplicitYAMLTag(node):
+		return yamlTagRejectionReason(node)
+	case !IsYAMLScalar(node) || !isUnquotedYAMLStyle(node):
 		return ""
 	}
 
@@ -93,11 +93,12 @@ func nodeRejectionReason(node *YAMLNode, isKey bool) string {
 }
 
 func startsWithUnquotedColon(node *YAMLNode) bool {
-	return isPlainStyle(node) && strings.HasPrefix(node.Value, ":")
+	return isUnquotedYAMLStyle(node) && strings.HasPrefix(node.Value, ":")
 }
 
-// tagRejectionReason returns the reason why Ansible rejects the explicit tag of a node, or "" if it accepts the tag.
-func tagRejectionReason(node *YAMLNode) string {
+// yamlTagRejectionReason returns the reason why Ansible rejects the explicit tag of a node, or "" if it accepts the
+// tag.
+func yamlTagRejectionReason(node *YAMLNode) string {
 	var fitsTag bool
 	switch node.ShortTag() {
 	case "!", "!unsafe", "!!merge":
@@ -109,13 +110,13 @@ func tagRejectionReason(node *YAMLNode) string {
 	case "!!seq", "!!omap", "!!pairs":
 		fitsTag = IsYAMLList(node)
 	case "!!int":
-		fitsTag = yamlIntPattern.MatchString(resolvePlainScalar(node.Value))
+		fitsTag = yamlIntPattern.MatchString(unquotedScalarAsPythonText(node.Value))
 	case "!!float":
 		// Removing the dot lets ParseFloat accept YAML's .inf and .nan too.
-		_, err := strconv.ParseFloat(strings.Replace(resolvePlainScalar(node.Value), ".", "", 1), 64)
+		_, err := strconv.ParseFloat(strings.Replace(unquotedScalarAsPythonText(node.Value), ".", "", 1), 64)
 		fitsTag = err == nil
 	case "!!bool":
-		fitsTag = isPythonBool(resolvePlainScalar(strings.ToLower(node.Value)))
+		fitsTag = isPythonBool(unquotedScalarAsPythonText(strings.ToLower(node.Value)))
 	case "!!timestamp":
 		fitsTag = isValidYAMLTimestamp(node.Value)
 	default:
@@ -155,7 +156,7 @@ func findIndentingTab(root *YAMLNode, content string) *lineError {
 	}
 
 	lines := strings.Split(content, "\n")
-	upcoming := appendLeafNodes(nil, root)
+	upcoming := appendYAMLLeafNodes(nil, root)
 
 	// previous is the last key or value that starts before the current line.
 	var previous *YAMLNode
@@ -169,34 +170,34 @@ func findIndentingTab(root *YAMLNode, content string) *lineError {
 		}
 
 		startsNewNode := len(upcoming) > 0 && upcoming[0].Line == lineNumber
-		if startsNewNode || previous == nil || !mayContinueOnLine(previous, lines[previous.Line-1], line) {
+		if startsNewNode || previous == nil || !yamlValueMayReachLine(previous, lines[previous.Line-1], line) {
 			return &lineError{lineNumber, tabIndentMessage}
 		}
 	}
 	return nil
 }
 
-// appendLeafNodes appends the keys and values that are written out at or below node, in document order.
+// appendYAMLLeafNodes appends the keys and values that are written out at or below node, in document order.
 // A list or mapping in brackets counts as a single leaf.
-func appendLeafNodes(leaves []*YAMLNode, node *YAMLNode) []*YAMLNode {
-	if node.Value != "" || !isPlainStyle(node) || isFlowStyle(node) {
+func appendYAMLLeafNodes(leaves []*YAMLNode, node *YAMLNode) []*YAMLNode {
+	if node.Value != "" || !isUnquotedYAMLStyle(node) || isYAMLFlowStyle(node) {
 		return append(leaves, node)
 	}
 
 	for _, child := range node.Content {
-		leaves = appendLeafNodes(leaves, child)
+		leaves = appendYAMLLeafNodes(leaves, child)
 	}
 	return leaves
 }
 
-// mayContinueOnLine reports whether a YAML value that starts on firstLine could extend to laterLine.
-func mayContinueOnLine(value *YAMLNode, firstLine, laterLine string) bool {
+// yamlValueMayReachLine reports whether a YAML value that starts on firstLine could extend to laterLine.
+func yamlValueMayReachLine(value *YAMLNode, firstLine, laterLine string) bool {
 	switch {
-	case isFlowStyle(value):
+	case isYAMLFlowStyle(value):
 		opened := strings.Count(firstLine, "[") + strings.Count(firstLine, "{")
 		closed := strings.Count(firstLine, "]") + strings.Count(firstLine, "}")
 		return opened > closed
-	case isPlainStyle(value):
+	case isUnquotedYAMLStyle(value):
 		isKey := strings.Contains(firstLine, value.Value+":")
 		return laterLine[0] == ' ' && !isKey
 	}

@@ -92,7 +92,7 @@ func EdgesBetween(from, to Node, release Release) []Edge {
 		}
 
 		for _, number := range rule.Ports {
-			port := findExposedPort(rule.To, number, rule.Protocol, release)
+			port := findNonLoopbackPort(rule.To, number, rule.Protocol, release)
 			isSamePort := func(edge Edge) bool { return edge.Number == number && edge.Port.Protocol == rule.Protocol }
 			if port != nil && !slices.ContainsFunc(edges, isSamePort) {
 				edges = append(edges, Edge{To: &to, Number: number, Port: port})
@@ -102,9 +102,9 @@ func EdgesBetween(from, to Node, release Release) []Edge {
 	return edges
 }
 
-// findExposedPort returns the component's entry in Ports that covers the number and is open to other nodes.
+// findNonLoopbackPort returns the component's entry in Ports that covers the number and is open to other nodes.
 // It returns nil if the release has no such port.
-func findExposedPort(component Component, number int, protocol string, release Release) *Port {
+func findNonLoopbackPort(component Component, number int, protocol string, release Release) *Port {
 	for i := range Ports {
 		port := &Ports[i]
 		if port.Component == component && port.Covers(number, protocol) && !port.Local && port.existsIn(release) {

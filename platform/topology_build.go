@@ -60,9 +60,9 @@ func (n *Node) setAddressFromInventory(name, ansibleHost string) {
 	}
 }
 
-// maxConcurrentLookups limits the parallel DNS lookups of node names. A working resolver needs only milliseconds,
+// maxConcurrentDNSLookups limits the parallel DNS lookups of node names. A working resolver needs only milliseconds,
 // but with a dead resolver the timeouts of sequential lookups would add up.
-const maxConcurrentLookups = 32
+const maxConcurrentDNSLookups = 32
 
 // ResolveAddresses returns a copy of the topology with addresses found in the way that nodes find each other: first in
 // /etc/hosts, as returned by [AddressesByHostName], and then with the lookup function, which may be nil.
@@ -76,7 +76,7 @@ func (t Topology) ResolveAddresses(
 	t.Nodes = slices.Clone(t.Nodes)
 
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, maxConcurrentLookups)
+	slots := make(chan struct{}, maxConcurrentDNSLookups)
 	for i := range t.Nodes {
 		node := &t.Nodes[i]
 		if node.HasGuessedAddress() {

@@ -97,14 +97,14 @@ func WrapInYAMLList(node *YAMLNode) *YAMLNode {
 
 func isYAMLAlias(node *YAMLNode) bool { return node.Kind == yaml.AliasNode }
 
-// isFlowStyle reports whether a YAML list or mapping is written in brackets or braces.
-func isFlowStyle(node *YAMLNode) bool { return node.Style&yaml.FlowStyle != 0 }
+// isYAMLFlowStyle reports whether a YAML list or mapping is written in brackets or braces.
+func isYAMLFlowStyle(node *YAMLNode) bool { return node.Style&yaml.FlowStyle != 0 }
 
-// hasExplicitTag reports whether a YAML node is written with a tag, such as !vault or !!str.
-func hasExplicitTag(node *YAMLNode) bool { return node.Style&yaml.TaggedStyle != 0 }
+// hasExplicitYAMLTag reports whether a YAML node is written with a tag, such as !vault or !!str.
+func hasExplicitYAMLTag(node *YAMLNode) bool { return node.Style&yaml.TaggedStyle != 0 }
 
-// isPlainStyle reports whether a YAML node is written without quotes and without | or >.
+// isUnquotedYAMLStyle reports whether a YAML node is written without quotes and without | or >.
 // Only such a scalar can be a number, a boolean or null.
-func isPlainStyle(node *YAMLNode) bool {
+func isUnquotedYAMLStyle(node *YAMLNode) bool {
 	return node.Style&(yaml.DoubleQuotedStyle|yaml.SingleQuotedStyle|yaml.LiteralStyle|yaml.FoldedStyle) == 0
 }

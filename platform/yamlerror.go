@@ -26,8 +26,8 @@ const (
 
 var tabIndentPattern = regexp.MustCompile(`^ *-?\t`)
 
-// yamlMistakesByLine lists common YAML mistakes that can be recognised from the text of the offending line.
-var yamlMistakesByLine = []struct {
+// yamlMistakesByLinePattern lists common YAML mistakes that can be recognised from the text of the offending line.
+var yamlMistakesByLinePattern = []struct {
 	linePattern *regexp.Regexp
 	explanation string
 }{
@@ -36,8 +36,8 @@ var yamlMistakesByLine = []struct {
 	{regexp.MustCompile("^```"), "a fence of Markdown: remove the lines that begin with ```"},
 }
 
-// yamlMistakesByMessage lists common YAML mistakes that can be recognised from the YAML library's error message.
-var yamlMistakesByMessage = []struct {
+// yamlMistakesByErrorText lists common YAML mistakes that can be recognised from the YAML library's error message.
+var yamlMistakesByErrorText = []struct {
 	messagePart string
 	explanation string
 }{
@@ -78,12 +78,12 @@ func explainYAMLSyntaxError(file, content string, err error) error {
 
 // describeYAMLMistake returns the likely cause of the error message that the YAML library reported for a line.
 func describeYAMLMistake(line, message string) string {
-	for _, mistake := range yamlMistakesByLine {
+	for _, mistake := range yamlMistakesByLinePattern {
 		if mistake.linePattern.MatchString(line) {
 			return mistake.explanation
 		}
 	}
-	for _, mistake := range yamlMistakesByMessage {
+	for _, mistake := range yamlMistakesByErrorText {
 		if strings.Contains(message, mistake.messagePart) {
 			return mistake.explanation
 		}

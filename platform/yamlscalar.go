@@ -19,10 +19,10 @@ var (
 
 // formatYAMLScalar returns a scalar as Python would print it after PyYAML has loaded it.
 func formatYAMLScalar(node *YAMLNode) string {
-	if !isPlainStyle(node) || hasExplicitTag(node) {
+	if !isUnquotedYAMLStyle(node) || hasExplicitYAMLTag(node) {
 		return node.Value
 	}
-	return resolvePlainScalar(node.Value)
+	return unquotedScalarAsPythonText(node.Value)
 }
 
 // isYAMLString reports whether PyYAML loads the node as a string.
@@ -30,11 +30,11 @@ func isYAMLString(node *YAMLNode) bool {
 	if !IsYAMLScalar(node) {
 		return false
 	}
-	if !isPlainStyle(node) || hasExplicitTag(node) {
+	if !isUnquotedYAMLStyle(node) || hasExplicitYAMLTag(node) {
 		return true
 	}
 
-	value := resolvePlainScalar(node.Value)
+	value := unquotedScalarAsPythonText(node.Value)
 	isNumber := yamlIntPattern.MatchString(value) || yamlFloatPattern.MatchString(value)
 	return value == node.Value && !isNumber && !isPythonBool(value)
 }
@@ -42,7 +42,7 @@ func isYAMLString(node *YAMLNode) bool {
 func isPythonBool(value string) bool { return value == "True" || value == "False" }
 
 func isYAMLNull(node *YAMLNode) bool {
-	return IsYAMLScalar(node) && isPlainStyle(node) && !hasExplicitTag(node) && isYAMLNullSpelling(node.Value)
+	return IsYAMLScalar(node) && isUnquotedYAMLStyle(node) && !hasExplicitYAMLTag(node) && isYAMLNullSpelling(node.Value)
 }
 
 func isYAMLNullSpelling(scalar string) bool {
@@ -53,8 +53,9 @@ func isYAMLNullSpelling(scalar string) bool {
 	return false
 }
 
-// resolvePlainScalar returns an unquoted YAML scalar as Python would print it, such as "True" for yes and "8" for 010.
-func resolvePlainScalar(scalar string) string {
+// unquotedScalarAsPythonText returns an unquoted YAML scalar as Python would print it, such as "True" for yes and "8"
+// for 010.
+func unquotedScalarAsPythonText(scalar string) string {
 	switch strings.ToLower(scalar) {
 	case "yes", "true", "on":
 		if hasYAMLBoolCase(scalar) {

@@ -22,8 +22,8 @@ var errYAMLTooDeep = errors.New("YAML that is nested too deep, or repeats itself
 // It expands aliases and merge keys (<<), and the last of several equal keys wins.
 type yamlWalker struct{ visitedNodes int }
 
-// A mappingEntry is one key of a YAML mapping, with its value.
-type mappingEntry struct {
+// A yamlMappingEntry is one key of a YAML mapping, with its value.
+type yamlMappingEntry struct {
 	key   string
 	line  int
 	value *YAMLNode
@@ -53,7 +53,7 @@ func (w *yamlWalker) resolveAlias(node *YAMLNode) (*YAMLNode, error) {
 }
 
 // mappingEntries returns the effective entries of a YAML mapping. A null node counts as an empty mapping.
-func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]mappingEntry, error) {
+func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]yamlMappingEntry, error) {
 	node, err := w.resolveAlias(node)
 	switch {
 	case err != nil:
@@ -71,7 +71,7 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]mappingEnt
 		return nil, errYAMLTooDeep
 	}
 
-	var merged, explicit []mappingEntry
+	var merged, explicit []yamlMappingEntry
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		keyNode, value := node.Content[i], node.Content[i+1]
 		key, err := w.resolveAlias(keyNode)
@@ -80,7 +80,7 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]mappingEnt
 		}
 
 		if key.ShortTag() == "!!merge" {
-			entries, err := w.mergedEntries(value, depthLeft-1)
+			entries, err := w.entriesFromMergeKey(value, depthLeft-1)
 			if err != nil {
 				return nil, err
 			}
@@ -88,7 +88,7 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]mappingEnt
 			continue
 		}
 
-		explicit = append(explicit, mappingEntry{
+		explicit = append(explicit, yamlMappingEntry{
 			key:         formatYAMLScalar(key),
 			line:        keyNode.Line,
 			value:       value,
@@ -101,7 +101,7 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]mappingEnt
 // collapseDuplicateKeys returns one entry for each key, like a Python dict: the key keeps the position of its first
 // entry and takes the value of its last. A key that is written twice is marked as a duplicate. A key that overrides one
 // from a YAML merge (<<) is not marked, because that is intentional.
-func collapseDuplicateKeys(merged, explicit []mappingEntry) []mappingEntry {
+func collapseDuplicateKeys(merged, explicit []yamlMappingEntry) []yamlMappingEntry {
 	entries := append(merged, explicit...)
 	positions := map[string]int{}
 	previousLines := map[string]int{}
@@ -123,9 +123,9 @@ func collapseDuplicateKeys(merged, explicit []mappingEntry) []mappingEntry {
 	return collapsed
 }
 
-// mergedEntries returns the entries that a merge key (<<) brings in. The node is a mapping, or a list of
+// entriesFromMergeKey returns the entries that a merge key (<<) brings in. The node is a mapping, or a list of
 // mappings in which the first takes precedence.
-func (w *yamlWalker) mergedEntries(node *YAMLNode, depthLeft int) ([]mappingEntry, error) {
+func (w *yamlWalker) entriesFromMergeKey(node *YAMLNode, depthLeft int) ([]yamlMappingEntry, error) {
 	node, err := w.resolveAlias(node)
 	if err != nil || depthLeft == 0 {
 		return nil, errYAMLTooDeep
@@ -138,7 +138,7 @@ func (w *yamlWalker) mergedEntries(node *YAMLNode, depthLeft int) ([]mappingEntr
 		return w.mappingEntries(node, depthLeft)
 	}
 
-	var merged []mappingEntry
+	var merged []yamlMappingEntry
 	for _, mapping := range node.Content {
 		entries, err := w.mappingEntries(mapping, depthLeft-1)
 		if err != nil {

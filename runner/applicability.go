@@ -10,8 +10,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// A vantageNode is a node that ran probes, together with its entry in the platform's topology.
-type vantageNode struct {
+// A probingNode is a node that ran probes, together with its entry in the platform's topology.
+type probingNode struct {
 	checks.Vantage
 	node platform.Node
 	// inTopology is false for a machine outside the platform, such as Ansible's control node.
@@ -19,14 +19,14 @@ type vantageNode struct {
 	inTopology bool
 }
 
-func newVantageNode(scope checks.Scope, vantage checks.Vantage) vantageNode {
+func newProbingNode(scope checks.Scope, vantage checks.Vantage) probingNode {
 	node, inTopology := scope.Topology.Node(vantage.Node)
-	return vantageNode{Vantage: vantage, node: node, inTopology: inTopology}
+	return probingNode{Vantage: vantage, node: node, inTopology: inTopology}
 }
 
 // skipReason returns why the check does not apply to this node, or "" if it applies.
 // A check that the user named and configured runs whatever the node's components are.
-func (v vantageNode) skipReason(
+func (v probingNode) skipReason(
 	module *checks.Module, check *checks.Check, selection Selection, scope checks.Scope,
 ) string {
 	if reason := phaseSkipReason(check, scope, v.Vantage); reason != "" {
@@ -73,28 +73,28 @@ func PredictSkipReasons(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host, options Options,
 ) (map[*checks.Check]string, error) {
 	plan := NewPlan(ctx, suite, selection, scope, host, options.withDefaults().Timeout)
-	self := newVantageNode(scope, scope.Self())
+	self := newProbingNode(scope, scope.Self())
 
 	merged, err := Merge([]Node{{
 		Asked:        selection,
 		Scope:        scope,
 		Planned:      plan.Targets(),
-		Observations: Observe(ctx, plan.dryRun(suite, self.Node), host, self.Node, options),
+		Observations: Observe(ctx, plan.asDryRun(suite, self.Node), host, self.Node, options),
 	}})
 	if err != nil {
 		return nil, err
 	}
 	merged.Scope.Settings = scope.Settings
 
-	outcomes := map[*checks.Check]checkOutcome{}
+	outcomes := map[*checks.Check]findingsSummary{}
 	for _, finding := range Judge(suite, merged).Findings {
-		outcomes[finding.Check] = outcomes[finding.Check].including(&finding)
+		outcomes[finding.Check] = outcomes[finding.Check].withFinding(&finding)
 	}
 
 	reasons := map[*checks.Check]string{}
 	for check, outcome := range outcomes {
 		// A check that is derived from other checks has no meaningful findings in a dry run, so they are ignored.
-		if isConcluded(check) {
+		if isDerivedFromOtherChecks(check) {
 			reasons[check] = self.skipReason(suite.Module(check), check, selection, scope)
 		} else if !outcome.judged && !outcome.unknown {
 			reasons[check] = outcome.skipReason
@@ -103,10 +103,10 @@ func PredictSkipReasons(
 	return reasons, nil
 }
 
-// dryRun returns a plan that runs only the probes that examine this machine as Ansible's control node.
+// asDryRun returns a plan that runs only the probes that examine this machine as Ansible's control node.
 // It records every other probe as interrupted.
-func (p Plan) dryRun(suite checks.Suite, vantage string) Plan {
-	anywhereSubjects := subjectsThatRunAnywhere(suite)
+func (p Plan) asDryRun(suite checks.Suite, vantage string) Plan {
+	anywhereSubjects := listOffPlatformModules(suite)
 
 	dry := Plan{failures: p.failures}
 	for _, probe := range p.probes {

@@ -15,7 +15,7 @@ func (s semaphore) release() { <-s }
 type probeLimiter struct {
 	remoteSlots, localSlots semaphore
 	maxPerHost              int
-	hosts                   map[string]*hostState
+	hosts                   map[string]*hostProbeLimiter
 
 	// ordinaryProbes counts the unfinished probes that may run concurrently.
 	// Exclusive probes (see Probe.Alone) wait for all of those to end, and then run one at a time.
@@ -25,10 +25,10 @@ type probeLimiter struct {
 
 func newProbeLimiter(plan Plan, options Options) *probeLimiter {
 	limiter := &probeLimiter{
-		remoteSlots:   make(semaphore, capByOpenFileLimit(options.Parallel, descriptorsPerProbe)),
+		remoteSlots:   make(semaphore, capParallelismByFileLimit(options.Parallel, descriptorsPerProbe)),
 		localSlots:    make(semaphore, options.Parallel),
 		maxPerHost:    options.PerHost,
-		hosts:         map[string]*hostState{},
+		hosts:         map[string]*hostProbeLimiter{},
 		exclusiveSlot: make(semaphore, 1),
 	}
 
@@ -40,18 +40,18 @@ func newProbeLimiter(plan Plan, options Options) *probeLimiter {
 	return limiter
 }
 
-// hostState returns the concurrency limit and responsiveness of the host that the probe connects to.
+// limiterForHost returns the concurrency limit and responsiveness of the host that the probe connects to.
 // It must not be called concurrently.
-func (l *probeLimiter) hostState(probe scheduledProbe) *hostState {
-	key := probe.hostKey()
+func (l *probeLimiter) limiterForHost(probe scheduledProbe) *hostProbeLimiter {
+	key := probe.targetHost()
 	if l.hosts[key] == nil {
-		l.hosts[key] = &hostState{slots: make(semaphore, l.maxPerHost)}
+		l.hosts[key] = &hostProbeLimiter{slots: make(semaphore, l.maxPerHost)}
 	}
 	return l.hosts[key]
 }
 
 // acquire blocks until the probe may start. It returns the function to call when the probe has ended.
-func (l *probeLimiter) acquire(probe scheduledProbe, host *hostState) (release func()) {
+func (l *probeLimiter) acquire(probe scheduledProbe, host *hostProbeLimiter) (release func()) {
 	endTurn := l.ordinaryProbes.Done
 	if probe.Alone {
 		l.ordinaryProbes.Wait()
@@ -59,7 +59,7 @@ func (l *probeLimiter) acquire(probe scheduledProbe, host *hostState) (release f
 		endTurn = l.exclusiveSlot.release
 	}
 
-	hasHost := probe.hostKey() != ""
+	hasHost := probe.targetHost() != ""
 	if hasHost {
 		host.slots.acquire()
 	}
@@ -79,11 +79,11 @@ func (l *probeLimiter) acquire(probe scheduledProbe, host *hostState) (release f
 	}
 }
 
-// A hostState limits the concurrent probes of one host, and tracks whether the host responds.
+// A hostProbeLimiter limits the concurrent probes of one host, and tracks whether the host responds.
 //
 // If one of the first probes times out and none has had a response, the host is given up. The probes that are
 // still queued do not run, because they would only make the run one timeout longer.
-type hostState struct {
+type hostProbeLimiter struct {
 	slots      semaphore
 	logGivenUp sync.Once
 
@@ -92,7 +92,7 @@ type hostState struct {
 	hasTimedOut  bool
 }
 
-func (h *hostState) recordResult(responded bool) {
+func (h *hostProbeLimiter) recordResult(responded bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -103,7 +103,7 @@ func (h *hostState) recordResult(responded bool) {
 	}
 }
 
-func (h *hostState) isUnresponsive() bool {
+func (h *hostProbeLimiter) isUnresponsive() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.hasTimedOut && !h.hasResponded
@@ -118,17 +118,17 @@ const (
 	maxDescriptorsPerProbe = 16
 )
 
-// capByOpenFileLimit returns how many probes, up to parallel, can run at once within RLIMIT_NOFILE.
+// capParallelismByFileLimit returns how many probes, up to parallel, can run at once within RLIMIT_NOFILE.
 // Any more would fail to open their sockets, and observe nothing.
-func capByOpenFileLimit(parallel, descriptorsEach int) int {
+func capParallelismByFileLimit(parallel, descriptorsEach int) int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur > 1<<20 {
 		return parallel
 	}
-	return capByDescriptors(parallel, int(limit.Cur), descriptorsEach)
+	return capParallelismByDescriptors(parallel, int(limit.Cur), descriptorsEach)
 }
 
-// capByDescriptors returns how many probes, from 1 to parallel, fit into the available file descriptors.
-func capByDescriptors(parallel, available, descriptorsEach int) int {
+// capParallelismByDescriptors returns how many probes, from 1 to parallel, fit into the available file descriptors.
+func capParallelismByDescriptors(parallel, available, descriptorsEach int) int {
 	return max(1, min(parallel, (available-reservedDescriptors)/descriptorsEach))
 }

@@ -20,11 +20,11 @@ func countCoverage(suite checks.Suite, run MergedRun, findings []checks.Finding)
 		vantage string
 	}
 
-	outcomes := map[checkOnVantage]checkOutcome{}
+	outcomes := map[checkOnVantage]findingsSummary{}
 	for i := range findings {
 		finding := &findings[i]
 		key := checkOnVantage{finding.Check, finding.Vantage}
-		outcomes[key] = outcomes[key].including(finding)
+		outcomes[key] = outcomes[key].withFinding(finding)
 	}
 
 	coverage := Coverage{Skipped: map[string]int{}}
@@ -51,15 +51,15 @@ func countCoverage(suite checks.Suite, run MergedRun, findings []checks.Finding)
 	return coverage
 }
 
-// A checkOutcome summarises the findings of one check.
-type checkOutcome struct {
+// A findingsSummary summarises the findings of one check.
+type findingsSummary struct {
 	judged     bool   // at least one finding is a pass, a warning or a failure
 	unknown    bool   // at least one finding is unknown, or skipped because another check failed
 	skipReason string // the message of the first finding that says the check does not apply
 }
 
-// including returns the summary of a check's findings with one more finding taken into account.
-func (o checkOutcome) including(finding *checks.Finding) checkOutcome {
+// withFinding returns the summary of a check's findings with one more finding taken into account.
+func (o findingsSummary) withFinding(finding *checks.Finding) findingsSummary {
 	isBlocked := finding.Status == checks.Skip && finding.Cause != nil
 	switch {
 	case finding.Status == checks.Unknown, isBlocked:

@@ -31,7 +31,7 @@ func deduplicateObservations(observations []checks.Observation) []checks.Observa
 	duplicateNodes := map[int][]string{}
 
 	for _, observation := range observations {
-		entry, isNode := nodeListEntry(newPlannedTarget(observation.Target))
+		entry, isNode := formatTargetForNodeList(newPlannedTarget(observation.Target))
 		if !isNode {
 			kept = append(kept, observation)
 			continue
@@ -62,9 +62,9 @@ func deduplicateObservations(observations []checks.Observation) []checks.Observa
 	return kept
 }
 
-// nodeListEntry returns the target as an entry of a [checks.NodeList]: "NAME ADDRESS".
+// formatTargetForNodeList returns the target as an entry of a [checks.NodeList]: "NAME ADDRESS".
 // It returns false if the target is anything other than a node and its address.
-func nodeListEntry(target PlannedTarget) (string, bool) {
+func formatTargetForNodeList(target PlannedTarget) (string, bool) {
 	isNode := target.Name == target.Node && target.Name != "" && target.Address != ""
 	if !isNode || strings.ContainsAny(target.Name+target.Address, " ,") {
 		return "", false
@@ -76,14 +76,14 @@ func joinNodeList(entries []string) checks.NodeList {
 	return checks.NodeList(strings.Join(entries, ", "))
 }
 
-// newPlannedLine returns the plan in its compact form for an observations file.
-func newPlannedLine(planned PlannedTargets) plannedLine {
-	line := plannedLine{Planned: PlannedTargets{}, Nodes: map[string]checks.NodeList{}}
+// newPlannedTargetsLine returns the plan in its compact form for an observations file.
+func newPlannedTargetsLine(planned PlannedTargets) plannedTargetsLine {
+	line := plannedTargetsLine{Planned: PlannedTargets{}, Nodes: map[string]checks.NodeList{}}
 	for kind, targets := range planned {
 		var entries []string
 		line.Planned[kind] = []PlannedTarget{}
 		for _, target := range targets {
-			if entry, isNode := nodeListEntry(target); isNode {
+			if entry, isNode := formatTargetForNodeList(target); isNode {
 				entries = append(entries, entry)
 			} else {
 				line.Planned[kind] = append(line.Planned[kind], target)
@@ -98,7 +98,7 @@ func newPlannedLine(planned PlannedTargets) plannedLine {
 }
 
 // countTargets returns the number of targets in the plan, without expanding its node lists.
-func (l plannedLine) countTargets() int {
+func (l plannedTargetsLine) countTargets() int {
 	count := 0
 	for _, targets := range l.Planned {
 		count += len(targets)
@@ -109,8 +109,8 @@ func (l plannedLine) countTargets() int {
 	return count
 }
 
-// expand returns the plan with a target for each entry of its node lists. It is the inverse of newPlannedLine.
-func (l plannedLine) expand() PlannedTargets {
+// expand returns the plan with a target for each entry of its node lists. It is the inverse of newPlannedTargetsLine.
+func (l plannedTargetsLine) expand() PlannedTargets {
 	planned := PlannedTargets{}
 	maps.Copy(planned, l.Planned)
 

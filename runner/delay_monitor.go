@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// wakeUpInterval is the period of the delayMonitor's timer.
-const wakeUpInterval = 20 * time.Millisecond
+// delaySamplingInterval is the period of the timerDelayMonitor's timer.
+const delaySamplingInterval = 20 * time.Millisecond
 
-// A delayMonitor measures when this machine is overloaded. It sets a short timer again and again, and records each time
-// that the timer fires late. A timeout during such a delay proves nothing about the probed server.
+// A timerDelayMonitor measures when this machine is overloaded. It sets a short timer again and again, and records each
+// time that the timer fires late. A timeout during such a delay proves nothing about the probed server.
 //
 // The delays are measured because GOMAXPROCS and load averages say nothing about a container.
-type delayMonitor struct {
+type timerDelayMonitor struct {
 	mu         sync.Mutex
 	delays     []timerDelay
 	nextWakeUp time.Time
@@ -25,23 +25,23 @@ type delayMonitor struct {
 // A timerDelay is the period from when a timer was due until it fired.
 type timerDelay struct{ due, fired time.Time }
 
-func startDelayMonitor() *delayMonitor {
-	monitor := &delayMonitor{stopRequested: make(chan struct{}), nextWakeUp: time.Now().Add(wakeUpInterval)}
+func startTimerDelayMonitor() *timerDelayMonitor {
+	monitor := &timerDelayMonitor{stopRequested: make(chan struct{}), nextWakeUp: time.Now().Add(delaySamplingInterval)}
 	monitor.running.Go(monitor.run)
 	return monitor
 }
 
-func (m *delayMonitor) stop() {
+func (m *timerDelayMonitor) stop() {
 	close(m.stopRequested)
 	m.running.Wait()
 }
 
-func (m *delayMonitor) run() {
-	timer := time.NewTimer(wakeUpInterval)
+func (m *timerDelayMonitor) run() {
+	timer := time.NewTimer(delaySamplingInterval)
 	defer timer.Stop()
 
 	for {
-		timer.Reset(wakeUpInterval)
+		timer.Reset(delaySamplingInterval)
 		select {
 		case <-m.stopRequested:
 			return
@@ -51,17 +51,17 @@ func (m *delayMonitor) run() {
 	}
 }
 
-func (m *delayMonitor) recordWakeUp(now time.Time) {
+func (m *timerDelayMonitor) recordWakeUp(now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	m.recordDelay(m.nextWakeUp, now)
-	m.nextWakeUp = now.Add(wakeUpInterval)
+	m.nextWakeUp = now.Add(delaySamplingInterval)
 }
 
-// recordDelay stores the delay of a timer, unless it is shorter than wakeUpInterval. The caller must hold m.mu.
-func (m *delayMonitor) recordDelay(due, fired time.Time) {
-	if fired.Sub(due) >= wakeUpInterval {
+// recordDelay stores the delay of a timer, unless it is shorter than delaySamplingInterval. The caller must hold m.mu.
+func (m *timerDelayMonitor) recordDelay(due, fired time.Time) {
+	if fired.Sub(due) >= delaySamplingInterval {
 		m.delays = append(m.delays, timerDelay{due, fired})
 	}
 }
@@ -70,16 +70,16 @@ func (m *delayMonitor) recordDelay(due, fired time.Time) {
 //
 // After a freeze, such as for a VM snapshot, all goroutines wake at once. The caller may then run before the
 // monitor has recorded the delay.
-func (m *delayMonitor) delaysSoFar() []timerDelay {
+func (m *timerDelayMonitor) delaysSoFar() []timerDelay {
 	now := time.Now()
-	if !m.nextWakeUp.IsZero() && now.Sub(m.nextWakeUp) >= wakeUpInterval {
+	if !m.nextWakeUp.IsZero() && now.Sub(m.nextWakeUp) >= delaySamplingInterval {
 		return append(slices.Clip(m.delays), timerDelay{m.nextWakeUp, now})
 	}
 	return m.delays
 }
 
 // longestDelay returns the full length of the longest timer delay that overlaps the period from start to end.
-func (m *delayMonitor) longestDelay(start, end time.Time) time.Duration {
+func (m *timerDelayMonitor) longestDelay(start, end time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -94,7 +94,7 @@ func (m *delayMonitor) longestDelay(start, end time.Time) time.Duration {
 
 // totalDelay returns for how much of the period from start to end the timer was overdue.
 // It detects a machine on which every step is a little late, but none is very late.
-func (m *delayMonitor) totalDelay(start, end time.Time) time.Duration {
+func (m *timerDelayMonitor) totalDelay(start, end time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 

@@ -1,4 +1,4 @@
 package runner
 
-// StoredAnywhereSubjects exposes storedAnywhereSubjects to the external tests.
-var StoredAnywhereSubjects = storedAnywhereSubjects
+// OffPlatformModuleNames exposes offPlatformModuleNames to the external tests.
+var OffPlatformModuleNames = offPlatformModuleNames

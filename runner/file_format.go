@@ -19,8 +19,8 @@ import (
 // a probe error. A modified file is not used at all.
 const Schema = "carbonio-check/observations/v3"
 
-// maxLineBytes limits a line of an observations file. The writer and the reader both enforce it.
-const maxLineBytes = 16 << 20
+// maxFileLineBytes limits a line of an observations file. The writer and the reader both enforce it.
+const maxFileLineBytes = 16 << 20
 
 // A FileHeader is the first line of an observations file.
 type FileHeader struct {
@@ -45,9 +45,9 @@ type topologyLine struct {
 	Topology platform.Topology `json:"topology"`
 }
 
-// A plannedLine is the third line of an observations file, and lists the targets that the file must cover.
+// A plannedTargetsLine is the third line of an observations file, and lists the targets that the file must cover.
 // It is separate from the header because it is decoded only if the file is damaged.
-type plannedLine struct {
+type plannedTargetsLine struct {
 	Planned PlannedTargets `json:"planned"`
 	// Nodes holds, in compact form, the probe targets that consist only of a node name and an address.
 	// All other targets are in the field Planned.

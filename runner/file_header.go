@@ -10,8 +10,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// maxNameBytes limits the names in a header. No DNS name is longer.
-const maxNameBytes = 255
+// maxHeaderNameBytes limits the names in a header. No DNS name is longer.
+const maxHeaderNameBytes = 255
 
 // parseHeader returns the run that a header line describes, still without topology and observations.
 func parseHeader(line []byte) (Node, error) {
@@ -68,9 +68,9 @@ func (h FileHeader) validate() error {
 	switch {
 	case len(vantages) != 1 || vantages[0].Node != h.Node:
 		return errors.New("it must name one vantage, its node")
-	case h.Node == "" || len(h.Node) > maxNameBytes:
+	case h.Node == "" || len(h.Node) > maxHeaderNameBytes:
 		return errors.New("it does not say which node it is from")
-	case len(h.Run.ID) > maxNameBytes || len(h.Run.Tool) > maxNameBytes:
+	case len(h.Run.ID) > maxHeaderNameBytes || len(h.Run.Tool) > maxHeaderNameBytes:
 		return errors.New("the run has no proper name")
 	case vantages[0].Phase != checks.Preinstall && vantages[0].Phase != checks.Health:
 		return fmt.Errorf("the phase %q does not exist", vantages[0].Phase)
@@ -87,7 +87,7 @@ func (h FileHeader) selection() Selection {
 	}
 
 	selection := Selection{requested: h.Asked, dependencies: h.With, skipped: h.Skipped}
-	selection.runsAnywhere = selection.HasOnlySubjects(storedAnywhereSubjects...)
+	selection.runsAnywhere = selection.HasOnlySubjects(offPlatformModuleNames...)
 	return selection
 }
 

@@ -24,8 +24,8 @@ const (
 	// maxTargetsPerNode limits the targets of all probes of one node.
 	// A target takes little space in a file, but much more in memory.
 	maxTargetsPerNode = 100_000
-	// minCachedDataBytes is the size from which a Reader shares identical observation data between nodes.
-	minCachedDataBytes = 1 << 10
+	// minCachedObservationBytes is the size from which a Reader shares identical observation data between nodes.
+	minCachedObservationBytes = 1 << 10
 )
 
 // A Reader reads observations files. The zero value is ready to use.
@@ -62,12 +62,12 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 
 		switch {
 		case blankLines > maxTargetsPerNode:
-			parser.closeSection()
+			parser.endNodeSection()
 			parser.addFileError(parser.lineNumber, "more than %d of its lines are empty", maxTargetsPerNode)
 			return parser.runs, errors.Join(parser.fileErrors...)
 
 		case len(parser.runs) > maxNodesPerFile:
-			parser.closeSection()
+			parser.endNodeSection()
 			parser.addFileError(parser.lineNumber, "it holds observations of more than %d nodes", maxNodesPerFile)
 			return nil, errors.Join(parser.fileErrors...)
 
@@ -75,14 +75,14 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 			parser.rejectLongLine()
 
 		case errors.Is(err, io.EOF):
-			parser.closeSection()
+			parser.endNodeSection()
 			if parser.hasReadNothing() {
 				parser.addFileError(0, "no observations in it")
 			}
 			return parser.runs, errors.Join(parser.fileErrors...)
 
 		case err != nil:
-			parser.closeSection()
+			parser.endNodeSection()
 			parser.addFileError(0, "%w", err)
 			return parser.runs, errors.Join(parser.fileErrors...)
 		}
@@ -90,12 +90,12 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 }
 
 // readBoundedLine appends the next line to the empty buffer and returns it.
-// For a line longer than maxLineBytes it returns bufio.ErrTooLong, and the next call continues after that line.
+// For a line longer than maxFileLineBytes it returns bufio.ErrTooLong, and the next call continues after that line.
 func readBoundedLine(input *bufio.Reader, buffer []byte) ([]byte, error) {
 	isTooLong := false
 	for {
 		chunk, err := input.ReadSlice('\n')
-		isTooLong = isTooLong || len(buffer)+len(chunk) > maxLineBytes
+		isTooLong = isTooLong || len(buffer)+len(chunk) > maxFileLineBytes
 		if !isTooLong {
 			buffer = append(buffer, chunk...)
 		}
@@ -121,7 +121,7 @@ type fileParser struct {
 	fileErrors []error // the errors that cannot be attributed to one node's part of the file
 
 	// state and the following fields describe the current section, which is one node's part of the file.
-	state  sectionState
+	state  nodeSectionState
 	digest hash.Hash
 	// rawPlannedLine is the line that lists the planned targets. It is decoded only if the file is damaged.
 	rawPlannedLine []byte
@@ -130,22 +130,26 @@ type fileParser struct {
 	oldFormatLines [][]byte
 }
 
-// A sectionState says whether a fileParser is before, inside or after a section, which is one node's part of a file.
-type sectionState int
+// A nodeSectionState says whether a fileParser is before, inside or after a section, which is one node's part of a
+// file.
+type nodeSectionState int
 
 const (
-	sectionNone     sectionState = iota // before the first header, or after an unreadable header
-	sectionOpen                         // between a header and its trailer
-	sectionBadLine                      // after an unreadable observation; if it is the last line, the file is truncated
-	sectionComplete                     // directly after a trailer
+	nodeSectionNotStarted nodeSectionState = iota // before the first header, or after an unreadable header
+	nodeSectionOpen                               // between a header and its trailer
+	// nodeSectionAfterBadLine follows an unreadable observation. If that is the last line, the file is truncated.
+	nodeSectionAfterBadLine
+	nodeSectionComplete // directly after a trailer
 )
 
-func (p *fileParser) isInSection() bool { return p.state == sectionOpen || p.state == sectionBadLine }
+func (p *fileParser) isInSection() bool {
+	return p.state == nodeSectionOpen || p.state == nodeSectionAfterBadLine
+}
 
 func (p *fileParser) hasReadNothing() bool { return len(p.runs) == 0 && len(p.fileErrors) == 0 }
 
-// currentRun returns the run of the node whose lines are being read.
-func (p *fileParser) currentRun() *Node { return &p.runs[len(p.runs)-1] }
+// runBeingParsed returns the run of the node whose lines are being read.
+func (p *fileParser) runBeingParsed() *Node { return &p.runs[len(p.runs)-1] }
 
 // addFileError records an error that cannot be attributed to one node's part of the file.
 // A lineNumber of 0 means the whole file.
@@ -157,9 +161,9 @@ func (p *fileParser) addFileError(lineNumber int, format string, args ...any) {
 	p.fileErrors = append(p.fileErrors, fmt.Errorf("%s: "+format, append([]any{location}, args...)...))
 }
 
-// setFault records damage to the current node's part of the file. Only the first fault is kept.
-func (p *fileParser) setFault(format string, args ...any) {
-	if run := p.currentRun(); run.Fault == "" {
+// markNodeDamaged records damage to the current node's part of the file. Only the first fault is kept.
+func (p *fileParser) markNodeDamaged(format string, args ...any) {
+	if run := p.runBeingParsed(); run.Fault == "" {
 		run.Fault = fmt.Sprintf(format, args...)
 	}
 }
@@ -167,24 +171,24 @@ func (p *fileParser) setFault(format string, args ...any) {
 var (
 	// headerPrefix identifies a header at the start of a line.
 	headerPrefix = []byte(`{"schema":`)
-	// embeddedHeaderPrefix identifies a header in the middle of a line, where a file follows a truncated one.
-	embeddedHeaderPrefix = []byte(`{"schema":"carbonio-check/observations/`)
+	// midLineHeaderPrefix identifies a header in the middle of a line, where a file follows a truncated one.
+	midLineHeaderPrefix = []byte(`{"schema":"carbonio-check/observations/`)
 )
 
 // parseLine processes one line that is not blank.
 func (p *fileParser) parseLine(line []byte) {
 	// Look for the header of a second file within this line.
 	// That is rare, so test with the fast Contains before searching with the slow LastIndex.
-	if bytes.Contains(line[1:], embeddedHeaderPrefix) {
-		headerStart := bytes.LastIndex(line, embeddedHeaderPrefix)
+	if bytes.Contains(line[1:], midLineHeaderPrefix) {
+		headerStart := bytes.LastIndex(line, midLineHeaderPrefix)
 		p.parseLine(line[:headerStart])
-		p.openSection(line[headerStart:])
+		p.startNodeSection(line[headerStart:])
 		return
 	}
 
 	switch {
 	case bytes.HasPrefix(line, headerPrefix):
-		p.openSection(line)
+		p.startNodeSection(line)
 	case len(p.oldFormatLines) > 0:
 		p.oldFormatLines = append(p.oldFormatLines, bytes.Clone(line))
 	case !p.isInSection():
@@ -214,10 +218,10 @@ func (p *fileParser) addToDigest(line []byte) {
 	p.digest.Write([]byte{'\n'})
 }
 
-// openSection ends the previous node's part of the file, and starts the part that has this header.
-func (p *fileParser) openSection(headerLine []byte) {
-	p.closeSection()
-	if upgradeSteps[headerSchema(headerLine)] != nil {
+// startNodeSection ends the previous node's part of the file, and starts the part that has this header.
+func (p *fileParser) startNodeSection(headerLine []byte) {
+	p.endNodeSection()
+	if fileUpgradeBySchema[headerSchema(headerLine)] != nil {
 		p.oldFormatLines = [][]byte{bytes.Clone(headerLine)}
 		return
 	}
@@ -230,42 +234,42 @@ func (p *fileParser) openSection(headerLine []byte) {
 	run.File = p.fileName
 	p.runs = append(p.runs, run)
 
-	p.state = sectionOpen
+	p.state = nodeSectionOpen
 	p.digest = sha256.New()
 	p.rawPlannedLine = p.rawPlannedLine[:0]
 	p.targetCount = 0
 	p.addToDigest(headerLine)
 }
 
-// closeSection ends the current node's part of the file, if there is one.
+// endNodeSection ends the current node's part of the file, if there is one.
 // A part that lacks its trailer line is marked as truncated.
-func (p *fileParser) closeSection() {
+func (p *fileParser) endNodeSection() {
 	if lines := p.oldFormatLines; len(lines) > 0 {
 		p.oldFormatLines = nil
-		for _, line := range upgradeLines(lines) {
+		for _, line := range upgradeLinesToCurrentSchema(lines) {
 			p.parseLine(line)
 		}
 	}
 
 	if p.isInSection() {
 		p.rejectDuplicateObservations()
-		run := p.currentRun()
+		run := p.runBeingParsed()
 		run.Cut = run.Fault == ""
-		p.setFault("it is truncated: its last line is missing")
+		p.markNodeDamaged("it is truncated: its last line is missing")
 		p.loadPlanIfDamaged()
 	}
-	p.state = sectionNone
+	p.state = nodeSectionNotStarted
 }
 
 // loadPlanIfDamaged decodes the planned targets of a node whose part of the file is damaged, so that Merge can tell
 // which observations are missing.
 func (p *fileParser) loadPlanIfDamaged() {
-	run := p.currentRun()
+	run := p.runBeingParsed()
 	if run.Fault == "" {
 		return
 	}
 
-	var plan plannedLine
+	var plan plannedTargetsLine
 	if json.Unmarshal(p.rawPlannedLine, &plan) == nil && plan.countTargets() <= maxTargetsPerNode {
 		run.Planned = plan.expand()
 		return
@@ -283,13 +287,13 @@ func (p *fileParser) parseTopology(line []byte) {
 	if !bytes.Equal(line, p.lastTopologyLine) {
 		var decoded topologyLine
 		if err := json.Unmarshal(line, &decoded); err != nil {
-			p.setFault("its topology is unreadable: %v", err)
+			p.markNodeDamaged("its topology is unreadable: %v", err)
 			return
 		}
 
 		topology := decoded.Topology
 		if len(topology.Nodes) > maxNodesPerFile {
-			p.setFault("it names more than %d nodes, which no platform has", maxNodesPerFile)
+			p.markNodeDamaged("it names more than %d nodes, which no platform has", maxNodesPerFile)
 			return
 		}
 		if topology.Inventory != nil {
@@ -300,23 +304,24 @@ func (p *fileParser) parseTopology(line []byte) {
 		p.lastTopology = topology
 		p.lastTopologyLine = bytes.Clone(line)
 	}
-	p.currentRun().Scope.Topology = p.lastTopology
+	p.runBeingParsed().Scope.Topology = p.lastTopology
 }
 
 // rejectStrayLine handles a line that is not between a header and its trailer.
 // Only the first of several such lines causes an error.
 func (p *fileParser) rejectStrayLine() {
 	switch {
-	case p.state == sectionComplete:
-		p.addFileError(p.lineNumber, "something follows the last line of the observations of %s", p.currentRun().Name())
+	case p.state == nodeSectionComplete:
+		p.addFileError(p.lineNumber,
+			"something follows the last line of the observations of %s", p.runBeingParsed().Name())
 	case p.hasReadNothing():
 		p.addFileError(p.lineNumber,
 			"not an observations file: the first line must be the header that carbonio-check observe writes, as it writes it (not formatted or sorted by jq or an editor)")
 	}
-	p.state = sectionNone
+	p.state = nodeSectionNotStarted
 }
 
-// rejectLongLine handles a line that exceeds maxLineBytes.
+// rejectLongLine handles a line that exceeds maxFileLineBytes.
 func (p *fileParser) rejectLongLine() {
 	switch {
 	case len(p.oldFormatLines) > 0:
@@ -325,7 +330,7 @@ func (p *fileParser) rejectLongLine() {
 	case !p.isInSection():
 		p.rejectStrayLine()
 	default:
-		p.setFault("it holds a line of more than %d bytes, which carbonio-check never writes", maxLineBytes)
+		p.markNodeDamaged("it holds a line of more than %d bytes, which carbonio-check never writes", maxFileLineBytes)
 	}
 }
 
@@ -333,13 +338,13 @@ func (p *fileParser) rejectLongLine() {
 // in the trailer line.
 func (p *fileParser) verifyTrailer(line []byte) {
 	p.rejectPrecedingBadLine()
-	p.state = sectionComplete
+	p.state = nodeSectionComplete
 
 	var decoded struct{ Trailer FileTrailer }
 	err := json.Unmarshal(line, &decoded)
 	written := decoded.Trailer
 
-	run := p.currentRun()
+	run := p.runBeingParsed()
 	actual := FileTrailer{Observations: len(run.Observations), Digest: formatDigest(p.digest)}
 	if written != actual {
 		p.rejectDuplicateObservations()
@@ -347,12 +352,12 @@ func (p *fileParser) verifyTrailer(line []byte) {
 
 	switch {
 	case err != nil:
-		p.setFault("its last line is unreadable")
+		p.markNodeDamaged("its last line is unreadable")
 	case written.Observations != actual.Observations:
-		p.setFault("it was changed: it holds %d observations, but was written with %d",
+		p.markNodeDamaged("it was changed: it holds %d observations, but was written with %d",
 			actual.Observations, written.Observations)
 	case written.Digest != actual.Digest:
-		p.setFault("it was changed after it was written")
+		p.markNodeDamaged("it was changed after it was written")
 	}
 
 	run.digest = actual.Digest
@@ -363,11 +368,12 @@ func (p *fileParser) verifyTrailer(line []byte) {
 // target. Only a damaged file can have such duplicates, so intact files need not be searched.
 func (p *fileParser) rejectDuplicateObservations() {
 	found := map[observationKey]bool{}
-	for _, observation := range p.currentRun().Observations {
+	for _, observation := range p.runBeingParsed().Observations {
 		key := newObservationKey(observation)
 		key.target.Node = "" // The name and address alone identify a target.
 		if found[key] {
-			p.setFault("it was changed: the look at %s %s is in it twice", observation.Subject, observation.Target.Name)
+			p.markNodeDamaged("it was changed: the look at %s %s is in it twice",
+				observation.Subject, observation.Target.Name)
 			return
 		}
 		found[key] = true
@@ -377,10 +383,10 @@ func (p *fileParser) rejectDuplicateObservations() {
 // rejectPrecedingBadLine marks the current node's run as faulty if an unreadable observation precedes the current line.
 // Truncation can damage only the last line, so such a file has been modified.
 func (p *fileParser) rejectPrecedingBadLine() {
-	if p.state == sectionBadLine {
-		p.setFault("one of its lines is not an observation")
+	if p.state == nodeSectionAfterBadLine {
+		p.markNodeDamaged("one of its lines is not an observation")
 	}
-	p.state = sectionOpen
+	p.state = nodeSectionOpen
 }
 
 // parseObservation adds the observation on this line to the current run.
@@ -389,17 +395,17 @@ func (p *fileParser) parseObservation(line []byte) {
 
 	observation, err := p.decodeObservation(line)
 	if err != nil {
-		p.state = sectionBadLine
+		p.state = nodeSectionAfterBadLine
 		return
 	}
 	p.targetCount += 1 + observation.Alike.Count()
 
-	run := p.currentRun()
+	run := p.runBeingParsed()
 	switch {
 	case p.targetCount > maxTargetsPerNode:
-		p.setFault("it names more than %d targets, which no platform has", maxTargetsPerNode)
+		p.markNodeDamaged("it names more than %d targets, which no platform has", maxTargetsPerNode)
 	case normalizeNodeName(observation.Vantage) != run.Name():
-		p.setFault("it mixes nodes: an observation of %q is among those of %q", observation.Vantage, run.Name())
+		p.markNodeDamaged("it mixes nodes: an observation of %q is among those of %q", observation.Vantage, run.Name())
 	default:
 		observation.Vantage = run.Name()
 		run.Observations = append(run.Observations, observation)
@@ -412,7 +418,7 @@ func (r *Reader) decodeObservation(line []byte) (checks.Observation, error) {
 	var observation checks.Observation
 
 	beforeData, fromData, _ := bytes.Cut(line, []byte(`,"data":`))
-	if len(fromData) < minCachedDataBytes {
+	if len(fromData) < minCachedObservationBytes {
 		err := json.Unmarshal(line, &observation)
 		return observation, err
 	}

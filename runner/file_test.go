@@ -85,7 +85,7 @@ func TestObservationsFileRoundTrip(t *testing.T) {
 // The writer must reject every line that the reader would reject.
 func TestSlowALineThatIsTooLongIsNotWritten(t *testing.T) {
 	node := newNodeRun("n1")
-	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", maxLineBytes) + `"`)
+	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", maxFileLineBytes) + `"`)
 	assert.ErrorContains(t, WriteObservations(&bytes.Buffer{}, node), "longer than")
 	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", MaxObservationBytes-2) + `"`)
 	assert.Empty(t, readFile(t, writeFile(t, node))[0].Fault)
@@ -99,7 +99,7 @@ func TestReadRefuses(t *testing.T) {
 		"version 1":   {`{"schema":"carbonio-check/observations/v1"}`, "f:1: unreadable header"},
 		"version 2":   {`{"schema":"carbonio-check/observations/v2"}`, "no release has written observations of version 2"},
 		"no vantages": {`{"schema":"` + Schema + `","node":"n1","scope":{}}`, "f:1: unreadable header"},
-		"endless":     {strings.Repeat("x", maxLineBytes+1), "f:1: not an observations file"},
+		"endless":     {strings.Repeat("x", maxFileLineBytes+1), "f:1: not an observations file"},
 		"no name": {
 			strings.ReplaceAll(writeFile(t, newNodeRun("n1")), `"n1"`, `""`),
 			"does not say which node it is from",
@@ -153,7 +153,7 @@ func TestAFaultCostsItsNode(t *testing.T) {
 			"names more than 10000 nodes",
 			0,
 		},
-		"an endless line": {head + lines[3] + strings.Repeat("x", maxLineBytes+1), "never writes", 0},
+		"an endless line": {head + lines[3] + strings.Repeat("x", maxFileLineBytes+1), "never writes", 0},
 	}
 
 	for name, test := range tests {
@@ -269,7 +269,7 @@ func TestIdenticalObservationsAreDeduplicated(t *testing.T) {
 // Data that several nodes share is decoded once, and each node still gets all of it.
 func TestReaderSharesIdenticalData(t *testing.T) {
 	one, two := newNodeRun("n1"), newNodeRun("n2")
-	common := json.RawMessage(`{"a":"` + strings.Repeat("x", 2*minCachedDataBytes) + `"}`)
+	common := json.RawMessage(`{"a":"` + strings.Repeat("x", 2*minCachedObservationBytes) + `"}`)
 
 	for _, n := range []Node{one, two} {
 		n.Observations[0].Data = common
@@ -300,7 +300,7 @@ func TestStrayLinesAffectNoNode(t *testing.T) {
 			one + "garbage\nmore of it\n" + two,
 			"f:7: something follows the last line of the observations of n1",
 		},
-		"endless":      {one + strings.Repeat("x", maxLineBytes+1) + "\n" + two, "f:7: something follows"},
+		"endless":      {one + strings.Repeat("x", maxFileLineBytes+1) + "\n" + two, "f:7: something follows"},
 		"a cut header": {one + two[:70] + two, "f:7: unreadable header"},
 		"a bad header": {one + `{"schema":"x/v9"}` + "\n{}\n" + two, `f:7: schema "x/v9"`},
 	}

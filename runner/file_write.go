@@ -28,7 +28,7 @@ func WriteObservations(w io.Writer, run Node) error {
 	}
 	header.Scope.Topology = platform.Topology{}
 
-	lines := []any{header, topologyLine{run.Scope.Topology}, newPlannedLine(run.Planned)}
+	lines := []any{header, topologyLine{run.Scope.Topology}, newPlannedTargetsLine(run.Planned)}
 	observations := deduplicateObservations(run.Observations)
 	for i := range observations {
 		lines = append(lines, &observations[i])
@@ -60,9 +60,9 @@ func (w digestingWriter) writeLine(value any) error {
 	if err != nil {
 		return err
 	}
-	if len(line) >= maxLineBytes {
+	if len(line) >= maxFileLineBytes {
 		return fmt.Errorf(
-			"a line of %d bytes is longer than the %d that an observations file may hold", len(line), maxLineBytes)
+			"a line of %d bytes is longer than the %d that an observations file may hold", len(line), maxFileLineBytes)
 	}
 
 	line = append(line, '\n')

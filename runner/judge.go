@@ -35,7 +35,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c.findings = make([]checks.Finding, 0, capacity)
 
 	for i, module := range suite.Modules() {
-		c.collectModule(module, outputs[i])
+		c.collectModuleFindings(module, outputs[i])
 	}
 
 	waiverWarnings := c.applyWaivers()
@@ -61,8 +61,8 @@ type findingCollector struct {
 	run   MergedRun
 
 	observationsBySubject map[string][]checks.Observation
-	observationsByOrigin  map[observationOrigin][]*checks.Observation
-	vantages              []vantageNode
+	observationsByOrigin  map[moduleAndNode][]*checks.Observation
+	vantages              []probingNode
 	// isVantage holds the names of the nodes that ran probes, and "", which stands for the whole platform.
 	isVantage map[string]bool
 
@@ -70,8 +70,8 @@ type findingCollector struct {
 	clusters []checks.Cluster
 }
 
-// An observationOrigin is the module and the node that made an observation.
-type observationOrigin struct{ subject, vantage string }
+// A moduleAndNode is the module and the node that made an observation.
+type moduleAndNode struct{ subject, vantage string }
 
 func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
 	subjectKey := func(observation *checks.Observation) string { return observation.Subject }
@@ -79,18 +79,18 @@ func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
 		suite:                 suite,
 		run:                   run,
 		observationsBySubject: checks.GroupObservations(run.Observations, subjectKey),
-		observationsByOrigin:  map[observationOrigin][]*checks.Observation{},
+		observationsByOrigin:  map[moduleAndNode][]*checks.Observation{},
 		isVantage:             map[string]bool{"": true},
 	}
 
 	for _, vantage := range run.Scope.Vantages {
 		c.isVantage[vantage.Node] = true
-		c.vantages = append(c.vantages, newVantageNode(run.Scope, vantage))
+		c.vantages = append(c.vantages, newProbingNode(run.Scope, vantage))
 	}
 
 	for i := range run.Observations {
 		observation := &run.Observations[i]
-		origin := observationOrigin{observation.Subject, observation.Vantage}
+		origin := moduleAndNode{observation.Subject, observation.Vantage}
 		c.observationsByOrigin[origin] = append(c.observationsByOrigin[origin], observation)
 	}
 	return c
@@ -163,14 +163,14 @@ func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
 	return scope
 }
 
-// collectModule adds the clusters and findings of the module's selected checks.
-func (c *findingCollector) collectModule(module *checks.Module, output judgeOutput) {
+// collectModuleFindings adds the clusters and findings of the module's selected checks.
+func (c *findingCollector) collectModuleFindings(module *checks.Module, output judgeOutput) {
 	c.collectClusters(module, output.clusters)
 
 	tally := c.run.Scope.NewTally()
 	for _, finding := range c.runConclude(module, output.findings) {
 		if violation := c.findContractViolation(module, finding); violation != "" {
-			c.addDefect(module, violation)
+			c.addJudgeBugFinding(module, violation)
 		} else {
 			tally.Add(finding)
 		}
@@ -185,7 +185,7 @@ func (c *findingCollector) collectModule(module *checks.Module, output judgeOutp
 
 	for _, check := range module.Checks {
 		if c.run.Asked.Has(check.ID) {
-			c.collectCheck(module, check, findingsByCheck[check])
+			c.collectCheckFindings(module, check, findingsByCheck[check])
 		}
 	}
 }
@@ -194,8 +194,8 @@ func (c *findingCollector) collectClusters(module *checks.Module, clusters []che
 	for _, cluster := range clusters {
 		switch {
 		case cluster.Check == nil || c.suite.Module(cluster.Check) != module:
-			c.addDefect(module, checks.DefectMessage("a cluster of %s, which %s does not have",
-				describeCheck(cluster.Check), module.Name))
+			c.addJudgeBugFinding(module, checks.DefectMessage("a cluster of %s, which %s does not have",
+				describeCheckID(cluster.Check), module.Name))
 		case c.run.Asked.Has(cluster.Check.ID):
 			c.clusters = append(c.clusters, cluster)
 		}
@@ -209,7 +209,7 @@ func (c *findingCollector) findContractViolation(module *checks.Module, finding 
 	switch {
 	case finding.Check == nil || c.suite.Module(finding.Check) != module:
 		return checks.DefectMessage("a finding of %s, which %s does not have: %s: %s",
-			describeCheck(finding.Check), module.Name, finding.Status, finding.Message)
+			describeCheckID(finding.Check), module.Name, finding.Status, finding.Message)
 	case !c.isVantage[finding.Vantage]:
 		return checks.DefectMessage("a finding of %s from %s, which did not look: %s: %s",
 			finding.Check.ID, finding.Vantage, finding.Status, finding.Message)
@@ -219,16 +219,17 @@ func (c *findingCollector) findContractViolation(module *checks.Module, finding 
 	return ""
 }
 
-// describeCheck returns the ID of a check that may be nil, for use in a defect message.
-func describeCheck(check *checks.Check) string {
+// describeCheckID returns the ID of a check that may be nil, for use in a defect message.
+func describeCheckID(check *checks.Check) string {
 	if check == nil {
 		return "no check"
 	}
 	return check.ID
 }
 
-// addDefect reports a bug in the module's judge under the module's first check, even if that check is not selected.
-func (c *findingCollector) addDefect(module *checks.Module, message string) {
+// addJudgeBugFinding reports a bug in the module's judge under the module's first check, even if that check is not
+// selected.
+func (c *findingCollector) addJudgeBugFinding(module *checks.Module, message string) {
 	c.findings = append(c.findings, newDefectFinding(module.Checks[0], message))
 }
 
@@ -245,9 +246,9 @@ func newDefectFinding(check *checks.Check, message string) checks.Finding {
 	return finding
 }
 
-// withCatalogueDefaults returns the finding with the check's general remedy and sources filled in, if it reports a
+// withCheckDefaults returns the finding with the check's general remedy and sources filled in, if it reports a
 // problem and lacks them. It also reports an invalid status as a bug, and lets only a failure count as an outage.
-func withCatalogueDefaults(finding checks.Finding) checks.Finding {
+func withCheckDefaults(finding checks.Finding) checks.Finding {
 	if !slices.Contains(checks.Statuses, finding.Status) {
 		defect := checks.DefectMessage("the status %q of: %s", finding.Status, finding.Message)
 		finding.Message = checks.Textf("%s", defect)

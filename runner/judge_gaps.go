@@ -9,9 +9,9 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// collectCheck adds the judge's findings for one check. For each probing node without a finding, it adds one of status
-// Skip or Unknown. It drops the findings of nodes to which the check does not apply.
-func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Check, judged []*checks.Finding) {
+// collectCheckFindings adds the judge's findings for one check. For each probing node without a finding, it adds one of
+// status Skip or Unknown. It drops the findings of nodes to which the check does not apply.
+func (c *findingCollector) collectCheckFindings(module *checks.Module, check *checks.Check, judged []*checks.Finding) {
 	skipReasons := map[string]string{}
 	for _, vantage := range c.vantages {
 		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
@@ -20,7 +20,7 @@ func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Che
 	hasFinding := map[string]bool{} // whether the check has a finding, by probing node
 	platformPassed := true          // whether all findings about the whole platform are passes
 	for _, finding := range judged {
-		if c.predatesCheck(finding.Vantage, check) {
+		if c.toolVersionPredatesCheck(finding.Vantage, check) {
 			continue
 		}
 
@@ -32,7 +32,7 @@ func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Che
 			}
 		}
 		if skipReasons[finding.Vantage] == "" {
-			c.findings = append(c.findings, withCatalogueDefaults(*finding))
+			c.findings = append(c.findings, withCheckDefaults(*finding))
 		}
 	}
 
@@ -50,18 +50,18 @@ func (c *findingCollector) collectCheck(module *checks.Module, check *checks.Che
 		switch {
 		case skipReasons[node] != "":
 			c.findings = append(c.findings, check.Skip(checks.Unobserved(node), "", "%s", skipReasons[node]))
-		case !c.run.selectionOn(node).Has(check.ID):
+		case !c.run.checksSelectedOn(node).Has(check.ID):
 			c.findings = append(c.findings, check.Unknown(checks.Unobserved(node), "", "was not requested on %s", node))
-		case c.predatesCheck(node, check):
-			c.findings = append(c.findings, c.notCheckedFinding(check, node))
+		case c.toolVersionPredatesCheck(node, check):
+			c.findings = append(c.findings, c.dataNotCollectedFinding(check, node))
 		case !isCovered(node):
 			c.findings = append(c.findings, c.fallbackFinding(module, check, node))
 		}
 	}
 }
 
-// selectionOn returns the checks that were selected on the node.
-func (m MergedRun) selectionOn(node string) Selection {
+// checksSelectedOn returns the checks that were selected on the node.
+func (m MergedRun) checksSelectedOn(node string) Selection {
 	if run, ok := m.nodes[node]; ok {
 		return run.Asked
 	}
@@ -70,16 +70,17 @@ func (m MergedRun) selectionOn(node string) Selection {
 
 // skipReason returns why the check does not apply to the given node, or "" if it applies.
 // A check that requires a setting applies wherever its probes ran, because the user configured it there.
-func (c *findingCollector) skipReason(module *checks.Module, check *checks.Check, vantage vantageNode) string {
-	reason := vantage.skipReason(module, check, c.run.selectionOn(vantage.Node), c.run.Scope)
+func (c *findingCollector) skipReason(module *checks.Module, check *checks.Check, vantage probingNode) string {
+	reason := vantage.skipReason(module, check, c.run.checksSelectedOn(vantage.Node), c.run.Scope)
 	if reason != "" && check.Wants != nil && len(c.observationsFor(module, check, vantage.Node)) > 0 {
 		return ""
 	}
 	return reason
 }
 
-// predatesCheck reports whether the node ran a version of carbonio-check that does not collect the check's data.
-func (c *findingCollector) predatesCheck(node string, check *checks.Check) bool {
+// toolVersionPredatesCheck reports whether the node ran a version of carbonio-check that does not collect the check's
+// data.
+func (c *findingCollector) toolVersionPredatesCheck(node string, check *checks.Check) bool {
 	return check.Since != "" && c.run.nodes[node].Run.isOlderThan(check.Since)
 }
 
@@ -87,7 +88,7 @@ func (c *findingCollector) predatesCheck(node string, check *checks.Check) bool 
 func (c *findingCollector) observationsFor(
 	module *checks.Module, check *checks.Check, node string,
 ) []*checks.Observation {
-	observations := c.observationsByOrigin[observationOrigin{module.Name, node}]
+	observations := c.observationsByOrigin[moduleAndNode{module.Name, node}]
 	return xslices.Filter(observations, func(observation *checks.Observation) bool {
 		kind := probeKindOf(observation)
 		return slices.ContainsFunc(check.Probes, func(probe checks.AnyProbe) bool {
@@ -106,7 +107,7 @@ func (c *findingCollector) allProbesFailed(module *checks.Module, check *checks.
 // allProbesPlanned reports whether the node's plan has every required probe of the check, even without targets.
 func (c *findingCollector) allProbesPlanned(module *checks.Module, check *checks.Check, node string) bool {
 	return xslices.All(check.Probes, func(probe checks.AnyProbe) bool {
-		_, isPlanned := c.run.nodes[node].Planned[qualifiedKind(module.Name, probe.Name())]
+		_, isPlanned := c.run.nodes[node].Planned[qualifiedProbeKind(module.Name, probe.Name())]
 		return isPlanned || !probe.Needed()
 	})
 }
@@ -114,8 +115,8 @@ func (c *findingCollector) allProbesPlanned(module *checks.Module, check *checks
 // fallbackFinding returns the finding for a check and node for which the judge returned none. The status is Unknown,
 // with the probe error if there is one. The status is Skip only if there was nothing to probe.
 func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.Check, node string) checks.Finding {
-	if isConcluded(check) {
-		return c.noConclusionFinding(check, node)
+	if isDerivedFromOtherChecks(check) {
+		return c.emptyDerivedCheckFinding(check, node)
 	}
 
 	basis := checks.Unobserved(node)
@@ -138,21 +139,21 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 	case c.allProbesPlanned(module, check, node):
 		return check.Skip(basis, "", "nothing to check")
 	}
-	return c.notCheckedFinding(check, node)
+	return c.dataNotCollectedFinding(check, node)
 }
 
-// notCheckedFinding returns a finding of status Unknown for a check whose data the node did not collect.
+// dataNotCollectedFinding returns a finding of status Unknown for a check whose data the node did not collect.
 // The message names the node's version of carbonio-check, because an old version is the usual reason.
-func (c *findingCollector) notCheckedFinding(check *checks.Check, node string) checks.Finding {
+func (c *findingCollector) dataNotCollectedFinding(check *checks.Check, node string) checks.Finding {
 	if version := c.run.nodes[node].Run.Tool; version != "" {
 		return check.Unknown(checks.Unobserved(node), "", "was not checked by carbonio-check %s", version)
 	}
 	return check.Unknown(checks.Unobserved(node), "", "was not checked")
 }
 
-// noConclusionFinding returns a finding for a check that is derived from other checks and produced no finding.
+// emptyDerivedCheckFinding returns a finding for a check that is derived from other checks and produced no finding.
 // The status is Unknown if the node could not judge one of the cluster checks, and Skip otherwise.
-func (c *findingCollector) noConclusionFinding(check *checks.Check, node string) checks.Finding {
+func (c *findingCollector) emptyDerivedCheckFinding(check *checks.Check, node string) checks.Finding {
 	for _, finding := range c.findings {
 		if finding.Check.Clusters && finding.Vantage == node && finding.Status == checks.Unknown {
 			return check.Unknown(checks.Unobserved(node), "", "could not check any cluster")

@@ -42,7 +42,7 @@ func normalizeNodeName(name string) string { return strings.ToLower(strings.Trim
 // A bad input affects only its own node, whose missing observations become unknown. An input is bad if its file
 // is truncated or modified, if it used another inventory or upgrade target, or if the inventory lacks its node.
 func Merge(runs []Node) (MergedRun, error) {
-	runs, duplicateNotes, err := sortAndDropRepeats(runs)
+	runs, duplicateNotes, err := sortAndDeduplicateRuns(runs)
 	if err != nil {
 		return MergedRun{}, err
 	}
@@ -50,7 +50,7 @@ func Merge(runs []Node) (MergedRun, error) {
 		return MergedRun{}, errors.New("no observations to judge")
 	}
 
-	reference, tieNotes := pickReferenceRun(runs)
+	reference, tieNotes := pickRunWithMajorityInventory(runs)
 	merged := MergedRun{
 		Run:     mergeRunInfo(runs),
 		Asked:   mergeSelections(runs),
@@ -60,19 +60,19 @@ func Merge(runs []Node) (MergedRun, error) {
 		nodes:   map[string]Node{},
 	}
 	merged.Scope.Vantages = nil
-	merged.Scope.Topology = agreedTopology(runs, reference)
+	merged.Scope.Topology = majorityTopology(runs, reference)
 
 	for _, run := range runs {
-		if reason := exclusionReason(merged.Scope.Topology, run); reason != "" {
+		if reason := reasonToExcludeRun(merged.Scope.Topology, run); reason != "" {
 			merged.Notes = append(merged.Notes, run.Name()+" "+reason+": what it saw is not judged")
 			merged.Partial = true
 			continue
 		}
 
-		if mismatch := describeSetupMismatch(run, reference); mismatch != "" {
+		if mismatch := describeRunInputMismatch(run, reference); mismatch != "" {
 			run.Fault = mismatch
 			run.Cut = false
-			run.Planned = run.Planned.asAllFailed()
+			run.Planned = run.Planned.withAllProbesMarkedFailed()
 		}
 		merged.addRun(run)
 	}
@@ -84,9 +84,9 @@ func Merge(runs []Node) (MergedRun, error) {
 	return merged, nil
 }
 
-// sortAndDropRepeats returns a copy of the runs, sorted by node name. A file that was given twice is kept once,
+// sortAndDeduplicateRuns returns a copy of the runs, sorted by node name. A file that was given twice is kept once,
 // with a note. Two different runs of one node cannot be judged together, and are an error.
-func sortAndDropRepeats(runs []Node) (unique []Node, notes []string, err error) {
+func sortAndDeduplicateRuns(runs []Node) (unique []Node, notes []string, err error) {
 	for _, run := range slices.SortedStableFunc(slices.Values(runs), compareNodeNames) {
 		if len(unique) == 0 || unique[len(unique)-1].Name() != run.Name() {
 			unique = append(unique, run)
@@ -129,13 +129,13 @@ func mergeSelections(runs []Node) Selection {
 	return merged
 }
 
-// pickReferenceRun returns a run with the inventory and upgrade target that most runs have.
+// pickRunWithMajorityInventory returns a run with the inventory and upgrade target that most runs have.
 // Runs with an inventory take precedence over runs without. In a tie the first run wins, and the notes say so.
-func pickReferenceRun(runs []Node) (reference Node, tieNotes []string) {
+func pickRunWithMajorityInventory(runs []Node) (reference Node, tieNotes []string) {
 	var setups [][]Node // the runs, grouped by their inventory and by the release to upgrade to
 	for _, run := range runs {
 		i := slices.IndexFunc(setups, func(setup []Node) bool {
-			return run.hasInventory() == setup[0].hasInventory() && describeSetupMismatch(run, setup[0]) == ""
+			return run.hasInventory() == setup[0].hasInventory() && describeRunInputMismatch(run, setup[0]) == ""
 		})
 		if i < 0 {
 			setups = append(setups, []Node{run})
@@ -167,9 +167,9 @@ func pickReferenceRun(runs []Node) (reference Node, tieNotes []string) {
 
 func (n Node) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
 
-// describeSetupMismatch returns a message if the run had another upgrade target or inventory than the reference run,
-// and "" otherwise.
-func describeSetupMismatch(run, reference Node) string {
+// describeRunInputMismatch returns a message if the run had another upgrade target or inventory than the
+// reference run, and "" otherwise.
+func describeRunInputMismatch(run, reference Node) string {
 	if run.Scope.Upgrade != reference.Scope.Upgrade {
 		return fmt.Sprintf(
 			"it was not observed for the same upgrade as %s: observe both with the same --phase and --to",
@@ -197,12 +197,12 @@ func isSameInventory(a, b *platform.Inventory) bool {
 	return a == b || slices.EqualFunc(a.Groups, b.Groups, isSameGroup)
 }
 
-// agreedTopology returns the topology of the runs that have the same inventory and upgrade target as the reference run.
-// Each node gets the address that most of those runs found for it.
-func agreedTopology(runs []Node, reference Node) platform.Topology {
+// majorityTopology returns the topology of the runs that have the same inventory and upgrade target as the reference
+// run. Each node gets the address that most of those runs found for it.
+func majorityTopology(runs []Node, reference Node) platform.Topology {
 	var matching, fromMembers []platform.Topology
 	for _, run := range runs {
-		if describeSetupMismatch(run, reference) != "" {
+		if describeRunInputMismatch(run, reference) != "" {
 			continue
 		}
 		matching = append(matching, run.Scope.Topology)
@@ -246,9 +246,9 @@ func hasNode(topology platform.Topology, name string) bool {
 	return ok
 }
 
-// exclusionReason returns why a node's run must be left out of the merged results, or "" if it can be used.
+// reasonToExcludeRun returns why a node's run must be left out of the merged results, or "" if it can be used.
 // A node that lacked the inventory did not probe its peers, and would show each cluster with a single member.
-func exclusionReason(topology platform.Topology, run Node) string {
+func reasonToExcludeRun(topology platform.Topology, run Node) string {
 	switch {
 	case topology.Inventory == nil || run.Asked.RunsAnywhere():
 		return ""
@@ -268,7 +268,7 @@ func (m *MergedRun) addRun(run Node) {
 		m.Partial = true
 		if !run.Cut {
 			run.Observations = nil
-			run.Planned = run.Planned.withoutTargets()
+			run.Planned = run.Planned.withTargetsMarkedUnknown()
 		}
 	}
 
@@ -317,9 +317,9 @@ func (m *MergedRun) addMissingObservations(run Node) {
 	}
 }
 
-// withoutTargets returns the plan for a run whose observations were discarded. Each probe's targets are replaced by one
-// entry that marks them as unknown. A probe that had no targets still has none.
-func (p PlannedTargets) withoutTargets() PlannedTargets {
+// withTargetsMarkedUnknown returns the plan for a run whose observations were discarded. Each probe's targets are
+// replaced by one entry that marks them as unknown. A probe that had no targets still has none.
+func (p PlannedTargets) withTargetsMarkedUnknown() PlannedTargets {
 	reduced := PlannedTargets{}
 	for probe, targets := range p {
 		subject, kind, _ := strings.Cut(probe, ".")
@@ -336,9 +336,9 @@ func (p PlannedTargets) withoutTargets() PlannedTargets {
 	return reduced
 }
 
-// asAllFailed returns the plan for a run that was made for another platform. It marks the targets of every probe as
-// unknown. Even an empty target list says nothing about this platform.
-func (p PlannedTargets) asAllFailed() PlannedTargets {
+// withAllProbesMarkedFailed returns the plan for a run that was made for another platform. It marks the targets of
+// every probe as unknown. Even an empty target list says nothing about this platform.
+func (p PlannedTargets) withAllProbesMarkedFailed() PlannedTargets {
 	failed := PlannedTargets{}
 	for probe := range p {
 		if subject, kind, _ := strings.Cut(probe, "."); kind != KindPlanFailure {

@@ -23,18 +23,18 @@ const (
 )
 
 // MaxObservationBytes limits the data of one observation to half of a line in an observations file.
-const MaxObservationBytes = maxLineBytes / 2
+const MaxObservationBytes = maxFileLineBytes / 2
 
-// abandonDelay is how long a probe has after its deadline to return its partial data.
+// probeAbandonDelay is how long a probe has after its deadline to return its partial data.
 // After that the run continues without the probe, whose goroutine is left behind.
-const abandonDelay = 50 * time.Millisecond
+const probeAbandonDelay = 50 * time.Millisecond
 
 // The probes of one kind get a head start to send their first packets before the next kind needs the CPUs.
 // Otherwise the time that a packet waits on this machine would be measured as part of its round trip.
 const (
-	// headStartPerProbe is roughly the CPU time that a remote probe uses before it starts to wait.
-	headStartPerProbe = 100 * time.Microsecond
-	maxHeadStart      = 20 * time.Millisecond
+	// startupPausePerProbe is roughly the CPU time that a remote probe uses before it starts to wait.
+	startupPausePerProbe      = 100 * time.Microsecond
+	maxPauseBetweenProbeKinds = 20 * time.Millisecond
 )
 
 // Options control how probes run. A zero field means its default.
@@ -121,10 +121,10 @@ func NewID() string {
 func Observe(
 	ctx context.Context, plan Plan, host checks.Host, vantage string, options Options,
 ) []checks.Observation {
-	o := observer{
+	o := probeRunner{
 		vantage:     vantage,
 		options:     options.withDefaults(),
-		timerDelays: startDelayMonitor(),
+		timerDelays: startTimerDelayMonitor(),
 		redactor:    secretRedactor{targetNames: plan.targetNames()},
 	}
 	defer o.timerDelays.stop()
@@ -145,12 +145,12 @@ func Observe(
 	return observations
 }
 
-// An observer runs the probes of one plan.
-type observer struct {
+// A probeRunner runs the probes of one plan.
+type probeRunner struct {
 	host        checks.Host
 	vantage     string
 	options     Options
-	timerDelays *delayMonitor
+	timerDelays *timerDelayMonitor
 	redactor    secretRedactor
 }
 
@@ -162,7 +162,7 @@ type probeAttempt struct {
 }
 
 // runPlan runs every probe once, within the concurrency limits. The attempts are in the order of the plan.
-func (o *observer) runPlan(ctx context.Context, plan Plan) []probeAttempt {
+func (o *probeRunner) runPlan(ctx context.Context, plan Plan) []probeAttempt {
 	attempts := make([]probeAttempt, len(plan.probes))
 	limiter := newProbeLimiter(plan, o.options)
 
@@ -173,7 +173,7 @@ func (o *observer) runPlan(ctx context.Context, plan Plan) []probeAttempt {
 		probe := plan.probes[i]
 
 		if probe.qualifiedKind() != currentKind {
-			time.Sleep(min(time.Duration(remoteProbesOfKind)*headStartPerProbe, maxHeadStart))
+			time.Sleep(min(time.Duration(remoteProbesOfKind)*startupPausePerProbe, maxPauseBetweenProbeKinds))
 			currentKind = probe.qualifiedKind()
 			remoteProbesOfKind = 0
 		}
@@ -181,11 +181,11 @@ func (o *observer) runPlan(ctx context.Context, plan Plan) []probeAttempt {
 			remoteProbesOfKind++
 		}
 
-		host := limiter.hostState(probe)
+		host := limiter.limiterForHost(probe)
 		running.Go(func() {
 			release := limiter.acquire(probe, host)
 			defer release()
-			attempts[i] = o.runUnlessFutile(ctx, probe, host)
+			attempts[i] = o.runUnlessAborted(ctx, probe, host)
 		})
 	}
 
@@ -193,10 +193,10 @@ func (o *observer) runPlan(ctx context.Context, plan Plan) []probeAttempt {
 	return attempts
 }
 
-// runUnlessFutile runs the probe, unless the run has ended or the target host has proved unresponsive.
-func (o *observer) runUnlessFutile(ctx context.Context, probe scheduledProbe, host *hostState) probeAttempt {
+// runUnlessAborted runs the probe, unless the run has ended or the target host has proved unresponsive.
+func (o *probeRunner) runUnlessAborted(ctx context.Context, probe scheduledProbe, host *hostProbeLimiter) probeAttempt {
 	attempt := o.newAttempt(probe)
-	hasHost := probe.hostKey() != ""
+	hasHost := probe.targetHost() != ""
 
 	switch {
 	case ctx.Err() != nil:
@@ -204,7 +204,7 @@ func (o *observer) runUnlessFutile(ctx context.Context, probe scheduledProbe, ho
 
 	case hasHost && host.isUnresponsive():
 		attempt.Unseen = &checks.ProbeError{Code: checks.CodeHostUnresponsive}
-		host.logGivenUp.Do(func() { slog.DebugContext(ctx, "giving up on host", "host", probe.hostKey()) })
+		host.logGivenUp.Do(func() { slog.DebugContext(ctx, "giving up on host", "host", probe.targetHost()) })
 
 	default:
 		attempt = o.runProbe(ctx, probe)
@@ -218,7 +218,7 @@ func (o *observer) runUnlessFutile(ctx context.Context, probe scheduledProbe, ho
 }
 
 // newAttempt returns an attempt that starts now and has no result yet.
-func (o *observer) newAttempt(probe scheduledProbe) probeAttempt {
+func (o *probeRunner) newAttempt(probe scheduledProbe) probeAttempt {
 	return probeAttempt{Observation: checks.Observation{
 		Subject: probe.subject,
 		Kind:    probe.Kind,
@@ -229,7 +229,7 @@ func (o *observer) newAttempt(probe scheduledProbe) probeAttempt {
 }
 
 // runProbe runs the probe within its timeout, and returns its data and error with secrets removed.
-func (o *observer) runProbe(runCtx context.Context, probe scheduledProbe) probeAttempt {
+func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) probeAttempt {
 	attempt := o.newAttempt(probe)
 	label := probe.subject + " " + probe.Target.Name
 	o.options.Progress.Began(label)
@@ -246,7 +246,7 @@ func (o *observer) runProbe(runCtx context.Context, probe scheduledProbe) probeA
 		ctx = checks.WithRunDeadline(ctx, runDeadline.Add(-cleanupTime/10))
 	}
 
-	output, err := callGuarded(ctx, cleanupTime+abandonDelay, func() (checks.ProbeOutput, error) {
+	output, err := callWithRecoverAndTimeout(ctx, cleanupTime+probeAbandonDelay, func() (checks.ProbeOutput, error) {
 		return probe.Run(ctx, o.host)
 	})
 	attempt.Took = time.Since(attempt.At)
@@ -307,12 +307,12 @@ func (p scheduledProbe) timeBudget(runCtx context.Context, options Options) (tim
 	return timeout, cleanupTime
 }
 
-// errPanic is wrapped by the error that callGuarded returns for a panic.
+// errPanic is wrapped by the error that callWithRecoverAndTimeout returns for a panic.
 var errPanic = errors.New("panic")
 
-// callGuarded runs call in its own goroutine, and turns a panic into an error.
+// callWithRecoverAndTimeout runs call in its own goroutine, and turns a panic into an error.
 // Once ctx has ended, it waits for the grace period, and then abandons the call and returns the error of ctx.
-func callGuarded[T any](ctx context.Context, grace time.Duration, call func() (T, error)) (T, error) {
+func callWithRecoverAndTimeout[T any](ctx context.Context, grace time.Duration, call func() (T, error)) (T, error) {
 	type callResult struct {
 		value T
 		err   error

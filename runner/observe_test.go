@@ -87,7 +87,7 @@ func TestALookThatIgnoresItsContextIsLeftBehind(t *testing.T) {
 
 		observations := observeAll(t.Context(), t, probe, Options{Timeout: time.Second})
 		assert.Equal(t, "no response within 1s", observations[0].Unseen.String())
-		assert.Equal(t, time.Second+abandonDelay, observations[0].Took)
+		assert.Equal(t, time.Second+probeAbandonDelay, observations[0].Took)
 		assert.Empty(t, observations[0].Data)
 
 		close(release)
@@ -370,7 +370,7 @@ func TestBeforeAnUpgrade(t *testing.T) {
 func TestParallelismIsNotTiedToTheNumberOfCPUs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		parallel := min(DefaultParallel, capByOpenFileLimit(DefaultParallel, descriptorsPerProbe))
+		parallel := min(DefaultParallel, capParallelismByFileLimit(DefaultParallel, descriptorsPerProbe))
 		probe := newProbe(parallel, func(context.Context, fakeTarget) (any, error) {
 			time.Sleep(time.Second)
 			return 1, nil
@@ -515,20 +515,20 @@ func TestWritingProbeIsNotRetried(t *testing.T) {
 }
 
 func TestNoMoreLooksThanThereAreDescriptorsFor(t *testing.T) {
-	assert.Equal(t, 252, capByDescriptors(256, 1024, descriptorsPerProbe))
-	assert.Equal(t, 12, capByDescriptors(256, 64, descriptorsPerProbe))
-	assert.Equal(t, 4, capByDescriptors(256, 32, descriptorsPerProbe))
-	assert.Equal(t, 1, capByDescriptors(256, 3, descriptorsPerProbe))
-	assert.Equal(t, 8, capByDescriptors(8, 1024, descriptorsPerProbe))
-	assert.Equal(t, 3, capByDescriptors(maxParallelRetries, 64, maxDescriptorsPerProbe))
-	assert.Positive(t, capByOpenFileLimit(1, descriptorsPerProbe))
+	assert.Equal(t, 252, capParallelismByDescriptors(256, 1024, descriptorsPerProbe))
+	assert.Equal(t, 12, capParallelismByDescriptors(256, 64, descriptorsPerProbe))
+	assert.Equal(t, 4, capParallelismByDescriptors(256, 32, descriptorsPerProbe))
+	assert.Equal(t, 1, capParallelismByDescriptors(256, 3, descriptorsPerProbe))
+	assert.Equal(t, 8, capParallelismByDescriptors(8, 1024, descriptorsPerProbe))
+	assert.Equal(t, 3, capParallelismByDescriptors(maxParallelRetries, 64, maxDescriptorsPerProbe))
+	assert.Positive(t, capParallelismByFileLimit(1, descriptorsPerProbe))
 }
 
 func TestDelayMonitor(t *testing.T) {
-	monitor := &delayMonitor{}
+	monitor := &timerDelayMonitor{}
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	after := func(d time.Duration) time.Time { return start.Add(d) }
-	monitor.recordDelay(after(time.Second), after(time.Second+wakeUpInterval/2)) // This delay is too short to count.
+	monitor.recordDelay(after(time.Second), after(time.Second+delaySamplingInterval/2)) // This delay is too short to count.
 	monitor.recordDelay(after(2*time.Second), after(3*time.Second))
 	monitor.recordDelay(after(4*time.Second), after(4500*time.Millisecond))
 
@@ -544,7 +544,7 @@ func TestDelayMonitor(t *testing.T) {
 // With five programs on a core, every step is a little late and none is very late. A timeout there proves nothing
 // about the server.
 func TestManySmallDelaysCountAsOverload(t *testing.T) {
-	probeObserver := observer{options: Options{}.withDefaults(), timerDelays: &delayMonitor{}}
+	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
 	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	attempt := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout / 2}}
@@ -563,7 +563,7 @@ func TestManySmallDelaysCountAsOverload(t *testing.T) {
 
 // A probe that timed out while this machine's timers were late proves nothing, and is retried.
 func TestATimeoutWhileWeWereLateIsLookedAtAgain(t *testing.T) {
-	probeObserver := observer{options: Options{}.withDefaults(), timerDelays: &delayMonitor{}}
+	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
 	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	attempt := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout * 9 / 10}}
@@ -603,7 +603,7 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 
 	for name, test := range tests {
 		begin := time.Now()
-		probeObserver := observer{options: Options{}.withDefaults(), timerDelays: &delayMonitor{}}
+		probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
 		probeObserver.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(3*time.Second))
 		probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look", Grace: test.grace}}
 
@@ -621,7 +621,7 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 // After a freeze all goroutines wake at once, so a caller may query the monitor before it has recorded the delay.
 func TestLatenessBeforeTheWatchIsWoken(t *testing.T) {
 	begin := time.Now().Add(-time.Minute)
-	monitor := &delayMonitor{nextWakeUp: begin}
+	monitor := &timerDelayMonitor{nextWakeUp: begin}
 	assert.Greater(t, monitor.longestDelay(begin, time.Now()), 59*time.Second)
 	assert.Greater(t, monitor.totalDelay(begin, time.Now()), 59*time.Second)
 	monitor.recordWakeUp(time.Now())
@@ -630,7 +630,7 @@ func TestLatenessBeforeTheWatchIsWoken(t *testing.T) {
 
 func TestDelayMonitorRecordsNothingWhenOnTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		monitor := startDelayMonitor()
+		monitor := startTimerDelayMonitor()
 		start := time.Now()
 		time.Sleep(time.Second)
 		monitor.stop()

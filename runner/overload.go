@@ -10,15 +10,15 @@ import (
 	"carbonio-check/checks"
 )
 
-// An overloadSign is a reason to suspect that an overload of this machine, and not the probed server, caused a probe's
-// bad result. The values appear in the debug log.
-type overloadSign string
+// An overloadSymptom is a reason to suspect that an overload of this machine, and not the probed server, caused a
+// probe's bad result. The values appear in the debug log.
+type overloadSymptom string
 
 const (
-	overloadNone        overloadSign = ""
-	overloadNoResources overloadSign = "out of descriptors or memory"
-	overloadPartialData overloadSign = "out of descriptors or memory for a part of the data"
-	overloadLateTimers  overloadSign = "slow while this machine's timers were late"
+	overloadNone        overloadSymptom = ""
+	overloadNoResources overloadSymptom = "out of descriptors or memory"
+	overloadPartialData overloadSymptom = "out of descriptors or memory for a part of the data"
+	overloadLateTimers  overloadSymptom = "slow while this machine's timers were late"
 )
 
 // maxParallelRetries limits how many probes are retried at once after an overload.
@@ -26,12 +26,12 @@ const maxParallelRetries = 8
 
 // retryOverloaded repeats the attempts that an overload may have spoiled, a few at a time and with twice the timeout.
 // It replaces them in attempts. A result that is still suspect afterwards is not trusted.
-func (o *observer) retryOverloaded(ctx context.Context, plan Plan, attempts []probeAttempt) {
-	slots := make(semaphore, capByOpenFileLimit(maxParallelRetries, maxDescriptorsPerProbe))
+func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts []probeAttempt) {
+	slots := make(semaphore, capParallelismByFileLimit(maxParallelRetries, maxDescriptorsPerProbe))
 
 	var running sync.WaitGroup
 	for i, probe := range plan.probes {
-		sign := o.findOverloadSign(probe, attempts[i])
+		sign := o.findOverloadSymptom(probe, attempts[i])
 		if sign == overloadNone {
 			continue
 		}
@@ -60,7 +60,7 @@ func (o *observer) retryOverloaded(ctx context.Context, plan Plan, attempts []pr
 
 // discardIfTimersWereLate replaces the observation's data or timeout by an overload error,
 // if this machine's timers were late during the probe. Any other probe error is kept.
-func (o *observer) discardIfTimersWereLate(observation *checks.Observation) {
+func (o *probeRunner) discardIfTimersWereLate(observation *checks.Observation) {
 	delay := o.timerDelays.longestDelay(observation.At, observation.At.Add(observation.Took))
 	hasOtherError := observation.Unseen != nil && observation.Unseen.Code != checks.CodeTimeout
 	if delay <= 0 || hasOtherError {
@@ -75,13 +75,13 @@ func (o *observer) discardIfTimersWereLate(observation *checks.Observation) {
 }
 
 // mayBeOverloaded reports whether an overload of this machine may have spoiled the attempt.
-func (o *observer) mayBeOverloaded(probe scheduledProbe, attempt probeAttempt) bool {
-	return o.findOverloadSign(probe, attempt) != overloadNone
+func (o *probeRunner) mayBeOverloaded(probe scheduledProbe, attempt probeAttempt) bool {
+	return o.findOverloadSymptom(probe, attempt) != overloadNone
 }
 
-// findOverloadSign returns why an overload of this machine may have spoiled the attempt, or overloadNone.
+// findOverloadSymptom returns why an overload of this machine may have spoiled the attempt, or overloadNone.
 // Either the probe reported a lack of resources, or it was slow while this machine's timers were late.
-func (o *observer) findOverloadSign(probe scheduledProbe, attempt probeAttempt) overloadSign {
+func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAttempt) overloadSymptom {
 	switch {
 	case attempt.Unseen != nil && attempt.Unseen.Code == checks.CodeOverloaded:
 		return overloadNoResources

@@ -31,19 +31,19 @@ type scheduledProbe struct {
 	checks.PlannedProbe
 }
 
-// qualifiedKind returns a module name and a probe kind joined by a dot, such as "network.port".
+// qualifiedProbeKind returns a module name and a probe kind joined by a dot, such as "network.port".
 // The result identifies a probe across modules.
-func qualifiedKind(subject, kind string) string { return subject + "." + kind }
+func qualifiedProbeKind(subject, kind string) string { return subject + "." + kind }
 
-func (p scheduledProbe) qualifiedKind() string { return qualifiedKind(p.subject, p.Kind) }
+func (p scheduledProbe) qualifiedKind() string { return qualifiedProbeKind(p.subject, p.Kind) }
 
 // isLocal reports whether the probe examines this machine: its target has no address, or a path as its address.
 func (p scheduledProbe) isLocal() bool {
 	return p.Target.Address == "" || strings.HasPrefix(p.Target.Address, "/")
 }
 
-// hostKey returns the host whose concurrency limit the probe counts against. It is "" if no such limit applies.
-func (p scheduledProbe) hostKey() string {
+// targetHost returns the host whose concurrency limit the probe counts against. It is "" if no such limit applies.
+func (p scheduledProbe) targetHost() string {
 	if host, _, err := net.SplitHostPort(p.Target.Address); err == nil {
 		return host
 	}
@@ -112,7 +112,7 @@ func newPlannedTarget(target checks.Target[json.RawMessage]) PlannedTarget {
 
 // addPlanFailure records that the targets of a probe are unknown.
 func (p PlannedTargets) addPlanFailure(subject, kind string) {
-	key := qualifiedKind(subject, KindPlanFailure)
+	key := qualifiedProbeKind(subject, KindPlanFailure)
 	p[key] = append(p[key], PlannedTarget{Name: kind})
 }
 
@@ -149,14 +149,14 @@ func NewPlan(
 	timeout time.Duration,
 ) Plan {
 	scope = scope.WithSelection(selection.Has)
-	timerDelays := startDelayMonitor()
+	timerDelays := startTimerDelayMonitor()
 	defer timerDelays.stop()
 
-	var listings []*targetListing
+	var listings []*targetListingJob
 	var pending sync.WaitGroup
 	for _, module := range suite.Modules() {
 		for _, probe := range requiredProbes(module, selection, scope) {
-			listing := &targetListing{subject: module.Name, probe: probe}
+			listing := &targetListingJob{subject: module.Name, probe: probe}
 			listings = append(listings, listing)
 			pending.Go(func() { listing.run(ctx, scope, host, timeout, timerDelays) })
 		}
@@ -165,7 +165,7 @@ func NewPlan(
 
 	var plan Plan
 	for _, listing := range listings {
-		plan.kinds = append(plan.kinds, qualifiedKind(listing.subject, listing.probe.Name()))
+		plan.kinds = append(plan.kinds, qualifiedProbeKind(listing.subject, listing.probe.Name()))
 		if listing.err != nil {
 			plan.failures = append(plan.failures, listing.failureObservation(scope.Self().Node, timeout))
 		}
@@ -178,7 +178,7 @@ func NewPlan(
 
 // requiredProbes returns the probes of the module's checks that are selected and apply to this node.
 func requiredProbes(module *checks.Module, selection Selection, scope checks.Scope) []checks.AnyProbe {
-	self := newVantageNode(scope, scope.Self())
+	self := newProbingNode(scope, scope.Self())
 
 	var probes []checks.AnyProbe
 	for _, check := range module.Checks {
@@ -194,8 +194,8 @@ func requiredProbes(module *checks.Module, selection Selection, scope checks.Sco
 	return probes
 }
 
-// A targetListing is the request to one probe to list its targets, and the result.
-type targetListing struct {
+// A targetListingJob is the request to one probe to list its targets, and the result.
+type targetListingJob struct {
 	subject string
 	probe   checks.AnyProbe
 	planned []checks.PlannedProbe
@@ -203,13 +203,13 @@ type targetListing struct {
 }
 
 // run lists the targets. If that times out while this machine is overloaded, it tries once more.
-func (l *targetListing) run(
-	ctx context.Context, scope checks.Scope, host checks.Host, timeout time.Duration, timerDelays *delayMonitor,
+func (l *targetListingJob) run(
+	ctx context.Context, scope checks.Scope, host checks.Host, timeout time.Duration, timerDelays *timerDelayMonitor,
 ) {
 	listTargets := func() {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		l.planned, l.err = callGuarded(ctx, abandonDelay, func() ([]checks.PlannedProbe, error) {
+		l.planned, l.err = callWithRecoverAndTimeout(ctx, probeAbandonDelay, func() ([]checks.PlannedProbe, error) {
 			return l.probe.Plan(scope, host)
 		})
 	}
@@ -225,7 +225,7 @@ func (l *targetListing) run(
 }
 
 // failureObservation returns the observation that records why the targets could not be listed.
-func (l *targetListing) failureObservation(vantage string, timeout time.Duration) checks.Observation {
+func (l *targetListingJob) failureObservation(vantage string, timeout time.Duration) checks.Observation {
 	probeErr := toProbeError(l.err, timeout)
 	if probeErr.Code != checks.CodeDefect {
 		probeErr.Code = checks.CodePlanningFailed

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// accountPattern matches a mail address, or the uid in the DN of an LDAP account.
-var accountPattern = regexp.MustCompile(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
+// accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.
+var accountNamePattern = regexp.MustCompile(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
 
 // Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym.
 // The same name and key always give the same pseudonym. System users of the nodes, such as
@@ -32,13 +32,13 @@ func (n Node) Pseudonymised(key []byte) Node {
 		if !strings.ContainsAny(text, "@=") {
 			return text
 		}
-		return accountPattern.ReplaceAllStringFunc(text, replaceAccount)
+		return accountNamePattern.ReplaceAllStringFunc(text, replaceAccount)
 	}
 
 	n.Observations = slices.Clone(n.Observations)
 	for i := range n.Observations {
 		observation := &n.Observations[i]
-		rewriteStrings(observation, replaceAccounts)
+		rewriteObservationStrings(observation, replaceAccounts)
 		observation.Target.Ask = mapJSONStrings(observation.Target.Ask, replaceAccounts)
 	}
 

@@ -19,43 +19,43 @@ type secretRedactor struct {
 	targetNames []string // the names, nodes and addresses of all targets in the run
 
 	mu      sync.Mutex
-	secrets []knownSecret
+	secrets []registeredSecret
 }
 
-// A knownSecret is a credential, or one of its encodings.
-type knownSecret struct {
+// A registeredSecret is a credential, or one of its encodings.
+type registeredSecret struct {
 	value string
-	// isDistinctive is set if the value cannot be mistaken for ordinary data, and so is removed everywhere.
+	// isSafeToRedactEverywhere is set if the value cannot be mistaken for ordinary data, and so is removed everywhere.
 	// A password such as "carbonio" is also part of many host names, and an altered host name would be judged wrongly.
 	// Such a password is removed only from free text that servers sent.
-	isDistinctive bool
+	isSafeToRedactEverywhere bool
 }
 
 const (
-	// minDistinctiveBytes is the length below which a secret might also occur in ordinary data.
-	minDistinctiveBytes = 8
-	// minRedactedPrefixBytes is how many bytes of a secret a truncated text must end with for them to be redacted.
-	minRedactedPrefixBytes = 4
+	// minUnambiguousSecretBytes is the length below which a secret might also occur in ordinary data.
+	minUnambiguousSecretBytes = 8
+	// minTruncatedSecretBytes is how many bytes of a secret a truncated text must end with for them to be redacted.
+	minTruncatedSecretBytes = 4
 )
 
-// peerTextKey is the JSON key under which peer.Contact and [checks.ProbeError] store free text from a peer.
-const peerTextKey = "words"
+// serverTextJSONKey is the JSON key under which peer.Contact and [checks.ProbeError] store free text from a peer.
+const serverTextJSONKey = "words"
 
 // register adds a secret, along with the encodings in which a server might repeat it.
 func (r *secretRedactor) register(value string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, encoded := range secrets.Encodings(value) {
-		isRegistered := slices.ContainsFunc(r.secrets, func(secret knownSecret) bool { return secret.value == encoded })
+		isRegistered := slices.ContainsFunc(r.secrets, func(s registeredSecret) bool { return s.value == encoded })
 		if !isRegistered {
-			r.secrets = append(r.secrets, knownSecret{encoded, r.isDistinctive(encoded)})
+			r.secrets = append(r.secrets, registeredSecret{encoded, r.isSafeToRedactEverywhere(encoded)})
 		}
 	}
 }
 
-// isDistinctive reports whether a secret is long, is not a plain word, and is not part of a target's name.
-func (r *secretRedactor) isDistinctive(value string) bool {
-	return len(value) >= minDistinctiveBytes &&
+// isSafeToRedactEverywhere reports whether a secret is long, is not a plain word, and is not part of a target's name.
+func (r *secretRedactor) isSafeToRedactEverywhere(value string) bool {
+	return len(value) >= minUnambiguousSecretBytes &&
 		strings.ContainsFunc(value, func(c rune) bool { return !unicode.IsLetter(c) }) &&
 		!slices.ContainsFunc(r.targetNames, func(name string) bool { return strings.Contains(name, value) })
 }
@@ -66,12 +66,12 @@ func (r *secretRedactor) redact(observation *checks.Observation) {
 	secrets := slices.Clone(r.secrets)
 	r.mu.Unlock()
 
-	rewriteStrings(observation, func(key, text string) string {
+	rewriteObservationStrings(observation, func(key, text string) string {
 		text = platform.Redact(text)
 
-		isPeerText := key == peerTextKey
+		isPeerText := key == serverTextJSONKey
 		for _, secret := range secrets {
-			if secret.isDistinctive || isPeerText {
+			if secret.isSafeToRedactEverywhere || isPeerText {
 				text = strings.ReplaceAll(text, secret.value, platform.RedactionMarker)
 			}
 			if isPeerText {
@@ -86,7 +86,7 @@ func (r *secretRedactor) redact(observation *checks.Observation) {
 // A server's text is truncated when it is recorded, and the cut may fall within a secret.
 func redactTruncatedSecret(text, secret string) string {
 	trimmed := strings.TrimSuffix(text, "…")
-	for length := min(len(secret)-1, len(trimmed)); length >= minRedactedPrefixBytes; length-- {
+	for length := min(len(secret)-1, len(trimmed)); length >= minTruncatedSecretBytes; length-- {
 		if before, ok := strings.CutSuffix(trimmed, secret[:length]); ok {
 			return before + platform.RedactionMarker
 		}
@@ -94,14 +94,14 @@ func redactTruncatedSecret(text, secret string) string {
 	return text
 }
 
-// rewriteStrings applies rewrite to every string in the observation's data, and to the text of its probe error.
-// It does not modify memory that copies of the observation share.
-func rewriteStrings(observation *checks.Observation, rewrite func(key, text string) string) {
+// rewriteObservationStrings applies rewrite to every string in the observation's data, and to the text of its probe
+// error. It does not modify memory that copies of the observation share.
+func rewriteObservationStrings(observation *checks.Observation, rewrite func(key, text string) string) {
 	observation.Data = mapJSONStrings(observation.Data, rewrite)
 
 	if observation.Unseen != nil {
 		probeErr := *observation.Unseen
-		probeErr.Words = rewrite(peerTextKey, probeErr.Words)
+		probeErr.Words = rewrite(serverTextJSONKey, probeErr.Words)
 		observation.Unseen = &probeErr
 	}
 }

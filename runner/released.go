@@ -8,17 +8,17 @@ import (
 	"slices"
 )
 
-// upgradeSteps maps the schema of an earlier release to the function that converts one node's lines to the next
+// fileUpgradeBySchema maps the schema of an earlier release to the function that converts one node's lines to the next
 // released schema. To change the format, add a step and leave the existing ones unchanged.
 // Version 2 was never released.
-var upgradeSteps = map[string]func(lines [][]byte) [][]byte{
+var fileUpgradeBySchema = map[string]func(lines [][]byte) [][]byte{
 	"carbonio-check/observations/v1": upgradeFromV1,
 }
 
-// storedAnywhereSubjects names the modules that also run outside the platform (see [checks.Module.RunsAnywhere]).
+// offPlatformModuleNames names the modules that also run outside the platform (see [checks.Module.RunsAnywhere]).
 // Observations files do not record that property, and they are read and merged without access to the modules.
-// TestStoredAnywhereSubjectsMatchTheModules keeps the list in step with the modules.
-var storedAnywhereSubjects = []string{"inventory", "control"}
+// TestOffPlatformModuleNamesMatchTheModules keeps the list in step with the modules.
+var offPlatformModuleNames = []string{"inventory", "control"}
 
 // headerSchema returns the schema that a header line declares, or "" if the line is unreadable.
 func headerSchema(headerLine []byte) string {
@@ -27,10 +27,10 @@ func headerSchema(headerLine []byte) string {
 	return header.Schema
 }
 
-// upgradeLines returns one node's lines from an earlier release, converted to the current schema.
-func upgradeLines(lines [][]byte) [][]byte {
+// upgradeLinesToCurrentSchema returns one node's lines from an earlier release, converted to the current schema.
+func upgradeLinesToCurrentSchema(lines [][]byte) [][]byte {
 	for {
-		upgrade := upgradeSteps[headerSchema(lines[0])]
+		upgrade := fileUpgradeBySchema[headerSchema(lines[0])]
 		if upgrade == nil {
 			return lines
 		}

@@ -126,5 +126,5 @@ func TestOneInventoryOfTwoReleases(t *testing.T) {
 
 	nodes, err := new(Reader).Read("both", &file)
 	require.NoError(t, err)
-	require.Empty(t, describeSetupMismatch(nodes[0], nodes[1]))
+	require.Empty(t, describeRunInputMismatch(nodes[0], nodes[1]))
 }

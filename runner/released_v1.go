@@ -127,8 +127,8 @@ func reencodeJSON(value any) []byte {
 	return encoded
 }
 
-// defaultPolicyV1 holds the thresholds that 0.1.0 wrote if the user had not set any.
-const defaultPolicyV1 = `{"ntp_servers":["ntp.ubuntu.com"],"clock_warn":"500ms","clock_fail":"5s","ping_rtt":"10ms",
+// defaultThresholdsJSONV1 holds the thresholds that 0.1.0 wrote if the user had not set any.
+const defaultThresholdsJSONV1 = `{"ntp_servers":["ntp.ubuntu.com"],"clock_warn":"500ms","clock_fail":"5s","ping_rtt":"10ms",
 "resolver_time":"200ms","mtu":1500,"space_free":10,"inodes_free":10,"users":0,"quota_gb":5,
 "s3_throughput_mb":100,"s3_ttfb":"50ms","s3_stability":2}`
 
@@ -158,7 +158,7 @@ func (h headerV1) toV3(probeKinds []string) jsonObject {
 // userSettings returns the thresholds that differ from the defaults of 0.1.0, by their version 3 keys.
 func (h headerV1) userSettings() jsonObject {
 	var defaults map[string]json.RawMessage
-	_ = json.Unmarshal([]byte(defaultPolicyV1), &defaults)
+	_ = json.Unmarshal([]byte(defaultThresholdsJSONV1), &defaults)
 
 	settings := jsonObject{}
 	for key, defaultValue := range defaults {

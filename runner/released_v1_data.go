@@ -12,9 +12,10 @@ import (
 	"time"
 )
 
-// dataUpgradesV1 maps a probe of file format version 1, named by module and kind, to the function that upgrades its
-// observations in place. The args are those of the version 1 target. A probe without an entry has kept its format.
-var dataUpgradesV1 = map[string]func(observation *observationV3, args []string){
+// observationUpgradesFromV1 maps a probe of file format version 1, named by module and kind, to the function that
+// upgrades its observations in place. The args are those of the version 1 target. A probe without an entry has kept its
+// format.
+var observationUpgradesFromV1 = map[string]func(observation *observationV3, args []string){
 	"clock.machine":       upgradeClockMachineV1,
 	"clock.server":        upgradeClockServerV1,
 	"dns.hosts":           upgradeDNSHostsV1,
@@ -64,10 +65,10 @@ func appendUpgradedV1(observations []observationV3, old observationV1) []observa
 	args := append(old.Target.Args, "", "")
 	switch {
 	case kind == "network.port":
-		return mergePortV1(observations, upgraded, args[0])
+		return mergePortObservationV1(observations, upgraded, args[0])
 
 	case kind == "hosts.file" && upgraded.Data != nil:
-		return append(observations, splitHostsFileV1(upgraded)...)
+		return append(observations, splitHostsObservationV1(upgraded)...)
 
 	// Release 0.1.0 recorded one planning failure for the whole storage module. It applies to both of its probes.
 	case kind == "storage.plan":
@@ -78,7 +79,7 @@ func appendUpgradedV1(observations []observationV3, old observationV1) []observa
 	}
 
 	_, isObject := upgraded.Data.(map[string]any)
-	if upgrade := dataUpgradesV1[kind]; upgrade != nil && (isObject || kind == "system.tools") {
+	if upgrade := observationUpgradesFromV1[kind]; upgrade != nil && (isObject || kind == "system.tools") {
 		upgrade(&upgraded, args)
 	}
 	return append(observations, upgraded)
@@ -116,18 +117,18 @@ func (o jsonObject) upgradeError(oldKey, newKey string) {
 	}
 }
 
-// upgradeContact replaces the error text of a failed connection, under oldKey, by a structured connection outcome (a
-// peer.Contact) under the key "contact".
-func (o jsonObject) upgradeContact(oldKey string) {
+// upgradeConnectionError replaces the error text of a failed connection, under oldKey, by a structured connection
+// outcome (a peer.Contact) under the key "contact".
+func (o jsonObject) upgradeConnectionError(oldKey string) {
 	if text := asString(o[oldKey]); text != "" {
-		o["contact"] = contactFromV1(text)
+		o["contact"] = connectionOutcomeFromV1(text)
 	}
 	delete(o, oldKey)
 }
 
-// contactStatesV1 maps phrases in the connection errors of 0.1.0 to values of peer.ContactState.
+// connectionStatesByV1Phrase maps phrases in the connection errors of 0.1.0 to values of peer.ContactState.
 // The first match counts.
-var contactStatesV1 = []struct{ phrase, state string }{
+var connectionStatesByV1Phrase = []struct{ phrase, state string }{
 	{"keeps silent", "mute"},
 	{"nothing listens", "refused"},
 	{"refused", "refused"},
@@ -142,9 +143,10 @@ var contactStatesV1 = []struct{ phrase, state string }{
 	{"no way", "unreachable"},
 }
 
-// contactFromV1 converts a connection error text of release 0.1.0 to a structured connection outcome (a peer.Contact).
-func contactFromV1(text string) jsonObject {
-	for _, known := range contactStatesV1 {
+// connectionOutcomeFromV1 converts a connection error text of release 0.1.0 to a structured connection outcome (a
+// peer.Contact).
+func connectionOutcomeFromV1(text string) jsonObject {
+	for _, known := range connectionStatesByV1Phrase {
 		if strings.Contains(text, known.phrase) {
 			return jsonObject{"state": known.state, "words": text}
 		}
@@ -177,9 +179,9 @@ func upgradeCertificateV1(certificate jsonObject) jsonObject {
 	return certificate
 }
 
-// splitHostsFileV1 splits a version 1 observation into one of /etc/hosts and one of the machine.
+// splitHostsObservationV1 splits a version 1 observation into one of /etc/hosts and one of the machine.
 // A probe error goes to the machine's observation, and also to that of /etc/hosts if it has no data.
-func splitHostsFileV1(combined observationV3) []observationV3 {
+func splitHostsObservationV1(combined observationV3) []observationV3 {
 	data := combined.dataObject()
 
 	file := combined
@@ -199,8 +201,9 @@ func splitHostsFileV1(combined observationV3) []observationV3 {
 	return []observationV3{file, machine}
 }
 
-// mergePortV1 adds the result for one port to the observation of all ports of its node, which it creates if needed.
-func mergePortV1(observations []observationV3, port observationV3, protocol string) []observationV3 {
+// mergePortObservationV1 adds the result for one port to the observation of all ports of its node, which it creates if
+// needed.
+func mergePortObservationV1(observations []observationV3, port observationV3, protocol string) []observationV3 {
 	// The error is ignored, because the target's address is missing if the node's address was unknown.
 	host, portText, _ := net.SplitHostPort(port.Target.Address)
 	portNumber, _ := strconv.Atoi(portText)
@@ -246,7 +249,7 @@ func upgradeClockServerV1(observation *observationV3, _ []string) {
 		data["unresolved"] = reason
 		delete(data, "silence")
 	}
-	data.upgradeContact("silence")
+	data.upgradeConnectionError("silence")
 	delete(data, "asked")
 }
 
@@ -269,7 +272,7 @@ func upgradeDNSResolverV1(observation *observationV3, _ []string) {
 		if rcode := reply["rcode"]; rcode == "NOERROR" || rcode == "NXDOMAIN" {
 			responseTimes = append(responseTimes, asInt(reply["took"]))
 		}
-		reply.upgradeContact("error")
+		reply.upgradeConnectionError("error")
 		reply.deleteKeys("took", "tcp")
 	})
 
@@ -298,8 +301,8 @@ func upgradeLDAPServersV1(observation *observationV3, args []string) {
 		// In version 1, the key "error" held only failures on an open connection, so a timeout there means that the
 		// server hangs. Reword the timeout so that it is classified as a hang.
 		sessionError := strings.Replace(asString(server["error"]), "no answer in time", "keeps silent", 1)
-		server["ldap"] = ldapPortFromV1(asString(server["state"])+sessionError, asObject(server["starttls"]))
-		server["ldaps"] = ldapPortFromV1(asString(server["no_ldaps"]), asObject(server["ldaps"]))
+		server["ldap"] = ldapPortResultFromV1(asString(server["state"])+sessionError, asObject(server["starttls"]))
+		server["ldaps"] = ldapPortResultFromV1(asString(server["no_ldaps"]), asObject(server["ldaps"]))
 		server.deleteKeys("state", "error", "starttls", "no_ldaps", "defect")
 
 		server.upgradeError("no_login", "no_login")
@@ -311,11 +314,11 @@ func upgradeLDAPServersV1(observation *observationV3, args []string) {
 	})
 }
 
-// ldapPortFromV1 returns the version 3 data for one port of an LDAP server.
-func ldapPortFromV1(errorText string, certificate jsonObject) jsonObject {
+// ldapPortResultFromV1 returns the version 3 data for one port of an LDAP server.
+func ldapPortResultFromV1(errorText string, certificate jsonObject) jsonObject {
 	port := jsonObject{"contact": jsonObject{"state": "open"}}
 	if errorText != "" {
-		port["contact"] = contactFromV1(errorText)
+		port["contact"] = connectionOutcomeFromV1(errorText)
 	}
 	if certificate != nil {
 		port["certificate"] = upgradeCertificateV1(certificate)
@@ -340,7 +343,7 @@ func upgradeKafkaBrokerV1(observation *observationV3, args []string) {
 	observation.Target.Params = jsonObject{"id": args[0]}
 
 	data := observation.dataObject()
-	data.upgradeContact("down")
+	data.upgradeConnectionError("down")
 	data.upgradeError("no_config", "config_unseen")
 	data.upgradeError("no_quorum", "quorum_unseen")
 	data.upgradeError("unresolved", "unresolved")
@@ -388,7 +391,7 @@ func upgradePostgresHAProxyV1(observation *observationV3, _ []string) {
 }
 
 func upgradePostgresMemberV1(observation *observationV3, _ []string) {
-	observation.dataObject().upgradeContact("silent")
+	observation.dataObject().upgradeConnectionError("silent")
 }
 
 func upgradeRepositoryV1(observation *observationV3, _ []string) {
@@ -413,8 +416,8 @@ func upgradeS3EndpointV1(observation *observationV3, args []string) {
 	data := observation.dataObject()
 	data.forEachObject("answers", func(address jsonObject) {
 		address["contact"] = jsonObject{"state": "open"}
-		address.upgradeContact("dial")
-		address.upgradeContact("http")
+		address.upgradeConnectionError("dial")
+		address.upgradeConnectionError("http")
 		if certificate := asObject(address["tls"]); certificate != nil {
 			address["certificate"] = upgradeCertificateV1(certificate)
 		}
@@ -467,7 +470,7 @@ func upgradeSystemToolsV1(observation *observationV3, _ []string) {
 
 func upgradeZooKeeperV1(observation *observationV3, _ []string) {
 	data := observation.dataObject()
-	data.upgradeContact("down")
+	data.upgradeConnectionError("down")
 	if data["mute"] != nil {
 		data["withheld"] = true
 	}

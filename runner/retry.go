@@ -14,7 +14,7 @@ func (j Judgement) ChecksToRetry() []string {
 	var checkIDs []string
 	hasProblem := false
 	for _, finding := range j.Findings {
-		if finding.Waived != nil || isConcluded(finding.Check) {
+		if finding.Waived != nil || isDerivedFromOtherChecks(finding.Check) {
 			continue
 		}
 
@@ -47,7 +47,7 @@ func (s Selection) runsProbesOf(checkID string) bool {
 // A target that has disappeared, such as a resolver that was removed, therefore no longer counts.
 func (n *Node) ApplyRetry(retry Node) {
 	kept := slices.DeleteFunc(n.Observations, func(observation checks.Observation) bool {
-		_, wasRetried := retry.Planned[qualifiedKind(observation.Subject, probeKindOf(&observation))]
+		_, wasRetried := retry.Planned[qualifiedProbeKind(observation.Subject, probeKindOf(&observation))]
 		return wasRetried
 	})
 

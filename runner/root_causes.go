@@ -29,13 +29,13 @@ import (
 // that has no findings left to summarise. It modifies findings, and returns the shortened slice.
 func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []checks.Finding {
 	graph := causeGraph{findings: findings, failures: map[checks.FindingRef][]int{}, groupOf: map[int]int{}}
-	candidates := graph.findGroupCandidates(waivers)
+	candidates := graph.findPossibleGroupMembers(waivers)
 
 	// Find the root causes among the ordinary findings first.
 	// A group finding then summarises only the findings that have no other root cause.
 	for i := range findings {
 		if !findings[i].Sums {
-			graph.addIfFailure(i)
+			graph.addFailureAsPossibleCause(i)
 		}
 	}
 	rootCauses := graph.rootCauses()
@@ -45,7 +45,7 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 
 	hasMembers := map[checks.FindingRef]bool{}
 	for group, members := range candidates {
-		hasMembers[refOf(&findings[group])] = graph.formGroup(group, members, rootCauses)
+		hasMembers[findingRefOf(&findings[group])] = graph.attributeMembersToGroup(group, members, rootCauses)
 	}
 	rootCauses = graph.rootCauses()
 
@@ -65,17 +65,19 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 	}
 
 	return slices.DeleteFunc(findings, func(finding checks.Finding) bool {
-		return finding.Sums && !hasMembers[refOf(&finding)]
+		return finding.Sums && !hasMembers[findingRefOf(&finding)]
 	})
 }
 
-// refOf returns the check and target of the finding.
-func refOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref(finding.Target) }
+// findingRefOf returns the check and target of the finding.
+func findingRefOf(finding *checks.Finding) checks.FindingRef {
+	return finding.Check.Ref(finding.Target)
+}
 
 // markAsConsequence records the root cause in the finding.
 // Unless the finding reports an outage, its status becomes Skip, and it inherits any waiver of the root cause.
 func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
-	cause := refOf(rootCause)
+	cause := findingRefOf(rootCause)
 	finding.Cause = &cause
 	finding.Original = &checks.OriginalVerdict{Status: finding.Status, Message: finding.Message, Grouped: isGrouped}
 	if finding.Stopped {
@@ -97,24 +99,24 @@ type causeGraph struct {
 	groupOf map[int]int
 }
 
-// addIfFailure makes finding i a possible cause of other findings, if it is a failure.
-func (g causeGraph) addIfFailure(i int) {
+// addFailureAsPossibleCause makes finding i a possible cause of other findings, if it is a failure.
+func (g causeGraph) addFailureAsPossibleCause(i int) {
 	if finding := &g.findings[i]; finding.Status == checks.Fail {
-		ref := refOf(finding)
+		ref := findingRefOf(finding)
 		g.failures[ref] = append(g.failures[ref], i)
 	}
 }
 
-// findGroupCandidates returns the findings that each group finding may summarise, and copies the group's waiver to
+// findPossibleGroupMembers returns the findings that each group finding may summarise, and copies the group's waiver to
 // them.
 //
 // A finding is not a candidate if it is waived, if a waiver names it, or if its status is worse than the group's.
 // A waived group summarises only the findings of its own check.
-func (g causeGraph) findGroupCandidates(waivers []checks.Waiver) map[int][]int {
+func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]int {
 	groups := map[checks.FindingRef]int{}
 	for i := range g.findings {
 		if finding := &g.findings[i]; finding.Sums {
-			groups[refOf(finding)] = i
+			groups[findingRefOf(finding)] = i
 		}
 	}
 
@@ -140,10 +142,10 @@ func (g causeGraph) findGroupCandidates(waivers []checks.Waiver) map[int][]int {
 	return candidates
 }
 
-// formGroup makes a group finding, which summarises related findings, the cause of each candidate that has no other
-// root cause. It reports whether it did. At least one of those candidates must have the same status as the group, or
-// nothing changes.
-func (g causeGraph) formGroup(group int, candidates []int, rootCauses map[int]int) bool {
+// attributeMembersToGroup makes a group finding, which summarises related findings, the cause of each candidate that
+// has no other root cause. It reports whether it did. At least one of those candidates must have the same status as the
+// group, or nothing changes.
+func (g causeGraph) attributeMembersToGroup(group int, candidates []int, rootCauses map[int]int) bool {
 	members := slices.DeleteFunc(candidates, func(i int) bool {
 		_, hasCause := rootCauses[i]
 		return hasCause
@@ -156,7 +158,7 @@ func (g causeGraph) formGroup(group int, candidates []int, rootCauses map[int]in
 		g.groupOf[member] = group
 	}
 	if g.findings[group].Waived == nil {
-		g.addIfFailure(group)
+		g.addFailureAsPossibleCause(group)
 	}
 	return true
 }
@@ -229,7 +231,7 @@ func (g causeGraph) directCause(i int) (int, bool) {
 
 	for _, dependency := range dependencies {
 		for _, failure := range g.failures[dependency] {
-			if failure != i && g.vantageCanExplain(g.findings[failure].Vantage, dependency, finding) {
+			if failure != i && g.canFailureOnNodeExplain(g.findings[failure].Vantage, dependency, finding) {
 				return failure, true
 			}
 		}
@@ -237,8 +239,9 @@ func (g causeGraph) directCause(i int) (int, bool) {
 	return 0, false
 }
 
-// vantageCanExplain reports whether a failure of the dependency, as found by the given node, explains the finding.
-func (g causeGraph) vantageCanExplain(vantage string, dependency checks.FindingRef, finding *checks.Finding) bool {
+// canFailureOnNodeExplain reports whether a failure of the dependency, as found by the given node, explains the
+// finding.
+func (g causeGraph) canFailureOnNodeExplain(vantage string, dependency checks.FindingRef, finding *checks.Finding) bool {
 	switch {
 	case vantage == finding.Vantage, vantage == "":
 		// A failure explains the findings made by the same node, and a platform-wide failure explains those of all

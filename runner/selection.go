@@ -25,20 +25,20 @@ const AllSubjects = "all"
 // Select parses names such as "all", "dns" or "dns.forward". It also selects the checks whose findings the named checks
 // are derived from. The error for an unknown name suggests the nearest known one.
 func Select(suite checks.Suite, names []string) (Selection, error) {
-	names, err := resolveNames(suite, names)
+	names, err := resolveModuleAndCheckNames(suite, names)
 	if err != nil || len(names) == 0 || slices.Contains(names, AllSubjects) {
 		return Selection{}, err
 	}
 
 	selection := Selection{requested: names}
 	selection.dependencies = findDependencies(suite, selection)
-	selection.runsAnywhere = selection.HasOnlySubjects(subjectsThatRunAnywhere(suite)...)
+	selection.runsAnywhere = selection.HasOnlySubjects(listOffPlatformModules(suite)...)
 	return selection, nil
 }
 
-// resolveNames translates module names and check IDs of earlier releases to the current ones.
+// resolveModuleAndCheckNames translates module names and check IDs of earlier releases to the current ones.
 // It returns an error for a name that the suite does not have.
-func resolveNames(suite checks.Suite, names []string) ([]string, error) {
+func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, error) {
 	known := []string{AllSubjects}
 	for _, module := range suite.Modules() {
 		known = append(known, module.Name)
@@ -81,13 +81,13 @@ func findDependencies(suite checks.Suite, selection Selection) []string {
 				continue
 			}
 			dependencies = append(dependencies, check.From...)
-			if isConcluded(check) && len(check.From) == 0 {
+			if isDerivedFromOtherChecks(check) && len(check.From) == 0 {
 				dependencies = append(dependencies, earlierInputs...)
 			}
 		}
 
 		for _, check := range module.Checks {
-			if check.Clusters || isConcluded(check) {
+			if check.Clusters || isDerivedFromOtherChecks(check) {
 				earlierInputs = append(earlierInputs, check.ID)
 			}
 		}
@@ -95,10 +95,11 @@ func findDependencies(suite checks.Suite, selection Selection) []string {
 	return dependencies
 }
 
-// isConcluded reports whether the check has no probes, and so is concluded from the findings of other checks.
-func isConcluded(check *checks.Check) bool { return len(check.Probes) == 0 }
+// isDerivedFromOtherChecks reports whether the check has no probes, and so is concluded from the findings of other
+// checks.
+func isDerivedFromOtherChecks(check *checks.Check) bool { return len(check.Probes) == 0 }
 
-func subjectsThatRunAnywhere(suite checks.Suite) []string {
+func listOffPlatformModules(suite checks.Suite) []string {
 	var subjects []string
 	for _, module := range suite.Modules() {
 		if module.RunsAnywhere {
@@ -125,7 +126,7 @@ func (s Selection) IsAll() bool { return len(s.requested) == 0 }
 
 // HasOnlySubjects reports whether every selected check belongs to one of the given modules.
 func (s Selection) HasOnlySubjects(subjects ...string) bool {
-	isInSubjects := func(name string) bool { return slices.Contains(subjects, subjectOf(name)) }
+	isInSubjects := func(name string) bool { return slices.Contains(subjects, moduleNameOfCheck(name)) }
 	return !s.IsAll() && xslices.All(s.requested, isInSubjects) && xslices.All(s.dependencies, isInSubjects)
 }
 
@@ -134,12 +135,12 @@ func (s Selection) RunsAnywhere() bool { return s.runsAnywhere }
 
 // Has reports whether the check is selected, either on request or as a dependency.
 func (s Selection) Has(checkID string) bool {
-	return s.IsRequested(checkID) || slices.Contains(s.dependencies, checkID) && !namesInclude(s.skipped, checkID)
+	return s.IsRequested(checkID) || slices.Contains(s.dependencies, checkID) && !namesIncludeCheck(s.skipped, checkID)
 }
 
 // IsRequested reports whether the check is selected for its own sake, and not only as a dependency.
 func (s Selection) IsRequested(checkID string) bool {
-	return (s.IsAll() || namesInclude(s.requested, checkID)) && !namesInclude(s.skipped, checkID)
+	return (s.IsAll() || namesIncludeCheck(s.requested, checkID)) && !namesIncludeCheck(s.skipped, checkID)
 }
 
 // IsNamed reports whether the check is selected through its module's name or its own ID, rather than through "all".
@@ -162,13 +163,13 @@ func (s Selection) union(other Selection) Selection {
 	}
 }
 
-// namesInclude reports whether names contains the check's ID, such as "dns.forward", or its module's name, "dns".
-func namesInclude(names []string, checkID string) bool {
-	return slices.Contains(names, checkID) || slices.Contains(names, subjectOf(checkID))
+// namesIncludeCheck reports whether names contains the check's ID, such as "dns.forward", or its module's name, "dns".
+func namesIncludeCheck(names []string, checkID string) bool {
+	return slices.Contains(names, checkID) || slices.Contains(names, moduleNameOfCheck(checkID))
 }
 
-// subjectOf returns the module name in a check ID: "dns" for "dns.forward".
-func subjectOf(checkID string) string {
+// moduleNameOfCheck returns the module name in a check ID: "dns" for "dns.forward".
+func moduleNameOfCheck(checkID string) string {
 	subject, _, _ := strings.Cut(checkID, ".")
 	return subject
 }

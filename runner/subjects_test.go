@@ -11,12 +11,12 @@ import (
 	"carbonio-check/subjects"
 )
 
-func TestStoredAnywhereSubjectsMatchTheModules(t *testing.T) {
+func TestOffPlatformModuleNamesMatchTheModules(t *testing.T) {
 	suite, err := subjects.Assemble()
 	require.NoError(t, err)
 
 	for _, module := range suite.Modules() {
-		assert.Equal(t, module.RunsAnywhere, slices.Contains(runner.StoredAnywhereSubjects, module.Name),
-			"storedAnywhereSubjects in released.go disagrees with RunsAnywhere of %s", module.Name)
+		assert.Equal(t, module.RunsAnywhere, slices.Contains(runner.OffPlatformModuleNames, module.Name),
+			"offPlatformModuleNames in released.go disagrees with RunsAnywhere of %s", module.Name)
 	}
 }

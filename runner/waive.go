@@ -9,8 +9,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// waiverExpiryNotice is how long before its expiry a waiver causes a warning.
-const waiverExpiryNotice = 14 * 24 * time.Hour
+// waiverExpiryWarningPeriod is how long before its expiry a waiver causes a warning.
+const waiverExpiryWarningPeriod = 14 * 24 * time.Hour
 
 // applyWaivers marks the findings that a waiver or a maintenance window covers. If a waiver names a finding but
 // does not cover it, the reason is appended to the finding's message.
@@ -79,7 +79,7 @@ func waiveForMaintenance(finding *checks.Finding, maintenance []checks.Waived) {
 	}
 
 	for _, window := range maintenance {
-		if finding.Vantage == window.Node || refOf(finding).IsAboutNode(window.Node) {
+		if finding.Vantage == window.Node || findingRefOf(finding).IsAboutNode(window.Node) {
 			finding.Waived = &window
 		}
 	}
@@ -94,11 +94,11 @@ func (c *findingCollector) staleWaiverWarning(
 	remaining := waiver.Until.End().Sub(now)
 
 	switch {
-	case isMatched && remaining > 0 && remaining <= waiverExpiryNotice:
+	case isMatched && remaining > 0 && remaining <= waiverExpiryWarningPeriod:
 		return check.Warn(basis, waiver.Target, "its waiver expires soon: %s", waiver.Until).
 			WithRemedy(checks.Advise("fix it, or extend the waiver: set a later until in the configuration")), true
 
-	case !isMatched && c.wasFullyJudged(waiver):
+	case !isMatched && c.isWaivedCheckFullyJudged(waiver):
 		return check.Warn(basis, waiver.Target, "its waiver matches no finding").
 			WithRemedy(checks.Advise(
 				"remove it from the waivers of the configuration, or correct its target and vantage")), true
@@ -106,9 +106,9 @@ func (c *findingCollector) staleWaiverWarning(
 	return checks.Finding{}, false
 }
 
-// wasFullyJudged reports whether the waiver's check was judged on every node that the waiver applies to,
+// isWaivedCheckFullyJudged reports whether the waiver's check was judged on every node that the waiver applies to,
 // with no unknown finding. Only then does the lack of a matching finding prove that the waiver is not needed.
-func (c *findingCollector) wasFullyJudged(waiver checks.Waiver) bool {
+func (c *findingCollector) isWaivedCheckFullyJudged(waiver checks.Waiver) bool {
 	for _, node := range c.run.Scope.Topology.Nodes {
 		if waiver.MatchesVantage(node.Name) && !c.isVantage[node.Name] {
 			return false

@@ -29,9 +29,9 @@ var (
 const (
 	// appserverDownMessage is what the carbonio command prints if it cannot reach carbonio-appserver.
 	appserverDownMessage = "Unable to communicate with server"
-	// advancedCLIPath is the program behind every subcommand of "carbonio" except "prov" (source: carbonio.sh in
+	// advancedEditionCLIPath is the program behind every subcommand of "carbonio" except "prov" (source: carbonio.sh in
 	// carbonio-core-utils).
-	advancedCLIPath = "/usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar"
+	advancedEditionCLIPath = "/usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar"
 	// exitCommandNotFound is the exit status of a shell that cannot find a program.
 	exitCommandNotFound = 127
 )
@@ -66,7 +66,7 @@ func isCommunityEdition(host checks.Host) bool {
 	if host.Files == nil {
 		return false
 	}
-	exists, err := host.Exists(advancedCLIPath)
+	exists, err := host.Exists(advancedEditionCLIPath)
 	return !exists && err == nil
 }
 
@@ -84,7 +84,7 @@ func RunJSON(ctx context.Context, host checks.Host, into any, args ...string) er
 
 // decodeCommandResult decodes the output of a command that ended with runErr, and returns the most telling error.
 func decodeCommandResult(command, output string, runErr error, into any) error {
-	decodeErr := decodeEnvelope(output, into)
+	decodeErr := decodeResponseEnvelope(output, into)
 
 	// If Carbonio refused the command, prefer its error message to the less informative exit status.
 	if _, refused := errors.AsType[*RefusedError](decodeErr); refused {
@@ -99,9 +99,9 @@ func decodeCommandResult(command, output string, runErr error, into any) error {
 	return nil
 }
 
-// decodeEnvelope decodes the response in {"ok": true, "response": …}, and ignores any text before it.
+// decodeResponseEnvelope decodes the response in {"ok": true, "response": …}, and ignores any text before it.
 // If "ok" is false, it returns a *RefusedError with the text of "error" or "message".
-func decodeEnvelope(output string, into any) error {
+func decodeResponseEnvelope(output string, into any) error {
 	start := strings.Index(output, "{")
 	if start < 0 {
 		return errors.New("there is none")

@@ -100,7 +100,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("working " + carbonio.JSONListing("{}"))
 	f.Fuzz(func(t *testing.T, text string) {
 		var into map[string]any
-		if err := decodeEnvelope(text, &into); err == nil {
+		if err := decodeResponseEnvelope(text, &into); err == nil {
 			require.True(t, json.Valid([]byte(text[strings.Index(text, "{"):])), "accepted text that is not JSON")
 		}
 	})

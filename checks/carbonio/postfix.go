@@ -35,8 +35,9 @@ func PostfixParameters(ctx context.Context, host checks.Host, names ...string) (
 	return values, nil
 }
 
-// mainCFParameterPattern captures a parameter of main.cf and the first word of its value, which may be on the next line.
-var mainCFParameterPattern = regexp.MustCompile(`(?m)^(\w+)[ \t]*=(?:\n?[ \t])*([^\s,#]*)`)
+// postfixParameterPattern captures a parameter of main.cf and the first word of its value, which may be on the next
+// line.
+var postfixParameterPattern = regexp.MustCompile(`(?m)^(\w+)[ \t]*=(?:\n?[ \t])*([^\s,#]*)`)
 
 // RelayHost returns the first Postfix parameter that names a relay for outgoing mail, and its value. Both are empty if
 // Postfix delivers directly or is not installed. It reads main.cf, because postconf would need root and would have to
@@ -48,7 +49,7 @@ func RelayHost(host checks.Host) (parameter, value string, err error) {
 	}
 
 	values := map[string]string{}
-	for _, match := range mainCFParameterPattern.FindAllStringSubmatch(mainCF, -1) {
+	for _, match := range postfixParameterPattern.FindAllStringSubmatch(mainCF, -1) {
 		values[match[1]] = match[2]
 	}
 

@@ -45,7 +45,7 @@ type Case struct {
 // These are the titles of the sections of a test case file that hold something other than an observation.
 const (
 	settingsSection     = "settings.json"
-	wantSection         = "want"
+	wantFindingsSection = "want"
 	wantClustersSection = "want clusters"
 )
 
@@ -127,7 +127,7 @@ func parseCase(t *testing.T, module *checks.Module, label string, scopeJSON []by
 	var observations []checks.Observation
 	for _, section := range sections {
 		switch section.Name {
-		case wantSection, wantClustersSection:
+		case wantFindingsSection, wantClustersSection:
 		case settingsSection:
 			scope.Settings = parseSettings(t, module, section.Data)
 		default:
@@ -214,7 +214,7 @@ func parseObservation(t *testing.T, module *checks.Module, label string, section
 // CompareWithWant fails the test if got differs from the section "want". With -update it rewrites the section.
 func (c Case) CompareWithWant(t *testing.T, got string) {
 	t.Helper()
-	c.compareSection(t, wantSection, got)
+	c.compareSection(t, wantFindingsSection, got)
 }
 
 // compareClusters compares the clusters with the optional section "want clusters". With -update it adds the section.

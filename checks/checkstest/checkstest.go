@@ -38,7 +38,7 @@ func RunCases(t *testing.T, module *checks.Module) {
 	require.NoError(t, err)
 
 	if *recordFlag != "" {
-		recordCase(t, module, *recordFlag)
+		writeCaseFromObservations(t, module, *recordFlag)
 	}
 
 	cases := ReadCases(t, module, "testdata")
@@ -49,7 +49,7 @@ func RunCases(t *testing.T, module *checks.Module) {
 			requireHarmlessUnderAnyFileName(t, module, suite, testCase, findings)
 			testCase.CompareWithWant(t, RenderFindings(findings))
 			testCase.compareClusters(t, clusters)
-			runVariants(t, module, suite, testCase, renderOutcome(findings, clusters))
+			runVariants(t, module, suite, testCase, renderFindingsAndClusters(findings, clusters))
 		})
 	}
 }

@@ -28,10 +28,10 @@ func AssertSameItems(t testing.TB, want, got []string, heading ...string) {
 	t.Helper()
 
 	var differences []string
-	for _, item := range subtractItems(got, want) {
+	for _, item := range multisetDifference(got, want) {
 		differences = append(differences, "too much: "+item)
 	}
-	for _, item := range subtractItems(want, got) {
+	for _, item := range multisetDifference(want, got) {
 		differences = append(differences, "missing: "+item)
 	}
 
@@ -40,8 +40,8 @@ func AssertSameItems(t testing.TB, want, got []string, heading ...string) {
 	}
 }
 
-// subtractItems returns the items of a that have no counterpart in b. Each item of b cancels one equal item of a.
-func subtractItems(a, b []string) []string {
+// multisetDifference returns the items of a that have no counterpart in b. Each item of b cancels one equal item of a.
+func multisetDifference(a, b []string) []string {
 	unmatched := map[string]int{}
 	for _, item := range b {
 		unmatched[item]++

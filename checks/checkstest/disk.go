@@ -33,15 +33,15 @@ func (d Disk) Files() fs.FS { return os.DirFS(string(d)) }
 // systemPathPattern matches the start of an absolute path that is a word of its own in a command.
 var systemPathPattern = regexp.MustCompile(`(^|[\s>'"])(/(?:etc|usr|opt|tmp|var)/)`)
 
-// scriptPrelude makes a script stop at the first error, and turns systemctl and the package managers into no-ops.
-const scriptPrelude = "set -e\nsystemctl() { :; }\napt() { :; }\napt-get() { :; }\ndnf() { :; }\n"
+// remedyScriptPrelude makes a script stop at the first error, and turns systemctl and the package managers into no-ops.
+const remedyScriptPrelude = "set -e\nsystemctl() { :; }\napt() { :; }\napt-get() { :; }\ndnf() { :; }\n"
 
 // RunRemedy runs a remedy in bash, with its absolute paths redirected to the disk.
 // The stubs are definitions of shell functions that replace further programs.
 func (d Disk) RunRemedy(t *testing.T, remedy string, stubs ...string) {
 	t.Helper()
 	script := strings.Join(append(stubs, remedy), "\n")
-	script = scriptPrelude + systemPathPattern.ReplaceAllString(script, "${1}"+string(d)+"${2}")
+	script = remedyScriptPrelude + systemPathPattern.ReplaceAllString(script, "${1}"+string(d)+"${2}")
 
 	output, err := exec.CommandContext(t.Context(), "bash", "-c", script).CombinedOutput()
 	require.NoError(t, err, "%s\n%s", remedy, output)

@@ -30,8 +30,8 @@ func Main(m *testing.M) {
 // An Attempt stands in for *testing.T in [RetryIfOverloaded]. It collects failures instead of reporting them.
 type Attempt struct{ failures []string }
 
-// attemptAborted is the panic value with which FailNow ends an attempt.
-type attemptAborted struct{}
+// attemptAbortPanic is the panic value with which FailNow ends an attempt.
+type attemptAbortPanic struct{}
 
 // Errorf records a failure.
 func (a *Attempt) Errorf(format string, args ...any) {
@@ -42,11 +42,11 @@ func (a *Attempt) Errorf(format string, args ...any) {
 func (*Attempt) Helper() {}
 
 // FailNow ends the attempt.
-func (a *Attempt) FailNow() { panic(attemptAborted{}) }
+func (a *Attempt) FailNow() { panic(attemptAbortPanic{}) }
 
 func (a *Attempt) run(test func(*Attempt)) {
 	defer func() {
-		if value := recover(); value != nil && value != (attemptAborted{}) {
+		if value := recover(); value != nil && value != (attemptAbortPanic{}) {
 			panic(value)
 		}
 	}()

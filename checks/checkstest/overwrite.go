@@ -35,7 +35,7 @@ func requireHarmlessUnderAnyFileName(
 	t *testing.T, module *checks.Module, suite checks.Suite, testCase Case, findings []checks.Finding,
 ) {
 	t.Helper()
-	for clash := range possibleNameClashes(findings) {
+	for clash := range remedyInputOutputPairs(findings) {
 		renamed, ok := testCase.replaceString(t, suite, clash.input, path.Join(path.Dir(clash.input), clash.output))
 		if !ok {
 			continue
@@ -48,11 +48,11 @@ func requireHarmlessUnderAnyFileName(
 	}
 }
 
-// A nameClash pairs an absolute path that a remedy reads with a relative path that the same remedy writes.
-type nameClash struct{ input, output string }
+// An inputOutputFilePair holds an absolute path that a remedy reads, and a relative path that the same remedy writes.
+type inputOutputFilePair struct{ input, output string }
 
-func possibleNameClashes(findings []checks.Finding) map[nameClash]bool {
-	clashes := map[nameClash]bool{}
+func remedyInputOutputPairs(findings []checks.Finding) map[inputOutputFilePair]bool {
+	clashes := map[inputOutputFilePair]bool{}
 	for _, finding := range findings {
 		var inputs, outputs []string
 		for _, command := range parseShellCommands(finding.Remedy.String()) {
@@ -63,7 +63,7 @@ func possibleNameClashes(findings []checks.Finding) map[nameClash]bool {
 		for _, output := range slices.DeleteFunc(outputs, path.IsAbs) {
 			for _, input := range inputs {
 				if path.IsAbs(input) {
-					clashes[nameClash{input, output}] = true
+					clashes[inputOutputFilePair{input, output}] = true
 				}
 			}
 		}

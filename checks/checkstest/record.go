@@ -14,9 +14,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// recordCase converts an observations file into a case and a scope file of the same name. It keeps only the
-// module's own observations, and never overwrites a file.
-func recordCase(t *testing.T, module *checks.Module, file string) {
+// writeCaseFromObservations converts an observations file into a case and a scope file of the same name.
+// It keeps only the module's own observations, and never overwrites a file.
+func writeCaseFromObservations(t *testing.T, module *checks.Module, file string) {
 	t.Helper()
 	content, err := os.ReadFile(file)
 	require.NoError(t, err)

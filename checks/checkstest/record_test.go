@@ -22,7 +22,7 @@ func TestRecord(t *testing.T) {
 
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("full.json", []byte(file), 0o600))
-	recordCase(t, storage.Module, "full.json")
+	writeCaseFromObservations(t, storage.Module, "full.json")
 	recorded := ReadCase(t, storage.Module, "full")
 	require.Equal(t, "mbox1", recorded.Scope.Self().Node)
 	require.Len(t, recorded.Scope.Topology.Nodes, 1)

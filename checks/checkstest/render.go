@@ -25,10 +25,10 @@ func renderFinding(finding checks.Finding) string {
 	fmt.Fprintf(&text, "%s %s [%s] from %q\n", status, finding.Check.ID, finding.Target, finding.Vantage)
 	fmt.Fprintf(&text, "  %s\n", finding.Message)
 	for _, name := range slices.Sorted(maps.Keys(finding.Evidence)) {
-		fmt.Fprintf(&text, "  %s: %s\n", name, indentContinuation(finding.Evidence[name].String()))
+		fmt.Fprintf(&text, "  %s: %s\n", name, indentFollowingLines(finding.Evidence[name].String()))
 	}
 	if len(finding.Remedy) > 0 {
-		fmt.Fprintf(&text, "  fix: %s\n", indentContinuation(finding.Remedy.ForVantage(finding.Vantage).String()))
+		fmt.Fprintf(&text, "  fix: %s\n", indentFollowingLines(finding.Remedy.ForVantage(finding.Vantage).String()))
 	}
 	for _, cause := range finding.Needs {
 		fmt.Fprintf(&text, "  needs: %s\n", cause)
@@ -58,9 +58,9 @@ func renderCluster(cluster checks.Cluster) string {
 	return text.String()
 }
 
-// renderOutcome returns a paragraph for each finding and cluster.
+// renderFindingsAndClusters returns a paragraph for each finding and cluster.
 // Unlike RenderFindings, it also shows measurements, and which findings are grouped under another.
-func renderOutcome(findings []checks.Finding, clusters []checks.Cluster) []string {
+func renderFindingsAndClusters(findings []checks.Finding, clusters []checks.Cluster) []string {
 	var paragraphs []string
 	for _, finding := range findings {
 		paragraph := renderFinding(finding)
@@ -78,7 +78,7 @@ func renderOutcome(findings []checks.Finding, clusters []checks.Cluster) []strin
 	return append(paragraphs, xslices.Map(clusters, renderCluster)...)
 }
 
-func indentContinuation(text string) string { return strings.ReplaceAll(text, "\n", "\n    ") }
+func indentFollowingLines(text string) string { return strings.ReplaceAll(text, "\n", "\n    ") }
 
 func splitParagraphs(text string) []string {
 	return strings.Split(strings.TrimSuffix(text, "\n"), "\n\n")

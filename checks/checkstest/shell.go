@@ -21,16 +21,16 @@ var shellTokenPattern = regexp.MustCompile(
 	`#.*|&&|\|\||\d?>&\d|\d?>>?|[;|<\n()]|(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\(?s:.)|[^\s;|&<>()'"\\])+`)
 
 var (
-	commandSeparators = []string{"&&", "|", "(", ")", "||", ";", "\n"}
-	chainSeparators   = []string{"||", ";", "\n"}
-	// commandPrefixes are the words that can precede the name of a program.
-	commandPrefixes = []string{"sudo", "!", "if", "then", "else", "do", "{"}
-	// copyingPrograms lists the programs whose last operand is the file that they write.
-	copyingPrograms = []string{"mv", "cp", "scp", "rsync", "install"}
-	// nonReadingPrograms lists the programs that never read the content of the files that they are given.
-	nonReadingPrograms = []string{"echo", "printf", "ls", "test", "[", "chmod", "chown", "mkdir", "rm", "touch"}
-	// outputOptions lists, for each program, the options that name a file to write.
-	outputOptions = map[string][]string{
+	commandSeparators       = []string{"&&", "|", "(", ")", "||", ";", "\n"}
+	commandChainTerminators = []string{"||", ";", "\n"}
+	// wordsBeforeProgramName are the words that can precede the name of a program.
+	wordsBeforeProgramName = []string{"sudo", "!", "if", "then", "else", "do", "{"}
+	// fileCopyPrograms lists the programs whose last operand is the file that they write.
+	fileCopyPrograms = []string{"mv", "cp", "scp", "rsync", "install"}
+	// programsIgnoringFileContent lists the programs that never read the content of the files that they are given.
+	programsIgnoringFileContent = []string{"echo", "printf", "ls", "test", "[", "chmod", "chown", "mkdir", "rm", "touch"}
+	// outputFileOptionsByProgram lists, for each program, the options that name a file to write.
+	outputFileOptionsByProgram = map[string][]string{
 		"openssl": {"-out", "-keyout"},
 		"wget":    {"-O"},
 		"curl":    {"-o"},
@@ -52,7 +52,7 @@ func parseShellCommands(script string) []shellCommand {
 
 		switch {
 		case strings.HasPrefix(token, "#"):
-		case token == "-c" && len(tokens) > 0 && slices.ContainsFunc(words, startsShell):
+		case token == "-c" && len(tokens) > 0 && slices.ContainsFunc(words, startsNestedShell):
 			tokens = append(shellTokenPattern.FindAllString(unquoteWord(tokens[0]), -1), tokens[1:]...)
 			words = nil
 		case !slices.Contains(commandSeparators, token):
@@ -60,7 +60,7 @@ func parseShellCommands(script string) []shellCommand {
 		case len(words) > 0:
 			commands = append(commands, newShellCommand(words, chain))
 			words = nil
-			if slices.Contains(chainSeparators, token) {
+			if slices.Contains(commandChainTerminators, token) {
 				chain++
 			}
 		}
@@ -68,7 +68,9 @@ func parseShellCommands(script string) []shellCommand {
 	return commands
 }
 
-func startsShell(program string) bool { return program == "su" || program == "sh" || program == "bash" }
+func startsNestedShell(program string) bool {
+	return program == "su" || program == "sh" || program == "bash"
+}
 
 func unquoteWord(word string) string {
 	if n := len(word); n > 1 && word[0] == word[n-1] && (word[0] == '\'' || word[0] == '"') {
@@ -78,7 +80,7 @@ func unquoteWord(word string) string {
 }
 
 func newShellCommand(words []string, chain int) shellCommand {
-	for len(words) > 1 && slices.Contains(commandPrefixes, words[0]) {
+	for len(words) > 1 && slices.Contains(wordsBeforeProgramName, words[0]) {
 		words = words[1:]
 	}
 
@@ -90,15 +92,15 @@ func newShellCommand(words []string, chain int) shellCommand {
 
 		switch {
 		case !isFile, previous == ">>":
-		case previous == ">", slices.Contains(outputOptions[command.name], previous), overwritesOperands:
+		case previous == ">", slices.Contains(outputFileOptionsByProgram[command.name], previous), overwritesOperands:
 			command.writes = append(command.writes, word)
-		case !slices.Contains(nonReadingPrograms, command.name):
+		case !slices.Contains(programsIgnoringFileContent, command.name):
 			command.reads = append(command.reads, word)
 		}
 	}
 
 	last := len(command.reads) - 1
-	if last > 0 && slices.Contains(copyingPrograms, command.name) && !slices.Contains(words, "-d") {
+	if last > 0 && slices.Contains(fileCopyPrograms, command.name) && !slices.Contains(words, "-d") {
 		command.isCopy = true
 		command.writes = append(command.writes, command.reads[last])
 		command.reads = command.reads[:last]

@@ -43,7 +43,7 @@ func (c Case) Variants(t *testing.T, module *checks.Module) []Case {
 	t.Helper()
 	var variants []Case
 	for _, section := range c.readVariantsArchive(t).Files {
-		edits, _ := splitVariant(section)
+		edits, _ := splitVariantEditsAndWant(section)
 		variants = append(variants, c.deriveVariant(t, module, section.Name, edits))
 	}
 	return variants
@@ -56,9 +56,9 @@ func runVariants(t *testing.T, module *checks.Module, suite checks.Suite, base C
 	archive := base.readVariantsArchive(t)
 	for i, section := range archive.Files {
 		t.Run(section.Name, func(t *testing.T) {
-			edits, want := splitVariant(section)
+			edits, want := splitVariantEditsAndWant(section)
 			variant := base.deriveVariant(t, module, section.Name, edits)
-			got := diffOutcomes(baseOutcome, renderOutcome(judgeCase(t, module, suite, variant)))
+			got := diffRenderedFindings(baseOutcome, renderFindingsAndClusters(judgeCase(t, module, suite, variant)))
 
 			if *updateFlag {
 				archive.Files[i].Data = []byte(edits + "\n\n" + got + "\n\n")
@@ -85,8 +85,8 @@ func (c Case) readVariantsArchive(t *testing.T) *txtar.Archive {
 	return archive
 }
 
-// splitVariant returns the edits of a variant and its expected difference.
-func splitVariant(section txtar.File) (edits, want string) {
+// splitVariantEditsAndWant returns the edits of a variant and its expected difference.
+func splitVariantEditsAndWant(section txtar.File) (edits, want string) {
 	edits, want, _ = strings.Cut(strings.TrimSpace(string(section.Data)), "\n\n")
 	return edits, want
 }
@@ -108,10 +108,10 @@ func (c Case) deriveVariant(t *testing.T, module *checks.Module, description, ed
 	return variant
 }
 
-// diffOutcomes compares two lists of rendered findings, and returns the paragraphs that only one list has, marked with
-// "-" and "+". If a paragraph keeps its first line, only that line and the changed ones are shown.
-func diffOutcomes(before, after []string) string {
-	removed, added := subtractItems(before, after), subtractItems(after, before)
+// diffRenderedFindings compares two lists of rendered findings, and returns the paragraphs that only one list has,
+// marked with "-" and "+". If a paragraph keeps its first line, only that line and the changed ones are shown.
+func diffRenderedFindings(before, after []string) string {
+	removed, added := multisetDifference(before, after), multisetDifference(after, before)
 
 	var diff []string
 	mark := func(prefix string, lines []string) {
@@ -132,8 +132,8 @@ func diffOutcomes(before, after []string) string {
 		newLines := splitLines(added[i])
 		added = slices.Delete(added, i, i+1)
 		mark("  ", oldLines[:1])
-		mark("- ", subtractItems(oldLines, newLines))
-		mark("+ ", subtractItems(newLines, oldLines))
+		mark("- ", multisetDifference(oldLines, newLines))
+		mark("+ ", multisetDifference(newLines, oldLines))
 	}
 	for _, paragraph := range added {
 		mark("+ ", splitLines(paragraph))

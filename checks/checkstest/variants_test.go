@@ -69,6 +69,6 @@ func TestDiffOutcomesShowsOnlyChanges(t *testing.T) {
 	before := []string{"pass a\n  same\n", "pass b\n  1 disk\n  same\n", "pass c\n  fine\n"}
 	after := []string{"pass a\n  same\n", "pass b\n  2 disks\n  same\n", "fail c\n  full\n"}
 
-	assert.Equal(t, "  pass b\n-   1 disk\n+   2 disks\n- pass c\n+ fail c\n+   full", diffOutcomes(before, after))
-	assert.Equal(t, "no change", diffOutcomes(before, before))
+	assert.Equal(t, "  pass b\n-   1 disk\n+   2 disks\n- pass c\n+ fail c\n+   full", diffRenderedFindings(before, after))
+	assert.Equal(t, "no change", diffRenderedFindings(before, before))
 }

@@ -19,11 +19,11 @@ func Merge(clusters []checks.Cluster) []checks.Cluster {
 		byService[cluster.Service] = append(byService[cluster.Service], cluster)
 	}
 
-	return xslices.Map(services, func(service string) checks.Cluster { return mergeReports(byService[service]) })
+	return xslices.Map(services, func(service string) checks.Cluster { return mergeReportsOfService(byService[service]) })
 }
 
-// mergeReports combines one or more reports about the same service.
-func mergeReports(reports []checks.Cluster) checks.Cluster {
+// mergeReportsOfService combines one or more reports about the same service.
+func mergeReportsOfService(reports []checks.Cluster) checks.Cluster {
 	merged := checks.Cluster{Check: reports[0].Check, Service: reports[0].Service}
 	var unavailable, leaders []string
 	for _, report := range reports {

@@ -10,13 +10,13 @@ import (
 // bound assumes that all unobserved members are down, and the upper bound that they are all up. A negative number means
 // that the cluster has stopped. Services that the cluster depends on are not considered.
 func FailureTolerance(cluster checks.Cluster, lost ...string) (lower, upper int) {
-	lower = toleranceWith(cluster, Difference(cluster.Able, lost))
-	upper = toleranceWith(cluster, Difference(slices.Concat(cluster.Able, cluster.Unseen), lost))
+	lower = toleranceGivenAvailableMembers(cluster, Difference(cluster.Able, lost))
+	upper = toleranceGivenAvailableMembers(cluster, Difference(slices.Concat(cluster.Able, cluster.Unseen), lost))
 	return lower, upper
 }
 
-// toleranceWith returns the cluster's failure tolerance if exactly the given members are available.
-func toleranceWith(cluster checks.Cluster, available []string) int {
+// toleranceGivenAvailableMembers returns the cluster's failure tolerance if exactly the given members are available.
+func toleranceGivenAvailableMembers(cluster checks.Cluster, available []string) int {
 	countAvailable := func(members []string) int {
 		count := 0
 		for _, member := range members {

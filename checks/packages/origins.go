@@ -24,10 +24,10 @@ type RepositoryOrigin struct {
 const maxRepositoryOrigins = 8
 
 var (
-	commentPattern       = regexp.MustCompile(`(?m)^[ \t]*[#;].*\n?|[ \t]#.*`)
-	disabledEntryPattern = regexp.MustCompile(`(?im)^enabled[ \t]*[:=][ \t]*(?:0|no|false|off)\b`)
-	carbonioRepoPattern  = regexp.MustCompile(`(?i)zextras|^carbonio`)
-	postgresRepoPattern  = regexp.MustCompile(`(?i)postgresql\.org|pgdg`)
+	commentPattern            = regexp.MustCompile(`(?m)^[ \t]*[#;].*\n?|[ \t]#.*`)
+	disabledRepositoryPattern = regexp.MustCompile(`(?im)^enabled[ \t]*[:=][ \t]*(?:0|no|false|off)\b`)
+	carbonioRepoPattern       = regexp.MustCompile(`(?i)zextras|^carbonio`)
+	postgresRepoPattern       = regexp.MustCompile(`(?i)postgresql\.org|pgdg`)
 	// httpURLPattern captures the scheme, the host name or IPv6 address, and the port. It never captures a login.
 	httpURLPattern = regexp.MustCompile(`^(https?)://(?:.*@)?(?:([\w.-]+)|\[([[:xdigit:]:]+)\])(?::(\d+))?(?:/|$)`)
 )
@@ -38,8 +38,8 @@ type repositoryFileFormat struct {
 	uris           *regexp.Regexp
 }
 
-// formatByExtension holds the file formats of sources.list(5) and dnf.conf(5).
-var formatByExtension = map[string]repositoryFileFormat{
+// repositoryFormatByExtension holds the file formats of sources.list(5) and dnf.conf(5).
+var repositoryFormatByExtension = map[string]repositoryFileFormat{
 	".list": {
 		entrySeparator: regexp.MustCompile(`\n`),
 		uris:           regexp.MustCompile(`^\s*deb\s+(?:\[[^\]]*\]\s*)?(\S+)`),
@@ -64,7 +64,7 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 
 	var origins []RepositoryOrigin
 	for _, file := range slices.Concat([]string{"etc/apt/sources.list"}, aptFiles, dnfFiles) {
-		if _, known := formatByExtension[path.Ext(file)]; !known {
+		if _, known := repositoryFormatByExtension[path.Ext(file)]; !known {
 			continue
 		}
 
@@ -74,7 +74,7 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 		}
 
 		for _, uri := range findCarbonioURIs(path.Base(file), content) {
-			address := serverAddress(uri)
+			address := hostPortOfURI(uri)
 			isListed := slices.ContainsFunc(origins, func(o RepositoryOrigin) bool { return o.Address == address })
 			if !isListed && len(origins) < maxRepositoryOrigins {
 				origins = append(origins, RepositoryOrigin{Address: address, File: "/" + file})
@@ -86,21 +86,21 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 
 // findCarbonioURIs returns the URIs of the enabled entries that belong to Carbonio, by their text or the file name.
 func findCarbonioURIs(fileName, content string) []string {
-	format := formatByExtension[path.Ext(fileName)]
+	format := repositoryFormatByExtension[path.Ext(fileName)]
 
 	var uris []string
 	for _, entry := range format.entrySeparator.Split(commentPattern.ReplaceAllString(content, ""), -1) {
 		isCarbonio := carbonioRepoPattern.MatchString(fileName+" "+entry) && !postgresRepoPattern.MatchString(entry)
 		match := format.uris.FindStringSubmatch(entry)
-		if match != nil && isCarbonio && !disabledEntryPattern.MatchString(entry) {
+		if match != nil && isCarbonio && !disabledRepositoryPattern.MatchString(entry) {
 			uris = append(uris, strings.Fields(match[1])...)
 		}
 	}
 	return uris
 }
 
-// serverAddress returns "host:port" for an HTTP or HTTPS URI, and "" for any other.
-func serverAddress(uri string) string {
+// hostPortOfURI returns "host:port" for an HTTP or HTTPS URI, and "" for any other.
+func hostPortOfURI(uri string) string {
 	match := httpURLPattern.FindStringSubmatch(strings.Trim(uri, `"',`))
 	if match == nil {
 		return ""

@@ -70,9 +70,9 @@ func TestOrigins(t *testing.T) {
 func FuzzOrigins(f *testing.F) {
 	f.Add("deb [arch=amd64] https://me:secret@mirror.example.com:8443/a jammy main\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		for extension := range formatByExtension {
+		for extension := range repositoryFormatByExtension {
 			for _, uri := range findCarbonioURIs("zextras"+extension, text) {
-				require.NotContains(t, serverAddress(uri), "@")
+				require.NotContains(t, hostPortOfURI(uri), "@")
 			}
 		}
 	})

@@ -12,8 +12,8 @@ import (
 const (
 	// maxCertificateNames limits how many of a certificate's host names and addresses are recorded.
 	maxCertificateNames = 50
-	// maxChainLength limits how many certificates of a presented chain are used to build a path to a root.
-	maxChainLength = 10
+	// maxCertificateChainLength limits how many certificates of a presented chain are used to build a path to a root.
+	maxCertificateChainLength = 10
 )
 
 // A Certificate holds the facts about the certificate that a server presented in a TLS handshake.
@@ -61,22 +61,22 @@ func ExamineCertificate(chain []*x509.Certificate, name string, roots *x509.Cert
 		Subject:  leaf.Subject.String(),
 		Issuer:   leaf.Issuer.String(),
 		Common:   leaf.Subject.CommonName,
-		Names:    alternativeNames(leaf),
+		Names:    subjectAlternativeNames(leaf),
 		Misnamed: leaf.VerifyHostname(name) != nil,
 	}
 
-	chain = chain[:min(len(chain), maxChainLength)]
-	path, err := findLongestLivedPath(chain, roots)
-	if isDateError(err) {
-		path, err = findPathIgnoringDates(chain, roots)
+	chain = chain[:min(len(chain), maxCertificateChainLength)]
+	path, err := findLongestValidTrustPath(chain, roots)
+	if isCertificateDateError(err) {
+		path, err = findTrustPathIgnoringDates(chain, roots)
 	}
 	if err != nil {
-		certificate.From, certificate.Until = commonValidity(chain)
+		certificate.From, certificate.Until = chainValidityPeriod(chain)
 		certificate.Untrusted = err.Error()
 		return certificate
 	}
 
-	certificate.From, certificate.Until = commonValidity(path)
+	certificate.From, certificate.Until = chainValidityPeriod(path)
 	firstToExpire := slices.IndexFunc(path, func(c *x509.Certificate) bool { return c.NotAfter.Equal(certificate.Until) })
 	if firstToExpire > 0 {
 		certificate.Ending = path[firstToExpire].Subject.String()
@@ -84,7 +84,7 @@ func ExamineCertificate(chain []*x509.Certificate, name string, roots *x509.Cert
 	return certificate
 }
 
-func alternativeNames(certificate *x509.Certificate) []string {
+func subjectAlternativeNames(certificate *x509.Certificate) []string {
 	names := slices.Clone(certificate.DNSNames)
 	for _, ip := range certificate.IPAddresses {
 		names = append(names, ip.String())
@@ -92,15 +92,16 @@ func alternativeNames(certificate *x509.Certificate) []string {
 	return names[:min(len(names), maxCertificateNames)]
 }
 
-// findLongestLivedPath returns the path to a root that stays valid longest, or an error if none is valid at any time.
+// findLongestValidTrustPath returns the path to a root that stays valid longest, or an error if none is valid at any
+// time.
 // Each CA has its own validity period, so it tries every moment at which a certificate of the chain starts or ends.
-func findLongestLivedPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
+func findLongestValidTrustPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, intermediate := range chain[1:] {
 		options.Intermediates.AddCert(intermediate)
 	}
 
-	from, until := commonValidity(chain)
+	from, until := chainValidityPeriod(chain)
 	moments := []time.Time{from.Add(until.Sub(from) / 2)}
 	for _, certificate := range chain {
 		moments = append(moments, certificate.NotAfter, certificate.NotBefore)
@@ -115,12 +116,12 @@ func findLongestLivedPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x
 
 		// Keep the most telling error.
 		// An error about dates may only be due to the verification time that was tried, so any other error replaces it.
-		if err != nil && (verifyErr == nil || !isDateError(err)) {
+		if err != nil && (verifyErr == nil || !isCertificateDateError(err)) {
 			verifyErr = err
 		}
 
 		for _, path := range paths {
-			if _, pathUntil := commonValidity(path); pathUntil.After(bestUntil) {
+			if _, pathUntil := chainValidityPeriod(path); pathUntil.After(bestUntil) {
 				best, bestUntil = path, pathUntil
 			}
 		}
@@ -132,16 +133,16 @@ func findLongestLivedPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x
 	return best, nil
 }
 
-// isDateError reports whether verification failed because a certificate was expired or not yet valid.
-func isDateError(err error) bool {
+// isCertificateDateError reports whether verification failed because a certificate was expired or not yet valid.
+func isCertificateDateError(err error) bool {
 	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 	return ok && invalid.Reason == x509.Expired
 }
 
-// findPathIgnoringDates returns a path to a root even if its certificates are never all valid at once, as when a CA
-// expired before the certificate that it signed became valid. crypto/x509 cannot skip the date check, so the function
-// verifies copies that never expire, at a time when the root is valid.
-func findPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
+// findTrustPathIgnoringDates returns a path to a root even if its certificates are never all valid at once, as when a
+// CA expired before the certificate that it signed became valid. crypto/x509 cannot skip the date check, so the
+// function verifies copies that never expire, at a time when the root is valid.
+func findTrustPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: chain[0].NotBefore}
 	copies := make([]x509.Certificate, len(chain))
 	originals := map[*x509.Certificate]*x509.Certificate{}
@@ -156,7 +157,7 @@ func findPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*
 	}
 
 	paths, err := copies[0].Verify(options)
-	if isDateError(err) {
+	if isCertificateDateError(err) {
 		// The date error must come from the root CA, because the other certificates were made valid for ever.
 		// Verify again at the last moment at which the root is valid.
 		invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
@@ -174,8 +175,8 @@ func findPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*
 	return path, nil
 }
 
-// commonValidity returns the period during which all certificates of a chain are valid.
-func commonValidity(chain []*x509.Certificate) (from, until time.Time) {
+// chainValidityPeriod returns the period during which all certificates of a chain are valid.
+func chainValidityPeriod(chain []*x509.Certificate) (from, until time.Time) {
 	from, until = chain[0].NotBefore, chain[0].NotAfter
 	for _, certificate := range chain[1:] {
 		if certificate.NotBefore.After(from) {

@@ -103,18 +103,18 @@ func ClassifyDialError(ctx context.Context, err error) (Contact, error) {
 		return Contact{State: Unreachable, Words: "no route to host"}, nil
 	case errors.Is(err, syscall.ENETUNREACH):
 		return Contact{State: Unreachable, Words: "network is unreachable"}, nil
-	case localSendFailure(err) != "":
-		return Contact{State: Unreachable, Words: localSendFailure(err)}, nil
+	case kernelSendRefusalReason(err) != "":
+		return Contact{State: Unreachable, Words: kernelSendRefusalReason(err)}, nil
 	case isTimeout(err), ctx.Err() != nil:
 		return Contact{State: NoResponse}, nil
 	}
 	return Contact{}, err
 }
 
-// localSendFailure returns the reason why our own kernel refused to send a packet, or "" for any other error.
+// kernelSendRefusalReason returns the reason why our own kernel refused to send a packet, or "" for any other error.
 // The error numbers are those of ip-route(8) and netfilter. They apply only to IPv4: over IPv6 the same numbers mean
 // a missing zone or a router's refusal.
-func localSendFailure(err error) string {
+func kernelSendRefusalReason(err error) string {
 	syscallErr, ok := errors.AsType[*os.SyscallError](err)
 	if !ok {
 		return ""

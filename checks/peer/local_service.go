@@ -14,16 +14,16 @@ func LocalServiceNetwork(host checks.Host, user string) checks.Network {
 	if host.Owner == nil {
 		return host.Network
 	}
-	return ownerCheckingNetwork{Network: host.Network, ownerOf: host.Owner, serviceUser: user}
+	return processOwnerCheckingNetwork{Network: host.Network, ownerOf: host.Owner, serviceUser: user}
 }
 
-type ownerCheckingNetwork struct {
+type processOwnerCheckingNetwork struct {
 	checks.Network
 	ownerOf     func(net.Conn) (string, error)
 	serviceUser string
 }
 
-func (n ownerCheckingNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (n processOwnerCheckingNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := n.Network.Dial(ctx, network, address)
 	if err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ type UnitDetails struct {
 }
 
 // DetailProperties lists the properties that [ShowDetails] requests from systemctl.
-const DetailProperties = basicProperties + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic," +
+const DetailProperties = unitStatePropertyNames + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic," +
 	"WantedBy,RequiredBy,TriggeredBy,MainPID,Job,ConditionResult,ConditionTimestampMonotonic"
 
 // ShowDetails returns the details of the named units.

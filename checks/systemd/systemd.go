@@ -23,7 +23,7 @@ type Unit struct {
 // LoadNotFound is the load state of a unit that does not exist.
 const LoadNotFound = "not-found"
 
-const basicProperties = "Id,LoadState,UnitFileState,ActiveState,SubState"
+const unitStatePropertyNames = "Id,LoadState,UnitFileState,ActiveState,SubState"
 
 // unitProperties holds the output of "systemctl show" for one unit, by property name.
 type unitProperties map[string]string
@@ -31,7 +31,7 @@ type unitProperties map[string]string
 // Show returns the state of units, given by name or glob pattern. A name that systemd does not know gives a unit in
 // the state [LoadNotFound]. A pattern matches only units that are loaded.
 func Show(ctx context.Context, host checks.Host, names ...string) ([]Unit, error) {
-	units, err := queryProperties(ctx, host, basicProperties, names)
+	units, err := queryProperties(ctx, host, unitStatePropertyNames, names)
 	return xslices.Map(units, parseUnit), err
 }
 

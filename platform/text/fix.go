@@ -20,14 +20,14 @@ var nonWordPattern = regexp.MustCompile(`\W+`)
 
 // buildFixCommand returns a sed command for an odd character, or an iconv command for a wrong encoding.
 func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {
-	original := quoteFileName(file)
+	original := shellQuoteFileName(file)
 	if p.Encoding == "" {
 		return "sed -i --follow-symlinks '" + p.sedScript(sedAddress) + "' " + original
 	}
 
 	convert := fmt.Sprintf(
 		`cp -p %s %s && iconv -f %s -t UTF-8 %[1]s > %[2]s && sed -i 's/\r$//' %[2]s && mv %[2]s %[1]s`,
-		original, quoteFileName(file+".utf8"), p.Encoding,
+		original, shellQuoteFileName(file+".utf8"), p.Encoding,
 	)
 
 	// The conversion is guarded by a test, because iconv would garble a file that has already been converted.
@@ -52,7 +52,7 @@ func (p EncodingProblem) sedScript(sedAddress string) string {
 		fmt.Fprintf(&escaped, `\x%02x`, b)
 	}
 
-	_, replacement := describeOddCharacter(p.Char)
+	_, replacement := describeInvisibleOrLookalike(p.Char)
 	switch replacement {
 	case `"`:
 		return sedAddress + `s/\xe2\x80\x9c\|\xe2\x80\x9d\|\xe2\x80\x9e\|\xc2\xab\|\xc2\xbb/"/g`
@@ -66,8 +66,8 @@ func (p EncodingProblem) sedScript(sedAddress string) string {
 	return "s/" + escaped.String() + "//g"
 }
 
-// quoteFileName returns the file name as a single shell word that no command can mistake for an option.
-func quoteFileName(file string) string {
+// shellQuoteFileName returns the file name as a single shell word that no command can mistake for an option.
+func shellQuoteFileName(file string) string {
 	if strings.HasPrefix(file, "-") {
 		file = "./" + file
 	}

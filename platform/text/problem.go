@@ -37,7 +37,7 @@ func FindProblem(content string) (EncodingProblem, bool) {
 // FindProblemInLine returns the first invalid byte or invisible or look-alike character in one line. The caller must
 // first cut off any part of the line that the consuming program ignores, such as a comment or a final carriage return.
 func FindProblemInLine(lineNumber int, line string) (EncodingProblem, bool) {
-	return scanLine(lineNumber, line, isOddCharacter)
+	return findBadCharacterInLine(lineNumber, line, isInvisibleOrLookalike)
 }
 
 // FindInvalidUTF8 returns the first place where the content of a file is not valid UTF-8.
@@ -50,14 +50,15 @@ func FindInvalidUTF8(content string) (EncodingProblem, bool) {
 	for line := range strings.Lines(content) {
 		lineNumber++
 		if !utf8.ValidString(line) {
-			return scanLine(lineNumber, line, func(rune) bool { return false })
+			return findBadCharacterInLine(lineNumber, line, func(rune) bool { return false })
 		}
 	}
 	return EncodingProblem{}, false
 }
 
-// scanLine returns a problem for the first byte that is not valid UTF-8 or the first character that isOdd selects.
-func scanLine(lineNumber int, line string, isOdd func(rune) bool) (EncodingProblem, bool) {
+// findBadCharacterInLine returns a problem for the first byte that is not valid UTF-8 or the first character that isOdd
+// selects.
+func findBadCharacterInLine(lineNumber int, line string, isOdd func(rune) bool) (EncodingProblem, bool) {
 	column := 0
 	for i, r := range line {
 		column++
@@ -73,15 +74,15 @@ func scanLine(lineNumber int, line string, isOdd func(rune) bool) (EncodingProbl
 	return EncodingProblem{}, false
 }
 
-// isOddCharacter reports whether r is invisible or looks like an ASCII character without being one.
-func isOddCharacter(r rune) bool {
-	name, _ := describeOddCharacter(r)
+// isInvisibleOrLookalike reports whether r is invisible or looks like an ASCII character without being one.
+func isInvisibleOrLookalike(r rune) bool {
+	name, _ := describeInvisibleOrLookalike(r)
 	return name != ""
 }
 
-// describeOddCharacter returns the English name of an invisible or look-alike character, and the ASCII text that
-// the author probably intended. The name is empty for an ordinary character.
-func describeOddCharacter(r rune) (name, replacement string) {
+// describeInvisibleOrLookalike returns the English name of an invisible or look-alike character, and the ASCII text
+// that the author probably intended. The name is empty for an ordinary character.
+func describeInvisibleOrLookalike(r rune) (name, replacement string) {
 	if ' ' <= r && r <= '~' || r == '\t' || r == '\n' {
 		return "", ""
 	}
@@ -132,7 +133,7 @@ func ReplaceOddCharacters(line string) string {
 			r = ' '
 		}
 
-		if name, replacement := describeOddCharacter(r); name != "" {
+		if name, replacement := describeInvisibleOrLookalike(r); name != "" {
 			plain.WriteString(replacement)
 		} else {
 			plain.WriteRune(r)
@@ -145,7 +146,7 @@ func ReplaceOddCharacters(line string) string {
 func (p EncodingProblem) Name() string {
 	switch p.Encoding {
 	case "":
-		name, _ := describeOddCharacter(p.Char)
+		name, _ := describeInvisibleOrLookalike(p.Char)
 		return name
 	case encodingWindows1252:
 		return "a character that is not UTF-8 (Latin-1?)"
