@@ -18,7 +18,7 @@ type dnsAnswer struct {
 	Rcode string `json:"rcode,omitempty"`
 	// Values holds the sorted record contents: addresses, names, texts, or MX values like "10 mail.example.com".
 	Values []string `json:"values,omitempty"`
-	// OmittedValues counts the reply's records that were left out of Values because of the limit maxRecordedValues.
+	// OmittedValues counts the reply's records that were left out of Values because of the limit maxValuesPerAnswer.
 	OmittedValues int `json:"more,omitempty"`
 	// Aliases holds the targets of the CNAME records that led to the values, in order.
 	Aliases []string      `json:"aliases,omitempty"`
@@ -42,18 +42,20 @@ func (a dnsAnswer) isConclusive() bool { return a.Rcode == "NOERROR" || a.Rcode 
 // hasNoRecord reports whether the server stated that the record does not exist.
 func (a dnsAnswer) hasNoRecord() bool { return a.isConclusive() && len(a.Values) == 0 }
 
-// hasOutcome reports whether the query ended with a reply or a definite failure, rather than being interrupted by the
-// end of the probe.
-func (a dnsAnswer) hasOutcome() bool {
+// gotReplyOrFailure reports whether the query ended with a reply or a definite failure, rather than being interrupted
+// by the end of the probe.
+func (a dnsAnswer) gotReplyOrFailure() bool {
 	return a.Rcode != "" || a.InvalidName || a.Contact != peer.Contact{}
 }
 
 // timedOut reports whether the server sent nothing at all, not even a truncated reply.
 func (a dnsAnswer) timedOut() bool { return a.Contact.State == peer.NoResponse && !a.Truncated }
 
-// followedValues returns the answer's first few values.
+// valuesForFollowUps returns the answer's first few values.
 // Only these get follow-up queries, such as the address lookup for a mail exchanger.
-func (a dnsAnswer) followedValues() []string { return a.Values[:min(maxFollowedValues, len(a.Values))] }
+func (a dnsAnswer) valuesForFollowUps() []string {
+	return a.Values[:min(maxValuesForFollowUps, len(a.Values))]
+}
 
 // describe returns the answer's values, or a short reason why it has none.
 func (a dnsAnswer) describe() string {
@@ -64,7 +66,7 @@ func (a dnsAnswer) describe() string {
 		return a.describeValues()
 	case a.Rcode != "":
 		return a.Rcode
-	case !a.hasOutcome():
+	case !a.gotReplyOrFailure():
 		return "not waited for"
 	}
 

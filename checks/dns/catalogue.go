@@ -12,11 +12,11 @@ import (
 
 // allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{
-	resolversCheck, forwardCheck, hostsAgreeCheck, reverseCheck, mxCheck,
-	publicNameCheck, spfCheck, dmarcCheck, dkimCheck, outgoingCheck,
+	resolversCheck, forwardLookupCheck, hostsFileAgreementCheck, reverseLookupCheck, mxCheck,
+	webmailNameCheck, spfCheck, dmarcCheck, dkimCheck, outgoingMailCheck,
 }
 
-var resolverTimeSetting = &checks.Setting[platform.Duration]{
+var maxResolverLatencySetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.resolver_time",
 	Default: platform.Duration(200 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
@@ -40,7 +40,7 @@ var dkimSelectorSetting = &checks.Setting[string]{
 	},
 }
 
-var mailAddressesSetting = &checks.Setting[[]string]{
+var senderIPsSetting = &checks.Setting[[]string]{
 	Key:  "mail_addresses",
 	Unit: "a list of addresses",
 	Doc: "The public addresses that the platform's mail leaves from, as receivers see them, where a router " +
@@ -76,7 +76,7 @@ var resolversCheck = &checks.Check{
 	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe},
 }
 
-var forwardCheck = &checks.Check{
+var forwardLookupCheck = &checks.Check{
 	ID:    "dns.forward",
 	Title: "Every node resolves to its address on every resolver",
 	Why: "Nodes find each other by name. Postfix and carbonio-bootstrap query DNS and ignore /etc/hosts: a name " +
@@ -91,7 +91,7 @@ var forwardCheck = &checks.Check{
 	Probes: resolverAndHostsProbes,
 }
 
-var hostsAgreeCheck = &checks.Check{
+var hostsFileAgreementCheck = &checks.Check{
 	ID:    "dns.hosts-agree",
 	Title: "/etc/hosts and DNS have the same address for every node",
 	Why: "Otherwise programs that read /etc/hosts and programs that query DNS connect to different machines " +
@@ -99,11 +99,11 @@ var hostsAgreeCheck = &checks.Check{
 	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
 	Remedy:  checks.Advise("correct the line of the node in /etc/hosts, or its A record on the DNS server"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
-	Needs:   []*checks.Check{forwardCheck},
+	Needs:   []*checks.Check{forwardLookupCheck},
 	Probes:  resolverAndHostsProbes,
 }
 
-var reverseCheck = &checks.Check{
+var reverseLookupCheck = &checks.Check{
 	ID:    "dns.reverse",
 	Title: "Every address has a PTR record with its name",
 	Why: "Receivers refuse mail from a public address that has no name, and logs and services of the platform " +
@@ -114,7 +114,7 @@ var reverseCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: A, MX and PTR must be configured"),
 		platform.SourcePolicy.WithDetail("internal addresses"),
 	},
-	Probes: resolverProbeOnly,
+	Probes: resolverProbeList,
 }
 
 var mxCheck = &checks.Check{
@@ -130,10 +130,10 @@ var mxCheck = &checks.Check{
 		platform.SourceBootstrapScript,
 		platform.SourceRFC2181.WithDetail("§10.3: the target is not an alias"),
 	},
-	Probes: resolverProbeOnly,
+	Probes: resolverProbeList,
 }
 
-var publicNameCheck = &checks.Check{
+var webmailNameCheck = &checks.Check{
 	ID:    checks.DNSPublicID,
 	Title: "The public name of the webmail resolves to a public address",
 	Why: "Users, mobile clients and certificates use this name; it is written into the configuration of the " +
@@ -144,7 +144,7 @@ var publicNameCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
 	},
-	Probes: resolverProbeOnly,
+	Probes: resolverProbeList,
 }
 
 var spfCheck = &checks.Check{
@@ -159,7 +159,7 @@ var spfCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
 		platform.SourceRFC7208.WithDetail("§3.2, §4.5, §4.6.4"),
 	},
-	Probes: resolverProbeOnly,
+	Probes: resolverProbeList,
 }
 
 var dmarcCheck = &checks.Check{
@@ -175,7 +175,7 @@ var dmarcCheck = &checks.Check{
 		platform.SourceRFC9989,
 		platform.SourceRFC7489.WithDetail("§6.3, §6.6.3"),
 	},
-	Probes: resolverProbeOnly,
+	Probes: resolverProbeList,
 }
 
 var dkimCheck = &checks.Check{
@@ -196,7 +196,7 @@ var dkimCheck = &checks.Check{
 	Probes: []checks.AnyProbe{dkimProbe, resolverProbe},
 }
 
-var outgoingCheck = &checks.Check{
+var outgoingMailCheck = &checks.Check{
 	ID:    "dns.outgoing",
 	Title: "Every address that mail leaves from has the name that the MTA gives, and SPF allows it",
 	Why: "Large receivers refuse mail from an address without a name that leads back to it, and take mail from " +
@@ -209,5 +209,5 @@ var outgoingCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: PTR must be configured, SPF is recommended"),
 		platform.SourceRFC7208.WithDetail("§4.6.2"),
 	},
-	Probes: []checks.AnyProbe{outgoingProbe},
+	Probes: []checks.AnyProbe{outgoingMailProbe},
 }

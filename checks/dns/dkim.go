@@ -43,7 +43,7 @@ type dkimData struct {
 func (d dkimData) recordName() string { return d.Selector + "._domainkey." + d.Domain }
 
 func dkimTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[dkimParams], error) {
-	domain, ok := localMTADomain(scope)
+	domain, ok := mailDomainIfMTA(scope)
 	if !ok {
 		return nil, nil
 	}
@@ -75,7 +75,7 @@ func observeDKIM(ctx context.Context, host checks.Host, target checks.Target[dki
 
 	data.Answers = map[string]dnsAnswer{}
 	questions := []dnsQuestion{{"TXT", data.recordName()}}
-	for i, server := range conf.realServers() {
+	for i, server := range conf.serversBehindStub() {
 		serverCtx, cancel := checks.WithTimeFraction(ctx, 1/float64(maxNameservers-i))
 		answers, err := queryServer(serverCtx, host.Network, withDNSPort(server), questions, noFollowUps)
 		cancel()
@@ -93,8 +93,8 @@ var (
 	quotedStringPattern      = regexp.MustCompile(`"([^"]*)"`)
 )
 
-// maxEncodedKeyLength limits the base64 form of a DKIM public key, in characters.
-const maxEncodedKeyLength = 4096
+// maxDKIMKeyLength limits the base64 form of a DKIM public key, in characters.
+const maxDKIMKeyLength = 4096
 
 // parseProvDKIM returns the DKIM attributes in the output of `carbonio prov gd`.
 // That command prints the public key as a zone file record, split into several quoted strings.
@@ -120,7 +120,7 @@ func parseProvDKIM(output, domain string) (dkimData, error) {
 		data.PublicKey = parseTagList(record.String())["p"]
 	}
 
-	if len(data.Selector)+len(data.Domain) > maxDomainLength || len(data.PublicKey) > maxEncodedKeyLength {
+	if len(data.Selector)+len(data.Domain) > maxDomainLength || len(data.PublicKey) > maxDKIMKeyLength {
 		return dkimData{}, errors.New("carbonio prov gd printed a key that is too long")
 	}
 	return data, nil
@@ -137,7 +137,7 @@ func parseTagList(record string) map[string]string {
 	return tags
 }
 
-const undecodableKeyProblem = "has a key that cannot be decoded"
+const undecodableKeyMessage = "has a key that cannot be decoded"
 
 // findDKIMProblem returns the first problem of a DKIM key record, or "" if there is none.
 // signingKey is the public key that the record must hold, or "" if that is not known.
@@ -157,7 +157,7 @@ func findDKIMProblem(record, signingKey string) string {
 	case publishedKey == "":
 		return "revokes the key: p= is empty"
 	case decodeErr != nil:
-		return undecodableKeyProblem
+		return undecodableKeyMessage
 	case signingKey != "" && publishedKey != signingKey:
 		return "has a different key than the one that mail is signed with"
 	case slices.Contains(strings.Split(tags["t"], ":"), "y"):
@@ -171,7 +171,7 @@ func findDKIMProblem(record, signingKey string) string {
 		return findRSAKeyProblem(keyBytes)
 	case "ed25519":
 		if len(keyBytes) != ed25519.PublicKeySize {
-			return undecodableKeyProblem
+			return undecodableKeyMessage
 		}
 		return ""
 	default:
@@ -191,7 +191,7 @@ func findRSAKeyProblem(der []byte) string {
 
 	key, isRSA := parsed.(*rsa.PublicKey)
 	if err != nil || !isRSA {
-		return undecodableKeyProblem
+		return undecodableKeyMessage
 	}
 	if key.N.BitLen() < minRSAKeyBits {
 		return fmt.Sprintf("has a key of %d bits, and receivers want at least %d", key.N.BitLen(), minRSAKeyBits)

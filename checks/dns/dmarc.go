@@ -87,7 +87,7 @@ func findDMARCProblem(record string) string {
 }
 
 // requiresStrictDKIM reports whether the DMARC record of domain, as this probing node resolves it, has adkim=s.
-func (v vantageState) requiresStrictDKIM(domain string) bool {
+func (v probingNode) requiresStrictDKIM(domain string) bool {
 	for _, name := range dmarcRecordNames(domain) {
 		replies, _ := v.repliesTo("TXT", name)
 		for _, reply := range replies {

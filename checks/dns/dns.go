@@ -6,7 +6,7 @@
 // cannot hide behind the others. On an MTA, two more probes collect the DKIM key (dkim.go) and the records that a
 // receiver looks up for outgoing mail (outgoing.go).
 //
-// The judge combines everything that one node observed in a vantageState (state.go). Start reading at judge in
+// The judge combines everything that one node observed in a probingNode (state.go). Start reading at judge in
 // judge.go.
 //
 // systemd-resolved and dnsmasq answer some questions from /etc/hosts, authoritatively and with a TTL of 0. Such an
@@ -24,7 +24,7 @@ import (
 var Module = &checks.Module{
 	Name:        "dns",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{resolverTimeSetting, dkimSelectorSetting, mailAddressesSetting},
+	Settings:    []checks.AnySetting{maxResolverLatencySetting, dkimSelectorSetting, senderIPsSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
 }
@@ -39,7 +39,7 @@ var (
 		Targets: resolvConfTargets,
 		Observe: observeResolvConf,
 	}
-	hostsFileProbe = &checks.Probe[[]string, hostsAddresses]{
+	hostsFileProbe = &checks.Probe[[]string, hostsFileAddressMap]{
 		Kind:    "hosts",
 		Repeats: true,
 		Common:  true,
@@ -60,23 +60,23 @@ var (
 		Targets: dkimTargets,
 		Observe: observeDKIM,
 	}
-	outgoingProbe = &checks.Probe[outgoingParams, outgoingData]{
+	outgoingMailProbe = &checks.Probe[outgoingMailParams, outgoingMailData]{
 		Kind:    "outgoing",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: mtaProbeTimeout,
-		Targets: outgoingTargets,
-		Observe: observeOutgoing,
+		Targets: outgoingMailTargets,
+		Observe: observeOutgoingMail,
 	}
 )
 
 var (
-	resolverProbeOnly      = []checks.AnyProbe{resolverProbe}
+	resolverProbeList      = []checks.AnyProbe{resolverProbe}
 	resolverAndHostsProbes = []checks.AnyProbe{resolverProbe, hostsFileProbe}
 )
 
 type (
-	resolverResult  = checks.ProbeResult[[]dnsQuestion, resolverData]
-	hostsFileResult = checks.ProbeResult[[]string, hostsAddresses]
-	dkimResult      = checks.ProbeResult[dkimParams, dkimData]
-	outgoingResult  = checks.ProbeResult[outgoingParams, outgoingData]
+	resolverResult     = checks.ProbeResult[[]dnsQuestion, resolverData]
+	hostsFileResult    = checks.ProbeResult[[]string, hostsFileAddressMap]
+	dkimResult         = checks.ProbeResult[dkimParams, dkimData]
+	outgoingMailResult = checks.ProbeResult[outgoingMailParams, outgoingMailData]
 )

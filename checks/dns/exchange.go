@@ -32,8 +32,8 @@ const (
 	maxTCPConnections = 4
 )
 
-// malformedReplyContact is the outcome of a query to which the server sent something other than a DNS reply.
-var malformedReplyContact = peer.Contact{State: peer.WrongProtocol, Words: "DNS server"}
+// malformedReplyOutcome is the outcome of a query to which the server sent something other than a DNS reply.
+var malformedReplyOutcome = peer.Contact{State: peer.WrongProtocol, Words: "DNS server"}
 
 // A serverExchange sends many questions to one server concurrently over one UDP socket. It lasts for one call of
 // queryServer, and only that call's goroutine touches its state, apart from the fields under mu. A query that is
@@ -149,13 +149,13 @@ func (x *serverExchange) addQuery(question dnsQuestion) *dnsQuery {
 		return nil
 	}
 
-	query.id = x.unusedID()
+	query.id = x.unusedMessageID()
 	x.pending[query.id] = query
 	return query
 }
 
-// unusedID returns a random message ID that no pending query has.
-func (x *serverExchange) unusedID() uint16 {
+// unusedMessageID returns a random message ID that no pending query has.
+func (x *serverExchange) unusedMessageID() uint16 {
 	for {
 		if id := uint16(rand.Uint32()); x.pending[id] == nil {
 			return id
@@ -268,11 +268,11 @@ func (x *serverExchange) handlePacket(packet []byte) error {
 		return nil
 	case err != nil && !reply.Truncated:
 		// Record the malformed reply, but keep the query pending, because a valid reply may still arrive.
-		query.Contact = malformedReplyContact
+		query.Contact = malformedReplyOutcome
 		return nil
 	case !query.isAnsweredBy(reply):
 		return nil
-	case !query.withoutEDNS && slices.Contains(noEDNSRcodes, reply.Rcode):
+	case !query.withoutEDNS && slices.Contains(ednsUnsupportedRcodes, reply.Rcode):
 		query.withoutEDNS = true
 		return x.send(query)
 	}
@@ -327,7 +327,7 @@ func (x *serverExchange) queryOverTCP(query *dnsQuery) {
 
 	reply, err := unpackReply(packet)
 	if err != nil || !query.isAnsweredBy(reply) {
-		query.Contact = malformedReplyContact
+		query.Contact = malformedReplyOutcome
 		return
 	}
 	query.readReply(reply)

@@ -101,7 +101,7 @@ func TestAsk(t *testing.T) {
 		"loss":         {3 * time.Second, dnsQuestion{"A", "lost.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
 		"forged":       {ampleTimeout, dnsQuestion{"A", "forged.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
 		"only forged":  {short, dnsQuestion{"A", "onlyforged.example.com"}, dnsAnswer{Contact: noResponseContact}},
-		"garbage":      {short, dnsQuestion{"A", "garbage.example.com"}, dnsAnswer{Contact: malformedReplyContact}},
+		"garbage":      {short, dnsQuestion{"A", "garbage.example.com"}, dnsAnswer{Contact: malformedReplyOutcome}},
 		"truncated":    {ampleTimeout, dnsQuestion{"A", "truncated.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}, Truncated: true}},
 		"no TCP":       {ampleTimeout, dnsQuestion{"A", "notcp.example.com"}, dnsAnswer{Truncated: true, Contact: peer.Contact{State: peer.HungUp}}},
 		"no EDNS":      {ampleTimeout, dnsQuestion{"A", "noedns.example.com"}, dnsAnswer{Rcode: "NOERROR", Values: []string{"10.0.0.1"}}},
@@ -128,8 +128,8 @@ func TestAsk(t *testing.T) {
 	t.Run("thousands of records", func(t *testing.T) {
 		got := queryOne(t, server, ampleTimeout, "A", "many.example.com")
 		require.True(t, got.Truncated)
-		require.Len(t, got.Values, maxRecordedValues)
-		require.Equal(t, len(many)-maxRecordedValues, got.OmittedValues)
+		require.Len(t, got.Values, maxValuesPerAnswer)
+		require.Equal(t, len(many)-maxValuesPerAnswer, got.OmittedValues)
 	})
 	t.Run("a chain of a thousand aliases", func(t *testing.T) {
 		got := queryOne(t, startServer(t, fakedns.ZoneFromRecords(chain)), ampleTimeout, "A", "c0.example.com")
@@ -166,7 +166,7 @@ func TestAskLateQuestion(t *testing.T) {
 	require.Equal(t, "NOERROR", answers[0].Rcode)
 	require.Equal(t, noResponseContact, answers[1].Contact)
 	require.Equal(t, "mail.example.com", answers[2].Name)
-	require.False(t, answers[2].hasOutcome())
+	require.False(t, answers[2].gotReplyOrFailure())
 	require.Equal(t, "not waited for", answers[2].describe())
 }
 
@@ -259,7 +259,7 @@ func FuzzReply(f *testing.F) {
 			}
 			q.readReply(m)
 			require.NotEmpty(t, q.Rcode)
-			require.LessOrEqual(t, len(q.Values), maxRecordedValues)
+			require.LessOrEqual(t, len(q.Values), maxValuesPerAnswer)
 			require.LessOrEqual(t, len(q.Aliases), maxCNAMEChain)
 			newFollowUpPlanner(nil).followUps(q.dnsAnswer)
 		}
@@ -284,7 +284,7 @@ func FuzzMailRecords(f *testing.F) {
 	f.Fuzz(func(t *testing.T, spf, dmarc string) {
 		if spfVersionPattern.MatchString(spf) {
 			require.LessOrEqual(t, len(spfQuestions("example.com", spf)), maxSPFLookups+1)
-			vantageState{}.evaluateSPF("example.com", spf)
+			probingNode{}.evaluateSPF("example.com", spf)
 			of := dnsQuestion{"TXT", "example.com"} // The record may include itself many times.
 			k := spfMatcher{answers: map[dnsQuestion]dnsAnswer{of: {dnsQuestion: of, Rcode: "NOERROR", Values: []string{spf}}}}
 			_, _ = k.matchRecord("example.com", spf, netip.IPv6Loopback())
@@ -433,7 +433,7 @@ func TestSPF(t *testing.T) {
 			}
 			r.byQuestion[dnsQuestion{"TXT", "example.com"}] = dnsAnswer{Rcode: "NOERROR", Values: []string{record}}
 			r.byQuestion[dnsQuestion{"A", "example.com"}] = dnsAnswer{Rcode: "NOERROR", Values: []string{"203.0.113.1"}}
-			problem, unresolved := vantageState{View: cluster.View[resolverState]{Members: []resolverState{r}}}.evaluateSPF("example.com", record)
+			problem, unresolved := probingNode{View: cluster.View[resolverState]{Members: []resolverState{r}}}.evaluateSPF("example.com", record)
 			got := problem.String()
 			if unresolved != "" {
 				got = "could not: " + unresolved

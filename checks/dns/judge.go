@@ -14,40 +14,40 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		tally.Add(judgeResolvConf(result))
 	}
 
-	vantages := collectVantages(scope, observations)
+	vantages := collectProbingNodes(scope, observations)
 	nodeRecords := newNodeRecordsJudge(tally, vantages)
 	typicalLatency := typicalLatencies(vantages)
-	maxLatency := time.Duration(resolverTimeSetting.Value(scope))
+	maxLatency := time.Duration(maxResolverLatencySetting.Value(scope))
 	for _, vantage := range vantages {
 		for _, resolver := range vantage.Members {
-			tally.Add(vantage.judgeResolver(resolver, maxLatency, typicalLatency[vantage.resolverKey(resolver)]))
+			tally.Add(vantage.judgeResolver(resolver, maxLatency, typicalLatency[vantage.resolverIdentityKey(resolver)]))
 		}
 		tally.Add(vantage.judgeAnyResolverResponds())
-		nodeRecords.judgeVantage(vantage)
+		nodeRecords.judgeFromProbingNode(vantage)
 		tally.Add(vantage.judgeExchangerPTRs()...)
-		tally.Add(vantage.judgePublicName())
+		tally.Add(vantage.judgeWebmailName())
 		tally.Add(vantage.judgeMailDomain()...)
 	}
 
 	for result := range dkimProbe.Results(observations) {
-		i := slices.IndexFunc(vantages, func(v vantageState) bool { return v.Vantage == result.Vantage })
+		i := slices.IndexFunc(vantages, func(v probingNode) bool { return v.Vantage == result.Vantage })
 		strictAlignment := i >= 0 && vantages[i].requiresStrictDKIM(result.Target.Ask.Domain)
 		tally.Add(judgeDKIM(result, strictAlignment))
 	}
-	for result := range outgoingProbe.Results(observations) {
-		tally.Add(judgeOutgoing(result)...)
+	for result := range outgoingMailProbe.Results(observations) {
+		tally.Add(judgeOutgoingMail(result)...)
 	}
 
 	nodeRecords.reportZoneGaps(scope.Topology)
-	tally.Add(judgeForwardAcrossVantages(scope.Topology, vantages)...)
+	tally.Add(judgeForwardLookupConsistency(scope.Topology, vantages)...)
 	return tally.Findings(), nil
 }
 
 // A findingConstructor is a method of a check that makes a finding, such as Fail or Warn.
 type findingConstructor func(basis checks.Basis, target, format string, args ...any) checks.Finding
 
-// failOrWarn returns check.Fail if the problem is serious, and check.Warn otherwise.
-func failOrWarn(check *checks.Check, serious bool) findingConstructor {
+// chooseFailOrWarn returns check.Fail if the problem is serious, and check.Warn otherwise.
+func chooseFailOrWarn(check *checks.Check, serious bool) findingConstructor {
 	if serious {
 		return check.Fail
 	}

@@ -12,9 +12,9 @@ import (
 )
 
 // judgeMailDomain judges the MX, SPF and DMARC records of the mail domain.
-func (v vantageState) judgeMailDomain() []checks.Finding {
+func (v probingNode) judgeMailDomain() []checks.Finding {
 	domainChecks := []*checks.Check{mxCheck, spfCheck, dmarcCheck}
-	if reason := explainOpaqueVariable(v.topology, platform.ComponentDirectory, "default_domain"); reason != "" {
+	if reason := explainUnevaluatedInventoryVariable(v.topology, platform.ComponentDirectory, "default_domain"); reason != "" {
 		return xslices.Map(domainChecks, func(check *checks.Check) checks.Finding {
 			return check.Unknown(checks.Unobserved(v.Vantage), "mail domain", "%s", reason)
 		})
@@ -36,14 +36,15 @@ func (v vantageState) judgeMailDomain() []checks.Finding {
 	}
 	for i, finding := range findings {
 		if finding.Status == checks.Fail || finding.Status == checks.Warn {
-			findings[i] = finding.WithRemedy(remedyForDomain(finding.Check.Remedy, domain))
+			findings[i] = finding.WithRemedy(substituteDomainInRemedy(finding.Check.Remedy, domain))
 		}
 	}
 	return findings
 }
 
-// remedyForDomain returns a copy of a remedy in which the placeholder example.com is replaced by the given domain.
-func remedyForDomain(remedy checks.Remedy, domain string) checks.Remedy {
+// substituteDomainInRemedy returns a copy of a remedy in which the placeholder example.com is replaced by the given
+// domain.
+func substituteDomainInRemedy(remedy checks.Remedy, domain string) checks.Remedy {
 	adapted := remedy.Repeatable()
 	for i, step := range adapted {
 		adapted[i].Run = strings.ReplaceAll(step.Run, exampleDomain, domain)
@@ -52,9 +53,9 @@ func remedyForDomain(remedy checks.Remedy, domain string) checks.Remedy {
 	return adapted
 }
 
-// agreedAnswer returns the answer on which all resolvers with a conclusive reply agree.
+// unanimousAnswer returns the answer on which all resolvers with a conclusive reply agree.
 // If there is no such answer, or it is incomplete, it instead returns a finding for the given check and target.
-func (v vantageState) agreedAnswer(
+func (v probingNode) unanimousAnswer(
 	check *checks.Check, target, recordType, name string,
 ) (dnsAnswer, checks.Provenance, *checks.Finding) {
 	replies, basis := v.repliesTo(recordType, name)
@@ -82,8 +83,8 @@ func (v vantageState) agreedAnswer(
 }
 
 // judgeMX judges the MX records of domain. With several exchangers, it reports the one with the worst status.
-func (v vantageState) judgeMX(domain string) checks.Finding {
-	answer, basis, noAnswer := v.agreedAnswer(mxCheck, domain, "MX", domain)
+func (v probingNode) judgeMX(domain string) checks.Finding {
+	answer, basis, noAnswer := v.unanimousAnswer(mxCheck, domain, "MX", domain)
 	switch {
 	case noAnswer != nil:
 		return *noAnswer
@@ -96,8 +97,8 @@ func (v vantageState) judgeMX(domain string) checks.Finding {
 
 	var worst checks.Finding
 	var messages []checks.Text
-	for _, value := range answer.followedValues() {
-		finding := v.judgeExchanger(domain, exchangerName(value), len(answer.Values) == 1)
+	for _, value := range answer.valuesForFollowUps() {
+		finding := v.judgeExchanger(domain, hostnameOfMXValue(value), len(answer.Values) == 1)
 		messages = append(messages, finding.Message)
 		if slices.Index(checks.Statuses, finding.Status) > slices.Index(checks.Statuses, worst.Status) {
 			worst = finding
@@ -114,8 +115,8 @@ func (v vantageState) judgeMX(domain string) checks.Finding {
 
 // judgeExchanger judges one target of the domain's MX records. A private address passes, because carbonio-bootstrap
 // expects the exchanger to be a platform node, and the public DNS may return a different address.
-func (v vantageState) judgeExchanger(domain, name string, isOnlyRecord bool) checks.Finding {
-	answer, basis, noAnswer := v.agreedAnswer(mxCheck, domain, "A", name)
+func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) checks.Finding {
+	answer, basis, noAnswer := v.unanimousAnswer(mxCheck, domain, "A", name)
 	switch {
 	case name == "." && !isOnlyRecord:
 		return mxCheck.Fail(basis, domain, "%s has the null MX (RFC 7505) beside others: senders may take either", domain)
@@ -145,32 +146,32 @@ func (v vantageState) judgeExchanger(domain, name string, isOnlyRecord bool) che
 }
 
 // exchangerNames returns the sorted host names in the mail domain's MX records, from all resolvers.
-func (v vantageState) exchangerNames() []string {
+func (v probingNode) exchangerNames() []string {
 	domain, _ := mailDomain(v.topology)
 	replies, _ := v.repliesTo("MX", domain)
 
 	var names []string
 	for _, reply := range replies {
-		names = append(names, xslices.Map(reply.followedValues(), exchangerName)...)
+		names = append(names, xslices.Map(reply.valuesForFollowUps(), hostnameOfMXValue)...)
 	}
 	return xslices.SortedUnique(names)
 }
 
-// judgePublicName judges whether the webmail's public name resolves to public addresses.
-func (v vantageState) judgePublicName() checks.Finding {
-	if reason := explainOpaqueVariable(v.topology, platform.ComponentProxy, "webmailHostname"); reason != "" {
-		return publicNameCheck.Unknown(checks.Unobserved(v.Vantage), "webmailHostname", "%s", reason)
+// judgeWebmailName judges whether the webmail's public name resolves to public addresses.
+func (v probingNode) judgeWebmailName() checks.Finding {
+	if reason := explainUnevaluatedInventoryVariable(v.topology, platform.ComponentProxy, "webmailHostname"); reason != "" {
+		return webmailNameCheck.Unknown(checks.Unobserved(v.Vantage), "webmailHostname", "%s", reason)
 	}
 	name, problem := v.topology.WebmailHostname()
 	if problem != "" {
-		return publicNameCheck.Skip(checks.Unobserved(v.Vantage), "webmailHostname", "%s", problem)
+		return webmailNameCheck.Skip(checks.Unobserved(v.Vantage), "webmailHostname", "%s", problem)
 	}
 
 	const want = "a public address"
 	advice := fmt.Sprintf("on the DNS server, an A record of %s with the public address of the proxy", name)
 	addRecord := checks.Advise(advice).Then(checks.Run("dig +short " + name).Repeatable())
 
-	answer, basis, noAnswer := v.agreedAnswer(publicNameCheck, name, "A", name)
+	answer, basis, noAnswer := v.unanimousAnswer(webmailNameCheck, name, "A", name)
 	switch {
 	case noAnswer != nil && noAnswer.Status == checks.Warn:
 		return noAnswer.WithRemedy(addRecord)
@@ -179,7 +180,7 @@ func (v vantageState) judgePublicName() checks.Finding {
 		return *noAnswer
 
 	case answer.addressProblem() != "":
-		return publicNameCheck.Fail(basis, name, "%s %s", name, answer.addressProblem()).
+		return webmailNameCheck.Fail(basis, name, "%s %s", name, answer.addressProblem()).
 			Got("%s", answer.describe()).
 			Want("%s", want).
 			WithRemedy(addRecord)
@@ -187,37 +188,37 @@ func (v vantageState) judgePublicName() checks.Finding {
 	case !xslices.All(answer.Values, isPublicAddress):
 		queryPublicDNS := checks.Run("dig +short " + name +
 			" @1.1.1.1   # if this returns a public address, all is well: internal DNS serves its own addresses")
-		return publicNameCheck.Warn(basis, name, "from this node, %s resolves to an address that is not public", name).
+		return webmailNameCheck.Warn(basis, name, "from this node, %s resolves to an address that is not public", name).
 			Got("%s", answer.describe()).
 			Want("%s", want).
 			WithRemedy(queryPublicDNS.Repeatable())
 	}
-	return publicNameCheck.Pass(basis, name, "%s resolves to %s", name, answer.describe())
+	return webmailNameCheck.Pass(basis, name, "%s resolves to %s", name, answer.describe())
 }
 
-// A policyRecordKind describes SPF or DMARC: a TXT record of which the mail domain must have exactly one.
-type policyRecordKind struct {
+// A mailPolicyRecordKind describes SPF or DMARC: a TXT record of which the mail domain must have exactly one.
+type mailPolicyRecordKind struct {
 	check *checks.Check
 	label string
 	// versionPattern matches the version tag with which a record of this kind begins.
 	versionPattern *regexp.Regexp
 	// evaluate validates a domain's record. It returns the record's problem, or else a name that the record refers to
 	// and that could not be looked up. Both results are empty if the record is valid.
-	evaluate func(v vantageState, domain, record string) (problem checks.Text, unresolved string)
+	evaluate func(v probingNode, domain, record string) (problem checks.Text, unresolved string)
 }
 
 var (
-	spfRecordKind = policyRecordKind{
+	spfRecordKind = mailPolicyRecordKind{
 		check:          spfCheck,
 		label:          "SPF",
 		versionPattern: spfVersionPattern,
-		evaluate:       vantageState.evaluateSPF,
+		evaluate:       probingNode.evaluateSPF,
 	}
-	dmarcRecordKind = policyRecordKind{
+	dmarcRecordKind = mailPolicyRecordKind{
 		check:          dmarcCheck,
 		label:          "DMARC",
 		versionPattern: dmarcVersionPattern,
-		evaluate: func(_ vantageState, _, record string) (checks.Text, string) {
+		evaluate: func(_ probingNode, _, record string) (checks.Text, string) {
 			return checks.Textf("%s", findDMARCProblem(record)), ""
 		},
 	}
@@ -225,10 +226,10 @@ var (
 
 // judgePolicyRecord judges the SPF or DMARC record at the first of the given DNS names that has such a record.
 // There are several names for DMARC, because its policy may be inherited from a parent domain.
-func (v vantageState) judgePolicyRecord(kind policyRecordKind, domain, want string, names ...string) checks.Finding {
+func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want string, names ...string) checks.Finding {
 	check := kind.check
 	for _, name := range names {
-		answer, basis, noAnswer := v.agreedAnswer(check, domain, "TXT", name)
+		answer, basis, noAnswer := v.unanimousAnswer(check, domain, "TXT", name)
 		if noAnswer != nil {
 			return *noAnswer
 		}

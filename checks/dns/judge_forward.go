@@ -12,24 +12,26 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeForward judges the A record of a node from the replies of all resolvers.
-func (v vantageState) judgeForward(node platform.Node, replies []resolverReply, basis checks.Provenance) checks.Finding {
+// judgeForwardLookup judges the A record of a node from the replies of all resolvers.
+func (v probingNode) judgeForwardLookup(
+	node platform.Node, replies []resolverReply, basis checks.Provenance,
+) checks.Finding {
 	switch {
 	case isAddress(node.Name):
-		return forwardCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
+		return forwardLookupCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
 	// A node name without a domain is left to the check system.hostname.
 	case !strings.Contains(node.Name, "."):
-		return forwardCheck.Skip(basis, node.Name, "%s has no domain, so it cannot be in DNS", node.Name)
+		return forwardLookupCheck.Skip(basis, node.Name, "%s has no domain, so it cannot be in DNS", node.Name)
 	case len(replies) == 0:
-		return v.unansweredFinding(forwardCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
+		return v.unansweredFinding(forwardLookupCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
 	}
 
 	configured := v.configuredAddress(node)
-	actual := v.actualAddresses(node)
+	actual := v.interfaceAddressesOf(node)
 	var wrong []resolverReply
 	serversByProblem := map[string][]string{}
 	for _, reply := range replies {
-		if problem := reply.forwardProblem(configured, actual); problem != "" {
+		if problem := reply.aRecordProblem(configured, actual); problem != "" {
 			wrong = append(wrong, reply)
 			serversByProblem[problem] = append(serversByProblem[problem], reply.server)
 		}
@@ -41,10 +43,10 @@ func (v vantageState) judgeForward(node platform.Node, replies []resolverReply, 
 	case len(wrong) > 0:
 		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
 	case configured == "" && differing > 0:
-		finding = forwardCheck.Fail(basis, node.Name, "the resolvers return different addresses for %s", node.Name).
+		finding = forwardLookupCheck.Fail(basis, node.Name, "the resolvers return different addresses for %s", node.Name).
 			WithRemedy(aRecordRemedy(node, configured, replies[differing]), node.Name, replies[differing].server)
 	default:
-		return forwardCheck.Pass(basis, node.Name, "%s resolves to %s", node.Name, replies[0].describe())
+		return forwardLookupCheck.Pass(basis, node.Name, "%s resolves to %s", node.Name, replies[0].describe())
 	}
 
 	want := cmp.Or(configured, strings.Join(actual, " or "), "the same address")
@@ -53,23 +55,23 @@ func (v vantageState) judgeForward(node platform.Node, replies []resolverReply, 
 
 // judgeWrongReplies returns the finding for a node that some resolvers resolve wrongly or not at all.
 // The finding is only a warning if the record is merely missing and the name resolves anyway.
-func (v vantageState) judgeWrongReplies(
+func (v probingNode) judgeWrongReplies(
 	node platform.Node, basis checks.Provenance,
 	wrong []resolverReply, serversByProblem map[string][]string, replyCount int,
 ) checks.Finding {
 	first := wrong[0]
 	onlyMissing := xslices.All(wrong, resolverReply.hasNoRecord)
-	problems := v.describeProblems(node, serversByProblem, replyCount, first.hasNoRecord())
+	problems := v.describeARecordProblems(node, serversByProblem, replyCount, first.hasNoRecord())
 
 	var finding checks.Finding
 	switch {
-	case onlyMissing && v.resolvesLocally("A", node.Name):
-		finding = forwardCheck.Warn(basis, node.Name,
+	case onlyMissing && v.resolvesFromHostsFile("A", node.Name):
+		finding = forwardLookupCheck.Warn(basis, node.Name,
 			"%s is not in DNS: it resolves only because a server on this machine reads /etc/hosts", node.Name)
-	case onlyMissing && len(wrong) < replyCount && slices.ContainsFunc(v.conf.Servers, isResolvedStub):
-		finding = forwardCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved asks as well", node.Name, problems)
+	case onlyMissing && len(wrong) < replyCount && slices.ContainsFunc(v.conf.Servers, isSystemdResolvedStub):
+		finding = forwardLookupCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved asks as well", node.Name, problems)
 	default:
-		finding = forwardCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
+		finding = forwardLookupCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
 	}
 	finding = finding.WithRemedy(aRecordRemedy(node, v.configuredAddress(node), first), node.Name, first.server)
 
@@ -88,7 +90,7 @@ func (v vantageState) judgeWrongReplies(
 // configuredAddress returns the address that an administrator wrote down for the node, or "" if there is none.
 // An address that came from DNS cannot confirm DNS.
 // An address from /etc/hosts is ignored if it is on none of the node's interfaces.
-func (v vantageState) configuredAddress(node platform.Node) string {
+func (v probingNode) configuredAddress(node platform.Node) string {
 	if !node.Address.IsValid() {
 		return ""
 	}
@@ -98,9 +100,9 @@ func (v vantageState) configuredAddress(node platform.Node) string {
 	return ""
 }
 
-// actualAddresses returns the addresses of the node's interfaces, or nil if the node was not probed.
+// interfaceAddressesOf returns the addresses of the node's interfaces, or nil if the node was not probed.
 // It also returns nil if the node's address came from DNS, because that may be a NAT address that no interface has.
-func (v vantageState) actualAddresses(node platform.Node) []string {
+func (v probingNode) interfaceAddressesOf(node platform.Node) []string {
 	if node.AddressFrom == "DNS" {
 		return nil
 	}
@@ -109,15 +111,15 @@ func (v vantageState) actualAddresses(node platform.Node) []string {
 
 // interfacesContradictAddress reports whether the node's interfaces are known and none of them has the address that the
 // topology lists for the node.
-func (v vantageState) interfacesContradictAddress(node platform.Node) bool {
-	actual := v.actualAddresses(node)
+func (v probingNode) interfacesContradictAddress(node platform.Node) bool {
+	actual := v.interfaceAddressesOf(node)
 	return len(actual) > 0 && !slices.Contains(actual, node.Address.String())
 }
 
-// forwardProblem returns the problem with a resolver's reply for a node's A record, or "" if there is none.
+// aRecordProblem returns the problem with a resolver's reply for a node's A record, or "" if there is none.
 // The reply may hold the configured address or any actual address of the node's interfaces, because the configured
 // address may be on a management network.
-func (r resolverReply) forwardProblem(configured string, actual []string) string {
+func (r resolverReply) aRecordProblem(configured string, actual []string) string {
 	switch {
 	case r.timedOut():
 		return "does not resolve: the query times out, although others are answered"
@@ -140,9 +142,9 @@ func (r resolverReply) forwardProblem(configured string, actual []string) string
 	return "resolves to other addresses besides its own"
 }
 
-// describeProblems returns the problems of a node's A record as one text.
+// describeARecordProblems returns the problems of a node's A record as one text.
 // It names the affected servers unless all resolvers that replied have the problem.
-func (v vantageState) describeProblems(
+func (v probingNode) describeARecordProblems(
 	node platform.Node, serversByProblem map[string][]string, replyCount int, recordIsMissing bool,
 ) string {
 	_, inHostsFile := v.hostsFileAddresses(node)
@@ -160,7 +162,7 @@ func (v vantageState) describeProblems(
 
 // hostsFileAddresses returns the node's IPv4 addresses in the probing node's /etc/hosts, and whether it is listed at
 // all.
-func (v vantageState) hostsFileAddresses(node platform.Node) ([]string, bool) {
+func (v probingNode) hostsFileAddresses(node platform.Node) ([]string, bool) {
 	data, _ := v.hostsFile.Data()
 	addresses, listed := data[strings.ToLower(node.Name)]
 	return addresses, listed
@@ -192,7 +194,7 @@ func aRecordRemedy(node platform.Node, address string, reply resolverReply) chec
 }
 
 // judgeHostsAgreement judges whether /etc/hosts and DNS give a node the same addresses.
-func (v vantageState) judgeHostsAgreement(node platform.Node) checks.Finding {
+func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	replies, basis := v.repliesTo("A", node.Name)
 	withAddress := xslices.Filter(replies, func(r resolverReply) bool { return len(r.Values) > 0 })
 	_, hostsFileRead := v.hostsFile.Data()
@@ -200,36 +202,36 @@ func (v vantageState) judgeHostsAgreement(node platform.Node) checks.Finding {
 
 	switch {
 	case isAddress(node.Name):
-		return hostsAgreeCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
+		return hostsFileAgreementCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
 	case !hostsFileRead:
 		reason := cmp.Or(v.hostsFile.ProbeError().String(), "it was not looked at")
-		return hostsAgreeCheck.Unknown(basis, node.Name, "could not read /etc/hosts: %s", reason)
+		return hostsFileAgreementCheck.Unknown(basis, node.Name, "could not read /etc/hosts: %s", reason)
 	case len(listed) == 0:
-		return hostsAgreeCheck.Skip(basis, node.Name, "%s has no IPv4 address in /etc/hosts", node.Name)
+		return hostsFileAgreementCheck.Skip(basis, node.Name, "%s has no IPv4 address in /etc/hosts", node.Name)
 	case len(replies) == 0:
-		return v.unansweredFinding(hostsAgreeCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
+		return v.unansweredFinding(hostsFileAgreementCheck, node.Name, dnsQuestion{"A", node.Name}, node.Name)
 	case len(withAddress) == 0:
-		return hostsAgreeCheck.Skip(basis, node.Name, "no DNS server returns an address for %s", node.Name)
+		return hostsFileAgreementCheck.Skip(basis, node.Name, "no DNS server returns an address for %s", node.Name)
 	}
 
 	// One resolver's reply is enough evidence, even if other resolvers did not reply.
 	basis = checks.Combine(basis.AcceptPartial(), v.hostsFile.Proof())
 	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
 	if differing < 0 {
-		return hostsAgreeCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
+		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
 	}
 
 	server := withAddress[differing].server
-	return hostsAgreeCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
+	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 		Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 		Want("the same address in both").
 		WithRemedy(compareWithHostsRemedy(node, server), node.Name, server).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
 }
 
-// judgeForwardAcrossVantages returns a failure for each node whose name resolves to different addresses depending on
+// judgeForwardLookupConsistency returns a failure for each node whose name resolves to different addresses depending on
 // which node looks it up, although the check dns.forward passes everywhere.
-func judgeForwardAcrossVantages(topology platform.Topology, vantages []vantageState) []checks.Finding {
+func judgeForwardLookupConsistency(topology platform.Topology, vantages []probingNode) []checks.Finding {
 	var findings []checks.Finding
 	for _, node := range topology.Nodes {
 		// Skip a node that has a configured address, because every DNS answer has already been compared with that
@@ -243,7 +245,7 @@ func judgeForwardAcrossVantages(topology platform.Topology, vantages []vantageSt
 		distinctAnswers := map[string]bool{}
 		for _, v := range vantages {
 			replies, basis := v.repliesTo("A", node.Name)
-			if len(replies) > 0 && v.judgeForward(node, replies, basis).Status == checks.Pass {
+			if len(replies) > 0 && v.judgeForwardLookup(node, replies, basis).Status == checks.Pass {
 				distinctAnswers[strings.Join(replies[0].Values, ", ")] = true
 				evidence = append(evidence, v.Vantage+": "+replies[0].describe())
 				bases = append(bases, basis)
@@ -254,7 +256,7 @@ func judgeForwardAcrossVantages(topology platform.Topology, vantages []vantageSt
 		}
 
 		command := fmt.Sprintf("dig A %s; cat /etc/resolv.conf   # the resolvers need the same A record", node.Name)
-		findings = append(findings, forwardCheck.Fail(checks.Combine(bases...), node.Name,
+		findings = append(findings, forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
 			Got("%s", strings.Join(evidence, "\n")).
 			Want("the same address everywhere").

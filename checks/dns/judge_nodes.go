@@ -16,14 +16,14 @@ type nodeRecordsJudge struct {
 	tally *checks.Tally
 	// expected holds the DNS name and address that each node should have, in the order of the topology's nodes.
 	expected []expectedRecord
-	gaps     []*zoneGap
+	gaps     []*missingZoneRecords
 }
 
 // An expectedRecord is the lower-case name and the address that a node should have in DNS.
 // The address is empty if it is not known or would be wrong in a record.
 type expectedRecord struct{ name, address string }
 
-func newNodeRecordsJudge(tally *checks.Tally, vantages []vantageState) *nodeRecordsJudge {
+func newNodeRecordsJudge(tally *checks.Tally, vantages []probingNode) *nodeRecordsJudge {
 	j := &nodeRecordsJudge{tally: tally}
 	if len(vantages) == 0 {
 		return j
@@ -39,10 +39,11 @@ func newNodeRecordsJudge(tally *checks.Tally, vantages []vantageState) *nodeReco
 	return j
 }
 
-// judgeVantage adds one probing node's findings about A records, PTR records and their agreement with /etc/hosts to the
-// report. On a large platform, records that are exactly as expected are only counted, which is much faster.
-func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
-	platformNames := v.platformNames()
+// judgeFromProbingNode adds one probing node's findings about A records, PTR records and their agreement with
+// /etc/hosts to the report. On a large platform, records that are exactly as expected are only counted, which is much
+// faster.
+func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
+	platformNames := v.allowedPTRNames()
 	dnsBasis := checks.Combine(v.Members...)
 	dnsAndHostsBasis := checks.Combine(dnsBasis, v.hostsFile.Proof())
 	hostsFile, _ := v.hostsFile.Data()
@@ -54,19 +55,19 @@ func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
 		want := j.expected[i]
 
 		forwardIsExact := v.allResolversReturn(dnsQuestion{"A", want.name}, want.address)
-		if !forwardIsExact || !j.tally.CountPasses(forwardCheck, dnsBasis, 1) {
+		if !forwardIsExact || !j.tally.CountPasses(forwardLookupCheck, dnsBasis, 1) {
 			replies, basis := v.repliesTo("A", node.Name)
 			missingA.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
-			findings = append(findings, v.judgeForward(node, replies, basis))
+			findings = append(findings, v.judgeForwardLookup(node, replies, basis))
 		}
 
 		bothAreExact := forwardIsExact && slices.Equal(hostsFile[want.name], []string{want.address})
-		if !bothAreExact || !j.tally.CountPasses(hostsAgreeCheck, dnsAndHostsBasis, 1) {
+		if !bothAreExact || !j.tally.CountPasses(hostsFileAgreementCheck, dnsAndHostsBasis, 1) {
 			findings = append(findings, v.judgeHostsAgreement(node))
 		}
 
 		reverseIsExact := v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
-		if !reverseIsExact || !j.tally.CountPasses(reverseCheck, dnsBasis, 1) {
+		if !reverseIsExact || !j.tally.CountPasses(reverseLookupCheck, dnsBasis, 1) {
 			finding := v.judgeNodePTR(node, platformNames)
 			if finding.Status != checks.Skip && !isPublicIP(node.Address) {
 				replies, _ := v.repliesTo("PTR", want.address)
@@ -79,7 +80,7 @@ func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
 	for _, byReason := range []missingRecordsByReason{missingA, missingPTR} {
 		// The map order does not matter, because at most one reason can apply to a majority of the nodes.
 		for reason, missing := range byReason {
-			j.groupIfMajority(v, findings, reason, missing)
+			j.groupIfMostNodesLackRecord(v, findings, reason, missing)
 		}
 	}
 	j.tally.Add(findings...)
@@ -87,7 +88,7 @@ func (j *nodeRecordsJudge) judgeVantage(v vantageState) {
 
 // allResolversReturn reports whether every resolver answers the question with exactly the given value, and at least one
 // of them does so from DNS and not from /etc/hosts.
-func (v vantageState) allResolversReturn(question dnsQuestion, value string) bool {
+func (v probingNode) allResolversReturn(question dnsQuestion, value string) bool {
 	fromDNS := false
 	for i := range v.Members {
 		resolver := &v.Members[i]
@@ -95,7 +96,7 @@ func (v vantageState) allResolversReturn(question dnsQuestion, value string) boo
 		if value == "" || answer.Rcode != "NOERROR" || len(answer.Values) != 1 || answer.Values[0] != value {
 			return false
 		}
-		fromDNS = fromDNS || !resolver.answeredLocally(answer)
+		fromDNS = fromDNS || !resolver.answeredWithoutDNS(answer)
 	}
 	return fromDNS
 }
@@ -120,9 +121,9 @@ func (m missingRecordsByReason) addIfMissing(replies []resolverReply, record mis
 	}
 }
 
-// A zoneGap describes a set of resolvers that lack the A records, or the PTR records, of most nodes.
+// A missingZoneRecords value describes a set of resolvers that lack the A records, or the PTR records, of most nodes.
 // Either the zone was never filled, or these resolvers do not know it or cannot reach its server.
-type zoneGap struct {
+type missingZoneRecords struct {
 	check   *checks.Check
 	servers string
 	// failureReason is how the lookups fail, such as "REFUSED". It is empty if the records just do not exist.
@@ -134,25 +135,25 @@ type zoneGap struct {
 	hasFailure bool
 }
 
-// target returns the target name of the finding that summarizes the missing records.
-func (g *zoneGap) target() string {
+// findingTarget returns the target name of the finding that summarizes the missing records.
+func (g *missingZoneRecords) findingTarget() string {
 	if g.failureReason != "" {
 		return "nodes at " + g.servers + " (" + g.failureReason + ")"
 	}
 	return "nodes at " + g.servers
 }
 
-// groupIfMajority puts the findings about missing records under one summary finding (a zoneGap), if most nodes lack the
-// record. It modifies findings in place. Probing nodes that use the same resolvers share one summary.
-func (j *nodeRecordsJudge) groupIfMajority(
-	v vantageState, findings []checks.Finding, reason string, missing []missingRecord,
+// groupIfMostNodesLackRecord puts the findings about missing records under one summary finding, if most
+// nodes lack the record. It modifies findings in place. Probing nodes that use the same resolvers share one summary.
+func (j *nodeRecordsJudge) groupIfMostNodesLackRecord(
+	v probingNode, findings []checks.Finding, reason string, missing []missingRecord,
 ) {
 	if len(missing) < 2 || 2*len(missing) <= len(j.expected) {
 		return
 	}
 
 	resolvers := v.effectiveResolvers()
-	gap := j.findOrAddGap(&zoneGap{
+	gap := j.findOrAddZoneGap(&missingZoneRecords{
 		check:         findings[missing[0].findingIndex].Check,
 		servers:       strings.Join(cluster.NodeNames(resolvers), ", "),
 		failureReason: reason,
@@ -163,18 +164,18 @@ func (j *nodeRecordsJudge) groupIfMajority(
 
 	for _, record := range missing {
 		finding := &findings[record.findingIndex]
-		finding.Whole = gap.check.Ref(gap.target())
+		finding.Whole = gap.check.Ref(gap.findingTarget())
 		finding.Needs = nil
 		gap.nodeIndexes[record.nodeIndex] = true
 		gap.hasFailure = gap.hasFailure || finding.Status == checks.Fail
 	}
 }
 
-// findOrAddGap returns the previously recorded gap that has the same check and target as the given gap.
+// findOrAddZoneGap returns the previously recorded gap that has the same check and target as the given gap.
 // If there is none, it records and returns the given gap.
-func (j *nodeRecordsJudge) findOrAddGap(gap *zoneGap) *zoneGap {
+func (j *nodeRecordsJudge) findOrAddZoneGap(gap *missingZoneRecords) *missingZoneRecords {
 	for _, known := range j.gaps {
-		if known.check == gap.check && known.target() == gap.target() {
+		if known.check == gap.check && known.findingTarget() == gap.findingTarget() {
 			return known
 		}
 	}
@@ -187,20 +188,20 @@ func (j *nodeRecordsJudge) findOrAddGap(gap *zoneGap) *zoneGap {
 func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 	for _, gap := range j.gaps {
 		recordType := "PTR"
-		if gap.check == forwardCheck {
+		if gap.check == forwardLookupCheck {
 			recordType = "A"
 		}
 
 		var finding checks.Finding
 		var advice []string
-		report := failOrWarn(gap.check, gap.hasFailure)
+		report := chooseFailOrWarn(gap.check, gap.hasFailure)
 		if gap.failureReason == "" {
-			finding = report(gap.basis, gap.target(),
+			finding = report(gap.basis, gap.findingTarget(),
 				"%d of the %d nodes have no %s record in DNS", len(gap.nodeIndexes), len(j.expected), recordType).
 				Got("no record at %s", gap.servers)
 			advice = []string{"on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
 		} else {
-			finding = report(gap.basis, gap.target(),
+			finding = report(gap.basis, gap.findingTarget(),
 				"the %s records of %d of the %d nodes cannot be looked up: %s",
 				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
 				Got("%s at %s", gap.failureReason, gap.servers)

@@ -87,17 +87,17 @@ func TestCountingPassesHidesNoProblem(t *testing.T) {
 func nodeRecordProblems(c checkstest.Case, earlierPasses int) string {
 	c.Scope.EveryPass = false
 	tally := c.Scope.NewTally()
-	for _, check := range []*checks.Check{forwardCheck, hostsAgreeCheck, reverseCheck} {
+	for _, check := range []*checks.Check{forwardLookupCheck, hostsFileAgreementCheck, reverseLookupCheck} {
 		pass := check.Pass(checks.Inferred("earlier"), "earlier", "passes")
 		for range earlierPasses {
 			tally.Add(pass)
 		}
 	}
 
-	vantages := collectVantages(c.Scope, checks.NewObservations(c.Seen))
+	vantages := collectProbingNodes(c.Scope, checks.NewObservations(c.Seen))
 	judge := newNodeRecordsJudge(tally, vantages)
 	for _, vantage := range vantages {
-		judge.judgeVantage(vantage)
+		judge.judgeFromProbingNode(vantage)
 	}
 	return checkstest.RenderFindings(xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }))
 }
@@ -108,13 +108,13 @@ func TestResolverLatencyThresholds(t *testing.T) {
 }
 
 func TestTypicalLatencies(t *testing.T) {
-	vantage := func(name, server string, latency time.Duration, upstream ...string) vantageState {
+	vantage := func(name, server string, latency time.Duration, upstream ...string) probingNode {
 		resolver := resolverState{resolverData: resolverData{MedianLatency: latency}, answerIndex: &answerIndex{}}
 		resolver.Target.Name = server
 		if latency > 0 {
 			resolver.conclusiveCount = 1
 		}
-		return vantageState{
+		return probingNode{
 			View: cluster.View[resolverState]{Vantage: name, Members: []resolverState{resolver}},
 			conf: resolvConf{Upstream: upstream},
 		}
@@ -124,7 +124,7 @@ func TestTypicalLatencies(t *testing.T) {
 		"10.0.0.53":               1,
 		"127.0.0.53 to 10.0.0.53": 2,
 		"127.0.0.53 on c":         3,
-	}, typicalLatencies([]vantageState{
+	}, typicalLatencies([]probingNode{
 		vantage("a", "10.0.0.53", 1, "10.0.0.53"),
 		vantage("b", "127.0.0.53", 2, "10.0.0.53"),
 		vantage("c", "127.0.0.53", 3),
@@ -141,7 +141,7 @@ func TestAllResolversReturn(t *testing.T) {
 		return state
 	}
 	allReturnTheAddress := func(resolvers ...resolverState) bool {
-		return vantageState{View: cluster.View[resolverState]{Members: resolvers}}.allResolversReturn(question, "10.0.0.1")
+		return probingNode{View: cluster.View[resolverState]{Members: resolvers}}.allResolversReturn(question, "10.0.0.1")
 	}
 
 	fromDNS := resolver("10.0.0.53", "NOERROR", false)

@@ -21,7 +21,7 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 		return resolversCheck.UnknownFromProbe(result, resolvConfPath)
 
 	case conf.Flaw != text.EncodingProblem{}:
-		report := failOrWarn(resolversCheck, conf.flawHidesAllServers())
+		report := chooseFailOrWarn(resolversCheck, conf.encodingHidesAllServers())
 		return report(result, resolvConfPath, "%s", conf.Flaw.DescribeMisreading(resolvConfPath, "the system")).
 			Got("it asks %s", strings.Join(conf.Servers, ", ")).
 			WithRemedy(checks.RunHere(conf.Flaw.FixCommand(resolvConfPath)))
@@ -39,7 +39,7 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 		remedy := checks.RunHere("resolvectl status   # then add the DNS servers of the network, with netplan or nmcli")
 		return resolversCheck.Fail(result, resolvConfPath,
 			"systemd-resolved has no DNS server to ask: it only knows what is in /etc/hosts").
-			Got("%s: %s", upstreamResolvConfPath, noUpstreamComment).
+			Got("%s: %s", upstreamResolvConfPath, resolvedNoServersComment).
 			Want("nameserver ADDRESS").
 			WithRemedy(remedy.Repeatable())
 
@@ -49,7 +49,7 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 			Want("nameserver ADDRESS")
 
 	case len(conf.TrailingServers) > 0:
-		return warnOfTrailingServers(result, conf.TrailingServers)
+		return warnOfExtraAddressesOnLine(result, conf.TrailingServers)
 
 	case len(conf.SurplusServers) > 0:
 		return warnOfSurplusServers(result, conf)
@@ -60,8 +60,8 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 	return resolversCheck.Pass(result, resolvConfPath, "the system asks %s", strings.Join(conf.Servers, ", "))
 }
 
-// warnOfTrailingServers returns the warning for servers that follow another address on a nameserver line.
-func warnOfTrailingServers(basis checks.Basis, servers []string) checks.Finding {
+// warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
+func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Finding {
 	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' `
 	remedy := checks.RunHere(splitLines + resolvConfPath + "   # or with netplan or nmcli, where the file is generated")
 
@@ -88,7 +88,7 @@ func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
 
 // judgeResolver judges whether one resolver responds, and does so within maxLatency.
 // typicalLatency is the resolver's median latency across all nodes that use it.
-func (v vantageState) judgeResolver(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
+func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
 	server := resolver.Target.Name
 	switch {
 	case resolver.responds == cluster.No:
@@ -105,23 +105,23 @@ func (v vantageState) judgeResolver(resolver resolverState, maxLatency, typicalL
 }
 
 // failUnresponsiveResolver returns the failure for a resolver that could not answer any query that needs DNS.
-func (v vantageState) failUnresponsiveResolver(resolver resolverState) checks.Finding {
+func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Finding {
 	server := resolver.Target.Name
 	remedy := checks.RunHere(fmt.Sprintf(
 		"dig %s @%s   # if this fails too, repair %[2]s or replace it with a resolver that answers (netplan or nmcli)",
-		resolver.sampleName(), server))
+		resolver.exampleQueriedName(), server))
 	finding := resolversCheck.Fail(resolver, server, "%s %s", server, resolver.describeFailure()).
-		Got("%s", checks.JoinTexts(resolver.failureCounts(), ", ")).
+		Got("%s", checks.JoinTexts(resolver.describeFailureCounts(), ", ")).
 		Want("an answer").
-		WithRemedy(remedy.Repeatable(), resolver.sampleName(), server)
+		WithRemedy(remedy.Repeatable(), resolver.exampleQueriedName(), server)
 
 	// The stub of systemd-resolved only forwards queries, so its upstream servers are the likely cause.
-	if isResolvedStub(server) {
+	if isSystemdResolvedStub(server) {
 		remedy := checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond")
 		finding = cluster.CausedByMembers(finding.WithRemedy(remedy.Repeatable()), resolversCheck, v.upstreamResolvers())
 		finding = v.withNoUpstreamCause(finding)
 	}
-	if v.conf.flawHidesAllServers() {
+	if v.conf.encodingHidesAllServers() {
 		finding = finding.CausedBy(resolversCheck.Ref(resolvConfPath))
 	}
 	return finding
@@ -132,7 +132,7 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 	server := resolver.Target.Name
 	latency := resolver.MedianLatency
 	evidence := checks.Textf("%s (median of %d)", latency, resolver.conclusiveCount)
-	if failures := resolver.failureCounts(); len(failures) > 0 {
+	if failures := resolver.describeFailureCounts(); len(failures) > 0 {
 		evidence = checks.Textf("%s; %s", evidence, checks.JoinTexts(failures, ", "))
 	}
 
@@ -150,19 +150,19 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 
 	remedy := checks.RunHere(fmt.Sprintf(
 		"ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli",
-		server, resolver.sampleName()))
+		server, resolver.exampleQueriedName()))
 	return resolversCheck.Warn(resolver, server, "%s responds slowly", server).
 		Got("%s", evidence).
 		Want("at most %s", maxLatency).
 		WithRemedy(remedy.Repeatable())
 }
 
-// resolverKey returns a key that is equal on all nodes that use the same resolver. A loopback address is a different
-// server on each node, unless it is systemd-resolved forwarding to the same upstream servers.
-func (v vantageState) resolverKey(resolver resolverState) string {
+// resolverIdentityKey returns a key that is equal on all nodes that use the same resolver. A loopback address is a
+// different server on each node, unless it is systemd-resolved forwarding to the same upstream servers.
+func (v probingNode) resolverIdentityKey(resolver resolverState) string {
 	server := resolver.Target.Name
 	switch {
-	case isResolvedStub(server) && len(v.conf.Upstream) > 0:
+	case isSystemdResolvedStub(server) && len(v.conf.Upstream) > 0:
 		return server + " to " + strings.Join(v.conf.Upstream, " ")
 	case isLoopbackAddress(server):
 		return server + " on " + v.Vantage
@@ -171,13 +171,13 @@ func (v vantageState) resolverKey(resolver resolverState) string {
 }
 
 // typicalLatencies returns the time within which each resolver responds to most of the nodes that use it.
-// The map's keys come from resolverKey.
-func typicalLatencies(vantages []vantageState) map[string]time.Duration {
+// The map's keys come from resolverIdentityKey.
+func typicalLatencies(vantages []probingNode) map[string]time.Duration {
 	measured := map[string][]time.Duration{}
 	for _, vantage := range vantages {
 		for _, resolver := range vantage.Members {
 			if resolver.conclusiveCount > 0 {
-				key := vantage.resolverKey(resolver)
+				key := vantage.resolverIdentityKey(resolver)
 				measured[key] = append(measured[key], resolver.MedianLatency)
 			}
 		}
@@ -193,7 +193,7 @@ func typicalLatencies(vantages []vantageState) map[string]time.Duration {
 
 // judgeAnyResolverResponds judges whether the node can look up names at all. Other checks cite this finding as a cause.
 // If no resolver responds, the findings about the individual resolvers are in turn its causes.
-func (v vantageState) judgeAnyResolverResponds() checks.Finding {
+func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 	resolvers := v.effectiveResolvers()
 	poll := cluster.Poll(resolvers, func(r resolverState) cluster.Tristate { return r.responds })
 	basis := checks.Combine(resolvers...).AcceptPartial()
@@ -208,8 +208,9 @@ func (v vantageState) judgeAnyResolverResponds() checks.Finding {
 	return v.withNoUpstreamCause(resolversCheck.Unknown(basis, v.Vantage, "could not check whether a resolver responds"))
 }
 
-// sampleName returns one of the queried names for use in a message or a dig command. It prefers a name with a domain.
-func (r resolverState) sampleName() string {
+// exampleQueriedName returns one of the queried names for use in a message or a dig command. It prefers a name with a
+// domain.
+func (r resolverState) exampleQueriedName() string {
 	return r.answers[max(slices.IndexFunc(r.answers, dnsAnswer.isQualified), 0)].Name
 }
 
@@ -227,13 +228,13 @@ func (r resolverState) describeFailure() checks.Text {
 	case first.Rcode == "":
 		return checks.Textf("cannot be queried: %s", first.describe())
 	case first.Rcode == "REFUSED":
-		return checks.Textf("refuses every query, including the one for %s", r.sampleName())
+		return checks.Textf("refuses every query, including the one for %s", r.exampleQueriedName())
 	}
 	return checks.Textf("answers every query with %s", first.Rcode)
 }
 
-// failureCounts returns how many queries failed for each reason, in texts such as "3 of 36: timeout".
-func (r resolverState) failureCounts() []checks.Text {
+// describeFailureCounts returns how many queries failed for each reason, in texts such as "3 of 36: timeout".
+func (r resolverState) describeFailureCounts() []checks.Text {
 	counts := map[string]int{}
 	for _, answer := range r.answers {
 		if !answer.isConclusive() && (answer.Rcode != "" || r.probeCompleted()) {

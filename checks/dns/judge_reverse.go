@@ -10,9 +10,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// platformNames returns the names of the mail exchangers, the webmail and all nodes. The PTR record of a public
+// allowedPTRNames returns the names of the mail exchangers, the webmail and all nodes. The PTR record of a public
 // address may hold any of them, because several machines may share that address.
-func (v vantageState) platformNames() []string {
+func (v probingNode) allowedPTRNames() []string {
 	webmail, _ := v.topology.WebmailHostname()
 	names := append(v.exchangerNames(), webmail)
 	for _, node := range v.topology.Nodes {
@@ -23,13 +23,13 @@ func (v vantageState) platformNames() []string {
 
 // judgeExchangerPTRs judges the PTR records of the public addresses of the mail exchangers inside the mail domain.
 // It skips the exchangers of an outside provider, and those that are nodes, which judgeNodePTR covers.
-func (v vantageState) judgeExchangerPTRs() []checks.Finding {
+func (v probingNode) judgeExchangerPTRs() []checks.Finding {
 	var findings []checks.Finding
 	for _, name := range v.exchangerNames() {
 		_, isNode := v.topology.Node(name)
 		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(v.topology.MailDomain()))
 		if addresses := v.publicAddresses(name); !isNode && inMailDomain && len(addresses) > 0 {
-			findings = append(findings, v.judgePTRs(name, addresses, v.platformNames()))
+			findings = append(findings, v.judgePTRs(name, addresses, v.allowedPTRNames()))
 		}
 	}
 	return findings
@@ -37,13 +37,13 @@ func (v vantageState) judgeExchangerPTRs() []checks.Finding {
 
 // publicAddresses returns the sorted public addresses of name, whose PTR records were queried.
 // It returns none for an alias, because the addresses then belong to another name.
-func (v vantageState) publicAddresses(name string) []string {
+func (v probingNode) publicAddresses(name string) []string {
 	replies, _ := v.repliesTo("A", name)
 
 	var addresses []string
 	for _, reply := range replies {
 		if len(reply.Aliases) == 0 {
-			addresses = append(addresses, xslices.Filter(reply.followedValues(), isPublicAddress)...)
+			addresses = append(addresses, xslices.Filter(reply.valuesForFollowUps(), isPublicAddress)...)
 		}
 	}
 	return xslices.SortedUnique(addresses)
@@ -51,13 +51,13 @@ func (v vantageState) publicAddresses(name string) []string {
 
 // judgeNodePTR judges the PTR record of a node's address. It is skipped if the address does not belong to the node,
 // because no PTR record would be right for it.
-func (v vantageState) judgeNodePTR(node platform.Node, platformNames []string) checks.Finding {
+func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) checks.Finding {
 	unobserved := checks.Unobserved(v.Vantage)
 	switch {
 	case !node.Address.IsValid():
-		return reverseCheck.Skip(unobserved, node.Name, "no address of %s is known", node.Name)
+		return reverseLookupCheck.Skip(unobserved, node.Name, "no address of %s is known", node.Name)
 	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
-		return reverseCheck.Skip(unobserved, node.Name,
+		return reverseLookupCheck.Skip(unobserved, node.Name,
 			"%s, the address of %s in /etc/hosts, is not its own", node.Address, node.Name)
 	}
 
@@ -71,9 +71,9 @@ func (v vantageState) judgeNodePTR(node platform.Node, platformNames []string) c
 	case finding.Status == checks.Pass:
 		return finding
 	case node.AddressFrom == hostsPath:
-		return finding.CausedBy(forwardCheck.Ref(node.Name))
+		return finding.CausedBy(forwardLookupCheck.Ref(node.Name))
 	case node.HasGuessedAddress() && v.resolvesToOtherAddress(node):
-		return reverseCheck.Skip(unobserved, node.Name,
+		return reverseLookupCheck.Skip(unobserved, node.Name,
 			"%s, the ansible_host of %s, is not its address in DNS", node.Address, node.Name)
 	}
 	return finding
@@ -81,7 +81,7 @@ func (v vantageState) judgeNodePTR(node platform.Node, platformNames []string) c
 
 // resolvesToOtherAddress reports whether every resolver returns a usable address for the node that differs from the
 // address in the topology.
-func (v vantageState) resolvesToOtherAddress(node platform.Node) bool {
+func (v probingNode) resolvesToOtherAddress(node platform.Node) bool {
 	replies, _ := v.repliesTo("A", node.Name)
 	return len(replies) > 0 && xslices.All(replies, func(reply resolverReply) bool {
 		return reply.addressProblem() == "" && !slices.Contains(reply.Values, node.Address.String())
@@ -89,14 +89,14 @@ func (v vantageState) resolvesToOtherAddress(node platform.Node) bool {
 }
 
 // judgePTRs judges whether each address of name has a PTR record with one of allowedNames on every resolver.
-func (v vantageState) judgePTRs(name string, addresses, allowedNames []string) checks.Finding {
+func (v probingNode) judgePTRs(name string, addresses, allowedNames []string) checks.Finding {
 	isAllowed := func(ptr string) bool { return containsName(allowedNames, ptr) }
 
 	var bases []checks.Provenance
 	for _, address := range addresses {
 		replies, basis := v.repliesTo("PTR", address)
 		if len(replies) == 0 {
-			return v.unansweredFinding(reverseCheck, name, dnsQuestion{"PTR", address}, "the PTR record of "+address)
+			return v.unansweredFinding(reverseLookupCheck, name, dnsQuestion{"PTR", address}, "the PTR record of "+address)
 		}
 		for _, reply := range replies {
 			if !slices.ContainsFunc(reply.Values, isAllowed) {
@@ -107,7 +107,7 @@ func (v vantageState) judgePTRs(name string, addresses, allowedNames []string) c
 		bases = append(bases, basis.AcceptPartial())
 	}
 
-	return reverseCheck.Pass(checks.Combine(bases...), name,
+	return reverseLookupCheck.Pass(checks.Combine(bases...), name,
 		"the PTR record of %s is correct", strings.Join(addresses, ", "))
 }
 
@@ -119,7 +119,7 @@ func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolver
 	if !reply.isConclusive() {
 		remedy := checks.RunHere(
 			dig + "   # then find out which server is authoritative for the reverse zone, and why it does not answer")
-		return reverseCheck.Warn(basis, name,
+		return reverseLookupCheck.Warn(basis, name,
 			"the PTR record of %s (%s) cannot be looked up: %s", address, name, reply.describe()).
 			WithRemedy(remedy.Repeatable(), reply.server)
 	}
@@ -132,9 +132,10 @@ func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolver
 		Then(checks.RunHere(dig).Repeatable())
 
 	if len(reply.Values) > 0 {
-		return reverseCheck.Warn(basis, name, "the PTR record of %s (%s) is a different name", address, name).
+		return reverseLookupCheck.Warn(basis, name, "the PTR record of %s (%s) is a different name", address, name).
 			WithRemedy(remedy, name, reply.server)
 	}
-	return failOrWarn(reverseCheck, isPublicAddress(address))(basis, name, "%s (%s) has no PTR record", address, name).
+	return chooseFailOrWarn(reverseLookupCheck, isPublicAddress(address))(basis, name,
+		"%s (%s) has no PTR record", address, name).
 		WithRemedy(remedy, name, reply.server)
 }

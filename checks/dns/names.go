@@ -36,16 +36,16 @@ var privateTopLevelDomains = []string{
 	"internal", "intranet", "private", "corp", "home", "lan", "arpa",
 }
 
-// localMTADomain returns the mail domain if this node is an installed MTA and the domain can be looked up.
-func localMTADomain(scope checks.Scope) (string, bool) {
+// mailDomainIfMTA returns the mail domain if this node is an installed MTA and the domain can be looked up.
+func mailDomainIfMTA(scope checks.Scope) (string, bool) {
 	self := scope.Self()
 	domain, problem := mailDomain(scope.Topology)
 	return domain, problem == "" && self.Phase == checks.Health && scope.Node(self.Node).Has(platform.ComponentMTA)
 }
 
-// explainOpaqueVariable returns a message if a group variable of the inventory has a value that only Ansible can
-// evaluate. It returns "" if the value is readable or the variable is not set.
-func explainOpaqueVariable(topology platform.Topology, group platform.Component, key string) string {
+// explainUnevaluatedInventoryVariable returns a message if a group variable of the inventory has a value that only
+// Ansible can evaluate. It returns "" if the value is readable or the variable is not set.
+func explainUnevaluatedInventoryVariable(topology platform.Topology, group platform.Component, key string) string {
 	if topology.Inventory == nil {
 		return ""
 	}
@@ -81,8 +81,8 @@ func containsName(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
 }
 
-// exchangerName returns the host name in an MX value such as "10 mail.example.com".
-func exchangerName(mxValue string) string {
+// hostnameOfMXValue returns the host name in an MX value such as "10 mail.example.com".
+func hostnameOfMXValue(mxValue string) string {
 	_, name, _ := strings.Cut(mxValue, " ")
 	return name
 }

@@ -14,9 +14,9 @@ import (
 
 const hostsPath = "/etc/hosts"
 
-// hostsAddresses maps the lower-case name of each node in /etc/hosts to its sorted IPv4 addresses.
+// hostsFileAddressMap maps the lower-case name of each node in /etc/hosts to its sorted IPv4 addresses.
 // IPv6 addresses are left out, because the nodes' AAAA records are not queried either.
-type hostsAddresses map[string][]string
+type hostsFileAddressMap map[string][]string
 
 // hostsFileTargets returns /etc/hosts as the only target, with the names of all nodes as the probe's parameters.
 func hostsFileTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]string], error) {
@@ -24,14 +24,14 @@ func hostsFileTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]stri
 	return []checks.Target[[]string]{{Name: hostsPath, Ask: names}}, nil
 }
 
-func observeHostsFile(_ context.Context, host checks.Host, target checks.Target[[]string]) (hostsAddresses, error) {
+func observeHostsFile(_ context.Context, host checks.Host, target checks.Target[[]string]) (hostsFileAddressMap, error) {
 	content, err := host.ReadFile(hostsPath)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 
 	entries := platform.AddressesByHostName(platform.ParseHosts(content))
-	data := hostsAddresses{}
+	data := hostsFileAddressMap{}
 	for _, name := range target.Ask {
 		name = strings.ToLower(name)
 		if addresses, listed := entries[name]; listed {
@@ -57,7 +57,7 @@ func sortedIPv4Addresses(addresses []netip.Addr) []string {
 }
 
 // namesAndAddresses returns the set of all names and addresses in h.
-func (h hostsAddresses) namesAndAddresses() map[string]bool {
+func (h hostsFileAddressMap) namesAndAddresses() map[string]bool {
 	set := map[string]bool{}
 	for name, addresses := range h {
 		set[name] = true

@@ -12,15 +12,15 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// outgoingParams describes the mail that an MTA sends, as far as that is known before the probe runs.
-type outgoingParams struct {
+// outgoingMailParams describes the mail that an MTA sends, as far as that is known before the probe runs.
+type outgoingMailParams struct {
 	Domain string `json:"domain"`
 	// Addresses is the value of the setting mail_addresses. If it is empty, the MTA's public addresses are used.
 	Addresses []string `json:"addresses,omitempty"`
 }
 
-// outgoingData holds an MTA's HELO name and source addresses, and the DNS records that a receiver checks for them.
-type outgoingData struct {
+// outgoingMailData holds an MTA's HELO name and source addresses, and the DNS records that a receiver checks for them.
+type outgoingMailData struct {
 	// Relay is Postfix's relayhost. If it is set, receivers see the relay's address and not the MTA's.
 	Relay     string   `json:"relay,omitempty"`
 	Helo      string   `json:"helo,omitempty"`
@@ -30,25 +30,27 @@ type outgoingData struct {
 	Answers []dnsAnswer `json:"answers,omitempty"`
 }
 
-func outgoingTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[outgoingParams], error) {
-	domain, ok := localMTADomain(scope)
+func outgoingMailTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[outgoingMailParams], error) {
+	domain, ok := mailDomainIfMTA(scope)
 	if !ok {
 		return nil, nil
 	}
 
 	node := scope.Self().Node
-	params := outgoingParams{Domain: domain, Addresses: mailAddressesSetting.Value(scope)}
-	return []checks.Target[outgoingParams]{{Name: node, Node: node, Ask: params}}, nil
+	params := outgoingMailParams{Domain: domain, Addresses: senderIPsSetting.Value(scope)}
+	return []checks.Target[outgoingMailParams]{{Name: node, Node: node, Ask: params}}, nil
 }
 
-// observeOutgoing reads the HELO name from Postfix, and sends the first working name server the queries that a
+// observeOutgoingMail reads the HELO name from Postfix, and sends the first working name server the queries that a
 // receiving mail server would make.
-func observeOutgoing(ctx context.Context, host checks.Host, target checks.Target[outgoingParams]) (outgoingData, error) {
+func observeOutgoingMail(
+	ctx context.Context, host checks.Host, target checks.Target[outgoingMailParams],
+) (outgoingMailData, error) {
 	postfix, err := carbonio.PostfixParameters(ctx, host, "relayhost", "smtp_helo_name")
 	if err != nil {
-		return outgoingData{}, err
+		return outgoingMailData{}, err
 	}
-	data := outgoingData{Relay: postfix["relayhost"], Helo: postfix["smtp_helo_name"], Addresses: target.Ask.Addresses}
+	data := outgoingMailData{Relay: postfix["relayhost"], Helo: postfix["smtp_helo_name"], Addresses: target.Ask.Addresses}
 
 	conf, err := readResolvConf(host)
 	if err != nil {
@@ -65,9 +67,9 @@ func observeOutgoing(ctx context.Context, host checks.Host, target checks.Target
 	for _, address := range data.Addresses {
 		questions = append(questions, dnsQuestion{"PTR", address})
 	}
-	followUps := receiverFollowUps(data.Addresses)
+	followUps := mailReceiverFollowUps(data.Addresses)
 
-	servers := conf.realServers()
+	servers := conf.serversBehindStub()
 	for i, server := range servers {
 		serverCtx, cancel := checks.WithTimeFraction(ctx, 1/float64(len(servers)-i))
 		data.Server = server
@@ -80,16 +82,16 @@ func observeOutgoing(ctx context.Context, host checks.Host, target checks.Target
 	return data, nil
 }
 
-// receiverFollowUps returns a function that yields the follow-up queries that a receiving mail server makes for mail
+// mailReceiverFollowUps returns a function that yields the follow-up queries that a receiving mail server makes for mail
 // from the given addresses: the forward lookup of each PTR name, and the records that SPF refers to.
-func receiverFollowUps(addresses []string) followUpFunc {
+func mailReceiverFollowUps(addresses []string) followUpFunc {
 	planner := newFollowUpPlanner(nil)
 	sendsOverIPv6 := slices.ContainsFunc(addresses, func(address string) bool { return parseAddress(address).Is6() })
 
 	return func(answer dnsAnswer) []dnsQuestion {
 		var questions []dnsQuestion
 		if answer.Type == "PTR" {
-			for _, name := range answer.followedValues() {
+			for _, name := range answer.valuesForFollowUps() {
 				questions = append(questions, dnsQuestion{addressRecordType(parseAddress(answer.Name)), name})
 			}
 			return questions
@@ -122,19 +124,19 @@ func (a answersByQuestion) values(recordType, name string) ([]string, bool) {
 	return answer.Values, answer.isConclusive()
 }
 
-// judgeOutgoing returns a finding for each address that an MTA sends from, judged as a receiving mail server would
+// judgeOutgoingMail returns a finding for each address that an MTA sends from, judged as a receiving mail server would
 // judge it.
-func judgeOutgoing(result outgoingResult) []checks.Finding {
+func judgeOutgoingMail(result outgoingMailResult) []checks.Finding {
 	data, ok := result.Data()
 	mta := result.Target.Name
 	switch {
 	case !ok || result.ProbeError() != checks.ProbeError{}:
-		return []checks.Finding{outgoingCheck.UnknownFromProbe(result, mta)}
+		return []checks.Finding{outgoingMailCheck.UnknownFromProbe(result, mta)}
 	case data.Relay != "":
-		return []checks.Finding{outgoingCheck.Skip(result, mta,
+		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
 			"%s sends through %s, whose address receivers see", mta, checks.TruncateDetail(data.Relay))}
 	case len(data.Addresses) == 0:
-		return []checks.Finding{outgoingCheck.Skip(result, mta,
+		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
 			"%s has no public address of its own, and mail_addresses is not set", mta)}
 	}
 
@@ -159,10 +161,10 @@ func judgeOutgoing(result outgoingResult) []checks.Finding {
 }
 
 // judgeSenderName judges whether address has a PTR name that resolves back to it and equals the MTA's HELO name.
-func judgeSenderName(result outgoingResult, answers answersByQuestion, helo, address string) checks.Finding {
+func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo, address string) checks.Finding {
 	ptrNames, ok := answers.values("PTR", address)
 	if !ok {
-		return outgoingCheck.Unknown(result, address, "the PTR record of %s could not be looked up", address).
+		return outgoingMailCheck.Unknown(result, address, "the PTR record of %s could not be looked up", address).
 			CausedBy(checks.ResolversRef(result.Vantage))
 	}
 
@@ -184,34 +186,34 @@ func judgeSenderName(result outgoingResult, answers answersByQuestion, helo, add
 		Then(checks.Run("dig -x " + address).Repeatable())
 	switch {
 	case len(ptrNames) == 0:
-		return outgoingCheck.Fail(result, address,
+		return outgoingMailCheck.Fail(result, address,
 			"mail leaves from %s, which has no PTR record: many servers refuse it", address).
 			WithRemedy(setPTR, address, helo)
 
 	case len(confirmed) == 0 && unresolved != "":
-		return outgoingCheck.Unknown(result, address,
+		return outgoingMailCheck.Unknown(result, address,
 			"the address of %s, the name of %s, could not be looked up", unresolved, address)
 
 	case len(confirmed) == 0:
-		return outgoingCheck.Fail(result, address,
+		return outgoingMailCheck.Fail(result, address,
 			"mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it",
 			address, strings.Join(ptrNames, ", ")).
 			Want("an %s record of the name, with the address", recordType).
 			WithRemedy(setPTR, address, helo)
 
 	case !containsName(confirmed, helo):
-		return outgoingCheck.Warn(result, address,
+		return outgoingMailCheck.Warn(result, address,
 			"%s calls itself %s, but the name of %s is %s: some servers refuse it", mta, helo, address, confirmed[0]).
 			WithRemedy(carbonio.CommandRemedy(mta, "prov", "ms", mta, "zimbraMtaSmtpHeloName", confirmed[0]))
 	}
-	return outgoingCheck.Pass(result, address, "%s is %s, as %s calls itself, and SPF allows it", address, helo, mta)
+	return outgoingMailCheck.Pass(result, address, "%s is %s, as %s calls itself, and SPF allows it", address, helo, mta)
 }
 
 // judgeSenderSPF judges whether the domain's SPF record allows mail from address.
 // Problems of the record itself are left to the check dns.spf.
-func judgeSenderSPF(result outgoingResult, answers answersByQuestion, address string) checks.Finding {
+func judgeSenderSPF(result outgoingMailResult, answers answersByQuestion, address string) checks.Finding {
 	domain := result.Target.Ask.Domain
-	unknown := outgoingCheck.Unknown(result, address, "could not check whether SPF allows %s", address).
+	unknown := outgoingMailCheck.Unknown(result, address, "could not check whether SPF allows %s", address).
 		CausedBy(spfCheck.Ref(domain))
 
 	texts, ok := answers.values("TXT", domain)
@@ -223,7 +225,7 @@ func judgeSenderSPF(result outgoingResult, answers answersByQuestion, address st
 	matcher := spfMatcher{answers: answers}
 	qualifier, err := matcher.matchRecord(domain, records[0], parseAddress(address))
 	if qualifier == "+" {
-		return outgoingCheck.Pass(result, address, "SPF allows %s", address)
+		return outgoingMailCheck.Pass(result, address, "SPF allows %s", address)
 	}
 	if err != nil {
 		return unknown.Got("%s", err)
@@ -234,7 +236,7 @@ func judgeSenderSPF(result outgoingResult, answers answersByQuestion, address st
 		mechanism = "ip6"
 	}
 	advice := fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)
-	return failOrWarn(outgoingCheck, qualifier == "-")(result, address,
+	return chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,
 		"mail leaves from %s, which the SPF record of %s does not allow", address, domain).
 		Got("%s", records[0]).
 		Want("%s:%s in the record", mechanism, address).

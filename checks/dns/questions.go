@@ -21,8 +21,8 @@ func (q dnsQuestion) normalized() dnsQuestion { return dnsQuestion{q.Type, strin
 // A healthy resolver may refuse a reverse lookup or a name without a domain.
 func (q dnsQuestion) isQualified() bool { return q.Type != "PTR" && strings.Contains(q.Name, ".") }
 
-// repositoryHostname is the name of Carbonio's package repository, which every node must be able to resolve.
-const repositoryHostname = "repo.zextras.io"
+// packageRepositoryHostname is the name of Carbonio's package repository, which every node must be able to resolve.
+const packageRepositoryHostname = "repo.zextras.io"
 
 // initialQuestions returns the questions that are sent to every resolver.
 // At least one of them is for a name with a domain, which no healthy resolver refuses.
@@ -48,14 +48,14 @@ func initialQuestions(topology platform.Topology) []dnsQuestion {
 	}
 
 	if !slices.ContainsFunc(questions, dnsQuestion.isQualified) {
-		questions = append(questions, dnsQuestion{"A", repositoryHostname})
+		questions = append(questions, dnsQuestion{"A", packageRepositoryHostname})
 	}
 	return questions
 }
 
 const (
-	// maxFollowedValues limits how many values of one answer lead to follow-up questions.
-	maxFollowedValues = 8
+	// maxValuesForFollowUps limits how many values of one answer lead to follow-up questions.
+	maxValuesForFollowUps = 8
 	// maxSPFQuestions limits the follow-up questions of all SPF records together.
 	// Without a limit, an included domain could multiply them without end.
 	maxSPFQuestions = 64
@@ -88,15 +88,15 @@ func (p *followUpPlanner) followUps(answer dnsAnswer) []dnsQuestion {
 	var questions []dnsQuestion
 	switch answer.Type {
 	case "MX":
-		for _, value := range answer.followedValues() {
-			if name := exchangerName(value); !isAddress(name) && name != "." {
+		for _, value := range answer.valuesForFollowUps() {
+			if name := hostnameOfMXValue(value); !isAddress(name) && name != "." {
 				questions = append(questions, dnsQuestion{"A", name})
 			}
 		}
 
 	case "A":
 		inMailDomain := strings.HasSuffix(strings.ToLower(answer.Name), "."+p.mailDomain)
-		for _, address := range answer.followedValues() {
+		for _, address := range answer.valuesForFollowUps() {
 			if inMailDomain && isPublicAddress(address) {
 				questions = append(questions, dnsQuestion{"PTR", address})
 			}

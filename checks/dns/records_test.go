@@ -84,7 +84,7 @@ func TestSPFLimits(t *testing.T) {
 		"TXT bad.example.net": {"v=spf1 ipv4"},
 	})
 	resolver := resolverState{answerIndex: &answerIndex{byQuestion: answers, conclusiveCount: len(answers)}}
-	vantage := vantageState{View: cluster.View[resolverState]{Members: []resolverState{resolver}}}
+	vantage := probingNode{View: cluster.View[resolverState]{Members: []resolverState{resolver}}}
 
 	lookups := func(n int) string { return strings.Repeat("a:one.example.net ", n) }
 	for terms, want := range map[string]string{
@@ -154,7 +154,7 @@ func TestFindDKIMProblem(t *testing.T) {
 		"s=email; p=" + rsaKey(2048):               "",
 		"s=other:*; p=" + rsaKey(2048):             "",
 		"k=rsa; v=DKIM1; p=" + rsaKey(2048):        "does not begin with v=DKIM1",
-		"p=" + encode(make(ed25519.PublicKey, 32)): undecodableKeyProblem,
+		"p=" + encode(make(ed25519.PublicKey, 32)): undecodableKeyMessage,
 	} {
 		assert.Equal(t, want, findDKIMProblem(record, ""), "%.30s", record)
 	}
@@ -175,9 +175,9 @@ func TestDMARCProblemMessages(t *testing.T) {
 }
 
 func TestAnswerOutcomes(t *testing.T) {
-	assert.True(t, dnsAnswer{Rcode: "SERVFAIL"}.hasOutcome())
-	assert.True(t, dnsAnswer{InvalidName: true}.hasOutcome())
-	assert.False(t, dnsAnswer{}.hasOutcome())
+	assert.True(t, dnsAnswer{Rcode: "SERVFAIL"}.gotReplyOrFailure())
+	assert.True(t, dnsAnswer{InvalidName: true}.gotReplyOrFailure())
+	assert.False(t, dnsAnswer{}.gotReplyOrFailure())
 
 	assert.True(t, dnsAnswer{Contact: noResponseContact}.timedOut())
 	assert.False(t, dnsAnswer{Contact: noResponseContact, Truncated: true}.timedOut(), "the server replied over UDP")

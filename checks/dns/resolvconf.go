@@ -29,10 +29,10 @@ const (
 	defaultNameserver = "127.0.0.1"
 )
 
-// noUpstreamComment is the line that systemd-resolved writes to its resolv.conf when it has no server to query
+// resolvedNoServersComment is the line that systemd-resolved writes to its resolv.conf when it has no server to query
 // (systemd, src/resolve/resolved-resolv-conf.c). If its only server is on a port other than 53, the file lists neither
 // that server nor this line.
-const noUpstreamComment = "# No DNS servers known."
+const resolvedNoServersComment = "# No DNS servers known."
 
 // resolvConf is the resolver configuration of a node, as the C library understands /etc/resolv.conf.
 type resolvConf struct {
@@ -57,21 +57,23 @@ type resolvConf struct {
 	InterfaceAddresses []string `json:"own,omitempty"`
 }
 
-// isResolvedStub reports whether server is one of the local listeners of systemd-resolved.
-func isResolvedStub(server string) bool { return server == "127.0.0.53" || server == "127.0.0.54" }
+// isSystemdResolvedStub reports whether server is one of the local listeners of systemd-resolved.
+func isSystemdResolvedStub(server string) bool {
+	return server == "127.0.0.53" || server == "127.0.0.54"
+}
 
-// realServers returns up to maxNameservers servers that answer from DNS.
+// serversBehindStub returns up to maxNameservers servers that answer from DNS.
 // The stub of systemd-resolved is replaced by its upstream servers, if those are known.
-func (c resolvConf) realServers() []string {
+func (c resolvConf) serversBehindStub() []string {
 	servers := xslices.Filter(c.Servers, func(server string) bool {
-		return len(c.Upstream) == 0 || !isResolvedStub(server)
+		return len(c.Upstream) == 0 || !isSystemdResolvedStub(server)
 	})
 	servers = xslices.SortedUnique(slices.Concat(servers, c.Upstream))
 	return servers[:min(len(servers), maxNameservers)]
 }
 
-// flawHidesAllServers reports whether an encoding problem keeps the C library from using any listed server.
-func (c resolvConf) flawHidesAllServers() bool {
+// encodingHidesAllServers reports whether an encoding problem keeps the C library from using any listed server.
+func (c resolvConf) encodingHidesAllServers() bool {
 	return c.UsesDefault && c.Flaw != text.EncodingProblem{}
 }
 
@@ -97,7 +99,7 @@ func listInterfaceAddresses(host checks.Host) []string {
 	for _, iface := range interfaces {
 		for _, prefix := range iface.Addresses {
 			address := prefix.Addr().Unmap()
-			if address.Is4() && !iface.Loopback && !address.IsLoopback() && len(addresses) < maxRecordedValues {
+			if address.Is4() && !iface.Loopback && !address.IsLoopback() && len(addresses) < maxValuesPerAnswer {
 				addresses = append(addresses, address.String())
 			}
 		}
@@ -114,26 +116,26 @@ func readResolvConf(host checks.Host) (resolvConf, error) {
 	}
 
 	conf := parseResolvConf(content)
-	conf.Flaw = findResolvConfFlaw(content)
-	conf.TrailingServers = findTrailingServers(content, conf.Servers)
+	conf.Flaw = findResolvConfEncodingProblem(content)
+	conf.TrailingServers = findExtraAddressesOnLine(content, conf.Servers)
 	if len(conf.Servers) == 0 {
 		conf.UsesDefault = true
 		conf.Servers = []string{defaultNameserver}
 	}
 
-	if slices.ContainsFunc(conf.Servers, isResolvedStub) {
+	if slices.ContainsFunc(conf.Servers, isSystemdResolvedStub) {
 		if content, err := host.ReadFile(upstreamResolvConfPath); err == nil {
 			upstream := parseResolvConf(content)
 			conf.Upstream = slices.Concat(upstream.Servers, upstream.SurplusServers)
-			conf.NoUpstream = strings.Contains("\n"+content, "\n"+noUpstreamComment)
+			conf.NoUpstream = strings.Contains("\n"+content, "\n"+resolvedNoServersComment)
 		}
 	}
 	return conf, nil
 }
 
-// findResolvConfFlaw returns the invisible character or encoding problem that changes how the C library reads the
-// nameserver lines, or the zero value if there is none.
-func findResolvConfFlaw(content string) text.EncodingProblem {
+// findResolvConfEncodingProblem returns the invisible character or encoding problem that changes how the C library
+// reads the nameserver lines, or the zero value if there is none.
+func findResolvConfEncodingProblem(content string) text.EncodingProblem {
 	flaw, _ := text.FindMisreading(content, func(content string) any {
 		// Parse each variant of the file, to see whether an invisible character changes its servers or its number of
 		// invalid lines.
@@ -144,9 +146,9 @@ func findResolvConfFlaw(content string) text.EncodingProblem {
 	return flaw
 }
 
-// findTrailingServers returns the extra addresses after the first one on a nameserver line, as far as they would fit
-// within the C library's limit of three servers. The argument used lists the servers that it already queries.
-func findTrailingServers(content string, used []string) []string {
+// findExtraAddressesOnLine returns the extra addresses after the first one on a nameserver line, as far as they would
+// fit within the C library's limit of three servers. The argument used lists the servers that it already queries.
+func findExtraAddressesOnLine(content string, used []string) []string {
 	var trailing []string
 	for line := range strings.Lines(content) {
 		fields := text.Fields(strings.ReplaceAll(line, ",", " "))
@@ -183,11 +185,11 @@ func parseResolvConf(content string) resolvConf {
 		isNew := !slices.Contains(conf.Servers, server)
 		switch {
 		case !valid:
-			if len(conf.BadLines) < maxRecordedValues {
+			if len(conf.BadLines) < maxValuesPerAnswer {
 				conf.BadLines = append(conf.BadLines, fmt.Sprintf("line %d: %s", i+1, checks.TruncateDetail(line)))
 			}
 		case validLines >= maxNameservers:
-			if isNew && !slices.Contains(conf.SurplusServers, server) && len(conf.SurplusServers) < maxRecordedValues {
+			if isNew && !slices.Contains(conf.SurplusServers, server) && len(conf.SurplusServers) < maxValuesPerAnswer {
 				conf.SurplusServers = append(conf.SurplusServers, server)
 			}
 		default:

@@ -16,7 +16,7 @@ var spfRejectAllPattern = regexp.MustCompile(`(?i) [-~]all( |$)`)
 // then does a receiver make every lookup. A term with a macro other than %{d} depends on the sender, so it is counted
 // but not looked up.
 type spfEvaluation struct {
-	vantage     vantageState
+	vantage     probingNode
 	lookups     int
 	voidLookups int
 	// includePath holds the domains whose records are being evaluated, outermost first.
@@ -33,14 +33,14 @@ type spfEvaluation struct {
 
 // evaluateSPF returns the problem of the SPF record of domain, or else a name that the record refers to and that could
 // not be looked up. Both results are empty if the record is valid.
-func (v vantageState) evaluateSPF(domain, record string) (problem checks.Text, unresolved string) {
+func (v probingNode) evaluateSPF(domain, record string) (problem checks.Text, unresolved string) {
 	e := spfEvaluation{vantage: v}
 	e.evaluateRecord(domain, record)
 	if e.lookups > maxSPFLookups {
-		e.reject("needs %d lookups, and receivers stop at %d", e.lookups, maxSPFLookups)
+		e.recordProblem("needs %d lookups, and receivers stop at %d", e.lookups, maxSPFLookups)
 	}
 	if e.voidLookups > maxSPFVoidLookups {
-		e.reject("looks up %d names that have no address, and receivers stop at %d", e.voidLookups, maxSPFVoidLookups)
+		e.recordProblem("looks up %d names that have no address, and receivers stop at %d", e.voidLookups, maxSPFVoidLookups)
 	}
 
 	switch {
@@ -56,8 +56,8 @@ func (v vantageState) evaluateSPF(domain, record string) (problem checks.Text, u
 	return checks.Text{}, ""
 }
 
-// reject records a problem of the SPF record, unless an earlier problem is already recorded.
-func (e *spfEvaluation) reject(format string, args ...any) {
+// recordProblem records a problem of the SPF record, unless an earlier problem is already recorded.
+func (e *spfEvaluation) recordProblem(format string, args ...any) {
 	if e.problem.String() == "" {
 		e.problem = checks.Textf(format, args...)
 	}
@@ -69,7 +69,7 @@ func (e *spfEvaluation) evaluateRecord(domain, record string) {
 		if len(e.includePath) > 0 {
 			problem = "includes " + domain + ", whose record " + problem
 		}
-		e.reject("%s", problem)
+		e.recordProblem("%s", problem)
 		return
 	}
 
@@ -114,7 +114,7 @@ func (e *spfEvaluation) evaluateTerm(domain string, term spfTerm) {
 	case len(reply.Values) == 0:
 		e.voidLookups++
 	case term.name == "mx" && len(reply.Values)+reply.OmittedValues > maxSPFExchangers:
-		e.reject("has the term %s, and %s has more than %d MX records", term.text, target, maxSPFExchangers)
+		e.recordProblem("has the term %s, and %s has more than %d MX records", term.text, target, maxSPFExchangers)
 	}
 }
 
@@ -124,11 +124,11 @@ func (e *spfEvaluation) evaluateInclude(term spfTerm, target string, texts []str
 	records := xslices.Filter(texts, spfVersionPattern.MatchString)
 	switch {
 	case slices.Contains(e.includePath, strings.ToLower(target)):
-		e.reject("includes itself: %s", strings.Join(append(slices.Clone(e.includePath), target), " → "))
+		e.recordProblem("includes itself: %s", strings.Join(append(slices.Clone(e.includePath), target), " → "))
 	case len(records) == 0:
-		e.reject("has the term %s, and %s has no SPF record: receivers reject both", term.text, target)
+		e.recordProblem("has the term %s, and %s has no SPF record: receivers reject both", term.text, target)
 	case len(records) > 1:
-		e.reject("has the term %s, and %s has %d SPF records", term.text, target, len(records))
+		e.recordProblem("has the term %s, and %s has %d SPF records", term.text, target, len(records))
 	default:
 		before := e.allowAnyoneTerm
 		e.evaluateRecord(target, records[0])

@@ -97,7 +97,7 @@ func (m *spfMatcher) matchExchangers(domain string, term spfTerm, sender netip.A
 
 	var lookupErr error
 	for _, value := range values {
-		matches, err := m.matchHost(exchangerName(value), term, sender)
+		matches, err := m.matchHost(hostnameOfMXValue(value), term, sender)
 		if matches {
 			return true, nil
 		}

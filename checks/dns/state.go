@@ -10,8 +10,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// A vantageState is everything that one node observed about DNS. It includes the state of each of the node's resolvers.
-type vantageState struct {
+// A probingNode is everything that one node observed about DNS. It includes the state of each of the node's resolvers.
+type probingNode struct {
 	cluster.View[resolverState]
 	conf      resolvConf
 	hostsFile hostsFileResult
@@ -27,7 +27,7 @@ type resolverState struct {
 	*answerIndex
 	// responds is cluster.Yes if the server gave a conclusive answer from DNS. Answers from /etc/hosts do not count.
 	responds   cluster.Tristate
-	localNames locallyKnownNames
+	localNames namesResolvedWithoutDNS
 }
 
 // An answerIndex holds the answers of one server. Nodes that got identical answers share one.
@@ -50,20 +50,20 @@ func newAnswerIndex(data resolverData) *answerIndex {
 	return index
 }
 
-// locallyKnownNames are the names and addresses that a server on a node can resolve without DNS.
-type locallyKnownNames struct {
+// namesResolvedWithoutDNS are the names and addresses that a server on a node can resolve without DNS.
+type namesResolvedWithoutDNS struct {
 	inHostsFile map[string]bool
 	// ofLocalNode holds the lower-case host name and the addresses of the node that ran the probe.
 	ofLocalNode []string
 }
 
-func (l locallyKnownNames) contains(name string) bool {
+func (l namesResolvedWithoutDNS) contains(name string) bool {
 	name = strings.ToLower(name)
 	return l.inHostsFile[name] || slices.Contains(l.ofLocalNode, name)
 }
 
-// collectVantages returns the state of every node that probed at least one resolver.
-func collectVantages(scope checks.Scope, observations checks.Observations) []vantageState {
+// collectProbingNodes returns the state of every node that probed at least one resolver.
+func collectProbingNodes(scope checks.Scope, observations checks.Observations) []probingNode {
 	confs := map[string]resolvConf{}
 	interfaceAddresses := map[string][]string{}
 	for result := range resolvConfProbe.Results(observations) {
@@ -73,12 +73,12 @@ func collectVantages(scope checks.Scope, observations checks.Observations) []van
 	}
 
 	hostsFiles := map[string]hostsFileResult{}
-	localNames := map[string]locallyKnownNames{}
-	namesInHostsFile := checks.MemoizeByData(hostsFileProbe, hostsAddresses.namesAndAddresses)
+	localNames := map[string]namesResolvedWithoutDNS{}
+	namesInHostsFile := checks.MemoizeByData(hostsFileProbe, hostsFileAddressMap.namesAndAddresses)
 	for result := range hostsFileProbe.Results(observations) {
 		node := strings.ToLower(result.Vantage)
 		hostsFiles[result.Vantage] = result
-		localNames[result.Vantage] = locallyKnownNames{
+		localNames[result.Vantage] = namesResolvedWithoutDNS{
 			inHostsFile: namesInHostsFile(result),
 			ofLocalNode: append([]string{node}, interfaceAddresses[node]...),
 		}
@@ -97,9 +97,9 @@ func collectVantages(scope checks.Scope, observations checks.Observations) []van
 		return resolver
 	}
 
-	var vantages []vantageState
+	var vantages []probingNode
 	for _, view := range cluster.ViewsByVantage(observations, resolverProbe, newResolver) {
-		vantages = append(vantages, vantageState{
+		vantages = append(vantages, probingNode{
 			View:               view,
 			conf:               confs[view.Vantage],
 			hostsFile:          hostsFiles[view.Vantage],
@@ -116,20 +116,20 @@ func (r resolverState) Node() string { return r.Target.Name }
 // probeCompleted reports whether the probe ran to its end. Only then is a missing reply the server's fault.
 func (r resolverState) probeCompleted() bool { return r.ProbeError() == checks.ProbeError{} }
 
-// answeredLocally reports whether a server on the node itself answered from /etc/hosts or from the node's own name.
+// answeredWithoutDNS reports whether a server on the node itself answered from /etc/hosts or from the node's own name.
 // Before version 248 systemd-resolved did not mark such answers, so they are also recognized by their name.
-func (r resolverState) answeredLocally(answer dnsAnswer) bool {
+func (r resolverState) answeredWithoutDNS(answer dnsAnswer) bool {
 	server := r.Target.Name
 	if answer.IsLocal && isLoopbackAddress(server) {
 		return true
 	}
-	return isResolvedStub(server) && (answer.Type == "A" || answer.Type == "PTR") && r.localNames.contains(answer.Name)
+	return isSystemdResolvedStub(server) && (answer.Type == "A" || answer.Type == "PTR") && r.localNames.contains(answer.Name)
 }
 
 // respondsFromDNS returns Yes if the server answered a question conclusively from DNS, and No if it failed all
 // questions that need DNS. It returns Unknown if the probe was cut short or every answer came from /etc/hosts.
 func (r resolverState) respondsFromDNS() cluster.Tristate {
-	neededDNS := func(answer dnsAnswer) bool { return !r.answeredLocally(answer) }
+	neededDNS := func(answer dnsAnswer) bool { return !r.answeredWithoutDNS(answer) }
 	switch {
 	case slices.ContainsFunc(r.answers, func(answer dnsAnswer) bool { return neededDNS(answer) && answer.isConclusive() }):
 		return cluster.Yes
@@ -140,12 +140,12 @@ func (r resolverState) respondsFromDNS() cluster.Tristate {
 }
 
 // upstreamResolvers returns the servers to which the node's systemd-resolved forwards queries, if there are any.
-func (v vantageState) upstreamResolvers() []resolverState {
+func (v probingNode) upstreamResolvers() []resolverState {
 	return xslices.Filter(v.Members, func(r resolverState) bool { return slices.Contains(v.conf.Upstream, r.Target.Name) })
 }
 
 // effectiveResolvers returns the upstream servers of systemd-resolved, or all resolvers if there are none.
-func (v vantageState) effectiveResolvers() []resolverState {
+func (v probingNode) effectiveResolvers() []resolverState {
 	if upstream := v.upstreamResolvers(); len(upstream) > 0 {
 		return upstream
 	}
@@ -161,7 +161,7 @@ type resolverReply struct {
 // repliesTo returns the answers of the working resolvers to a question, except answers from /etc/hosts.
 // The second result records which probes the answers came from.
 // It is marked incomplete if a probe ended before its answer arrived.
-func (v vantageState) repliesTo(recordType, name string) ([]resolverReply, checks.Provenance) {
+func (v probingNode) repliesTo(recordType, name string) ([]resolverReply, checks.Provenance) {
 	question := dnsQuestion{recordType, name}.normalized()
 
 	var replies []resolverReply
@@ -170,33 +170,33 @@ func (v vantageState) repliesTo(recordType, name string) ([]resolverReply, check
 		bases[i] = resolver.Proof()
 		answer := resolver.byQuestion[question]
 		isWorking := resolver.responds != cluster.No && resolver.conclusiveCount > 0
-		isFinal := answer.Rcode != "" || resolver.probeCompleted() && answer.hasOutcome()
+		isFinal := answer.Rcode != "" || resolver.probeCompleted() && answer.gotReplyOrFailure()
 		if !isWorking || !isFinal {
 			continue
 		}
 
 		bases[i] = bases[i].AcceptPartial()
-		if !resolver.answeredLocally(answer) {
+		if !resolver.answeredWithoutDNS(answer) {
 			replies = append(replies, resolverReply{resolver.Target.Name, answer})
 		}
 	}
 	return replies, checks.Combine(bases...)
 }
 
-// resolvesLocally reports whether a server on the node itself answers the question with a value from /etc/hosts.
-func (v vantageState) resolvesLocally(recordType, name string) bool {
+// resolvesFromHostsFile reports whether a server on the node itself answers the question with a value from /etc/hosts.
+func (v probingNode) resolvesFromHostsFile(recordType, name string) bool {
 	question := dnsQuestion{recordType, name}.normalized()
 	return slices.ContainsFunc(v.Members, func(resolver resolverState) bool {
 		answer := resolver.byQuestion[question]
-		return resolver.answeredLocally(answer) && len(answer.Values) > 0
+		return resolver.answeredWithoutDNS(answer) && len(answer.Values) > 0
 	})
 }
 
 // unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS.
 // The subject argument names the record in the message.
-func (v vantageState) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
+func (v probingNode) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
 	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
-	if v.resolvesLocally(q.Type, q.Name) {
+	if v.resolvesFromHostsFile(q.Type, q.Name) {
 		finding.Message = checks.Textf("could not check %s in DNS: the answer is from /etc/hosts", subject)
 	}
 
@@ -212,7 +212,7 @@ func (v vantageState) unansweredFinding(check *checks.Check, target string, q dn
 
 // withNoUpstreamCause returns the finding, linked to the finding about resolv.conf as a possible cause if
 // systemd-resolved has no upstream server.
-func (v vantageState) withNoUpstreamCause(finding checks.Finding) checks.Finding {
+func (v probingNode) withNoUpstreamCause(finding checks.Finding) checks.Finding {
 	if !v.conf.NoUpstream {
 		return finding
 	}

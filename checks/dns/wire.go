@@ -19,17 +19,17 @@ import (
 const (
 	// ednsPayloadBytes is the advertised UDP reply size, which avoids IP fragmentation (DNS flag day 2020).
 	ednsPayloadBytes = 1232
-	// maxRecordedValues limits how many values of one answer are recorded, because an answer may hold thousands.
+	// maxValuesPerAnswer limits how many values of one answer are recorded, because an answer may hold thousands.
 	// Other recorded lists have the same limit.
-	maxRecordedValues = 64
+	maxValuesPerAnswer = 64
 	// maxCNAMEChain limits the aliases that are followed. Resolvers give up earlier; BIND follows 11.
 	maxCNAMEChain = 16
 	// maxPacketBytes is the size of the largest possible DNS message.
 	maxPacketBytes = dns.MaxMsgSize
 )
 
-// noEDNSRcodes are the response codes with which a server that does not support EDNS rejects a query.
-var noEDNSRcodes = []int{dns.RcodeFormatError, dns.RcodeNotImplemented, dns.RcodeBadVers}
+// ednsUnsupportedRcodes are the response codes with which a server that does not support EDNS rejects a query.
+var ednsUnsupportedRcodes = []int{dns.RcodeFormatError, dns.RcodeNotImplemented, dns.RcodeBadVers}
 
 // A dnsQuery is a question in flight. Its dnsAnswer is filled in when the reply arrives.
 type dnsQuery struct {
@@ -138,7 +138,7 @@ func (q *dnsQuery) readReply(reply *dns.Msg) {
 	}
 
 	q.Values = xslices.SortedUnique(q.Values)
-	q.OmittedValues = max(0, len(q.Values)-maxRecordedValues)
+	q.OmittedValues = max(0, len(q.Values)-maxValuesPerAnswer)
 	q.Values = q.Values[:len(q.Values)-q.OmittedValues]
 }
 

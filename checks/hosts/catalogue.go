@@ -8,8 +8,8 @@ import (
 // allChecks lists this package's checks in the order in which reports show them. Every check applies both before and
 // after the installation, because packages and cloud-init keep writing to /etc/hosts.
 var allChecks = []*checks.Check{
-	syntaxCheck, localhostCheck, selfCheck, nodesCheck, duplicatesCheck, ipv6Check,
-	agreementCheck, precedenceCheck, managedCheck,
+	syntaxCheck, localhostCheck, ownHostnameCheck, nodeEntriesCheck, duplicatesCheck, ipv6Check,
+	crossNodeAgreementCheck, lookupOrderCheck, rewrittenAtBootCheck,
 }
 
 var syntaxCheck = &checks.Check{
@@ -24,7 +24,7 @@ var syntaxCheck = &checks.Check{
 		platform.SourceManPages.WithDetail("hosts(5)"),
 		platform.SourceManualScenarioHA.WithDetail("prints the line reversed"),
 	},
-	Probes: fileAndMachineProbes,
+	Probes: fileAndIdentityProbes,
 	Lines:  true,
 }
 
@@ -43,10 +43,10 @@ var localhostCheck = &checks.Check{
 		platform.SourceManualIPv6,
 		platform.SourceReleaseNotes.WithDetail("CO-3608"),
 	},
-	Probes: fileAndMachineProbes,
+	Probes: fileAndIdentityProbes,
 }
 
-var selfCheck = &checks.Check{
+var ownHostnameCheck = &checks.Check{
 	ID:    "hosts.self",
 	Title: "The node's own name comes first on the line of its own address",
 	Why: "The mesh and carbonio-bootstrap refuse a host name that resolves to a loopback address, as it does " +
@@ -60,10 +60,10 @@ var selfCheck = &checks.Check{
 		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks.yml"),
 	},
-	Probes: fileAndMachineProbes,
+	Probes: fileAndIdentityProbes,
 }
 
-var nodesCheck = &checks.Check{
+var nodeEntriesCheck = &checks.Check{
 	ID:    "hosts.nodes",
 	Title: "Every node of the platform is listed with its address",
 	Why: "Every node must know the name and the address of every other; a missing or wrong line breaks the " +
@@ -71,7 +71,7 @@ var nodesCheck = &checks.Check{
 	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",
 	Remedy:  checks.Advise("add the line to /etc/hosts: ADDRESS FQDN SHORTNAME"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualPreliminaries},
-	Probes:  fileAndMachineProbes,
+	Probes:  fileAndIdentityProbes,
 }
 
 var duplicatesCheck = &checks.Check{
@@ -82,7 +82,7 @@ var duplicatesCheck = &checks.Check{
 	Manual:  "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
 	Remedy:  checks.Advise("keep one line for each node in /etc/hosts, and comment out the others"),
 	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("one line for each node"), platform.SourceManPages.WithDetail("hosts(5)")},
-	Probes:  fileAndMachineProbes,
+	Probes:  fileAndIdentityProbes,
 }
 
 var ipv6Check = &checks.Check{
@@ -92,21 +92,21 @@ var ipv6Check = &checks.Check{
 	Manual:  "grep -nE '^[[:space:]]*[0-9a-fA-F]*:' /etc/hosts",
 	Remedy:  checks.Advise("comment the line out; `::1 ip6-localhost ip6-loopback` may stay"),
 	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualIPv6},
-	Probes:  fileAndMachineProbes,
+	Probes:  fileAndIdentityProbes,
 	Lines:   true,
 }
 
-var agreementCheck = &checks.Check{
+var crossNodeAgreementCheck = &checks.Check{
 	ID:      "hosts.agree",
 	Title:   "All nodes have the same address for each node",
 	Why:     "Nodes that disagree about an address split the platform: a service is up for some and down for others.",
 	Manual:  "ansible all -i inventory -m command -a 'getent ahostsv4 mbox1.example.com'",
 	Remedy:  checks.Advise("put the same line into /etc/hosts of every node: ADDRESS FQDN SHORTNAME"),
 	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualScenarioHA},
-	Probes:  fileAndMachineProbes,
+	Probes:  fileAndIdentityProbes,
 }
 
-var precedenceCheck = &checks.Check{
+var lookupOrderCheck = &checks.Check{
 	ID:    "hosts.precedence",
 	Title: "The system reads /etc/hosts first, and then asks DNS",
 	Why: "The hosts: line of /etc/nsswitch.conf decides where names are looked up. Without `files`, or with DNS " +
@@ -120,7 +120,7 @@ var precedenceCheck = &checks.Check{
 	Probes: []checks.AnyProbe{nsswitchProbe},
 }
 
-var managedCheck = &checks.Check{
+var rewrittenAtBootCheck = &checks.Check{
 	ID:    "hosts.managed",
 	Title: "Neither cloud-init nor Proxmox overwrites /etc/hosts",
 	Why: "With manage_etc_hosts, cloud-init writes /etc/hosts from its template at every boot, or puts the " +
@@ -129,6 +129,6 @@ var managedCheck = &checks.Check{
 	Manual:  "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
 	Remedy:  checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
 	Sources: []platform.Source{platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"), platform.SourceProxmoxContainerRepo},
-	Probes:  []checks.AnyProbe{rewriterProbe, hostsFileProbe},
+	Probes:  []checks.AnyProbe{bootRewriteProbe, hostsFileProbe},
 	Since:   "0.2",
 }

@@ -10,18 +10,18 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// runOnCommentPattern matches a comment that swallows the next entry, because a carriage return alone does not end
+// commentWithBareCRPattern matches a comment that swallows the next entry, because a carriage return alone does not end
 // a line.
-var runOnCommentPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
+var commentWithBareCRPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
 
-// findFileWideFlaw returns an encoding problem that hides lines from the system and that would be lost when the
+// findFileEncodingProblem returns an encoding problem that hides lines from the system and that would be lost when the
 // comments are stripped. It returns the zero value if there is none.
-func findFileWideFlaw(content string) text.EncodingProblem {
+func findFileEncodingProblem(content string) text.EncodingProblem {
 	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
 		return flaw
 	}
 
-	match := runOnCommentPattern.FindStringIndex(content)
+	match := commentWithBareCRPattern.FindStringIndex(content)
 	if match == nil {
 		return text.EncodingProblem{}
 	}
@@ -38,27 +38,28 @@ func visibleFields(line platform.HostsLine) []string {
 	return text.Fields(text.ReplaceOddCharacters(text.NormalizeNewlines(text.RestoreInvalidBytes(entry))))
 }
 
-// findLineFlaw returns the first invisible or misleading character before the line's comment, if there is one.
-func findLineFlaw(line platform.HostsLine) (text.EncodingProblem, bool) {
+// findLineEncodingProblem returns the first invisible or misleading character before the line's comment, if there is
+// one.
+func findLineEncodingProblem(line platform.HostsLine) (text.EncodingProblem, bool) {
 	entry, _, _ := strings.Cut(line.Raw, "#")
 	return text.FindProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
 }
 
-// flawHiding returns the encoding problem in /etc/hosts that keeps the system from finding the given host name.
-// It returns the zero value if there is none.
-func (f nodeFile) flawHiding(name string) text.EncodingProblem {
+// encodingProblemHidingName returns the encoding problem in /etc/hosts that keeps the system from finding the given
+// host name. It returns the zero value if there is none.
+func (f nodeHostsFile) encodingProblemHidingName(name string) text.EncodingProblem {
 	for _, line := range f.malformedByName[name] {
-		if flaw, found := findLineFlaw(line); found {
+		if flaw, found := findLineEncodingProblem(line); found {
 			return flaw
 		}
 	}
 	return f.Flaw
 }
 
-// judgeFlawedLine returns the finding for a malformed line that contains an invisible character.
+// judgeInvisibleCharacter returns the finding for a malformed line that contains an invisible character.
 // It returns false if the line has no such character.
-func (f nodeFile) judgeFlawedLine(line platform.HostsLine) (checks.Finding, bool) {
-	flaw, found := findLineFlaw(line)
+func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.Finding, bool) {
+	flaw, found := findLineEncodingProblem(line)
 	if !found {
 		return checks.Finding{}, false
 	}
@@ -66,8 +67,8 @@ func (f nodeFile) judgeFlawedLine(line platform.HostsLine) (checks.Finding, bool
 	hidesNeededName := slices.ContainsFunc(visibleFields(line), func(name string) bool {
 		return f.isNodeName(name) || name == "localhost" && len(f.lookup(name)) == 0
 	})
-	report := failOrWarn(syntaxCheck, hidesNeededName)
+	report := chooseFailOrWarn(syntaxCheck, hidesNeededName)
 	return report(f, lineLocation(line), "%s", flaw.DescribeMisreading(hostsPath, "the system")).
 		Got("%s", formatLines(line)).
-		WithRemedy(removeFlawRemedy(hostsPath, flaw)), true
+		WithRemedy(fixEncodingRemedy(hostsPath, flaw)), true
 }

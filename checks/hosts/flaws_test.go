@@ -18,7 +18,7 @@ func TestInvisibleCharacters(t *testing.T) {
 		{files: filesWithHosts("127.0.0.1 localhost\r" + own), check: syntaxCheck, message: "a carriage return at line 1, column 20"},
 		{files: filesWithHosts("# ours\r" + own), check: syntaxCheck, message: "a carriage return at line 1, column 7"},
 		{files: filesWithHosts("\xff\xfe:\x00:\x001\x00 \x00a\x00\n\x00"), check: syntaxCheck, message: "the encoding UTF-16"},
-		{files: filesWithNsswitch("# “ours”\nhosts: files\u00a0dns\n"), check: precedenceCheck, message: "a no-break space at line 2, column 13"},
+		{files: filesWithNsswitch("# “ours”\nhosts: files\u00a0dns\n"), check: lookupOrderCheck, message: "a no-break space at line 2, column 13"},
 	} {
 		f := want.find(t, checkstest.FakeFiles(want.files))
 		assert.Equal(t, checks.Fail, f.Status, want.message)

@@ -17,8 +17,8 @@ const addressPlaceholder = "ADDRESS"
 const (
 	// maxListedItems is the number of lines, names or addresses that a finding shows before it counts the rest.
 	maxListedItems = 4
-	// maxTextBytes is the length at which a line or a name is cut off in a finding.
-	maxTextBytes = 200
+	// maxQuotedTextBytes is the length at which a line or a name is cut off in a finding.
+	maxQuotedTextBytes = 200
 )
 
 // formatHostsLine returns an /etc/hosts line in the order that the Carbonio manual requires: the address, the full
@@ -71,10 +71,10 @@ func joinTruncated[T any](items []T, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-// truncateText returns s cut to maxTextBytes, with an ellipsis if anything was cut.
+// truncateText returns s cut to maxQuotedTextBytes, with an ellipsis if anything was cut.
 func truncateText(s string) string {
-	if len(s) > maxTextBytes {
-		return strings.ToValidUTF8(s[:maxTextBytes], "") + "…"
+	if len(s) > maxQuotedTextBytes {
+		return strings.ToValidUTF8(s[:maxQuotedTextBytes], "") + "…"
 	}
 	return s
 }

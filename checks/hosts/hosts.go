@@ -28,17 +28,17 @@ var (
 		Targets: hostsFileTargets,
 		Observe: observeHostsFile,
 	}
-	machineProbe  = checks.NewLocalProbe("machine", observeMachine)
-	nsswitchProbe = &checks.LocalProbe[lookupOrder]{
+	hostIdentityProbe = checks.NewLocalProbe("machine", observeHostIdentity)
+	nsswitchProbe     = &checks.LocalProbe[nssLookupOrder]{
 		Kind:    "order",
 		Targets: nsswitchTargets,
 		Observe: observeNsswitch,
 	}
-	rewriterProbe = &checks.LocalProbe[hostsRewriter]{
+	bootRewriteProbe = &checks.LocalProbe[bootRewriteConfig]{
 		Kind:    "cloud-init",
-		Targets: rewriterTargets,
-		Observe: observeRewriter,
+		Targets: bootRewriteTargets,
+		Observe: observeBootRewrite,
 	}
 )
 
-var fileAndMachineProbes = []checks.AnyProbe{hostsFileProbe, machineProbe}
+var fileAndIdentityProbes = []checks.AnyProbe{hostsFileProbe, hostIdentityProbe}

@@ -43,8 +43,8 @@ func coreMachine() checkstest.FakeMachine {
 
 // Other subjects refer to these checks through package checks, so the IDs must match.
 func TestRefsMatchCheckIDs(t *testing.T) {
-	require.Equal(t, checks.HostsEntryRef("core.example.com"), nodesCheck.Ref("core.example.com"))
-	require.Equal(t, checks.HostsSelfRef("core.example.com"), selfCheck.Ref("core.example.com"))
+	require.Equal(t, checks.HostsEntryRef("core.example.com"), nodeEntriesCheck.Ref("core.example.com"))
+	require.Equal(t, checks.HostsSelfRef("core.example.com"), ownHostnameCheck.Ref("core.example.com"))
 }
 
 func TestNoObservationsGiveNoFindings(t *testing.T) { require.Empty(t, judgeAndValidate(t, nil)) }
@@ -95,110 +95,110 @@ func filesWithCloudInit(files ...string) map[string]string {
 
 var findingCases = map[string]findingCase{
 	"stock Ubuntu": {
-		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), check: selfCheck, status: checks.Fail,
+		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), check: ownHostnameCheck, status: checks.Fail,
 		message: "127.0.1.1", remedy: "10.0.0.1 core.example.com core",
 	},
 	"stock Ubuntu with two interfaces": { // The platform's address is not known, so no line is removed.
 		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), addresses: "10.0.0.1/24 192.168.7.1/24",
-		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "ip -br -4 address", notInRemedy: "sed",
+		check: ownHostnameCheck, status: checks.Fail, message: "127.0.1.1", remedy: "ip -br -4 address", notInRemedy: "sed",
 	},
 	"stock Ubuntu with a public address": {
 		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"), addresses: "203.0.113.5/24",
-		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "203.0.113.5 core.example.com core",
+		check: ownHostnameCheck, status: checks.Fail, message: "127.0.1.1", remedy: "203.0.113.5 core.example.com core",
 	},
 	"only the short name": {
 		files: filesWithHosts("127.0.0.1 localhost\n127.0.1.1 core\n"), kernelHostname: "core",
-		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "10.0.0.1 core.example.com core",
+		check: ownHostnameCheck, status: checks.Fail, message: "127.0.1.1", remedy: "10.0.0.1 core.example.com core",
 	},
 	"no line, two interfaces": {
 		files: filesWithHosts("127.0.0.1 localhost\n"), addresses: "10.0.0.1/24 192.168.7.1/24",
-		check: selfCheck, status: checks.Fail, message: "not in /etc/hosts", remedy: "ip -br -4 address", notInRemedy: "ADDRESS",
+		check: ownHostnameCheck, status: checks.Fail, message: "not in /etc/hosts", remedy: "ip -br -4 address", notInRemedy: "ADDRESS",
 	},
 	"upper case": { // This is the scenario hosts-upper-case-fqdn.
-		files: filesWithHosts(strings.Replace(validHosts, "core.example.com", "CORE.example.com", 1)), check: selfCheck, status: checks.Fail,
+		files: filesWithHosts(strings.Replace(validHosts, "core.example.com", "CORE.example.com", 1)), check: ownHostnameCheck, status: checks.Fail,
 		message: "CORE.example.com", remedy: "10.0.0.1 core.example.com core",
 	},
 	"upper-case short name first": {
-		files: filesWithHosts("127.0.0.1 localhost\n10.0.0.1 CORE core.example.com\n"), check: selfCheck, status: checks.Fail,
+		files: filesWithHosts("127.0.0.1 localhost\n10.0.0.1 CORE core.example.com\n"), check: ownHostnameCheck, status: checks.Fail,
 		message: "comes before", remedy: "10.0.0.1 core.example.com core",
 	},
 	"a new name after the reboot": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "# set by hand\n\n old.example.com \n"}, check: selfCheck, status: checks.Warn,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "# set by hand\n\n old.example.com \n"}, check: ownHostnameCheck, status: checks.Warn,
 		message: "after a reboot this node is called old.example.com", remedy: "hostnamectl set-hostname core.example.com",
 	},
 	"another domain after the reboot": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core.example.net\n"}, check: selfCheck, status: checks.Warn,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core.example.net\n"}, check: ownHostnameCheck, status: checks.Warn,
 		message: "core.example.net", remedy: "hostnamectl set-hostname core.example.com",
 	},
 	"the kernel has the short name": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core.example.com\n"}, kernelHostname: "core", check: selfCheck, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core.example.com\n"}, kernelHostname: "core", check: ownHostnameCheck, status: checks.Pass,
 	},
 	"resolved has stopped": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": ""}, check: precedenceCheck, status: checks.Fail,
+		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": ""}, check: lookupOrderCheck, status: checks.Fail,
 		message: "does not ask DNS", remedy: "hosts: files resolve dns",
 	},
 	"resolved has stopped, and dns follows": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve [!UNAVAIL=return] dns\n", "run/systemd/system/x": ""}, check: precedenceCheck, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve [!UNAVAIL=return] dns\n", "run/systemd/system/x": ""}, check: lookupOrderCheck, status: checks.Pass,
 	},
 	"resolved runs": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": "", "run/systemd/resolve/io.systemd.Resolve": ""}, check: precedenceCheck, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/nsswitch.conf": "hosts: files resolve\n", "run/systemd/system/x": "", "run/systemd/resolve/io.systemd.Resolve": ""}, check: lookupOrderCheck, status: checks.Pass,
 	},
 	"the static name is the short one": {
-		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core\n"}, check: selfCheck, status: checks.Pass,
+		files: map[string]string{"etc/hosts": validHosts, "etc/hostname": "core\n"}, check: ownHostnameCheck, status: checks.Pass,
 	},
 	"the static name on 127.0.1.1": {
-		files: map[string]string{"etc/hosts": validHosts + "127.0.1.1 old\n", "etc/hostname": "old\n"}, check: selfCheck, status: checks.Fail, message: "127.0.1.1",
+		files: map[string]string{"etc/hosts": validHosts + "127.0.1.1 old\n", "etc/hostname": "old\n"}, check: ownHostnameCheck, status: checks.Fail, message: "127.0.1.1",
 	},
 	"called localhost": {
-		files: filesWithHosts("127.0.0.1 localhost\n"), check: selfCheck, status: checks.Fail, message: "not in /etc/hosts",
+		files: filesWithHosts("127.0.0.1 localhost\n"), check: ownHostnameCheck, status: checks.Fail, message: "not in /etc/hosts",
 	},
-	"no nsswitch.conf":           {files: filesWithHosts(validHosts), check: precedenceCheck, status: checks.Pass},
-	"no hosts line":              {files: filesWithNsswitch("passwd: files\n"), check: precedenceCheck, status: checks.Pass},
-	"files dns":                  {files: filesWithNsswitch("hosts: files dns\n"), check: precedenceCheck, status: checks.Pass},
-	"Ubuntu's line":              {files: filesWithNsswitch("hosts:          files mdns4_minimal [NOTFOUND=return] dns myhostname\n"), check: precedenceCheck, status: checks.Pass},
-	"RHEL's line":                {files: filesWithNsswitch("hosts:      files dns myhostname\n"), check: precedenceCheck, status: checks.Pass},
-	"systemd's line":             {files: filesWithNsswitch("hosts: mymachines resolve [!UNAVAIL=return] files myhostname dns\n"), check: precedenceCheck, status: checks.Pass},
-	"no files":                   {files: filesWithNsswitch("hosts: dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names", remedy: "hosts: files dns"},
-	"dns first":                  {files: filesWithNsswitch("hosts: dns files\n"), check: precedenceCheck, status: checks.Fail, message: "before it reads", remedy: "hosts: files dns"},
-	"dns first, and returns":     {files: filesWithNsswitch("hosts: dns [NOTFOUND=return] files\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
-	"no dns":                     {files: filesWithNsswitch("hosts: files\n"), check: precedenceCheck, status: checks.Fail, message: "does not ask DNS"},
-	"files return":               {files: filesWithNsswitch("hosts: files [NOTFOUND=return] dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not ask DNS", remedy: "hosts: files dns"},
-	"all but success return":     {files: filesWithNsswitch("hosts: files [!SUCCESS=return] dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not ask DNS"},
-	"success continues":          {files: filesWithNsswitch("hosts: files [SUCCESS=continue] dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
-	"myhostname first":           {files: filesWithNsswitch("hosts: myhostname files dns\n"), check: precedenceCheck, status: checks.Warn, message: "myhostname", remedy: "hosts: files dns"},
-	"a malformed line":           {files: filesWithNsswitch("passwd: files [BOGUS=return]\nhosts: files dns\n"), check: precedenceCheck, status: checks.Fail, message: "line 1", remedy: "brackets"},
-	"a stranger's malformed":     {files: filesWithNsswitch("automount: files [BOGUS=return]\nhosts: files dns\n"), check: precedenceCheck, status: checks.Pass},
-	"a glued comma":              {files: filesWithNsswitch("hosts: files, dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
-	"a glued comment":            {files: filesWithNsswitch("hosts: files#x dns\n"), check: precedenceCheck, status: checks.Fail, message: "does not find names"},
-	"a comment":                  {files: filesWithNsswitch("hosts: files dns # as the manual has it\n"), check: precedenceCheck, status: checks.Pass},
-	"dns after a comment":        {files: filesWithNsswitch("hosts: files # dns\n"), check: precedenceCheck, status: checks.Pass},
-	"no newline at the end":      {files: filesWithNsswitch("hosts: dns"), check: precedenceCheck, status: checks.Pass},
-	"the last line counts":       {files: filesWithNsswitch("hosts: files dns\nhosts: dns\n"), check: precedenceCheck, status: checks.Fail},
-	"hostile names stay out":     {files: filesWithNsswitch("hosts: $(reboot) dns\n"), check: precedenceCheck, status: checks.Fail, remedy: "hosts: files dns", notInRemedy: "reboot"},
-	"no cloud-init":              {files: filesWithHosts(validHosts), check: managedCheck, status: checks.Pass},
-	"cloud-init, not set":        {files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules), check: managedCheck, status: checks.Pass},
-	"cloud-init, without module": {files: filesWithCloudInit("etc/cloud/cloud.cfg", "manage_etc_hosts: true\n"), check: managedCheck, status: checks.Pass},
+	"no nsswitch.conf":           {files: filesWithHosts(validHosts), check: lookupOrderCheck, status: checks.Pass},
+	"no hosts line":              {files: filesWithNsswitch("passwd: files\n"), check: lookupOrderCheck, status: checks.Pass},
+	"files dns":                  {files: filesWithNsswitch("hosts: files dns\n"), check: lookupOrderCheck, status: checks.Pass},
+	"Ubuntu's line":              {files: filesWithNsswitch("hosts:          files mdns4_minimal [NOTFOUND=return] dns myhostname\n"), check: lookupOrderCheck, status: checks.Pass},
+	"RHEL's line":                {files: filesWithNsswitch("hosts:      files dns myhostname\n"), check: lookupOrderCheck, status: checks.Pass},
+	"systemd's line":             {files: filesWithNsswitch("hosts: mymachines resolve [!UNAVAIL=return] files myhostname dns\n"), check: lookupOrderCheck, status: checks.Pass},
+	"no files":                   {files: filesWithNsswitch("hosts: dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not find names", remedy: "hosts: files dns"},
+	"dns first":                  {files: filesWithNsswitch("hosts: dns files\n"), check: lookupOrderCheck, status: checks.Fail, message: "before it reads", remedy: "hosts: files dns"},
+	"dns first, and returns":     {files: filesWithNsswitch("hosts: dns [NOTFOUND=return] files\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not find names"},
+	"no dns":                     {files: filesWithNsswitch("hosts: files\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not ask DNS"},
+	"files return":               {files: filesWithNsswitch("hosts: files [NOTFOUND=return] dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not ask DNS", remedy: "hosts: files dns"},
+	"all but success return":     {files: filesWithNsswitch("hosts: files [!SUCCESS=return] dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not ask DNS"},
+	"success continues":          {files: filesWithNsswitch("hosts: files [SUCCESS=continue] dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not find names"},
+	"myhostname first":           {files: filesWithNsswitch("hosts: myhostname files dns\n"), check: lookupOrderCheck, status: checks.Warn, message: "myhostname", remedy: "hosts: files dns"},
+	"a malformed line":           {files: filesWithNsswitch("passwd: files [BOGUS=return]\nhosts: files dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "line 1", remedy: "brackets"},
+	"a stranger's malformed":     {files: filesWithNsswitch("automount: files [BOGUS=return]\nhosts: files dns\n"), check: lookupOrderCheck, status: checks.Pass},
+	"a glued comma":              {files: filesWithNsswitch("hosts: files, dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not find names"},
+	"a glued comment":            {files: filesWithNsswitch("hosts: files#x dns\n"), check: lookupOrderCheck, status: checks.Fail, message: "does not find names"},
+	"a comment":                  {files: filesWithNsswitch("hosts: files dns # as the manual has it\n"), check: lookupOrderCheck, status: checks.Pass},
+	"dns after a comment":        {files: filesWithNsswitch("hosts: files # dns\n"), check: lookupOrderCheck, status: checks.Pass},
+	"no newline at the end":      {files: filesWithNsswitch("hosts: dns"), check: lookupOrderCheck, status: checks.Pass},
+	"the last line counts":       {files: filesWithNsswitch("hosts: files dns\nhosts: dns\n"), check: lookupOrderCheck, status: checks.Fail},
+	"hostile names stay out":     {files: filesWithNsswitch("hosts: $(reboot) dns\n"), check: lookupOrderCheck, status: checks.Fail, remedy: "hosts: files dns", notInRemedy: "reboot"},
+	"no cloud-init":              {files: filesWithHosts(validHosts), check: rewrittenAtBootCheck, status: checks.Pass},
+	"cloud-init, not set":        {files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules), check: rewrittenAtBootCheck, status: checks.Pass},
+	"cloud-init, without module": {files: filesWithCloudInit("etc/cloud/cloud.cfg", "manage_etc_hosts: true\n"), check: rewrittenAtBootCheck, status: checks.Pass},
 	"cloud-init, disabled": {
-		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/cloud-init.disabled", ""), check: managedCheck, status: checks.Pass,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/cloud-init.disabled", ""), check: rewrittenAtBootCheck, status: checks.Pass,
 	},
 	"cloud-init, from its template": {
-		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n"), check: managedCheck, status: checks.Warn,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n"), check: rewrittenAtBootCheck, status: checks.Warn,
 		message: "core.example.com, mbox1.example.com", remedy: "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
 	},
 	"cloud-init, the template is right": {
-		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", validHosts), check: managedCheck, status: checks.Pass,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", validHosts), check: rewrittenAtBootCheck, status: checks.Pass,
 	},
 	"cloud-init, the own name on loopback": {
-		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", validHosts+cloudInitTemplate), check: managedCheck, status: checks.Warn,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/templates/hosts.debian.tmpl", validHosts+cloudInitTemplate), check: rewrittenAtBootCheck, status: checks.Warn,
 		message: "loopback",
 	},
 	"cloud-init, switched off later": {
-		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n"), check: managedCheck, status: checks.Pass,
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n", "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n"), check: rewrittenAtBootCheck, status: checks.Pass,
 	},
 	"cloud-init, the user data goes first": {
 		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules, "etc/cloud/cloud.cfg.d/99.cfg", "manage_etc_hosts: false\n",
 			"var/lib/cloud/instance/cloud-config.txt", "#cloud-config\nmanage_etc_hosts: localhost\n"),
-		check: managedCheck, status: checks.Warn, message: "loopback", remedy: "update[_-]etc[_-]hosts",
+		check: rewrittenAtBootCheck, status: checks.Warn, message: "loopback", remedy: "update[_-]etc[_-]hosts",
 	},
 	"a remedy goes into the template too": {
 		files: func() map[string]string {
@@ -206,7 +206,7 @@ var findingCases = map[string]findingCase{
 			files["etc/hosts"] = "127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"
 			return files
 		}(),
-		check: selfCheck, status: checks.Fail, message: "127.0.1.1", remedy: "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
+		check: ownHostnameCheck, status: checks.Fail, message: "127.0.1.1", remedy: "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
 	},
 }
 
@@ -239,7 +239,7 @@ func TestRemediesArePasted(t *testing.T) {
 		require.NotEqual(t, f.Message.String(), again.Message.String(), "%s: %s", name, command)
 		pasted[want.check]++
 	}
-	for _, check := range []*checks.Check{selfCheck, precedenceCheck, managedCheck} {
+	for _, check := range []*checks.Check{ownHostnameCheck, lookupOrderCheck, rewrittenAtBootCheck} {
 		require.Greater(t, pasted[check], 2, check.ID)
 	}
 }
@@ -302,7 +302,7 @@ func TestObserveUnreadableInput(t *testing.T) {
 				if f.Check == syntaxCheck {
 					require.Equal(t, c.wantSyntax, f.Status)
 				}
-				if f.Check == selfCheck {
+				if f.Check == ownHostnameCheck {
 					require.NotEqual(t, checks.Pass, f.Status, "the node's addresses were not seen")
 				}
 			}

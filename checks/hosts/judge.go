@@ -16,21 +16,21 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	tally := scope.NewTally()
 	for result := range nsswitchProbe.Results(observations) {
-		tally.Add(judgePrecedence(result, scope.Topology.MailDomain()))
+		tally.Add(judgeLookupOrder(result, scope.Topology.MailDomain()))
 	}
 
-	fleet := collectFiles(scope, observations, tally)
-	for result := range rewriterProbe.Results(observations) {
+	fleet := collectHostsFiles(scope, observations, tally)
+	for result := range bootRewriteProbe.Results(observations) {
 		rewriter, _ := result.Data()
-		fleet.persistRemedies[result.Vantage] = rewriter.persistRemedy()
-		tally.Add(fleet.judgeManaged(result))
+		fleet.persistRemedies[result.Vantage] = rewriter.surviveRebootRemedy()
+		tally.Add(fleet.judgeRewriteAtBoot(result))
 	}
 
 	addressless := fleet.judgeAddresslessNodes(scope.Topology)
-	unlisted := fleet.unlistedNodes(scope.Topology, addressless)
+	unlisted := fleet.nodesMissingFromAnyFile(scope.Topology, addressless)
 	for _, file := range fleet.files {
-		findings := append(file.judgeAlone(), file.judgeNodes(tally, addressless, unlisted)...)
-		tally.Add(appendToRemedies(findings, fleet.persistRemedies[file.Vantage])...)
+		findings := append(file.judgeSingleFileChecks(), file.judgeNodes(tally, addressless, unlisted)...)
+		tally.Add(appendStepsToRemedies(findings, fleet.persistRemedies[file.Vantage])...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(addressless)) {
 		tally.Add(addressless[name])
@@ -40,9 +40,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return tally.Findings(), nil
 }
 
-// fleetFiles holds the /etc/hosts of every node that was probed.
-type fleetFiles struct {
-	files []nodeFile
+// allHostsFiles holds the /etc/hosts of every node that was probed.
+type allHostsFiles struct {
+	files []nodeHostsFile
 	// unreadableOn names the nodes whose /etc/hosts could not be read.
 	unreadableOn []string
 	// interfaceAddresses maps the lower-case name of a probed node to the addresses of its interfaces.
@@ -51,11 +51,11 @@ type fleetFiles struct {
 	persistRemedies map[string]checks.Remedy
 }
 
-// A nodeFile is one node's /etc/hosts, with the context that is needed to judge it.
-type nodeFile struct {
+// A nodeHostsFile is one node's /etc/hosts, with the context that is needed to judge it.
+type nodeHostsFile struct {
 	checks.LocalResult[hostsFileData]
 	hostsFileData
-	machineIdentity
+	hostIdentity
 	*hostsIndex
 
 	// machineError is the error of the probe that reads the node's host name and addresses.
@@ -66,15 +66,15 @@ type nodeFile struct {
 	interfaceAddresses map[string][]netip.Addr
 }
 
-// collectFiles returns the parsed /etc/hosts of every node.
+// collectHostsFiles returns the parsed /etc/hosts of every node.
 // For an unreadable file, it adds findings with the status unknown to the given tally.
-func collectFiles(scope checks.Scope, observations checks.Observations, tally *checks.Tally) fleetFiles {
-	machines := map[string]checks.LocalResult[machineIdentity]{}
-	for result := range machineProbe.Results(observations) {
+func collectHostsFiles(scope checks.Scope, observations checks.Observations, tally *checks.Tally) allHostsFiles {
+	machines := map[string]checks.LocalResult[hostIdentity]{}
+	for result := range hostIdentityProbe.Results(observations) {
 		machines[result.Vantage] = result
 	}
 
-	fleet := fleetFiles{
+	fleet := allHostsFiles{
 		interfaceAddresses: map[string][]netip.Addr{},
 		persistRemedies:    map[string]checks.Remedy{},
 	}
@@ -92,10 +92,10 @@ func collectFiles(scope checks.Scope, observations checks.Observations, tally *c
 		}
 		identity, _ := machines[result.Vantage].Data()
 		fleet.interfaceAddresses[strings.ToLower(result.Vantage)] = identity.Addresses
-		fleet.files = append(fleet.files, nodeFile{
+		fleet.files = append(fleet.files, nodeHostsFile{
 			LocalResult:        result,
 			hostsFileData:      data,
-			machineIdentity:    identity,
+			hostIdentity:       identity,
 			hostsIndex:         indexByText[data.Text],
 			machineError:       machines[result.Vantage].ProbeError(),
 			scope:              scope,
@@ -109,35 +109,35 @@ func collectFiles(scope checks.Scope, observations checks.Observations, tally *c
 func judgeUnreadableFile(result checks.LocalResult[hostsFileData]) []checks.Finding {
 	var findings []checks.Finding
 	for _, check := range allChecks {
-		if check != agreementCheck && check != precedenceCheck && check != managedCheck {
+		if check != crossNodeAgreementCheck && check != lookupOrderCheck && check != rewrittenAtBootCheck {
 			findings = append(findings, check.UnknownFromProbe(result, hostsPath))
 		}
 	}
 	return findings
 }
 
-// localNode returns the node that the file belongs to.
-func (f nodeFile) localNode() platform.Node {
+// owningNode returns the node that the file belongs to.
+func (f nodeHostsFile) owningNode() platform.Node {
 	node := f.scope.Node(f.Vantage)
 	node.Name = f.Vantage
 	return node
 }
 
-// isLocalNode reports whether name is the name of the node that the file belongs to, ignoring case.
-func (f nodeFile) isLocalNode(name string) bool { return strings.EqualFold(name, f.Vantage) }
+// isOwningNode reports whether name is the name of the node that the file belongs to, ignoring case.
+func (f nodeHostsFile) isOwningNode(name string) bool { return strings.EqualFold(name, f.Vantage) }
 
-// judgeAlone returns the findings of the checks that do not compare the file with other nodes.
-func (f nodeFile) judgeAlone() []checks.Finding {
+// judgeSingleFileChecks returns the findings of the checks that do not compare the file with other nodes.
+func (f nodeHostsFile) judgeSingleFileChecks() []checks.Finding {
 	return slices.Concat(
 		f.judgeSyntax(),
-		[]checks.Finding{f.judgeLocalhost(), f.judgeSelf()},
+		[]checks.Finding{f.judgeLocalhost(), f.judgeOwnHostname()},
 		f.judgeDuplicates(),
 		f.judgeIPv6(),
 	)
 }
 
-// appendToRemedies adds extraSteps to the end of every remedy in findings, and returns findings.
-func appendToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []checks.Finding {
+// appendStepsToRemedies adds extraSteps to the end of every remedy in findings, and returns findings.
+func appendStepsToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []checks.Finding {
 	for i, finding := range findings {
 		if len(finding.Remedy) > 0 {
 			findings[i] = finding.WithRemedy(finding.Remedy.Then(extraSteps))
@@ -148,7 +148,7 @@ func appendToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []che
 
 // withSyntaxCauses returns the finding, linked to the syntax problems that would explain why the given name is not
 // found. Either the whole file is missing or misread, or the lines that contain the name are malformed.
-func (f nodeFile) withSyntaxCauses(finding checks.Finding, name string) checks.Finding {
+func (f nodeHostsFile) withSyntaxCauses(finding checks.Finding, name string) checks.Finding {
 	if f.Missing || f.Flaw != (text.EncodingProblem{}) {
 		return finding.CausedBy(syntaxCheck.Ref(hostsPath))
 	}
@@ -163,8 +163,8 @@ func (f nodeFile) withSyntaxCauses(finding checks.Finding, name string) checks.F
 // A findingConstructor is a method of a check that makes a finding, such as Fail or Warn.
 type findingConstructor func(basis checks.Basis, target, format string, args ...any) checks.Finding
 
-// failOrWarn returns check.Fail if the problem is serious, and check.Warn otherwise.
-func failOrWarn(check *checks.Check, serious bool) findingConstructor {
+// chooseFailOrWarn returns check.Fail if the problem is serious, and check.Warn otherwise.
+func chooseFailOrWarn(check *checks.Check, serious bool) findingConstructor {
 	if serious {
 		return check.Fail
 	}
@@ -177,7 +177,7 @@ const maxFindingsPerCheck = 20
 
 // problemsOrPass returns at most maxFindingsPerCheck problems, followed by a finding that counts the rest.
 // If there are no problems, it returns a pass with the given message.
-func (f nodeFile) problemsOrPass(
+func (f nodeHostsFile) problemsOrPass(
 	check *checks.Check, problems []checks.Finding, passFormat string, args ...any,
 ) []checks.Finding {
 	if len(problems) == 0 {
@@ -191,7 +191,7 @@ func (f nodeFile) problemsOrPass(
 	// Sort failures before warnings ("fail" < "warn"), so that warnings are dropped first when the list is cut short.
 	slices.SortStableFunc(problems, func(a, b checks.Finding) int { return cmp.Compare(a.Status, b.Status) })
 
-	report := failOrWarn(check, problems[maxFindingsPerCheck].Status == checks.Fail)
+	report := chooseFailOrWarn(check, problems[maxFindingsPerCheck].Status == checks.Fail)
 	summary := report(f, hostsPath+" (others)", "%d more are not shown", omitted)
 	return append(slices.Clip(problems[:maxFindingsPerCheck]), summary)
 }

@@ -14,13 +14,13 @@ import (
 
 // judgeAgreement returns one finding per node, which states whether all /etc/hosts files give that node the same
 // address.
-func (fleet fleetFiles) judgeAgreement(topology platform.Topology) []checks.Finding {
+func (fleet allHostsFiles) judgeAgreement(topology platform.Topology) []checks.Finding {
 	switch len(fleet.files) + len(fleet.unreadableOn) {
 	case 0:
 		return nil
 	case 1:
 		return []checks.Finding{
-			agreementCheck.Skip(checks.Unobserved(""), hostsPath, "only one node's file was seen: nothing to compare"),
+			crossNodeAgreementCheck.Skip(checks.Unobserved(""), hostsPath, "only one node's file was seen: nothing to compare"),
 		}
 	}
 
@@ -42,7 +42,7 @@ func (fleet fleetFiles) judgeAgreement(topology platform.Topology) []checks.Find
 
 // judgeAgreementOnNode judges the addresses that the /etc/hosts files give one node. vantagesByAddress maps each such
 // address to the nodes whose file contains it.
-func (fleet fleetFiles) judgeAgreementOnNode(
+func (fleet allHostsFiles) judgeAgreementOnNode(
 	basis checks.Provenance, node platform.Node, vantagesByAddress map[netip.Addr][]string,
 ) checks.Finding {
 	addresses := slices.SortedStableFunc(maps.Keys(vantagesByAddress), netip.Addr.Compare)
@@ -52,7 +52,7 @@ func (fleet fleetFiles) judgeAgreementOnNode(
 		evidence := xslices.Map(addresses, func(address netip.Addr) string {
 			return fmt.Sprintf("%s on %s", address, formatList(vantagesByAddress[address]))
 		})
-		finding := agreementCheck.Fail(basis, node.Name,
+		finding := crossNodeAgreementCheck.Fail(basis, node.Name,
 			"the nodes disagree about the address of %s: %s", node.Name, formatList(addresses)).
 			Got("%s", strings.Join(evidence, "\n"))
 
@@ -65,13 +65,13 @@ func (fleet fleetFiles) judgeAgreementOnNode(
 		return finding.Want("the same address on every node").WithRemedy(showAddresses.Repeatable())
 
 	case len(fleet.unreadableOn) > 0:
-		return agreementCheck.Unknown(basis, node.Name,
+		return crossNodeAgreementCheck.Unknown(basis, node.Name,
 			"the files that were read agree about %s, but the file of %s could not be read",
 			node.Name, formatList(fleet.unreadableOn))
 
 	case len(addresses) == 0:
-		return agreementCheck.Skip(basis, node.Name, "no node has %s in its %s", node.Name, hostsPath)
+		return crossNodeAgreementCheck.Skip(basis, node.Name, "no node has %s in its %s", node.Name, hostsPath)
 	}
-	return agreementCheck.Pass(basis, node.Name,
+	return crossNodeAgreementCheck.Pass(basis, node.Name,
 		"%s is %s on every node that lists it (%d)", node.Name, addresses[0], len(vantagesByAddress[addresses[0]]))
 }

@@ -11,7 +11,7 @@ import (
 	"carbonio-check/platform"
 )
 
-func (f nodeFile) judgeDuplicates() []checks.Finding {
+func (f nodeHostsFile) judgeDuplicates() []checks.Finding {
 	var problems []checks.Finding
 	if !f.hasNoDuplicates {
 		problems = append(f.judgeAmbiguousNames(), f.judgeSharedAddresses()...)
@@ -22,7 +22,7 @@ func (f nodeFile) judgeDuplicates() []checks.Finding {
 
 // judgeAmbiguousNames returns a finding for each name with several IPv4 addresses. The finding is a failure for a
 // node's name, and a warning for any other name. The name localhost is left to the check hosts.localhost.
-func (f nodeFile) judgeAmbiguousNames() []checks.Finding {
+func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 	var findings []checks.Finding
 	for _, name := range slices.Sorted(maps.Keys(f.linesByName)) {
 		var addresses []netip.Addr
@@ -33,27 +33,27 @@ func (f nodeFile) judgeAmbiguousNames() []checks.Finding {
 				locations = append(locations, lineLocation(line))
 			}
 		}
-		if len(addresses) < 2 || name == "localhost" || f.isAlwaysBesideFullName(name) {
+		if len(addresses) < 2 || name == "localhost" || f.shortNameAlwaysHasFQDN(name) {
 			continue
 		}
 
-		report := failOrWarn(duplicatesCheck, f.isNodeName(name))
+		report := chooseFailOrWarn(duplicatesCheck, f.isNodeName(name))
 		finding := report(f, truncateText(name),
 			"%s has %d addresses: %s", truncateText(name), len(addresses), formatList(addresses)).
 			Got("%s", strings.Join(locations, ", ")).
 			Want("only one of these lines").
 			WithRemedy(f.keepOneLineRemedy(name))
-		if f.isLocalNode(name) {
-			finding = finding.CausedBy(selfCheck.Ref(f.Vantage))
+		if f.isOwningNode(name) {
+			finding = finding.CausedBy(ownHostnameCheck.Ref(f.Vantage))
 		}
 		findings = append(findings, finding)
 	}
 	return findings
 }
 
-// isAlwaysBesideFullName reports whether every line with shortName also has the fully qualified form of that name.
+// shortNameAlwaysHasFQDN reports whether every line with shortName also has the fully qualified form of that name.
 // A duplicate is then reported only for the full name.
-func (f nodeFile) isAlwaysBesideFullName(shortName string) bool {
+func (f nodeHostsFile) shortNameAlwaysHasFQDN(shortName string) bool {
 	isFullForm := func(name string) bool { return strings.HasPrefix(strings.ToLower(name), shortName+".") }
 	return xslices.All(f.linesByName[shortName], func(line platform.HostsLine) bool {
 		return slices.ContainsFunc(line.Names, isFullForm)
@@ -62,7 +62,7 @@ func (f nodeFile) isAlwaysBesideFullName(shortName string) bool {
 
 // judgeSharedAddresses returns a failure for each address that belongs to several nodes, and a warning for each
 // node address to which an earlier line gives another name.
-func (f nodeFile) judgeSharedAddresses() []checks.Finding {
+func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 	nodesByAddress := map[netip.Addr][]string{}
 	lastNodeLine := map[netip.Addr]platform.HostsLine{}
 	for _, line := range f.lines {
@@ -87,7 +87,7 @@ func (f nodeFile) judgeSharedAddresses() []checks.Finding {
 		if len(nodes) > 1 {
 			// Link each node's finding of the check hosts.nodes as a possible cause, because it may show whose line is
 			// wrong.
-			causes := xslices.Map(nodes, nodesCheck.Ref)
+			causes := xslices.Map(nodes, nodeEntriesCheck.Ref)
 			findings = append(findings, duplicatesCheck.Fail(f, address.String(),
 				"%s is the address of %d nodes: %s", address, len(nodes), formatList(nodes)).
 				WithRemedy(manualEditRemedy(nodeLine)).

@@ -13,14 +13,14 @@ import (
 )
 
 // judgeSyntax returns a finding for each line that the system does not read as its author intended.
-func (f nodeFile) judgeSyntax() []checks.Finding {
+func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 	if f.Missing {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s does not exist", hostsPath)
 		return []checks.Finding{finding.WithRemedy(f.addNodesRemedy(f.scope.Topology.Nodes))}
 	}
 	if f.Flaw != (text.EncodingProblem{}) {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s", f.Flaw.DescribeMisreading(hostsPath, "the system"))
-		return []checks.Finding{finding.WithRemedy(removeFlawRemedy(hostsPath, f.Flaw))}
+		return []checks.Finding{finding.WithRemedy(fixEncodingRemedy(hostsPath, f.Flaw))}
 	}
 
 	var problems []checks.Finding
@@ -41,8 +41,8 @@ var syntaxProblemMessages = map[string]string{
 
 // judgeMalformedLine returns a failure if the line hides a node or was clearly meant to name a machine.
 // Any other malformed line may be a note that lacks its "#", so it is only a warning.
-func (f nodeFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
-	if finding, flawed := f.judgeFlawedLine(line); flawed {
+func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
+	if finding, flawed := f.judgeInvisibleCharacter(line); flawed {
 		return finding
 	}
 
@@ -57,7 +57,7 @@ func (f nodeFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
 	}
 
 	serious := line.Problem == platform.HostsProblemReversed || slices.ContainsFunc(line.Names, f.isNodeName)
-	return failOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
+	return chooseFailOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
 		Got("%s", formatLines(line)).
 		Want("%s", truncateText(want)).
 		WithRemedy(remedy)
@@ -67,17 +67,17 @@ func (f nodeFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
 // The playbook skips comment lines, but not a comment that follows a name.
 var playbookLocalhostPattern = regexp.MustCompile(`(?:^|\s)localhost(?:\s|$)`)
 
-// playbookCountsLine reports whether the installation playbook counts line as a localhost line.
-func playbookCountsLine(line platform.HostsLine) bool {
+// playbookCountsAsLocalhost reports whether the installation playbook counts line as a localhost line.
+func playbookCountsAsLocalhost(line platform.HostsLine) bool {
 	return strings.Contains(line.Raw, "localhost") && playbookLocalhostPattern.MatchString(line.Raw)
 }
 
-func (f nodeFile) judgeLocalhost() checks.Finding {
+func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 	correct := xslices.Filter(f.lookup("localhost"), func(line platform.HostsLine) bool {
 		return line.Address == localhostAddress
 	})
 	missing := len(correct) == 0
-	counted := xslices.Filter(f.lines, playbookCountsLine)
+	counted := xslices.Filter(f.lines, playbookCountsAsLocalhost)
 
 	serious, problems := f.localhostProblems(missing, counted)
 	if len(problems) == 0 {
@@ -86,16 +86,16 @@ func (f nodeFile) judgeLocalhost() checks.Finding {
 
 	// Pick the localhost line that the remedy keeps: the first correct line that Carbonio's installation playbook
 	// recognizes. The remedy removes localhost from all other lines.
-	kept := slices.IndexFunc(correct, playbookCountsLine)
+	kept := slices.IndexFunc(correct, playbookCountsAsLocalhost)
 	surplus := xslices.Filter(counted, func(line platform.HostsLine) bool {
 		return kept < 0 || line.Line != correct[kept].Line
 	})
 	remedy := localhostRemedy(kept < 0, surplus)
-	if flaw := f.flawHiding("localhost"); missing && flaw != (text.EncodingProblem{}) {
-		remedy = removeFlawRemedy(hostsPath, flaw)
+	if flaw := f.encodingProblemHidingName("localhost"); missing && flaw != (text.EncodingProblem{}) {
+		remedy = fixEncodingRemedy(hostsPath, flaw)
 	}
 
-	finding := failOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, "; ")).
+	finding := chooseFailOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, "; ")).
 		Got("%s", cmp.Or(formatLines(counted...), formatLines(correct...), "no localhost")).
 		Want("127.0.0.1 localhost").
 		WithRemedy(remedy)
@@ -105,7 +105,9 @@ func (f nodeFile) judgeLocalhost() checks.Finding {
 // localhostProblems returns the problems of the localhost lines, and whether any of them is serious.
 // The argument missing is set if localhost does not resolve to 127.0.0.1.
 // The argument counted holds the lines that Carbonio's installation playbook recognizes as localhost lines.
-func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) (serious bool, problems []checks.Text) {
+func (f nodeHostsFile) localhostProblems(
+	missing bool, counted []platform.HostsLine,
+) (serious bool, problems []checks.Text) {
 	vantage := f.scope.Vantage(f.Vantage)
 	playbookWantsOne := vantage.Release.Requires(platform.GateOneLocalhost)
 	addProblem := func(isSerious bool, problem checks.Text, consequence string) {
@@ -135,10 +137,10 @@ func (f nodeFile) localhostProblems(missing bool, counted []platform.HostsLine) 
 	return serious, problems
 }
 
-func (f nodeFile) judgeIPv6() []checks.Finding {
+func (f nodeHostsFile) judgeIPv6() []checks.Finding {
 	var problems []checks.Finding
 	for _, line := range f.lines {
-		if line.IsUsedByResolver() && line.Address.Is6() && !isStockIPv6Line(line) {
+		if line.IsUsedByResolver() && line.Address.Is6() && !isDistroDefaultIPv6Line(line) {
 			problems = append(problems, f.judgeIPv6Line(line))
 		}
 	}
@@ -146,12 +148,12 @@ func (f nodeFile) judgeIPv6() []checks.Finding {
 }
 
 // judgeIPv6Line returns a failure if the IPv6 line names a node or localhost, and a warning otherwise.
-func (f nodeFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
+func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 	nodeIndex := slices.IndexFunc(line.Names, f.isNodeName)
 	name := line.Names[max(nodeIndex, 0)]
 	hasLocalhost := lineHasName(line, "localhost")
 
-	report := failOrWarn(ipv6Check, nodeIndex >= 0 || hasLocalhost)
+	report := chooseFailOrWarn(ipv6Check, nodeIndex >= 0 || hasLocalhost)
 	finding := report(f, lineLocation(line), "%s has the IPv6 address %s", truncateText(name), line.Address).
 		Got("%s", formatLines(line)).
 		Want("IPv4 addresses only").
@@ -161,13 +163,13 @@ func (f nodeFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 		finding = finding.CausedBy(localhostCheck.Ref("localhost"))
 	}
 	if isLoopbackLine(line) && lineHasName(line, f.Vantage) {
-		finding = finding.CausedBy(selfCheck.Ref(f.Vantage))
+		finding = finding.CausedBy(ownHostnameCheck.Ref(f.Vantage))
 	}
 	return finding
 }
 
-// isStockIPv6Line reports whether line is one of the harmless IPv6 lines that Ubuntu and Debian ship.
+// isDistroDefaultIPv6Line reports whether line is one of the harmless IPv6 lines that Ubuntu and Debian ship.
 // Examples are `ff02::1 ip6-allnodes` and `::1 ip6-localhost ip6-loopback`, which the Carbonio manual calls correct.
-func isStockIPv6Line(line platform.HostsLine) bool {
+func isDistroDefaultIPv6Line(line platform.HostsLine) bool {
 	return xslices.All(line.Names, func(name string) bool { return strings.HasPrefix(name, "ip6-") })
 }

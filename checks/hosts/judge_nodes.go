@@ -16,7 +16,7 @@ const guessedAddressNote = "guessed from ansible_host: do not use it if it is on
 // judgeNodes judges whether one /etc/hosts resolves every node correctly, and returns the findings. On a large
 // platform, it adds passes directly to tally instead. The argument addressless holds a summary finding for each node
 // that has no address anywhere, and unlisted holds the nodes that are missing from at least one file.
-func (f nodeFile) judgeNodes(
+func (f nodeHostsFile) judgeNodes(
 	tally *checks.Tally, addressless map[string]checks.Finding, unlisted []platform.Node,
 ) []checks.Finding {
 	var findings []checks.Finding
@@ -28,7 +28,7 @@ func (f nodeFile) judgeNodes(
 	for _, node := range f.scope.Topology.Nodes {
 		name := strings.ToLower(node.Name)
 		addresses := f.interfaceAddresses[name]
-		if isSingleCorrectLine(f.linesByName[name], name, addresses) && tally.CountPasses(nodesCheck, f.Proof(), 1) {
+		if isSingleCorrectLine(f.linesByName[name], name, addresses) && tally.CountPasses(nodeEntriesCheck, f.Proof(), 1) {
 			continue
 		}
 
@@ -39,7 +39,7 @@ func (f nodeFile) judgeNodes(
 			finding = finding.InGroup(missingGroup)
 		}
 
-		// On a large platform, hand each pass to the collected findings at once.
+		// On a large platform, add each pass to the tally of findings now.
 		// After MaxListedFindings passes the tally only counts further ones, which saves building their findings.
 		if finding.Status == checks.Pass && len(f.scope.Topology.Nodes) > checks.MaxListedFindings {
 			tally.Add(finding)
@@ -64,42 +64,42 @@ func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []ne
 
 // judgeNode judges how the file resolves one node.
 // The argument actual holds the addresses of that node's interfaces, or nil if the node was not probed.
-func (f nodeFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
+func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
 	lines := f.lookup(node.Name)
 	if len(lines) == 0 {
-		finding := nodesCheck.Fail(f, node.Name, "%s is not in %s", node.Name, hostsPath).
+		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is not in %s", node.Name, hostsPath).
 			Want("%s", truncateText(f.expectedLine(node))).
 			WithRemedy(f.addNodeRemedy(node))
 		if f.isAddressGuessed(node) {
 			finding = finding.WithEvidence("address", guessedAddressNote)
 		}
-		return f.withSyntaxCauses(finding, node.Name).CausedBy(f.selfRefIfLocal(node)...)
+		return f.withSyntaxCauses(finding, node.Name).CausedBy(f.ownHostnameCauseFor(node)...)
 	}
 
 	ipv4Lines := xslices.Filter(lines, isIPv4Line)
 	if len(ipv4Lines) == 0 {
-		return nodesCheck.Fail(f, node.Name, "%s has no IPv4 address in %s", node.Name, hostsPath).
+		return nodeEntriesCheck.Fail(f, node.Name, "%s has no IPv4 address in %s", node.Name, hostsPath).
 			Got("%s", formatLines(lines[0])).
 			WithRemedy(f.dropIPv6Remedy(lines[0], node.Name)).
-			CausedBy(f.selfRefIfLocal(node)...).
+			CausedBy(f.ownHostnameCauseFor(node)...).
 			CausedBy(ipv6Check.Ref(lineLocation(lines[0])))
 	}
 	return f.judgeNodeLine(node, ipv4Lines[0], actual)
 }
 
-// selfRefIfLocal returns a reference to the finding of the check hosts.self, if the given node is the one whose
+// ownHostnameCauseFor returns a reference to the finding of the check hosts.self, if the given node is the one whose
 // /etc/hosts is being judged. Otherwise it returns nil, because that finding is then about a different file.
-func (f nodeFile) selfRefIfLocal(node platform.Node) []checks.FindingRef {
-	if !f.isLocalNode(node.Name) {
+func (f nodeHostsFile) ownHostnameCauseFor(node platform.Node) []checks.FindingRef {
+	if !f.isOwningNode(node.Name) {
 		return nil
 	}
-	return []checks.FindingRef{selfCheck.Ref(node.Name)}
+	return []checks.FindingRef{ownHostnameCheck.Ref(node.Name)}
 }
 
 // judgeNodeLine judges the IPv4 line that resolves node. The addresses of the node's interfaces take precedence over
 // the inventory, whose ansible_host may be on a management network. An expected address that was itself read from an
 // /etc/hosts cannot confirm the line.
-func (f nodeFile) judgeNodeLine(node platform.Node, line platform.HostsLine, actual []netip.Addr) checks.Finding {
+func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine, actual []netip.Addr) checks.Finding {
 	address := line.Address
 	inInventory := node.AddressFrom == "ansible_host"
 
@@ -117,60 +117,62 @@ func (f nodeFile) judgeNodeLine(node platform.Node, line platform.HostsLine, act
 
 	// Only the lines of other nodes are tested for the order of their names.
 	// The check hosts.self covers this node's line.
-	case !f.isLocalNode(node.Name) && !strings.EqualFold(line.Names[0], node.Name):
+	case !f.isOwningNode(node.Name) && !strings.EqualFold(line.Names[0], node.Name):
 		want := formatLineWithNameFirst(line, node.Name)
-		return nodesCheck.Warn(f, node.Name,
+		return nodeEntriesCheck.Warn(f, node.Name,
 			"%s comes before the full name %s on the line of %s", truncateText(line.Names[0]), node.Name, address).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(want)).
 			WithRemedy(replaceLineRemedy(line, want))
 
 	case len(actual) > 0:
-		return nodesCheck.Pass(f, node.Name, "%s is one of its addresses", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "%s is one of its addresses", address)
 
 	case inInventory:
-		return nodesCheck.Pass(f, node.Name, "%s is its address in the inventory", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "%s is its address in the inventory", address)
 	}
-	return nodesCheck.Pass(f, node.Name, "%s is listed", address)
+	return nodeEntriesCheck.Pass(f, node.Name, "%s is listed", address)
 }
 
 // failWrongAddress returns the failure for a line that gives node the wrong address.
-func (f nodeFile) failWrongAddress(node platform.Node, line platform.HostsLine, message string) checks.Finding {
-	return nodesCheck.Fail(f, node.Name, "%s", message).
+func (f nodeHostsFile) failWrongAddress(node platform.Node, line platform.HostsLine, message string) checks.Finding {
+	return nodeEntriesCheck.Fail(f, node.Name, "%s", message).
 		Got("%s", formatLines(line)).
 		Want("%s", truncateText(f.expectedLine(node))).
 		WithRemedy(f.correctAddressRemedy(node, line)).
-		CausedBy(f.selfRefIfLocal(node)...).
-		CausedBy(agreementCheck.Ref(node.Name))
+		CausedBy(f.ownHostnameCauseFor(node)...).
+		CausedBy(crossNodeAgreementCheck.Ref(node.Name))
 }
 
 // lacksNode reports whether node is a remote node that appears nowhere in the file, not even on a malformed line.
-func (f nodeFile) lacksNode(node platform.Node) bool {
+func (f nodeHostsFile) lacksNode(node platform.Node) bool {
 	name := strings.ToLower(node.Name)
-	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isLocalNode(name)
+	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isOwningNode(name)
 }
 
-// unlistedNodes returns the nodes that are missing from at least one file, except the nodes that have no known address
-// at all.
-func (fleet fleetFiles) unlistedNodes(topology platform.Topology, addressless map[string]checks.Finding) []platform.Node {
+// nodesMissingFromAnyFile returns the nodes that are missing from at least one file, except the nodes that have no
+// known address at all.
+func (fleet allHostsFiles) nodesMissingFromAnyFile(
+	topology platform.Topology, addressless map[string]checks.Finding,
+) []platform.Node {
 	return xslices.Filter(topology.Nodes, func(node platform.Node) bool {
 		if _, found := addressless[node.Name]; found {
 			return false
 		}
-		return slices.ContainsFunc(fleet.files, func(file nodeFile) bool { return file.lacksNode(node) })
+		return slices.ContainsFunc(fleet.files, func(file nodeHostsFile) bool { return file.lacksNode(node) })
 	})
 }
 
 // judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
 // The remedy covers every node that is missing from any file, so that the same command works on all nodes.
-func (f nodeFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
+func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
 	missing := xslices.Filter(unlisted, f.lacksNode)
 	if len(missing) < 2 {
 		return checks.Finding{}, false
 	}
 
 	names := xslices.Map(missing, func(node platform.Node) string { return node.Name })
-	finding := nodesCheck.Fail(f, checks.ServiceTarget(hostsPath, f.Vantage),
+	finding := nodeEntriesCheck.Fail(f, checks.ServiceTarget(hostsPath, f.Vantage),
 		"%s on %s lacks %d other nodes", hostsPath, f.Vantage, len(names)).
 		Got("no line for %s", formatList(names)).
 		Want("a line for each node").
@@ -183,7 +185,7 @@ func (f nodeFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, b
 
 // judgeAddresslessNodes returns a summary finding, keyed by node name, for each node that is in the inventory but has
 // no address there or in any /etc/hosts. Such a node has probably been removed from the platform.
-func (fleet fleetFiles) judgeAddresslessNodes(topology platform.Topology) map[string]checks.Finding {
+func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map[string]checks.Finding {
 	findings := map[string]checks.Finding{}
 	if len(fleet.files) < 2 {
 		return findings
@@ -191,14 +193,14 @@ func (fleet fleetFiles) judgeAddresslessNodes(topology platform.Topology) map[st
 
 	for _, node := range topology.Nodes {
 		_, wasProbed := fleet.interfaceAddresses[strings.ToLower(node.Name)]
-		listsNode := func(file nodeFile) bool { return len(file.lookup(node.Name)) > 0 }
+		listsNode := func(file nodeHostsFile) bool { return len(file.lookup(node.Name)) > 0 }
 		if wasProbed || node.Address.IsValid() || slices.ContainsFunc(fleet.files, listsNode) {
 			continue
 		}
 
 		remedy := checks.Advise(
 			"take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsPath + " on each node")
-		findings[node.Name] = nodesCheck.Fail(checks.Combine(fleet.files...), node.Name,
+		findings[node.Name] = nodeEntriesCheck.Fail(checks.Combine(fleet.files...), node.Name,
 			"%s is in the inventory, but no node has an address for it", node.Name).
 			Got("no line in %s on %d nodes", hostsPath, len(fleet.files)).
 			Want("a line on each node, and a record in DNS").

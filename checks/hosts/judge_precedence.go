@@ -10,9 +10,9 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A simulatedName is a hypothetical host name for simulating a lookup.
+// A hypotheticalHostname is a hypothetical host name for simulating a lookup.
 // It records which sources, such as /etc/hosts and DNS, can resolve the name.
-type simulatedName struct {
+type hypotheticalHostname struct {
 	inHostsFile bool
 	inDNS       bool
 	// isLocalNode is set for the node's own name, which the service myhostname resolves.
@@ -23,7 +23,7 @@ type simulatedName struct {
 
 // lookupStatus returns the result, such as "success" or "notfound", of looking up the name in one service of
 // nsswitch.conf. An unrecognized service is assumed not to be installed, so its result is "unavail".
-func (o lookupOrder) lookupStatus(service nssService, name simulatedName) string {
+func (o nssLookupOrder) lookupStatus(service nssService, name hypotheticalHostname) string {
 	var found bool
 	switch {
 	case service.Name == "files":
@@ -47,7 +47,7 @@ func (o lookupOrder) lookupStatus(service nssService, name simulatedName) string
 }
 
 // resolvingService returns the service whose answer a lookup of name returns, or "" if the lookup fails.
-func (o lookupOrder) resolvingService(name simulatedName) string {
+func (o nssLookupOrder) resolvingService(name hypotheticalHostname) string {
 	resolvedBy := ""
 	for _, service := range o.Services {
 		status := o.lookupStatus(service, name)
@@ -62,30 +62,30 @@ func (o lookupOrder) resolvingService(name simulatedName) string {
 	return resolvedBy
 }
 
-// judgePrecedence judges whether the system reads /etc/hosts first and queries DNS for all other names.
-func judgePrecedence(result checks.LocalResult[lookupOrder], domain string) checks.Finding {
+// judgeLookupOrder judges whether the system reads /etc/hosts first and queries DNS for all other names.
+func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) checks.Finding {
 	order, ok := result.Data()
 	if !ok {
-		return precedenceCheck.UnknownFromProbe(result, nsswitchPath)
+		return lookupOrderCheck.UnknownFromProbe(result, nsswitchPath)
 	}
 
 	isDotLocal := strings.HasSuffix("."+strings.ToLower(domain), ".local")
-	hostsFileWins := func(name simulatedName) bool {
+	hostsFileWins := func(name hypotheticalHostname) bool {
 		name.inHostsFile = true
 		name.isDotLocal = isDotLocal
 		service := order.resolvingService(name)
 		return service == "files" || service == "resolve"
 	}
-	queriesDNS := order.resolvingService(simulatedName{inDNS: true, isDotLocal: isDotLocal}) != ""
-	hostsFileBeatsDNS := hostsFileWins(simulatedName{inDNS: true})
+	queriesDNS := order.resolvingService(hypotheticalHostname{inDNS: true, isDotLocal: isDotLocal}) != ""
+	hostsFileBeatsDNS := hostsFileWins(hypotheticalHostname{inDNS: true})
 
 	if order.Flaw != (text.EncodingProblem{}) {
-		report := failOrWarn(precedenceCheck, !hostsFileBeatsDNS || !queriesDNS)
+		report := chooseFailOrWarn(lookupOrderCheck, !hostsFileBeatsDNS || !queriesDNS)
 		return report(result, nsswitchPath, "%s", order.Flaw.DescribeMisreading(nsswitchPath, "the system")).
-			WithRemedy(removeFlawRemedy(nsswitchPath, order.Flaw))
+			WithRemedy(fixEncodingRemedy(nsswitchPath, order.Flaw))
 	}
 	if order.MalformedLine > 0 {
-		return precedenceCheck.Fail(result, nsswitchPath,
+		return lookupOrderCheck.Fail(result, nsswitchPath,
 			"line %s of %s is malformed: because of it the system looks up nothing at all",
 			strconv.Itoa(order.MalformedLine), nsswitchPath).
 			WithRemedy(checks.Advise("correct the brackets on that line of " + nsswitchPath +
@@ -95,21 +95,21 @@ func judgePrecedence(result checks.LocalResult[lookupOrder], domain string) chec
 	serious := true
 	var problem string
 	switch {
-	case !hostsFileWins(simulatedName{}):
+	case !hostsFileWins(hypotheticalHostname{}):
 		problem = "the system does not find names in " + hostsPath
 	case !queriesDNS:
 		problem = "the system does not ask DNS for names that are not in " + hostsPath
 	case !hostsFileBeatsDNS:
 		problem = "the system asks DNS before it reads " + hostsPath
-	case !hostsFileWins(simulatedName{inDNS: true, isLocalNode: true}):
+	case !hostsFileWins(hypotheticalHostname{inDNS: true, isLocalNode: true}):
 		serious = false
 		problem = "myhostname answers for the node's own name before " + hostsPath + " is read"
 	default:
-		return precedenceCheck.Pass(result, nsswitchPath, "the system reads %s first, and then asks DNS", hostsPath).
+		return lookupOrderCheck.Pass(result, nsswitchPath, "the system reads %s first, and then asks DNS", hostsPath).
 			Got("%s", order.describe())
 	}
 
-	return failOrWarn(precedenceCheck, serious)(result, nsswitchPath, "%s", problem).
+	return chooseFailOrWarn(lookupOrderCheck, serious)(result, nsswitchPath, "%s", problem).
 		Got("%s", order.describe()).
 		Want("hosts: files dns").
 		WithRemedy(order.filesFirstRemedy())
@@ -117,7 +117,7 @@ func judgePrecedence(result checks.LocalResult[lookupOrder], domain string) chec
 
 // describe returns the hosts line of nsswitch.conf for display in a finding.
 // Actions such as [NOTFOUND=return] are normalized.
-func (o lookupOrder) describe() string {
+func (o nssLookupOrder) describe() string {
 	if o.IsDefault {
 		return "no hosts: line"
 	}
@@ -134,7 +134,7 @@ func (o lookupOrder) describe() string {
 
 // filesFirstRemedy returns a remedy that puts "files" first on the hosts line and makes sure that "dns" follows.
 // Well-known services keep their order, except that myhostname is dropped if it comes before dns.
-func (o lookupOrder) filesFirstRemedy() checks.Remedy {
+func (o nssLookupOrder) filesFirstRemedy() checks.Remedy {
 	wellKnown := []string{"mymachines", "mdns4_minimal", "mdns_minimal", "resolve", "dns", "myhostname"}
 
 	names := []string{"files"}
@@ -155,7 +155,7 @@ func (o lookupOrder) filesFirstRemedy() checks.Remedy {
 		strings.Join(names, " "), nsswitchPath))
 	if dropsUnknownService {
 		// The command removes an unrecognized lookup service that may still be needed, so a person must review it.
-		return withoutAutomation(remedy)
+		return markRemedyManual(remedy)
 	}
 	return remedy
 }

@@ -11,64 +11,65 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeSelf judges how the file resolves the name of the node that it belongs to.
-func (f nodeFile) judgeSelf() checks.Finding {
+// judgeOwnHostname judges how the file resolves the name of the node that it belongs to.
+func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 	name := f.Vantage
-	want := f.expectedLine(f.localNode())
+	want := f.expectedLine(f.owningNode())
 	lines := f.lookup(name)
 	ipv4Lines := xslices.Filter(lines, isIPv4Line)
-	loopbackLines := xslices.Filter(f.linesWithLocalNames(), isLoopbackLine)
+	loopbackLines := xslices.Filter(f.linesWithOwnHostnames(), isLoopbackLine)
 
 	switch {
 	case isLocalhostName(name):
-		return selfCheck.Fail(f, name, "this node has no proper host name: it is called %s", name).
+		return ownHostnameCheck.Fail(f, name, "this node has no proper host name: it is called %s", name).
 			WithRemedy(f.renameMachineRemedy())
 
 	case len(loopbackLines) > 0:
-		return selfCheck.Fail(f, name,
+		return ownHostnameCheck.Fail(f, name,
 			"the node's own name has the loopback address %s, which the mesh and carbonio-bootstrap refuse",
 			loopbackLines[0].Address).
 			Got("%s", formatLines(loopbackLines[0])).
 			Want("%s", want).
-			WithRemedy(f.addSelfRemedy())
+			WithRemedy(f.addOwnHostnameRemedy())
 
 	case len(lines) == 0:
-		finding := selfCheck.Fail(f, name, "the node's own name is not in %s", hostsPath).
+		finding := ownHostnameCheck.Fail(f, name, "the node's own name is not in %s", hostsPath).
 			Want("%s", want).
-			WithRemedy(f.addSelfRemedy())
+			WithRemedy(f.addOwnHostnameRemedy())
 		return f.withSyntaxCauses(finding, name)
 
 	case len(ipv4Lines) == 0:
-		return selfCheck.Fail(f, name, "the node's own name has no IPv4 address").
+		return ownHostnameCheck.Fail(f, name, "the node's own name has no IPv4 address").
 			Got("%s", formatLines(lines[0])).
 			Want("%s", want).
 			WithRemedy(f.dropIPv6Remedy(lines[0], name)).
 			CausedBy(ipv6Check.Ref(lineLocation(lines[0])))
 	}
-	return f.judgeSelfLine(ipv4Lines[0], want)
+	return f.judgeOwnHostnameLine(ipv4Lines[0], want)
 }
 
-// judgeSelfLine judges the IPv4 line that resolves the local node's name. want is the line that the node should have.
-func (f nodeFile) judgeSelfLine(line platform.HostsLine, want string) checks.Finding {
+// judgeOwnHostnameLine judges the IPv4 line that resolves the local node's name. want is the line that the node should
+// have.
+func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string) checks.Finding {
 	name := f.Vantage
 	address := line.Address
 	isLocalAddress := slices.Contains(f.Addresses, address)
 
 	switch {
 	case !isLocalAddress && f.looksCloned():
-		return f.judgeClone(line)
+		return f.judgeClonedMachine(line)
 
 	case !isLocalAddress && len(f.Addresses) > 0:
-		return selfCheck.Fail(f, name,
+		return ownHostnameCheck.Fail(f, name,
 			"%s is not an address of this node, which has %s", address, formatList(f.Addresses)).
 			Got("%s", formatLines(line)).
 			Want("%s", want).
-			WithRemedy(f.correctAddressRemedy(f.localNode(), line)).
-			CausedBy(agreementCheck.Ref(name))
+			WithRemedy(f.correctAddressRemedy(f.owningNode(), line)).
+			CausedBy(crossNodeAgreementCheck.Ref(name))
 
 	case !strings.EqualFold(line.Names[0], name):
 		want = formatLineWithNameFirst(line, name)
-		return selfCheck.Fail(f, name,
+		return ownHostnameCheck.Fail(f, name,
 			"%s comes before the node's full name, so `hostname -f` returns it", truncateText(line.Names[0])).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(want)).
@@ -76,7 +77,7 @@ func (f nodeFile) judgeSelfLine(line platform.HostsLine, want string) checks.Fin
 
 	case line.Names[0] != name:
 		want = formatHostsLine(address, append([]string{name}, otherNamesOnLine(line, name)...)...)
-		return selfCheck.Fail(f, name,
+		return ownHostnameCheck.Fail(f, name,
 			"`hostname -f` returns %s, and the playbook compares it with %s letter by letter",
 			truncateText(line.Names[0]), name).
 			Got("%s", formatLines(line)).
@@ -85,24 +86,24 @@ func (f nodeFile) judgeSelfLine(line platform.HostsLine, want string) checks.Fin
 
 	case f.machineError.Code != "" || len(f.Addresses) == 0:
 		reason := cmp.Or(f.machineError.String(), "no interface is up")
-		return selfCheck.Unknown(f, name, "could not check the line of %s: %s", name, reason)
+		return ownHostnameCheck.Unknown(f, name, "could not check the line of %s: %s", name, reason)
 
 	case f.isRenamedAtBoot():
-		return selfCheck.Warn(f, name,
+		return ownHostnameCheck.Warn(f, name,
 			"after a reboot this node is called %s, which is not the name on its line in %s",
 			f.StaticHostname, hostsPath).
 			Got("/etc/hostname: %s", f.StaticHostname).
 			Want("%s", name).
 			WithRemedy(checks.SetHostnameRemedy(f.scope.Vantage(name), f.Hostname))
 	}
-	return selfCheck.Pass(f, name, "%s is %s, an address of this node", name, address)
+	return ownHostnameCheck.Pass(f, name, "%s is %s, an address of this node", name, address)
 }
 
-// otherNodeAtLocalAddress returns the name of another node whose address is on an interface of the probed node, or ""
+// otherNodeWithThisAddress returns the name of another node whose address is on an interface of the probed node, or ""
 // if there is none.
-func (f nodeFile) otherNodeAtLocalAddress() string {
+func (f nodeHostsFile) otherNodeWithThisAddress() string {
 	for _, node := range f.scope.Topology.Nodes {
-		if slices.Contains(f.Addresses, node.Address) && platform.IsValidFQDN(node.Name) && !f.isLocalNode(node.Name) {
+		if slices.Contains(f.Addresses, node.Address) && platform.IsValidFQDN(node.Name) && !f.isOwningNode(node.Name) {
 			return node.Name
 		}
 	}
@@ -111,16 +112,16 @@ func (f nodeFile) otherNodeAtLocalAddress() string {
 
 // looksCloned reports whether the probed node looks like a copy of another node: it has the other node's address, and
 // no probe results exist under the other node's name.
-func (f nodeFile) looksCloned() bool {
-	other := f.otherNodeAtLocalAddress()
-	return other != "" && f.isLocalNode(f.Hostname) &&
+func (f nodeHostsFile) looksCloned() bool {
+	other := f.otherNodeWithThisAddress()
+	return other != "" && f.isOwningNode(f.Hostname) &&
 		!slices.ContainsFunc(f.scope.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == other })
 }
 
-// judgeClone returns the failure for a machine with one node's name and another node's address.
+// judgeClonedMachine returns the failure for a machine with one node's name and another node's address.
 // The remedy does not edit /etc/hosts, because a line for this address would give two nodes the same one.
-func (f nodeFile) judgeClone(line platform.HostsLine) checks.Finding {
-	other := f.otherNodeAtLocalAddress()
+func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Finding {
+	other := f.otherNodeWithThisAddress()
 	remedy := checks.Advise(fmt.Sprintf(
 		"if this machine is %s, give it the address %s, or correct the lines of both nodes", f.Vantage, line.Address))
 
@@ -129,34 +130,34 @@ func (f nodeFile) judgeClone(line platform.HostsLine) checks.Finding {
 		remedy = remedy.Then(checks.Advise("if it is "+other+":"), f.renameMachineRemedy())
 	}
 
-	return selfCheck.Fail(f, f.Vantage, "this machine has the name of %s, but the address of %s", f.Vantage, other).
+	return ownHostnameCheck.Fail(f, f.Vantage, "this machine has the name of %s, but the address of %s", f.Vantage, other).
 		Got("%s", formatList(f.Addresses)).
 		Want("the name and the address of one node").
 		WithRemedy(remedy, f.Vantage).
-		CausedBy(agreementCheck.Ref(f.Vantage))
+		CausedBy(crossNodeAgreementCheck.Ref(f.Vantage))
 }
 
 // isRenamedAtBoot reports whether /etc/hostname gives the node a different name at the next boot.
 // The short form of the current name does not count as different, because /etc/hosts expands it.
-func (f nodeFile) isRenamedAtBoot() bool {
+func (f nodeHostsFile) isRenamedAtBoot() bool {
 	static := f.StaticHostname
 	if !strings.Contains(static, ".") {
 		return static != "" && !strings.EqualFold(static, shortHostname(f.Hostname))
 	}
-	return !f.isLocalNode(static) && !strings.EqualFold(static, f.Hostname)
+	return !f.isOwningNode(static) && !strings.EqualFold(static, f.Hostname)
 }
 
-// localNames returns the node's full name and its kernel host name, both now and after a reboot.
+// ownHostnames returns the node's full name and its kernel host name, both now and after a reboot.
 // The kernel host name matters because the service mesh resolves it.
-func (f nodeFile) localNames() []string {
+func (f nodeHostsFile) ownHostnames() []string {
 	return xslices.Filter([]string{f.Vantage, f.Hostname, f.StaticHostname}, func(name string) bool {
 		return name != "" && !isLocalhostName(name)
 	})
 }
 
-func (f nodeFile) linesWithLocalNames() []platform.HostsLine {
+func (f nodeHostsFile) linesWithOwnHostnames() []platform.HostsLine {
 	var lines []platform.HostsLine
-	for _, name := range f.localNames() {
+	for _, name := range f.ownHostnames() {
 		lines = append(lines, f.lookup(name)...)
 	}
 	return lines

@@ -15,11 +15,11 @@ func TestFormatLimits(t *testing.T) {
 	assert.Equal(t, "1, 2, 3, 4", formatList([]int{1, 2, 3, 4}))
 	assert.Equal(t, "1, 2, 3, 4, and 1 more", formatList([]int{1, 2, 3, 4, 5}))
 
-	longest := strings.Repeat("a", maxTextBytes)
+	longest := strings.Repeat("a", maxQuotedTextBytes)
 	assert.Equal(t, longest, truncateText(longest))
 	assert.Equal(t, longest+"…", truncateText(longest+"a"))
-	assert.True(t, isUsableInCommand(longest))
-	assert.False(t, isUsableInCommand(longest+"a"))
+	assert.True(t, isLineSafeForShell(longest))
+	assert.False(t, isLineSafeForShell(longest+"a"))
 }
 
 func TestFindingsOfOneCheckAreLimited(t *testing.T) {

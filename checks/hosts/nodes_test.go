@@ -50,7 +50,7 @@ func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 	observations := checks.NewObservations(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(filesWithHosts(lines.String())), Machine: coreMachine()}))
 	out := scope.NewTally()
 	for s := range hostsFileProbe.Results(observations) {
-		v := nodeFile{LocalResult: s, hostsIndex: newHostsIndex(lines.String(), scope.Topology), scope: scope}
+		v := nodeHostsFile{LocalResult: s, hostsIndex: newHostsIndex(lines.String(), scope.Topology), scope: scope}
 		require.Zero(t, len(v.judgeNodes(out, nil, nil)))
 	}
 	require.Len(t, out.Findings(), 1)
@@ -71,13 +71,13 @@ func TestCountingPassesHidesNoProblem(t *testing.T) {
 func nodeProblems(c checkstest.Case, earlierPasses int) string {
 	c.Scope.EveryPass = false
 	tally := c.Scope.NewTally()
-	pass := nodesCheck.Pass(checks.Inferred("earlier"), "earlier", "passes")
+	pass := nodeEntriesCheck.Pass(checks.Inferred("earlier"), "earlier", "passes")
 	for range earlierPasses {
 		tally.Add(pass)
 	}
 
 	var findings []checks.Finding
-	for _, file := range collectFiles(c.Scope, checks.NewObservations(c.Seen), tally).files {
+	for _, file := range collectHostsFiles(c.Scope, checks.NewObservations(c.Seen), tally).files {
 		findings = append(findings, file.judgeNodes(tally, nil, nil)...)
 	}
 	return checkstest.RenderFindings(xslices.Filter(findings, func(f checks.Finding) bool { return f.Status != checks.Pass }))

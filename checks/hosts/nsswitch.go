@@ -13,9 +13,9 @@ import (
 
 const nsswitchPath = "/etc/nsswitch.conf"
 
-// A lookupOrder lists the services in which the C library looks up host names, as /etc/nsswitch.conf configures them
+// An nssLookupOrder lists the services in which the C library looks up host names, as /etc/nsswitch.conf configures them
 // (nsswitch.conf(5); glibc, nss/nss_database.c and nss/nss_action_parse.c).
-type lookupOrder struct {
+type nssLookupOrder struct {
 	Services []nssService `json:"services"`
 	// IsDefault is set if the file has no hosts line, so that the C library uses its built-in order.
 	IsDefault bool `json:"default,omitempty"`
@@ -60,10 +60,10 @@ func nsswitchTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams
 	return []checks.Target[checks.NoParams]{{Name: nsswitchPath}}, nil
 }
 
-func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[checks.NoParams]) (lookupOrder, error) {
+func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[checks.NoParams]) (nssLookupOrder, error) {
 	content, err := host.ReadFile(target.Name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return lookupOrder{}, err
+		return nssLookupOrder{}, err
 	}
 
 	order := parseNsswitch(content)
@@ -80,8 +80,8 @@ func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[c
 
 // parseNsswitch returns the order of the last hosts line in content.
 // Like glibc, it ignores a final line without a newline, and reads a "#" inside a line as a service name.
-func parseNsswitch(content string) lookupOrder {
-	order := lookupOrder{Services: defaultNSSServices, IsDefault: true}
+func parseNsswitch(content string) nssLookupOrder {
+	order := nssLookupOrder{Services: defaultNSSServices, IsDefault: true}
 
 	lines := strings.Split(content, "\n")
 	for i, line := range lines[:len(lines)-1] {
@@ -94,10 +94,10 @@ func parseNsswitch(content string) lookupOrder {
 
 		services, ok := parseNSSServices(line[end+1:])
 		if !ok {
-			return lookupOrder{MalformedLine: i + 1}
+			return nssLookupOrder{MalformedLine: i + 1}
 		}
 		if line[:end] == "hosts" {
-			order = lookupOrder{Services: services[:min(len(services), maxNSSServices)]}
+			order = nssLookupOrder{Services: services[:min(len(services), maxNSSServices)]}
 		}
 	}
 	return order

@@ -33,7 +33,7 @@ func observeHostsFile(
 	if errors.Is(err, fs.ErrNotExist) {
 		return hostsFileData{Missing: true}, nil
 	}
-	return hostsFileData{Text: stripComments(content), Flaw: findFileWideFlaw(content)}, err
+	return hostsFileData{Text: stripComments(content), Flaw: findFileEncodingProblem(content)}, err
 }
 
 // stripComments returns a hosts file without its comments, because people note passwords in them. Line numbers do not
@@ -63,8 +63,8 @@ func stripComments(content string) string {
 	return strings.Join(lines, "\n")
 }
 
-// machineIdentity holds the names and addresses of a node, which its line in /etc/hosts must match.
-type machineIdentity struct {
+// hostIdentity holds the names and addresses of a node, which its line in /etc/hosts must match.
+type hostIdentity struct {
 	// Hostname is the kernel's current host name.
 	Hostname string `json:"hostname,omitempty"`
 	// StaticHostname is the name in /etc/hostname, which the node gets at the next boot.
@@ -73,11 +73,11 @@ type machineIdentity struct {
 	Addresses []netip.Addr `json:"addresses,omitempty"`
 }
 
-func observeMachine(_ context.Context, host checks.Host) (machineIdentity, error) {
+func observeHostIdentity(_ context.Context, host checks.Host) (hostIdentity, error) {
 	hostname, hostnameErr := host.Machine.Hostname()
 	interfaces, err := host.Machine.Interfaces()
 
-	identity := machineIdentity{Hostname: hostname, StaticHostname: readStaticHostname(host)}
+	identity := hostIdentity{Hostname: hostname, StaticHostname: readStaticHostname(host)}
 	for _, iface := range interfaces {
 		if iface.Loopback {
 			continue

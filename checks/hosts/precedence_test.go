@@ -21,9 +21,9 @@ func TestFilesFirstRemedyIsManualIfItDropsAService(t *testing.T) {
 }
 
 func TestOnlyMDNSClaimsDotLocal(t *testing.T) {
-	name := simulatedName{isDotLocal: true}
-	assert.Equal(t, "notfound", lookupOrder{}.lookupStatus(nssService{Name: "mdns4_minimal"}, name))
-	assert.Equal(t, "unavail", lookupOrder{}.lookupStatus(nssService{Name: "sss"}, name))
+	name := hypotheticalHostname{isDotLocal: true}
+	assert.Equal(t, "notfound", nssLookupOrder{}.lookupStatus(nssService{Name: "mdns4_minimal"}, name))
+	assert.Equal(t, "unavail", nssLookupOrder{}.lookupStatus(nssService{Name: "sss"}, name))
 }
 
 // An invisible character fails only if the order that the system really reads is wrong.
@@ -34,6 +34,6 @@ func TestStatusOfAnInvisibleCharacterInNsswitch(t *testing.T) {
 		"files dns\u200b":            checks.Fail,
 	} {
 		files := checkstest.FakeFiles(filesWithNsswitch("hosts: " + services + "\n"))
-		assert.Equal(t, want, findingCase{check: precedenceCheck}.find(t, files).Status, "%q", services)
+		assert.Equal(t, want, findingCase{check: lookupOrderCheck}.find(t, files).Status, "%q", services)
 	}
 }

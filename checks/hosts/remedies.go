@@ -15,7 +15,7 @@ var localhostAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
 // expectedAddress returns the address that the platform uses for node, or the zero address if it is not known.
 // The result guessed is set if the address comes only from ansible_host, which may be on a management network.
-func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guessed bool) {
+func (f nodeHostsFile) expectedAddress(node platform.Node) (address netip.Addr, guessed bool) {
 	actual := f.interfaceAddresses[strings.ToLower(node.Name)]
 	actualIPv4 := xslices.Filter(actual, netip.Addr.Is4)
 	if len(actualIPv4) == 1 {
@@ -38,48 +38,48 @@ func (f nodeFile) expectedAddress(node platform.Node) (address netip.Addr, guess
 }
 
 // isAddressGuessed reports whether the node's expected address comes only from ansible_host in the inventory.
-func (f nodeFile) isAddressGuessed(node platform.Node) bool {
+func (f nodeHostsFile) isAddressGuessed(node platform.Node) bool {
 	_, guessed := f.expectedAddress(node)
 	return guessed
 }
 
 // expectedLine returns the /etc/hosts line that node should have.
-func (f nodeFile) expectedLine(node platform.Node) string {
+func (f nodeHostsFile) expectedLine(node platform.Node) string {
 	address, _ := f.expectedAddress(node)
 	return formatHostsLine(address, node.Name)
 }
 
-// manualIfGuessed returns the remedy. If the address of any of the nodes is only a guess, it marks the remedy so that
-// only a person runs it and no playbook does.
-func (f nodeFile) manualIfGuessed(remedy checks.Remedy, nodes ...platform.Node) checks.Remedy {
+// manualRemedyIfAddressGuessed returns the remedy. If the address of any of the nodes is only a guess, it marks the
+// remedy so that only a person runs it and no playbook does.
+func (f nodeHostsFile) manualRemedyIfAddressGuessed(remedy checks.Remedy, nodes ...platform.Node) checks.Remedy {
 	if slices.ContainsFunc(nodes, f.isAddressGuessed) {
-		return withoutAutomation(remedy)
+		return markRemedyManual(remedy)
 	}
 	return remedy
 }
 
-// findIncompleteLine returns the line that has the given node's address but lacks a fully qualified node name.
-func (f nodeFile) findIncompleteLine(node platform.Node) (platform.HostsLine, bool) {
+// findLineLackingFQDN returns the line that has the given node's address but lacks a fully qualified node name.
+func (f nodeHostsFile) findLineLackingFQDN(node platform.Node) (platform.HostsLine, bool) {
 	address, _ := f.expectedAddress(node)
 	line, found := f.firstLineByAddress[address]
 	return line, found && !slices.ContainsFunc(line.Names, f.isNodeName)
 }
 
 // addNodeRemedy returns a remedy that gives node one line with its full and its short name.
-func (f nodeFile) addNodeRemedy(node platform.Node) checks.Remedy {
+func (f nodeHostsFile) addNodeRemedy(node platform.Node) checks.Remedy {
 	if !platform.IsValidFQDN(node.Name) {
 		return nil
 	}
-	if line, found := f.findIncompleteLine(node); found {
-		return f.manualIfGuessed(replaceLineRemedy(line, formatLineWithNameFirst(line, node.Name)), node)
+	if line, found := f.findLineLackingFQDN(node); found {
+		return f.manualRemedyIfAddressGuessed(replaceLineRemedy(line, formatLineWithNameFirst(line, node.Name)), node)
 	}
 
 	address, _ := f.expectedAddress(node)
-	return f.manualIfGuessed(appendLineRemedy(address, node.Name), node)
+	return f.manualRemedyIfAddressGuessed(appendLineRemedy(address, node.Name), node)
 }
 
 // addNodesRemedy returns a remedy that gives each of the nodes a line. A node that is listed already keeps its line.
-func (f nodeFile) addNodesRemedy(nodes []platform.Node) checks.Remedy {
+func (f nodeHostsFile) addNodesRemedy(nodes []platform.Node) checks.Remedy {
 	var addLocalhost checks.Remedy
 	if f.Text == "" {
 		addLocalhost = appendLineRemedy(localhostAddress, "localhost")
@@ -88,31 +88,31 @@ func (f nodeFile) addNodesRemedy(nodes []platform.Node) checks.Remedy {
 	var newLines []string
 	var specialCases checks.Remedy
 	for _, node := range nodes {
-		_, hasIncompleteLine := f.findIncompleteLine(node)
-		if !hasIncompleteLine && platform.IsValidFQDN(node.Name) && isUsableInCommand(f.expectedLine(node)) {
+		_, hasIncompleteLine := f.findLineLackingFQDN(node)
+		if !hasIncompleteLine && platform.IsValidFQDN(node.Name) && isLineSafeForShell(f.expectedLine(node)) {
 			newLines = append(newLines, f.expectedLine(node))
 		} else if len(f.lookup(node.Name)) == 0 {
 			specialCases = specialCases.Then(f.addNodeRemedy(node))
 		}
 	}
-	return addLocalhost.Then(f.manualIfGuessed(appendLinesRemedy(newLines), nodes...), specialCases)
+	return addLocalhost.Then(f.manualRemedyIfAddressGuessed(appendLinesRemedy(newLines), nodes...), specialCases)
 }
 
 // correctAddressRemedy returns a remedy that puts the right address on a node's line.
 // If the line also names another machine, the remedy is a manual edit.
-func (f nodeFile) correctAddressRemedy(node platform.Node, line platform.HostsLine) checks.Remedy {
+func (f nodeHostsFile) correctAddressRemedy(node platform.Node, line platform.HostsLine) checks.Remedy {
 	switch {
-	case isLoopbackLine(line) && f.isLocalNode(node.Name):
-		return f.addSelfRemedy()
+	case isLoopbackLine(line) && f.isOwningNode(node.Name):
+		return f.addOwnHostnameRemedy()
 	case len(otherNamesOnLine(line, node.Name)) > 0:
 		return manualEditRemedy(line)
 	}
-	return f.manualIfGuessed(replaceLineRemedy(line, f.expectedLine(node)), node)
+	return f.manualRemedyIfAddressGuessed(replaceLineRemedy(line, f.expectedLine(node)), node)
 }
 
 // correctAllFilesRemedy returns a remedy that corrects every /etc/hosts in which the node's address is none of its
 // actual interface addresses. It returns nil if those addresses are not known.
-func (fleet fleetFiles) correctAllFilesRemedy(node platform.Node, actual []netip.Addr) checks.Remedy {
+func (fleet allHostsFiles) correctAllFilesRemedy(node platform.Node, actual []netip.Addr) checks.Remedy {
 	if len(actual) == 0 {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (fleet fleetFiles) correctAllFilesRemedy(node platform.Node, actual []netip
 
 // keepOneLineRemedy returns a remedy that comments out the wrong lines of a name with several addresses.
 // If it is not certain which line is right, it returns the check's default remedy.
-func (f nodeFile) keepOneLineRemedy(name string) checks.Remedy {
+func (f nodeHostsFile) keepOneLineRemedy(name string) checks.Remedy {
 	expected, _ := f.expectedAddress(f.scope.Node(f.nodeNames[name]))
 	actual := f.interfaceAddresses[name]
 	lines := xslices.Filter(f.linesByName[name], isIPv4Line)
@@ -160,35 +160,35 @@ func (f nodeFile) keepOneLineRemedy(name string) checks.Remedy {
 
 // dropIPv6Remedy returns a remedy that comments out an IPv6 line, and adds an IPv4 line for a node that has none.
 // If name is not a node, only a person can know whether the line is still needed.
-func (f nodeFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Remedy {
+func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Remedy {
 	if !f.isNodeName(name) {
-		return withoutAutomation(commentOutRemedy(line))
+		return markRemedyManual(commentOutRemedy(line))
 	}
 
 	node := f.scope.Node(f.nodeNames[normalizeName(name)])
 	switch {
 	case slices.ContainsFunc(f.lookup(node.Name), isIPv4Line):
 		return commentOutRemedy(line)
-	case !platform.IsValidFQDN(node.Name) || !isUsableInCommand(f.expectedLine(node)):
+	case !platform.IsValidFQDN(node.Name) || !isLineSafeForShell(f.expectedLine(node)):
 		return manualEditRemedy(line)
 	}
-	return f.manualIfGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
+	return f.manualRemedyIfAddressGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
 }
 
 // renameMachineRemedy returns a remedy that changes the host name to that of the node to which the host's address
 // belongs.
-func (f nodeFile) renameMachineRemedy() checks.Remedy {
-	if name := f.otherNodeAtLocalAddress(); name != "" {
+func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
+	if name := f.otherNodeWithThisAddress(); name != "" {
 		return checks.RunHere("hostnamectl set-hostname " + name)
 	}
 	return checks.Advise("give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
 }
 
-// addSelfRemedy returns a remedy that sets the host name, removes the node's names from the loopback lines, and gives
-// the node one line. It never removes a name without adding a line, because a node that cannot resolve its own name
-// at all is worse off.
-func (f nodeFile) addSelfRemedy() checks.Remedy {
-	node := f.localNode()
+// addOwnHostnameRemedy returns a remedy that sets the host name, removes the node's names from the loopback lines, and
+// gives the node one line. It never removes a name without adding a line, because a node that cannot resolve its own
+// name at all is worse off.
+func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
+	node := f.owningNode()
 	isListed := slices.ContainsFunc(f.lookup(node.Name), isNonLoopbackIPv4Line)
 
 	switch {
@@ -201,7 +201,7 @@ func (f nodeFile) addSelfRemedy() checks.Remedy {
 		short := shortHostname(node.Name)
 		return checks.Advise(fmt.Sprintf("first give the node its full name:\n  hostnamectl set-hostname %s.DOMAIN\n"+
 			"then make this its only line in %s:\n  %s", short, hostsPath, formatHostsLine(address, short+".DOMAIN")))
-	case !isListed && !isUsableInCommand(f.expectedLine(node)):
+	case !isListed && !isLineSafeForShell(f.expectedLine(node)):
 		return checks.Advise("in " + hostsPath + ", give " + node.Name +
 			" one line, with the address that the platform uses (ip -br -4 address)")
 	}
@@ -213,13 +213,13 @@ func (f nodeFile) addSelfRemedy() checks.Remedy {
 	if isListed {
 		return remedy.Then(f.removeSelfFromLoopbackRemedy())
 	}
-	return remedy.Then(f.manualIfGuessed(f.removeSelfFromLoopbackRemedy().Then(f.addNodeRemedy(node)), node))
+	return remedy.Then(f.manualRemedyIfAddressGuessed(f.removeSelfFromLoopbackRemedy().Then(f.addNodeRemedy(node)), node))
 }
 
 // removeSelfFromLoopbackRemedy returns a remedy that removes the local node's names from the loopback lines.
 // It leaves localhost and other names in place.
-func (f nodeFile) removeSelfFromLoopbackRemedy() checks.Remedy {
-	localNames := append(f.localNames(), shortHostname(f.Vantage))
+func (f nodeHostsFile) removeSelfFromLoopbackRemedy() checks.Remedy {
+	localNames := append(f.ownHostnames(), shortHostname(f.Vantage))
 	isLocalName := func(name string) bool {
 		return slices.ContainsFunc(localNames, func(local string) bool { return strings.EqualFold(local, name) })
 	}
@@ -253,7 +253,7 @@ func localhostRemedy(missing bool, surplus []platform.HostsLine) checks.Remedy {
 		script := removeNamesScript(line, "localhost")
 		switch line.Address {
 		case netip.IPv6Loopback():
-			address, _, _ := strings.Cut(entryText(line), " ")
+			address, _, _ := strings.Cut(lineTextWithoutComment(line), " ")
 			script = `/^\s*` + address + `\s(.*\s)?localhost(\s|$)/c ::1 ip6-localhost ip6-loopback`
 		case localhostAddress:
 			script = skipFirstCorrectLine + script

@@ -31,13 +31,13 @@ const proxmoxIgnorePath = "/etc/.pve-ignore.hosts"
 // These are the ways in which /etc/hosts is rewritten at boot. "template" and "localhost" are values of cloud-init's
 // setting manage_etc_hosts.
 const (
-	rewriteFromTemplate = "template"  // cloud-init writes the whole file from a template.
-	rewriteLoopbackLine = "localhost" // cloud-init puts the node's own name on a loopback address.
-	rewriteByProxmox    = "proxmox"   // Proxmox rewrites the lines between its two marker comments.
+	rewriteModeTemplate     = "template"  // cloud-init writes the whole file from a template.
+	rewriteModeLoopbackLine = "localhost" // cloud-init puts the node's own name on a loopback address.
+	rewriteModeProxmox      = "proxmox"   // Proxmox rewrites the lines between its two marker comments.
 )
 
-// A hostsRewriter describes how cloud-init or Proxmox changes /etc/hosts at every boot.
-type hostsRewriter struct {
+// A bootRewriteConfig describes how cloud-init or Proxmox changes /etc/hosts at every boot.
+type bootRewriteConfig struct {
 	// Mode states how /etc/hosts is rewritten at boot: "template", "localhost" or "proxmox".
 	// It is empty if nothing changes the file.
 	Mode string `json:"mode,omitempty"`
@@ -55,11 +55,11 @@ var (
 	proxmoxMarkerPattern   = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
 )
 
-func rewriterTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
+func bootRewriteTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 	return []checks.Target[checks.NoParams]{{Name: cloudInitConfigPath}}, nil
 }
 
-func observeRewriter(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (hostsRewriter, error) {
+func observeBootRewrite(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (bootRewriteConfig, error) {
 	// A read error is ignored here, because the probe that records /etc/hosts reports it.
 	content, _ := host.ReadFile(hostsPath)
 
@@ -69,23 +69,23 @@ func observeRewriter(_ context.Context, host checks.Host, _ checks.Target[checks
 	if proxmoxMarkerPattern.MatchString(content) && strings.TrimSpace(container) == "lxc" {
 		ignored, err := host.Exists(proxmoxIgnorePath)
 		if err != nil {
-			return hostsRewriter{}, err
+			return bootRewriteConfig{}, err
 		}
 		if !ignored {
-			return hostsRewriter{Mode: rewriteByProxmox}, nil
+			return bootRewriteConfig{Mode: rewriteModeProxmox}, nil
 		}
 	}
 	return readCloudInitConfig(host)
 }
 
 // readCloudInitConfig returns how cloud-init changes /etc/hosts. The last manage_etc_hosts setting wins.
-func readCloudInitConfig(host checks.Host) (hostsRewriter, error) {
+func readCloudInitConfig(host checks.Host) (bootRewriteConfig, error) {
 	if disabled, err := host.Exists(cloudInitDisabledPath); disabled || err != nil {
-		return hostsRewriter{}, err
+		return bootRewriteConfig{}, err
 	}
 	dropIns, err := host.Glob(cloudInitConfigDir + "/*.cfg")
 	if err != nil {
-		return hostsRewriter{}, err
+		return bootRewriteConfig{}, err
 	}
 
 	moduleEnabled := false
@@ -96,7 +96,7 @@ func readCloudInitConfig(host checks.Host) (hostsRewriter, error) {
 			continue
 		}
 		if err != nil {
-			return hostsRewriter{}, err
+			return bootRewriteConfig{}, err
 		}
 
 		moduleEnabled = moduleEnabled || cloudInitModulePattern.MatchString(content)
@@ -105,27 +105,27 @@ func readCloudInitConfig(host checks.Host) (hostsRewriter, error) {
 		}
 	}
 	if !moduleEnabled {
-		return hostsRewriter{}, nil
+		return bootRewriteConfig{}, nil
 	}
 
 	switch setting {
-	case rewriteLoopbackLine:
-		return hostsRewriter{Mode: rewriteLoopbackLine}, nil
-	case "true", "1", "on", "yes", rewriteFromTemplate:
+	case rewriteModeLoopbackLine:
+		return bootRewriteConfig{Mode: rewriteModeLoopbackLine}, nil
+	case "true", "1", "on", "yes", rewriteModeTemplate:
 		return readCloudInitTemplate(host)
 	}
-	return hostsRewriter{}, nil
+	return bootRewriteConfig{}, nil
 }
 
 // readCloudInitTemplate returns a rewriter with the hosts template for this operating system family.
 // The template stays empty if none is found.
-func readCloudInitTemplate(host checks.Host) (hostsRewriter, error) {
+func readCloudInitTemplate(host checks.Host) (bootRewriteConfig, error) {
 	families := []struct{ name, releasePath string }{
 		{"debian", "/etc/debian_version"},
 		{"redhat", "/etc/redhat-release"},
 	}
 
-	rewriter := hostsRewriter{Mode: rewriteFromTemplate}
+	rewriter := bootRewriteConfig{Mode: rewriteModeTemplate}
 	for _, family := range families {
 		templatePath := path.Join("/etc/cloud/templates", "hosts."+family.name+".tmpl")
 		content, err := host.ReadFile(templatePath)
@@ -146,29 +146,29 @@ func readCloudInitTemplate(host checks.Host) (hostsRewriter, error) {
 }
 
 // templateHasLine reports whether a line of /etc/hosts is in the template too.
-func (r hostsRewriter) templateHasLine(line platform.HostsLine) bool {
+func (r bootRewriteConfig) templateHasLine(line platform.HostsLine) bool {
 	return slices.ContainsFunc(platform.ParseHosts(r.TemplateText), func(other platform.HostsLine) bool {
 		return other.IsUsedByResolver() && other.Address == line.Address && slices.Equal(other.Names, line.Names)
 	})
 }
 
 // templatePutsSelfOnLoopback reports whether the template gives the node's own name a loopback address.
-func (r hostsRewriter) templatePutsSelfOnLoopback() bool {
+func (r bootRewriteConfig) templatePutsSelfOnLoopback() bool {
 	return slices.ContainsFunc(platform.ParseHosts(r.TemplateText), func(line platform.HostsLine) bool {
 		return isLoopbackLine(line) && (strings.Contains(line.Raw, "fqdn") || strings.Contains(line.Raw, "hostname"))
 	})
 }
 
-// persistRemedy returns the commands that make an edit of /etc/hosts survive a reboot, or nil if none are needed.
-func (r hostsRewriter) persistRemedy() checks.Remedy {
+// surviveRebootRemedy returns the commands that make an edit of /etc/hosts survive a reboot, or nil if none are needed.
+func (r bootRewriteConfig) surviveRebootRemedy() checks.Remedy {
 	switch {
-	case r.Mode == rewriteByProxmox:
+	case r.Mode == rewriteModeProxmox:
 		return checks.RunHere("touch " + proxmoxIgnorePath + "   # else Proxmox changes the file at every start").
 			Automatable("ls " + proxmoxIgnorePath)
-	case r.Mode == rewriteLoopbackLine, r.Mode == rewriteFromTemplate && r.TemplatePath == "":
+	case r.Mode == rewriteModeLoopbackLine, r.Mode == rewriteModeTemplate && r.TemplatePath == "":
 		return editFileRemedy(cloudInitConfigPath,
 			`[ ! -e /etc/cloud/cloud.cfg ] || sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`)
-	case r.Mode == rewriteFromTemplate && checks.IsShellSafe(r.TemplatePath):
+	case r.Mode == rewriteModeTemplate && checks.IsShellSafe(r.TemplatePath):
 		return editFileRemedy(r.TemplatePath, fmt.Sprintf(
 			"[ ! -e %s ] || cp %s %[1]s   # cloud-init writes the file from it at every boot",
 			r.TemplatePath, hostsPath))
@@ -177,7 +177,7 @@ func (r hostsRewriter) persistRemedy() checks.Remedy {
 }
 
 // nodesLostAtBoot returns the nodes that have a line in /etc/hosts but not in cloud-init's template.
-func (r hostsRewriter) nodesLostAtBoot(file nodeFile) []string {
+func (r bootRewriteConfig) nodesLostAtBoot(file nodeHostsFile) []string {
 	var lost []string
 	for _, node := range file.scope.Topology.Nodes {
 		if !xslices.All(file.lookup(node.Name), r.templateHasLine) {
@@ -187,38 +187,38 @@ func (r hostsRewriter) nodesLostAtBoot(file nodeFile) []string {
 	return lost
 }
 
-// judgeManaged judges whether the lines of the platform's nodes survive the next boot.
-func (fleet fleetFiles) judgeManaged(result checks.LocalResult[hostsRewriter]) checks.Finding {
+// judgeRewriteAtBoot judges whether the lines of the platform's nodes survive the next boot.
+func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewriteConfig]) checks.Finding {
 	rewriter, ok := result.Data()
 	switch {
 	case !ok:
-		return managedCheck.UnknownFromProbe(result, hostsPath)
+		return rewrittenAtBootCheck.UnknownFromProbe(result, hostsPath)
 	case rewriter.Mode == "":
-		return managedCheck.Pass(result, hostsPath, "cloud-init leaves it alone")
-	case rewriter.Mode == rewriteByProxmox:
-		return managedCheck.Warn(result, hostsPath,
+		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init leaves it alone")
+	case rewriter.Mode == rewriteModeProxmox:
+		return rewrittenAtBootCheck.Warn(result, hostsPath,
 			"at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
 			Want("%s", proxmoxIgnorePath).
 			WithSources(platform.SourceProxmoxContainerRepo).
-			WithRemedy(rewriter.persistRemedy())
+			WithRemedy(rewriter.surviveRebootRemedy())
 	}
 
-	i := slices.IndexFunc(fleet.files, func(file nodeFile) bool { return file.Vantage == result.Vantage })
+	i := slices.IndexFunc(fleet.files, func(file nodeHostsFile) bool { return file.Vantage == result.Vantage })
 	if i < 0 {
-		return managedCheck.Unknown(result, hostsPath, "cloud-init changes it at every boot, and it could not be read")
+		return rewrittenAtBootCheck.Unknown(result, hostsPath, "cloud-init changes it at every boot, and it could not be read")
 	}
 
 	var finding checks.Finding
 	lost := rewriter.nodesLostAtBoot(fleet.files[i])
 	switch {
-	case rewriter.Mode == rewriteLoopbackLine, len(lost) == 0 && rewriter.templatePutsSelfOnLoopback():
-		finding = managedCheck.Warn(result, hostsPath,
+	case rewriter.Mode == rewriteModeLoopbackLine, len(lost) == 0 && rewriter.templatePutsSelfOnLoopback():
+		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
 			"at every boot cloud-init puts the node's own name on a loopback address")
 	case len(lost) > 0:
-		finding = managedCheck.Warn(result, hostsPath,
+		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
 			"at every boot cloud-init overwrites it, and its template lacks the lines of %s", formatList(lost))
 	default:
-		return managedCheck.Pass(result, hostsPath, "cloud-init writes it from a template with the lines of all nodes")
+		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes it from a template with the lines of all nodes")
 	}
-	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.persistRemedy())
+	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.surviveRebootRemedy())
 }

@@ -18,9 +18,9 @@ import (
 // sedSafePattern matches text in which neither the shell nor sed finds a special character.
 var sedSafePattern = regexp.MustCompile(`^[A-Za-z0-9.:_ -]+$`)
 
-// isUsableInCommand reports whether a hosts line is short, safe for the shell and sed, and has a real address.
-func isUsableInCommand(line string) bool {
-	return len(line) <= maxTextBytes && sedSafePattern.MatchString(line) && !strings.HasPrefix(line, addressPlaceholder)
+// isLineSafeForShell reports whether a hosts line is short, safe for the shell and sed, and has a real address.
+func isLineSafeForShell(line string) bool {
+	return len(line) <= maxQuotedTextBytes && sedSafePattern.MatchString(line) && !strings.HasPrefix(line, addressPlaceholder)
 }
 
 // editFileRemedy returns a remedy that runs commands to change the file at path. A playbook may run it.
@@ -28,31 +28,31 @@ func editFileRemedy(path, commands string) checks.Remedy {
 	return checks.RunHere(commands).Automatable("cat " + path)
 }
 
-func removeFlawRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
+func fixEncodingRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
 	return editFileRemedy(path, flaw.FixCommand(path))
 }
 
-// withoutAutomation returns the same remedy, marked so that only a person runs it and no playbook does.
-func withoutAutomation(remedy checks.Remedy) checks.Remedy { return remedy.Automatable("") }
+// markRemedyManual returns the same remedy, marked so that only a person runs it and no playbook does.
+func markRemedyManual(remedy checks.Remedy) checks.Remedy { return remedy.Automatable("") }
 
-// entryText returns the line without its comment, and with single spaces between the fields.
-func entryText(line platform.HostsLine) string {
+// lineTextWithoutComment returns the line without its comment, and with single spaces between the fields.
+func lineTextWithoutComment(line platform.HostsLine) string {
 	entry, _, _ := strings.Cut(line.Raw, "#")
 	return strings.Join(text.Fields(entry), " ")
 }
 
 // manualEditRemedy returns the advice to correct line in an editor. It quotes the line only if that is safe to paste.
 func manualEditRemedy(line platform.HostsLine) checks.Remedy {
-	if !isUsableInCommand(entryText(line)) {
+	if !isLineSafeForShell(lineTextWithoutComment(line)) {
 		return checks.Advise("correct this line of " + hostsPath + " in an editor")
 	}
-	return checks.Advise("correct this line of " + hostsPath + " in an editor: " + entryText(line))
+	return checks.Advise("correct this line of " + hostsPath + " in an editor: " + lineTextWithoutComment(line))
 }
 
 // sedRemedy returns a remedy that runs script, which was built from the text of line, on /etc/hosts.
 // If that text is not safe inside a command, it returns advice for a manual edit.
 func sedRemedy(line platform.HostsLine, script string) checks.Remedy {
-	if !isUsableInCommand(entryText(line)) {
+	if !isLineSafeForShell(lineTextWithoutComment(line)) {
 		return manualEditRemedy(line)
 	}
 	return editFileRemedy(hostsPath, "sed -i -E '"+script+"' "+hostsPath)
@@ -61,11 +61,11 @@ func sedRemedy(line platform.HostsLine, script string) checks.Remedy {
 // sedRegexpForLine returns a regular expression that matches line up to its comment.
 // The first capture group matches the start of the comment.
 func sedRegexpForLine(line platform.HostsLine) string {
-	return `^\s*` + strings.ReplaceAll(regexp.QuoteMeta(entryText(line)), " ", `\s+`) + `(\s*(#|$))`
+	return `^\s*` + strings.ReplaceAll(regexp.QuoteMeta(lineTextWithoutComment(line)), " ", `\s+`) + `(\s*(#|$))`
 }
 
 func replaceLineRemedy(line platform.HostsLine, replacement string) checks.Remedy {
-	if !isUsableInCommand(replacement) {
+	if !isLineSafeForShell(replacement) {
 		return manualEditRemedy(line)
 	}
 	return sedRemedy(line, "s/"+sedRegexpForLine(line)+"/"+replacement+`\1/`)
@@ -78,7 +78,7 @@ func commentOutRemedy(line platform.HostsLine) checks.Remedy {
 // removeNamesScript returns a sed script that removes names from every line that has the same address as the given
 // line, and deletes a line that has no name left. The script still applies after another edit has removed other names.
 func removeNamesScript(line platform.HostsLine, names ...string) string {
-	address, _, _ := strings.Cut(entryText(line), " ")
+	address, _, _ := strings.Cut(lineTextWithoutComment(line), " ")
 
 	var substitutions strings.Builder
 	for _, name := range names {
@@ -87,8 +87,8 @@ func removeNamesScript(line platform.HostsLine, names ...string) string {
 	return fmt.Sprintf(`/^\s*%s\s/{%s/^\s*\S+\s*(#|$)/d}`, regexp.QuoteMeta(address), &substitutions)
 }
 
-// unlessListedGuard returns a shell prefix that runs the following command only if name is not in /etc/hosts.
-func unlessListedGuard(name string) string {
+// shellGuardUnlessListed returns a shell prefix that runs the following command only if name is not in /etc/hosts.
+func shellGuardUnlessListed(name string) string {
 	return `grep -qP "^[^#]*\s\Q` + name + `\E(\s|$)" ` + hostsPath + " || "
 }
 
@@ -96,20 +96,20 @@ func unlessListedGuard(name string) string {
 // final newline.
 func appendLineRemedy(address netip.Addr, name string) checks.Remedy {
 	line := formatHostsLine(address, name)
-	if !isUsableInCommand(line) {
+	if !isLineSafeForShell(line) {
 		return checks.Advise("add a line to " + hostsPath + ": the address of " + name +
 			" (ip -br -4 address there), its full name, its short name")
 	}
-	return editFileRemedy(hostsPath, unlessListedGuard(name)+`printf '\n%s\n' '`+line+"' >> "+hostsPath)
+	return editFileRemedy(hostsPath, shellGuardUnlessListed(name)+`printf '\n%s\n' '`+line+"' >> "+hostsPath)
 }
 
 // appendLinesRemedy returns a remedy that adds lines to /etc/hosts. The file must not be empty. Every line must satisfy
-// isUsableInCommand.
+// isLineSafeForShell.
 func appendLinesRemedy(lines []string) checks.Remedy {
 	if len(lines) == 0 {
 		return nil
 	}
 
-	function := "add_host() { " + unlessListedGuard("$2") + `sed -i "\$a $*" ` + hostsPath + "; }"
+	function := "add_host() { " + shellGuardUnlessListed("$2") + `sed -i "\$a $*" ` + hostsPath + "; }"
 	return editFileRemedy(hostsPath, strings.Join(append([]string{function}, lines...), "\nadd_host "))
 }

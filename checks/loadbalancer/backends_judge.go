@@ -24,7 +24,7 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 	name := targetHostname(target)
 	if len(complete) == 0 {
 		return backendsCheck.UnknownFromProbe(checks.Combine(results...), target).
-			CausedBy(portsCheck.Ref(target), portsCheck.Ref(name))
+			CausedBy(forwardedPortsCheck.Ref(target), forwardedPortsCheck.Ref(name))
 	}
 
 	basis := checks.Combine(complete...).PlatformWide()
@@ -33,9 +33,9 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 		return backendsCheck.Skip(basis, target, "only one node is behind %s", name)
 	case data.Attempts == data.Failures:
 		return backendsCheck.Skip(basis, target, "no connection through %s succeeds", target).
-			CausedBy(portsCheck.Ref(target))
+			CausedBy(forwardedPortsCheck.Ref(target))
 	case data.Failures > 0:
-		return failLostConnections(basis, target, data)
+		return lostConnectionsFailure(basis, target, data)
 	}
 
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
@@ -45,11 +45,11 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 			Want("a valid certificate on each").
 			WithRemedy(showCertificate)
 	}
-	return judgeBackendCoverage(basis, target, complete[0].Target.Ask.Port, data)
+	return judgeAllBackendsReached(basis, target, complete[0].Target.Ask.Port, data)
 }
 
-// failLostConnections returns the failure for a service to which only some connections succeed.
-func failLostConnections(basis checks.Provenance, target string, data backendsData) checks.Finding {
+// lostConnectionsFailure returns the failure for a service to which only some connections succeed.
+func lostConnectionsFailure(basis checks.Provenance, target string, data backendsData) checks.Finding {
 	remedy := checks.Advise(`on the load balancer: check the health of each member (HAProxy: "check" on its server line)`)
 	if down := data.classifyBackends().down; len(down) > 0 {
 		return backendsCheck.Fail(basis, target,
@@ -62,8 +62,8 @@ func failLostConnections(basis checks.Provenance, target string, data backendsDa
 		WithRemedy(remedy)
 }
 
-// judgeBackendCoverage judges whether every backend was reached, given that no connection failed.
-func judgeBackendCoverage(basis checks.Provenance, target string, port int, data backendsData) checks.Finding {
+// judgeAllBackendsReached judges whether every backend was reached, given that no connection failed.
+func judgeAllBackendsReached(basis checks.Provenance, target string, port int, data backendsData) checks.Finding {
 	name := targetHostname(target)
 	backends := data.classifyBackends()
 

@@ -70,7 +70,7 @@ func observeBackends(ctx context.Context, host checks.Host, target serviceTarget
 	}
 
 	roots, _ := peer.TrustedRoots(host)
-	survey := backendSurvey{service: serviceOnPort(target.Ask.Port), network: host.Network, name: name}
+	survey := backendDiscovery{service: serviceOnPort(target.Ask.Port), network: host.Network, name: name}
 	for _, backend := range target.Ask.Backends {
 		if err := survey.addBackend(ctx, backend, roots); err != nil {
 			return backendsData{}, err
@@ -81,8 +81,8 @@ func observeBackends(ctx context.Context, host checks.Host, target serviceTarget
 	return survey.data, err
 }
 
-// A backendSurvey is the state of one run of backendsProbe.
-type backendSurvey struct {
+// A backendDiscovery is the state of one run of backendsProbe.
+type backendDiscovery struct {
 	service publicService
 	network checks.Network
 	name    string
@@ -92,7 +92,7 @@ type backendSurvey struct {
 }
 
 // addBackend connects to a backend directly, and records its certificate, its ticket and whether it resumes sessions.
-func (s *backendSurvey) addBackend(ctx context.Context, backend backendNode, roots *x509.CertPool) error {
+func (s *backendDiscovery) addBackend(ctx context.Context, backend backendNode, roots *x509.CertPool) error {
 	if backend.Address == "" {
 		return checks.ErrNoAddress
 	}
@@ -128,7 +128,7 @@ func (s *backendSurvey) addBackend(ctx context.Context, backend backendNode, roo
 
 // findReachedBackends connects to the public address with the tickets of the backends that were not yet reached. If a
 // backend is down, the probe uses all its attempts, to see whether the load balancer still sends connections there.
-func (s *backendSurvey) findReachedBackends(ctx context.Context, publicAddress string) error {
+func (s *backendDiscovery) findReachedBackends(ctx context.Context, publicAddress string) error {
 	data := &s.data
 	for data.Attempts < maxConnectionsPerBackend*len(s.tickets) && data.Failures < maxFailedConnections {
 		backend, found := data.nextBackendToFind()
@@ -191,8 +191,8 @@ func (t *sessionTicket) Get(string) (*tls.ClientSessionState, bool) {
 // Put replaces the stored session, whatever the key.
 func (t *sessionTicket) Put(_ string, session *tls.ClientSessionState) { t.session = session }
 
-// A resumptionAttempt is the outcome of one TLS connection on which a session ticket was offered.
-type resumptionAttempt struct {
+// A tlsResumptionAttempt is the outcome of one TLS connection on which a session ticket was offered.
+type tlsResumptionAttempt struct {
 	peer.Contact
 	newTicket sessionTicket
 	// resumed is set if the server accepted the offered ticket.
@@ -201,11 +201,13 @@ type resumptionAttempt struct {
 }
 
 // connect opens a TLS connection to address, offers ticket, and reads until the server has issued a new ticket.
-func (s *backendSurvey) connect(ctx context.Context, address string, ticket sessionTicket) (resumptionAttempt, error) {
+func (s *backendDiscovery) connect(
+	ctx context.Context, address string, ticket sessionTicket,
+) (tlsResumptionAttempt, error) {
 	conn, closeConn, err := dialTCP(ctx, s.network, address)
 	if err != nil {
 		contact, err := peer.ClassifyDialError(ctx, err)
-		return resumptionAttempt{Contact: contact}, err
+		return tlsResumptionAttempt{Contact: contact}, err
 	}
 	defer closeConn()
 
@@ -223,11 +225,11 @@ func (s *backendSurvey) connect(ctx context.Context, address string, ticket sess
 	}
 	if err != nil {
 		contact, err := classifyConnectionError(ctx, err)
-		return resumptionAttempt{Contact: contact}, err
+		return tlsResumptionAttempt{Contact: contact}, err
 	}
 
 	state := tlsConn.ConnectionState()
-	return resumptionAttempt{
+	return tlsResumptionAttempt{
 		Contact:   peer.Contact{State: peer.Open},
 		newTicket: ticket,
 		resumed:   state.DidResume,

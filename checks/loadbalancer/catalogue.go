@@ -8,7 +8,7 @@ import (
 )
 
 // allChecks lists this package's checks in the order in which reports show them.
-var allChecks = []*checks.Check{portsCheck, proxyProtocolCheck, backendsCheck, webSocketCheck, timeoutsCheck}
+var allChecks = []*checks.Check{forwardedPortsCheck, proxyProtocolCheck, backendsCheck, webSocketCheck, idleTimeoutCheck}
 
 var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Key: "loadbalancer",
@@ -20,18 +20,18 @@ var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Check:   platform.PublicNames.Validate,
 }
 
-var idleSetting = &checks.Setting[bool]{
+var idleTestSetting = &checks.Setting[bool]{
 	Flag: "idle",
 	Doc: fmt.Sprintf(
 		"Hold connections through the load balancer for %s without using them, to see whether it cuts them.",
 		idleTestDuration),
 }
 
-// probingComponents are the components whose nodes run these checks. Mailstores are used because they are never behind
-// the load balancer. A backend often cannot connect to itself through the load balancer.
-var probingComponents = []platform.Component{platform.ComponentMailstore}
+// componentsThatRunProbes are the components whose nodes run these checks. Mailstores are used because they are never
+// behind the load balancer. A backend often cannot connect to itself through the load balancer.
+var componentsThatRunProbes = []platform.Component{platform.ComponentMailstore}
 
-var portsCheck = &checks.Check{
+var forwardedPortsCheck = &checks.Check{
 	ID:    "loadbalancer.ports",
 	Title: "Every service responds through its public name",
 	Why: "Users and other mail servers know the platform only by its public names. A port that the load " +
@@ -46,7 +46,7 @@ var portsCheck = &checks.Check{
 		platform.SourceProxyRepo.WithDetail("nginx templates"),
 	},
 	Phases:     []checks.Phase{checks.Health},
-	Components: probingComponents,
+	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{portProbe},
 }
 
@@ -59,7 +59,7 @@ var proxyProtocolCheck = &checks.Check{
 	Remedy:     checks.Advise(`on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),
 	Sources:    []platform.Source{platform.SourceProxyRepo.WithDetail("nginx templates"), platform.SourceHAProxyDocs.WithDetail("send-proxy")},
 	Phases:     []checks.Phase{checks.Health},
-	Components: probingComponents,
+	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{portProbe},
 }
 
@@ -72,7 +72,7 @@ var backendsCheck = &checks.Check{
 	Remedy:     checks.Advise("on the load balancer: the state of each member, and the health check that decides it"),
 	Sources:    []platform.Source{platform.SourceManualScenarioHA.WithDetail("load balancers"), platform.SourceRFC8446.WithDetail("§2.2, resumption")},
 	Phases:     []checks.Phase{checks.Health},
-	Components: probingComponents,
+	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{backendsProbe},
 }
 
@@ -90,11 +90,11 @@ var webSocketCheck = &checks.Check{
 		platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml"),
 	},
 	Phases:     []checks.Phase{checks.Health},
-	Components: probingComponents,
+	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{webSocketProbe},
 }
 
-var timeoutsCheck = &checks.Check{
+var idleTimeoutCheck = &checks.Check{
 	ID:    "loadbalancer.timeouts",
 	Title: "The load balancer leaves idle connections open",
 	Why: "Mail clients wait for new mail on connections on which nothing happens for up to half an hour (IMAP " +
@@ -104,7 +104,7 @@ var timeoutsCheck = &checks.Check{
 	Remedy:     checks.Advise("on the load balancer, HAProxy: timeout client 30m, timeout server 30m"),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"), platform.SourceRFC2177},
 	Phases:     []checks.Phase{checks.Health},
-	Components: probingComponents,
-	Probes:     []checks.AnyProbe{idleProbe},
-	Wants:      idleSetting,
+	Components: componentsThatRunProbes,
+	Probes:     []checks.AnyProbe{idleTimeoutProbe},
+	Wants:      idleTestSetting,
 }

@@ -12,8 +12,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// maxQuotedBytes limits the length of a server's reply that is recorded.
-const maxQuotedBytes = 100
+// maxRecordedReplyBytes limits the length of a server's reply that is recorded.
+const maxRecordedReplyBytes = 100
 
 // dialTCP returns a connection to address that is closed when ctx ends, and a function that closes it earlier.
 func dialTCP(ctx context.Context, network checks.Network, address string) (net.Conn, func(), error) {
@@ -45,7 +45,7 @@ func classifyConnectionError(ctx context.Context, err error) (peer.Contact, erro
 	return peer.ClassifyIOError(ctx, cmp.Or(ctx.Err(), err))
 }
 
-// truncateReply returns the first maxQuotedBytes of a reply as valid UTF-8.
+// truncateReply returns the first maxRecordedReplyBytes of a reply as valid UTF-8.
 func truncateReply(reply []byte) string {
-	return strings.ToValidUTF8(string(reply[:min(len(reply), maxQuotedBytes)]), "")
+	return strings.ToValidUTF8(string(reply[:min(len(reply), maxRecordedReplyBytes)]), "")
 }

@@ -16,68 +16,72 @@ import (
 const (
 	// idleTestDuration is longer than the default idle timeouts of load balancers, which are 50 seconds to 5 minutes.
 	idleTestDuration = 330 * time.Second
-	// sameTimeoutTolerance is how much the lifetimes of two idle connections may differ and still be attributed to the
+	// idleTimeoutTolerance is how much the lifetimes of two idle connections may differ and still be attributed to the
 	// same server timeout.
-	sameTimeoutTolerance = 5 * time.Second
+	idleTimeoutTolerance = 5 * time.Second
 )
 
-// idleData records how long two unused connections stayed open: one through the load balancer, and one directly to a
-// backend. The comparison is needed because the backend has an idle timeout too.
-type idleData struct {
-	Public idleConnection `json:"through"`
-	Direct idleConnection `json:"direct"`
+// idleTimeoutData records how long two unused connections stayed open: one through the load balancer, and one directly
+// to a backend. The comparison is needed because the backend has an idle timeout too.
+type idleTimeoutData struct {
+	Public idleConnectionOutcome `json:"through"`
+	Direct idleConnectionOutcome `json:"direct"`
 	// Backend is the name of the node to which the direct connection went.
 	Backend string `json:"member,omitempty"`
 }
 
-// An idleConnection is the outcome of holding one connection without using it.
-type idleConnection struct {
+// An idleConnectionOutcome is the outcome of holding one connection without using it.
+type idleConnectionOutcome struct {
 	peer.Contact
 	OpenFor time.Duration `json:"for,omitempty"`
 	// ClosedByPeer is set if the other side closed the connection before idleTestDuration was over.
 	ClosedByPeer bool `json:"cut,omitempty"`
 }
 
-// idleTargets returns the services to test for idle timeouts, or none unless --idle was given. It picks the services
-// that tolerate a silent client longest, because the probe sends nothing and other servers would disconnect too soon.
-func idleTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
-	if !idleSetting.Value(scope) {
+// idleTimeoutTargets returns the services to test for idle timeouts, or none unless --idle was given. It picks the
+// services that tolerate a silent client longest, because the probe sends nothing and other servers would disconnect
+// too soon.
+func idleTimeoutTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
+	if !idleTestSetting.Value(scope) {
 		return nil, nil
 	}
 	return serviceTargets(scope, 993, chatsPort, 587), nil
 }
 
-// observeIdle holds one connection through the public name and one to the first backend, both at once.
-func observeIdle(ctx context.Context, host checks.Host, target serviceTarget) (idleData, error) {
+// observeIdleTimeout holds one connection through the public name and one to the first backend, both at once.
+func observeIdleTimeout(ctx context.Context, host checks.Host, target serviceTarget) (idleTimeoutData, error) {
 	name, _, err := net.SplitHostPort(target.Address)
 	if err != nil {
-		return idleData{}, err
+		return idleTimeoutData{}, err
 	}
 
 	service := serviceOnPort(target.Ask.Port)
-	var data idleData
+	var data idleTimeoutData
 	var publicErr, directErr error
 	var workers sync.WaitGroup
-	workers.Go(func() { data.Public, publicErr = service.holdIdle(ctx, host.Network, target.Address, name) })
+	workers.Go(func() { data.Public, publicErr = service.holdIdleConnection(ctx, host.Network, target.Address, name) })
 	if i := slices.IndexFunc(target.Ask.Backends, func(b backendNode) bool { return b.Address != "" }); i >= 0 {
 		backend := target.Ask.Backends[i]
 		data.Backend = backend.Name
-		workers.Go(func() { data.Direct, directErr = service.holdIdle(ctx, host.Network, backend.Address, name) })
+		workers.Go(func() { data.Direct, directErr = service.holdIdleConnection(ctx, host.Network, backend.Address, name) })
 	}
 	workers.Wait()
 
 	if err := cmp.Or(publicErr, directErr); err != nil {
-		return idleData{}, err
+		return idleTimeoutData{}, err
 	}
 	return data, nil
 }
 
-// holdIdle connects to address and only reads, until the other side closes the connection or idleTestDuration is over.
-func (s publicService) holdIdle(ctx context.Context, network checks.Network, address, name string) (idleConnection, error) {
+// holdIdleConnection connects to address and only reads, until the other side closes the connection or idleTestDuration
+// is over.
+func (s publicService) holdIdleConnection(
+	ctx context.Context, network checks.Network, address, name string,
+) (idleConnectionOutcome, error) {
 	conn, closeConn, err := dialTCP(ctx, network, address)
 	if err != nil {
 		contact, err := peer.ClassifyDialError(ctx, err)
-		return idleConnection{Contact: contact}, err
+		return idleConnectionOutcome{Contact: contact}, err
 	}
 	defer closeConn()
 
@@ -85,7 +89,7 @@ func (s publicService) holdIdle(ctx context.Context, network checks.Network, add
 		tlsConn := tls.Client(conn, unverifiedTLSConfig(name))
 		if err := tlsConn.HandshakeContext(ctx); err != nil {
 			contact, err := classifyConnectionError(ctx, err)
-			return idleConnection{Contact: contact}, err
+			return idleConnectionOutcome{Contact: contact}, err
 		}
 		conn = tlsConn
 	}
@@ -97,7 +101,7 @@ func (s publicService) holdIdle(ctx context.Context, network checks.Network, add
 	}
 
 	ending, err := peer.ClassifyIOError(ctx, err)
-	return idleConnection{
+	return idleConnectionOutcome{
 		Contact:      peer.Contact{State: peer.Open},
 		OpenFor:      time.Since(start).Round(time.Second),
 		ClosedByPeer: ending.State != peer.AcceptsButSilent,
@@ -105,35 +109,35 @@ func (s publicService) holdIdle(ctx context.Context, network checks.Network, add
 }
 
 // judgeIdleTimeout judges whether the load balancer closes an unused connection earlier than the backend does.
-func judgeIdleTimeout(result idleResult) checks.Finding {
+func judgeIdleTimeout(result idleTimeoutResult) checks.Finding {
 	target := result.Target.Name
 	data, ok := result.Data()
 	public, direct := data.Public, data.Direct
 
 	switch {
 	case !ok:
-		return timeoutsCheck.UnknownFromProbe(result, target)
+		return idleTimeoutCheck.UnknownFromProbe(result, target)
 
 	case public.State != peer.Open:
-		return timeoutsCheck.Skip(result, target, "%s %s", target, public).CausedBy(portsCheck.Ref(target))
+		return idleTimeoutCheck.Skip(result, target, "%s %s", target, public).CausedBy(forwardedPortsCheck.Ref(target))
 
 	case !public.ClosedByPeer:
-		return timeoutsCheck.Pass(result, target,
+		return idleTimeoutCheck.Pass(result, target,
 			"%s leaves an idle connection open for more than %s", target, public.OpenFor)
 
 	case direct.State != peer.Open:
-		return timeoutsCheck.Unknown(result, target,
+		return idleTimeoutCheck.Unknown(result, target,
 			"%s closes an idle connection after %s; could not tell whether the load balancer or the server does it",
 			target, public.OpenFor)
 
-	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+sameTimeoutTolerance:
-		return timeoutsCheck.Warn(result, target,
+	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+idleTimeoutTolerance:
+		return idleTimeoutCheck.Warn(result, target,
 			"the load balancer closes idle connections to %s after %s, which %s itself leaves open",
 			target, public.OpenFor, data.Backend).
 			Got("%s", public.OpenFor).
 			Want("30m0s")
 	}
-	return timeoutsCheck.Skip(result, target,
+	return idleTimeoutCheck.Skip(result, target,
 		"%s itself closes idle connections after %s: until then the load balancer leaves them open",
 		data.Backend, direct.OpenFor)
 }

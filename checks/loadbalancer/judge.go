@@ -22,7 +22,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	findings = append(findings, judgeWebSockets(scope, observations)...)
-	for result := range idleProbe.Results(observations) {
+	for result := range idleTimeoutProbe.Results(observations) {
 		findings = append(findings, judgeIdleTimeout(result))
 	}
 	return findings, nil
@@ -45,7 +45,7 @@ func judgePublicNames(scope checks.Scope, observations checks.Observations) []ch
 	hasPublicName := publicName(scope, platform.ComponentProxy) != "" || publicName(scope, platform.ComponentMTA) != ""
 	for _, vantage := range scope.Vantages {
 		if !hasPublicName {
-			for _, check := range []*checks.Check{portsCheck, proxyProtocolCheck, backendsCheck} {
+			for _, check := range []*checks.Check{forwardedPortsCheck, proxyProtocolCheck, backendsCheck} {
 				findings = append(findings, check.Skip(checks.Unobserved(vantage.Node), "",
 					"no public name is known: neither webmailHostname in the inventory nor loadbalancer in the configuration"))
 			}

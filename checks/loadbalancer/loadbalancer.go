@@ -19,7 +19,7 @@ import (
 var Module = &checks.Module{
 	Name:        "loadbalancer",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{publicNamesSetting, idleSetting},
+	Settings:    []checks.AnySetting{publicNamesSetting, idleTestSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
 }
@@ -46,17 +46,17 @@ var (
 		Targets: webSocketTargets,
 		Observe: chatsWebSocketService.observe,
 	}
-	idleProbe = &checks.Probe[serviceParams, idleData]{
+	idleTimeoutProbe = &checks.Probe[serviceParams, idleTimeoutData]{
 		Kind:    "idle",
 		Timeout: idleTestDuration + 20*time.Second,
-		Targets: idleTargets,
-		Observe: observeIdle,
+		Targets: idleTimeoutTargets,
+		Observe: observeIdleTimeout,
 	}
 )
 
 type (
-	serviceTarget  = checks.Target[serviceParams]
-	serviceResult  = checks.ProbeResult[serviceParams, serviceData]
-	backendsResult = checks.ProbeResult[serviceParams, backendsData]
-	idleResult     = checks.ProbeResult[serviceParams, idleData]
+	serviceTarget     = checks.Target[serviceParams]
+	serviceResult     = checks.ProbeResult[serviceParams, serviceData]
+	backendsResult    = checks.ProbeResult[serviceParams, backendsData]
+	idleTimeoutResult = checks.ProbeResult[serviceParams, idleTimeoutData]
 )

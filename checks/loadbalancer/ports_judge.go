@@ -22,7 +22,7 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 	if data, _ := results[0].Data(); data.LookupError != "" {
 		addRecord := checks.Advise("on the DNS server, an A record of " + name + " with the address of the load balancer")
 		return []checks.Finding{
-			portsCheck.Fail(results[0], name, "%s does not resolve", name).
+			forwardedPortsCheck.Fail(results[0], name, "%s does not resolve", name).
 				Got("%s", data.LookupError).
 				Want("a public address").
 				CausedBy(checks.PublicNameRef(name)).
@@ -36,7 +36,7 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 		runOutside := checks.Advise("on a machine outside, with the same configuration").
 			Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))
 		return []checks.Finding{
-			portsCheck.Unknown(basis, name,
+			forwardedPortsCheck.Unknown(basis, name,
 				"nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside",
 				name).WithRemedy(runOutside),
 			proxyProtocolCheck.Skip(basis, name, "nothing at %s responds to this node", name),
@@ -88,27 +88,27 @@ func judgePort(name string, result serviceResult) checks.Finding {
 
 	switch {
 	case !ok:
-		return portsCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(name))
+		return forwardedPortsCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(name))
 	case data.UnsolicitedReply != "":
-		return portsCheck.Fail(result, target, "%s (%s) replies to a command that was not sent", target, service.purpose).
+		return forwardedPortsCheck.Fail(result, target, "%s (%s) replies to a command that was not sent", target, service.purpose).
 			Got("%s", data.UnsolicitedReply).
 			CausedBy(proxyProtocolCheck.Ref(name))
 	case data.State == peer.Open:
-		return portsCheck.Pass(result, target, "%s responds (%s)", target, service.purpose)
+		return forwardedPortsCheck.Pass(result, target, "%s responds (%s)", target, service.purpose)
 	case allBackendsFail && !service.essential:
-		return portsCheck.Skip(result, target,
+		return forwardedPortsCheck.Skip(result, target,
 			"%s is not offered: no node behind it responds there (%s)", target, service.purpose)
 	case allBackendsFail:
-		return failServiceDown(result, service, data)
+		return serviceDownFailure(result, service, data)
 	case service.port == adminPanelPort && !isForwarded:
-		return portsCheck.Skip(result, target,
+		return forwardedPortsCheck.Skip(result, target,
 			"%s is not forwarded: the admin panel is for the internal network only", target)
 	}
 
 	// An optional service that is not forwarded at all may have been left out on purpose.
-	report := portsCheck.Warn
+	report := forwardedPortsCheck.Warn
 	if service.essential || isForwarded {
-		report = portsCheck.Fail
+		report = forwardedPortsCheck.Fail
 	}
 
 	finding := report(result, target, "%s %s (%s)", target, data.describeResponse(), service.purpose)
@@ -123,10 +123,11 @@ func judgePort(name string, result serviceResult) checks.Finding {
 	return finding
 }
 
-// failServiceDown returns the failure for an essential service that works neither through its name nor on any backend.
-func failServiceDown(result serviceResult, service publicService, data serviceData) checks.Finding {
+// serviceDownFailure returns the failure for an essential service that works neither through its name nor on any
+// backend.
+func serviceDownFailure(result serviceResult, service publicService, data serviceData) checks.Finding {
 	target := result.Target.Name
-	finding := portsCheck.Fail(result, target,
+	finding := forwardedPortsCheck.Fail(result, target,
 		"%s %s, nor does any node behind it respond (%s)", target, data.describeResponse(), service.purpose)
 
 	backends := data.backendNames()
@@ -178,5 +179,5 @@ func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 		return proxyProtocolCheck.UnknownFromProbe(checks.Combine(unobserved...), name).CausedBy(checks.PublicNameRef(name))
 	}
 	return proxyProtocolCheck.Skip(checks.Combine(results...), name, "no service of %s responds", name).
-		CausedBy(portsCheck.Ref(results[0].Target.Name))
+		CausedBy(forwardedPortsCheck.Ref(results[0].Target.Name))
 }

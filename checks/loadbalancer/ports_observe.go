@@ -118,7 +118,7 @@ func (s publicService) runDialogue(ctx context.Context, conn net.Conn, name stri
 	if s.implicitTLS {
 		tlsConn := tls.Client(conn, unverifiedTLSConfig(name))
 		if err := tlsConn.HandshakeContext(ctx); err != nil {
-			return dataForConnectionError(ctx, err)
+			return serviceDataFromError(ctx, err)
 		}
 		conn = tlsConn
 	}
@@ -138,7 +138,7 @@ func (s publicService) runDialogue(ctx context.Context, conn net.Conn, name stri
 	}
 
 	if _, err := io.WriteString(conn, s.requestFor(name)); err != nil {
-		return dataForConnectionError(ctx, err)
+		return serviceDataFromError(ctx, err)
 	}
 	return s.readReply(ctx, reader)
 }
@@ -147,7 +147,7 @@ func (s publicService) runDialogue(ctx context.Context, conn net.Conn, name stri
 func (s publicService) readReply(ctx context.Context, reader *bufio.Reader) (serviceData, error) {
 	line, _, err := reader.ReadLine()
 	if err != nil {
-		return dataForConnectionError(ctx, err)
+		return serviceDataFromError(ctx, err)
 	}
 	if s.replyPattern.Match(line) {
 		return serviceData{Contact: peer.Contact{State: peer.Open}}, nil
@@ -162,8 +162,8 @@ func (s publicService) readReply(ctx context.Context, reader *bufio.Reader) (ser
 	return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: firstLine}}, nil
 }
 
-// dataForConnectionError returns the probe data for a dialogue that ended with err.
-func dataForConnectionError(ctx context.Context, err error) (serviceData, error) {
+// serviceDataFromError returns the probe data for a dialogue that ended with err.
+func serviceDataFromError(ctx context.Context, err error) (serviceData, error) {
 	contact, err := classifyConnectionError(ctx, err)
 	return serviceData{Contact: contact}, err
 }

@@ -58,13 +58,13 @@ func webSocketUpgradeRequest(name string) string {
 // The ping is needed because a firewall may let the handshake through and then drop the frames.
 func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData, error) {
 	if _, err := io.WriteString(conn, webSocketUpgradeRequest(name)); err != nil {
-		return dataForConnectionError(ctx, err)
+		return serviceDataFromError(ctx, err)
 	}
 
 	reader := bufio.NewReader(io.LimitReader(conn, maxHTTPResponseBytes))
 	response, err := http.ReadResponse(reader, nil) //nolint:bodyclose // Closing the body would read all of it, and the caller closes conn.
 	if err != nil {
-		data, err := dataForConnectionError(ctx, err)
+		data, err := serviceDataFromError(ctx, err)
 		data.Words = truncateReply([]byte(data.Words))
 		return data, err
 	}
@@ -78,7 +78,7 @@ func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData,
 		_, err = reader.ReadByte()
 	}
 	if err != nil {
-		return dataForConnectionError(ctx, err)
+		return serviceDataFromError(ctx, err)
 	}
 
 	_, _ = io.WriteString(conn, webSocketCloseFrame) // The WebSocket has worked, even if closing it fails.
@@ -136,7 +136,7 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 			target, strings.Join(failingAlike, ", ")).
 			WithRemedy(showLog.Repeatable()).
 			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", proxy), checks.PingRef(proxy)).
-			CausedBy(dispatcherRefs(scope)...)
+			CausedBy(messageDispatcherCauses(scope)...)
 
 	case len(working) > 0:
 		finding = webSocketCheck.Fail(result, target,
@@ -146,14 +146,14 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	default:
 		finding = webSocketCheck.Unknown(result, target,
 			"could not check whether %s lets WebSocket through: none could be opened on a proxy either", target).
-			CausedBy(dispatcherRefs(scope)...)
+			CausedBy(messageDispatcherCauses(scope)...)
 	}
 	return finding.Got("it %s", data.describeResponse()).Want("HTTP 101, and a reply to a ping")
 }
 
-// dispatcherRefs returns references to the findings that would explain a failure of the message dispatcher.
+// messageDispatcherCauses returns references to the findings that would explain a failure of the message dispatcher.
 // The dispatcher runs on the first Chats node.
-func dispatcherRefs(scope checks.Scope) []checks.FindingRef {
+func messageDispatcherCauses(scope checks.Scope) []checks.FindingRef {
 	chatsNodes := scope.Topology.NodesWith(platform.ComponentChats)
 	if len(chatsNodes) == 0 {
 		return nil

@@ -45,13 +45,13 @@ func observeARPTable(_ context.Context, host checks.Host, target checks.Target[[
 	return arpTable{LocalMACs: localMACs, Entries: checks.NodeList(strings.Join(entries, ", "))}, nil
 }
 
-// markImpostors detects duplicate IP addresses.
+// markDuplicateAddressLinks detects duplicate IP addresses.
 // It marks each link whose packets reach an impostor, which is another machine with the destination node's IP address.
 //
 // A foreign MAC address alone proves nothing, because clouds and bridges substitute their own. So a link is marked only
 // if a third node has learned the destination's real MAC address, or if traffic in the opposite direction fails. A
 // duplicate address is therefore found only while some node actually reaches the other machine.
-func (d *networkDiagnosis) markImpostors(observations checks.Observations) {
+func (d *networkDiagnosis) markDuplicateAddressLinks(observations checks.Observations) {
 	foreignMACs, hasConfirmedMAC := d.compareARPTables(observations)
 	for pair, link := range d.links.allLinks() {
 		foreignMAC := foreignMACs[pair]
@@ -89,7 +89,7 @@ func (d *networkDiagnosis) compareARPTables(
 			to, hasTable := nodeByAddress[address]
 			switch {
 			case !hasTable:
-				nodesByForeignMAC[mac] = append(nodesByForeignMAC[mac], notInTopology)
+				nodesByForeignMAC[mac] = append(nodesByForeignMAC[mac], unknownNodeIndex)
 			case slices.Contains(tables[to].LocalMACs, mac):
 				hasConfirmedMAC[to] = true
 			default:

@@ -7,10 +7,10 @@ import (
 
 // allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{
-	pingCheck, pathCheck, mtuCheck, portCheck, TranslationCheck, outboundCheck, interfaceCheck,
+	pingCheck, tracePathCheck, mtuCheck, portCheck, TranslationCheck, outboundCheck, interfaceCheck,
 }
 
-// These check IDs are constants so that the function nodeTargets can test which checks are selected.
+// These check IDs are constants so that pingTraceMTUTargets can test which checks are selected.
 // Using the check variables there would be an initialization cycle, because they refer to the probe.
 const (
 	pathCheckID = "network.path"
@@ -18,8 +18,8 @@ const (
 )
 
 var (
-	rttMetric  = &checks.Metric{Name: "network_rtt_seconds", Doc: "The shortest round trip to the node."}
-	lossMetric = &checks.Metric{Name: "network_loss_ratio", Doc: "The share of pings that the node did not respond to."}
+	rttMetric        = &checks.Metric{Name: "network_rtt_seconds", Doc: "The shortest round trip to the node."}
+	packetLossMetric = &checks.Metric{Name: "network_loss_ratio", Doc: "The share of pings that the node did not respond to."}
 )
 
 var pingCheck = &checks.Check{
@@ -30,11 +30,11 @@ var pingCheck = &checks.Check{
 	Manual:  "ping -c3 mbox2.example.com",
 	Remedy:  checks.Run(showNetworkCommand + "   # on both nodes"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("ping between all pairs"), platform.SourcePolicy.WithDetail("the round trip")},
-	Probes:  []checks.AnyProbe{nodeProbe, arpProbe},
-	Metrics: []*checks.Metric{rttMetric, lossMetric},
+	Probes:  []checks.AnyProbe{pingTraceMTUProbe, arpProbe},
+	Metrics: []*checks.Metric{rttMetric, packetLossMetric},
 }
 
-var pathCheck = &checks.Check{
+var tracePathCheck = &checks.Check{
 	ID:      pathCheckID,
 	Title:   "The path to every node is complete",
 	Why:     "When a node does not respond, look at the last router that does.",
@@ -42,7 +42,7 @@ var pathCheck = &checks.Check{
 	Remedy:  checks.Run("ip route   # here, and on the last router that responded"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("tracepath and mtr between all pairs")},
 	Needs:   []*checks.Check{pingCheck},
-	Probes:  []checks.AnyProbe{nodeProbe},
+	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
 }
 
 var mtuCheck = &checks.Check{
@@ -55,7 +55,7 @@ var mtuCheck = &checks.Check{
 	Remedy:  checks.Advise(`give every node the same MTU (and set policy.mtu, if it is below 1500); let ICMP "fragmentation needed" through every firewall`),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
 	Needs:   []*checks.Check{pingCheck},
-	Probes:  []checks.AnyProbe{nodeProbe},
+	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
 }
 
 var portCheck = &checks.Check{
@@ -67,8 +67,8 @@ var portCheck = &checks.Check{
 	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
 	Remedy:  checks.Advise("open the port to the other nodes in every firewall in between (ufw allow; RHEL: firewall-cmd --add-port)"),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
-	// nodeProbe is needed because a ping may show that a node is alive although none of its ports responds.
-	Probes: []checks.AnyProbe{nodeProbe, portsProbe, arpProbe},
+	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
+	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe},
 }
 
 // TranslationCheck is the check network.translation. It detects address translation between nodes. If it is selected

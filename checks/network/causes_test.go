@@ -32,7 +32,7 @@ func testDiagnosis(nodeCount int, links linksByPair) *networkDiagnosis {
 func TestDescribeFault(t *testing.T) {
 	silent := linkState{failed: sshTraffic}
 	rejected := linkState{failed: sshTraffic, blocker: blockerTargetFirewall}
-	noSSH := linkState{passed: trafficAnyPing, failed: sshTraffic}
+	noSSH := linkState{passed: trafficAnyPingAnswered, failed: sshTraffic}
 
 	// The fault is at node n1, and explains every failed link.
 	for want, links := range map[string]linksByPair{
@@ -42,13 +42,13 @@ func TestDescribeFault(t *testing.T) {
 			{0, 1}: noSSH, {2, 1}: {passed: sshTraffic},
 		},
 		"network.ping [firewall on n1] a firewall keeps n0 from reaching n1 by ping": {
-			{0, 1}: {passed: sshTraffic, failed: trafficAnyPing},
+			{0, 1}: {passed: sshTraffic, failed: trafficAnyPingAnswered},
 		},
 		"network.port [connections on n1] connections between n1 and the other nodes fail both ways on 22/tcp": {
 			{0, 1}: noSSH, {1, 2}: noSSH,
 		},
 		"network.port [n1:22/tcp] a firewall keeps n0 from reaching n1 on 22/tcp": {
-			{0, 1}: {passed: trafficAnyPing, failed: sshTraffic, blocker: blockerSenderFirewall},
+			{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic, blocker: blockerSenderFirewall},
 		},
 	} {
 		d := testDiagnosis(3, links)
@@ -62,7 +62,7 @@ func TestBlackHolesAndPacketLossAreFailures(t *testing.T) {
 	d := testDiagnosis(3, nil)
 	edges := []trafficEdge{{0, 1, trafficLargePacket}}
 	for _, kind := range []faultKind{faultPartition, faultPlatformWide, faultAtNode} {
-		assert.Equal(t, checks.Fail, d.describeBlackHole(networkFault{kind: kind}, edges).Status, kind)
+		assert.Equal(t, checks.Fail, d.describeMTUBlackHole(networkFault{kind: kind}, edges).Status, kind)
 	}
 	assert.Equal(t, checks.Fail, d.describePacketLoss(d.nodes[0], edges).Status)
 }
@@ -104,7 +104,7 @@ func TestLooksLikePacketLoss(t *testing.T) {
 	} {
 		var edges []trafficEdge
 		for i := range c.lossyEdges {
-			edges = append(edges, trafficEdge{0, i + 1, trafficEveryPing})
+			edges = append(edges, trafficEdge{0, i + 1, trafficAllPingsAnswered})
 		}
 		for i := range c.otherEdges {
 			edges = append(edges, trafficEdge{i + 1, 0, sshTraffic})
@@ -117,7 +117,7 @@ func TestLooksLikePacketLoss(t *testing.T) {
 
 func TestOneLostPingIsNotACause(t *testing.T) {
 	d := testDiagnosis(2, nil)
-	d.addFault(networkFault{faultAtNode, 0}, []trafficEdge{{0, 1, trafficEveryPing}})
+	d.addFault(networkFault{faultAtNode, 0}, []trafficEdge{{0, 1, trafficAllPingsAnswered}})
 	assert.Empty(t, d.causes)
 }
 
@@ -125,8 +125,8 @@ func TestMergeLinkIgnoresOnlyFailuresAtAnotherAddress(t *testing.T) {
 	d := testDiagnosis(2, nil)
 	from, to := d.nodes[0], d.nodes[1]
 	d.mergeLink(from, to, "192.168.7.2", linkState{failed: sshTraffic})
-	d.mergeLink(from, to, "192.168.7.2", linkState{passed: trafficAnyPing})
-	assert.Equal(t, linkState{passed: trafficAnyPing}, d.links[0][1])
+	d.mergeLink(from, to, "192.168.7.2", linkState{passed: trafficAnyPingAnswered})
+	assert.Equal(t, linkState{passed: trafficAnyPingAnswered}, d.links[0][1])
 
 	to.Address = netip.Addr{}
 	d.mergeLink(from, to, "192.168.7.2", linkState{failed: sshTraffic})
@@ -135,7 +135,7 @@ func TestMergeLinkIgnoresOnlyFailuresAtAnotherAddress(t *testing.T) {
 
 func TestFindCause(t *testing.T) {
 	// n0 cannot reach SSH on n1, large packets from n0 to n2 are dropped, and n3 loses packets.
-	d := testDiagnosis(4, linksByPair{{0, 1}: {passed: trafficAnyPing, failed: sshTraffic}})
+	d := testDiagnosis(4, linksByPair{{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic}})
 	firewall := &rootCause{finding: checks.Finding{Check: portCheck}}
 	loss := &rootCause{finding: checks.Finding{Check: pingCheck}}
 	d.addCause(firewall, []trafficEdge{{0, 1, sshTraffic}})
@@ -155,8 +155,8 @@ func TestFindCause(t *testing.T) {
 		"an unknown port beside it":           {portCheck, checks.Unknown, 1, gossipUDPTraffic, firewall},
 		"a stopped service beside it":         {portCheck, checks.Fail, 1, gossipTCPTraffic, nil},
 		"an unknown port beside a black hole": {portCheck, checks.Unknown, 2, gossipUDPTraffic, nil},
-		"a slow ping to the lossy node":       {pingCheck, checks.Warn, 3, trafficAnyPing, loss},
-		"a failed ping to the lossy node":     {pingCheck, checks.Fail, 3, trafficAnyPing, nil},
+		"a slow ping to the lossy node":       {pingCheck, checks.Warn, 3, trafficAnyPingAnswered, loss},
+		"a failed ping to the lossy node":     {pingCheck, checks.Fail, 3, trafficAnyPingAnswered, nil},
 		"a small MTU to the lossy node":       {mtuCheck, checks.Warn, 3, trafficLargePacket, nil},
 	} {
 		got := d.findCause(checks.Finding{Check: c.check, Status: c.status}, trafficEdge{from: 0, to: c.to}, c.traffic)
@@ -167,7 +167,7 @@ func TestFindCause(t *testing.T) {
 func TestIsolationJoinsTheFirstOfTwoEqualCauses(t *testing.T) {
 	d := testDiagnosis(3, nil)
 	for to, target := range []string{"first", "second"} {
-		d.addCause(&rootCause{finding: pingCheck.Fail(platformBasis, target, "fails")}, []trafficEdge{{0, to + 1, sshTraffic}})
+		d.addCause(&rootCause{finding: pingCheck.Fail(inferredFromAllNodes, target, "fails")}, []trafficEdge{{0, to + 1, sshTraffic}})
 	}
 	assert.Equal(t, pingCheck.Ref("first"), d.groupIsolationUnderCause(checks.Finding{}, d.nodes[0]).Whole)
 }
@@ -185,7 +185,7 @@ func TestPingIsSelectedEvenIfNoPingCouldBeSent(t *testing.T) {
 		d := testDiagnosis(2, nil)
 		d.pingSelected = false
 		d.buildLinkMatrices(checks.NewObservations([]checks.Observation{{
-			Kind:    nodeProbe.Kind,
+			Kind:    pingTraceMTUProbe.Kind,
 			Vantage: "n0",
 			Target:  checks.Target[json.RawMessage]{Name: "n1", Node: "n1", Ask: fmt.Appendf(nil, `{"pings":%d}`, pings)},
 			Data:    json.RawMessage(`{"echo_unseen":{"code":"denied"}}`),
@@ -197,9 +197,9 @@ func TestPingIsSelectedEvenIfNoPingCouldBeSent(t *testing.T) {
 func TestMachinesOutsideTheTopologyHaveNoLinks(t *testing.T) {
 	var observations []checks.Observation
 	for kind, data := range map[string]string{
-		nodeProbe.Kind:  `{"echo":{"sent":3}}`,
-		portsProbe.Kind: `[{"state":"silent","ports":{"tcp":[22]}}]`,
-		arpProbe.Kind:   `{"own":["aa"]}`,
+		pingTraceMTUProbe.Kind: `{"echo":{"sent":3}}`,
+		portsProbe.Kind:        `[{"state":"silent","ports":{"tcp":[22]}}]`,
+		arpProbe.Kind:          `{"own":["aa"]}`,
 	} {
 		for from, to := range map[string]string{"n0": "outsider", "outsider": "n1"} {
 			target := checks.Target[json.RawMessage]{Name: to, Node: to}
@@ -209,7 +209,7 @@ func TestMachinesOutsideTheTopologyHaveNoLinks(t *testing.T) {
 
 	d := testDiagnosis(2, nil)
 	d.buildLinkMatrices(checks.NewObservations(observations))
-	d.markImpostors(checks.NewObservations(observations))
+	d.markDuplicateAddressLinks(checks.NewObservations(observations))
 	assert.Equal(t, newLinkMatrix(2), d.links)
 }
 
@@ -247,7 +247,7 @@ func TestMarkImpostors(t *testing.T) {
 		}
 
 		d := testDiagnosis(3, c.links)
-		d.markImpostors(checks.NewObservations(observations))
+		d.markDuplicateAddressLinks(checks.NewObservations(observations))
 		assert.Equal(t, c.want, d.links[0][1].reachesImpostor, name)
 		assert.Equal(t, c.want, d.impostorMACs[1] == "ff", name)
 	}

@@ -10,15 +10,15 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxNamedInMessage is the number of nodes or ports that a message names before it only counts them.
-const maxNamedInMessage = 3
+// maxNamesPerMessage is the number of nodes or ports that a message names before it only counts them.
+const maxNamesPerMessage = 3
 
-// maxNamedPerPartition is the number of node names that a finding lists for each side of a network partition.
-const maxNamedPerPartition = 12
+// maxNamesPerPartitionSide is the number of node names that a finding lists for each side of a network partition.
+const maxNamesPerPartitionSide = 12
 
-// platformBasis marks a finding as inferred from the results of all nodes, rather than observed by one node.
+// inferredFromAllNodes marks a finding as inferred from the results of all nodes, rather than observed by one node.
 // Findings about root causes use it.
-var platformBasis = checks.Inferred("")
+var inferredFromAllNodes = checks.Inferred("")
 
 // describeFault returns the finding, with its remedy, for a network fault.
 // The edges are the failed traffic between nodes that the fault explains.
@@ -34,7 +34,7 @@ func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge
 	case fault.kind == faultPartition:
 		return d.describePartition(edges)
 	case fault.kind == faultPlatformWide:
-		return d.describePlatformWide(edges)
+		return d.describePlatformWideFault(edges)
 	case len(blockedBySender) > 0:
 		return d.describeSenderBlock(node, blockedBySender)
 	case fault.kind == faultNodeDown:
@@ -45,16 +45,16 @@ func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge
 	return d.describeBlockedNode(node, edges)
 }
 
-// checkFor returns the check under which a fault is reported. That is the check network.ping if it was selected and the
-// fault affects more than ports, and the check network.port otherwise.
-func (d *networkDiagnosis) checkFor(edges []trafficEdge) *checks.Check {
+// checkForFailedTraffic returns the check under which a fault is reported. That is the check network.ping if it was
+// selected and the fault affects more than ports, and the check network.port otherwise.
+func (d *networkDiagnosis) checkForFailedTraffic(edges []trafficEdge) *checks.Check {
 	if d.pingSelected && (combinedTraffic(edges)&^allPortTraffic != 0 || d.passedTraffic(edges) == 0) {
 		return pingCheck
 	}
 	return portCheck
 }
 
-func (d *networkDiagnosis) describeDuplicateAddress(node *nodeInfo, edges []trafficEdge) checks.Finding {
+func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []trafficEdge) checks.Finding {
 	var misled []int
 	for from, row := range d.links {
 		if row[node.index].reachesImpostor {
@@ -69,33 +69,33 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *nodeInfo, edges []traf
 	findImpostor := checks.RunOn(node.Name, fmt.Sprintf(
 		`arping -D -c3 -I "$(ip -o addr show to %s | awk '{print $2}')" %[1]s   # whoever replies needs another address`,
 		node.Address))
-	return d.checkFor(edges).Fail(platformBasis, checks.ServiceTarget("address", node.Name),
+	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
 		"%s, the address of %s, is also that of %s", node.Address, node.Name, impostor).
 		Got("it answers in place of the node to %s", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
 		WithRemedy(findImpostor.Repeatable(), nodeAddress(node.Node))
 }
 
-func (d *networkDiagnosis) describeNodeDown(node *nodeInfo, edges []trafficEdge) checks.Finding {
-	check := d.checkFor(edges)
+func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEdge) checks.Finding {
+	check := d.checkForFailedTraffic(edges)
 	showNetwork := checks.RunOn(node.Name, showNetworkCommand).Repeatable()
 
 	// A node that ran probes itself is running, so it is cut off and not switched off.
 	var finding checks.Finding
 	if slices.Contains(sourceNodes(edges), node.index) {
-		finding = check.Fail(platformBasis, node.Name,
+		finding = check.Fail(inferredFromAllNodes, node.Name,
 			"%s is cut off: it reaches no other node, and none reaches it", node.Name).
 			WithRemedy(showNetwork)
 	} else {
-		finding = check.Fail(platformBasis, node.Name, "%s does not respond to any node", node.Name).
+		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
 			WithRemedy(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").
 				Then(showNetwork))
 	}
 
 	if node.Address.IsValid() {
-		finding = finding.WithEvidence("address", "%s", node.withAddressSource(nodeAddress(node.Node)))
+		finding = finding.WithEvidence("address", "%s", node.formatAddressWithSource(nodeAddress(node.Node)))
 	}
-	return finding.Got("no response to %s", formatCount(len(oppositeNodes(node.index, edges)), "node")).Want("a response")
+	return finding.Got("no response to %s", formatCount(len(nodesAtOtherEnd(node.index, edges)), "node")).Want("a response")
 }
 
 func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding {
@@ -104,58 +104,59 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 		members[group] = append(members[group], node)
 	}
 	// List the nodes on each side of the partition. Index 0 is skipped, because it holds the nodes that are on no side.
-	groups := xslices.Map(members[1:], func(group []int) string { return d.formatNodes(group, maxNamedPerPartition) })
+	groups := xslices.Map(members[1:], func(group []int) string { return d.formatNodes(group, maxNamesPerPartitionSide) })
 
-	return d.checkFor(edges).Fail(platformBasis, "groups of nodes",
-		"the nodes fall into %d groups that do not reach each other%s", len(groups), d.failedTrafficSuffix(edges)).
+	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "groups of nodes",
+		"the nodes fall into %d groups that do not reach each other%s", len(groups), d.failedTrafficMessageSuffix(edges)).
 		Got("%s", strings.Join(groups, "\n")).
 		Want("one network").
 		WithRemedy(d.inspectPathRemedy("the groups", edges[0]))
 }
 
-func (d *networkDiagnosis) describePlatformWide(edges []trafficEdge) checks.Finding {
-	return d.checkFor(edges).Fail(platformBasis, "all nodes", "no node reaches another%s", d.failedTrafficSuffix(edges)).
+func (d *networkDiagnosis) describePlatformWideFault(edges []trafficEdge) checks.Finding {
+	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "all nodes",
+		"no node reaches another%s", d.failedTrafficMessageSuffix(edges)).
 		Got("%s", d.formatBlockedTraffic(edges)).
 		Want("a response").
 		WithRemedy(d.unblockRemedy(edges))
 }
 
 // describeSenderBlock returns the finding for a node whose own firewall or routes block its outgoing traffic.
-func (d *networkDiagnosis) describeSenderBlock(node *nodeInfo, edges []trafficEdge) checks.Finding {
-	check := d.checkFor(edges)
+func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []trafficEdge) checks.Finding {
+	check := d.checkForFailedTraffic(edges)
 	others := d.formatOtherNodes(destinationNodes(edges))
 
 	var finding checks.Finding
 	if d.blockerOf(edges[0]) == blockerSenderRoute {
-		finding = check.Fail(platformBasis, checks.ServiceTarget("route", node.Name),
+		finding = check.Fail(inferredFromAllNodes, checks.ServiceTarget("route", node.Name),
 			"%s has no usable route to %s", node.Name, others)
 	} else {
-		finding = check.Fail(platformBasis, checks.ServiceTarget("firewall", node.Name),
-			"the firewall of %s blocks what it sends to %s%s", node.Name, others, d.failedTrafficSuffix(edges))
+		finding = check.Fail(inferredFromAllNodes, checks.ServiceTarget("firewall", node.Name),
+			"the firewall of %s blocks what it sends to %s%s", node.Name, others, d.failedTrafficMessageSuffix(edges))
 	}
 	return finding.Got("its own kernel does not send the packets").Want("a response").WithRemedy(d.unblockRemedy(edges))
 }
 
-// describeBlackHole returns the finding for a fault that drops large packets without an ICMP error.
-func (d *networkDiagnosis) describeBlackHole(fault networkFault, edges []trafficEdge) checks.Finding {
+// describeMTUBlackHole returns the finding for a fault that drops large packets without an ICMP error.
+func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []trafficEdge) checks.Finding {
 	node := d.nodes[fault.node]
 	example := edges[0]
 
 	var finding checks.Finding
 	switch fault.kind {
 	case faultPartition:
-		finding = mtuCheck.Fail(platformBasis, "groups of nodes",
+		finding = mtuCheck.Fail(inferredFromAllNodes, "groups of nodes",
 			"large packets between groups of nodes are dropped silently").
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
 		showMTU := checks.RunOn(node.Name,
 			"ip link   # its interface, its switch port and any tunnel need the MTU of the other nodes")
-		finding = mtuCheck.Fail(platformBasis, checks.ServiceTarget("link", node.Name),
+		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are dropped silently",
-			node.Name, d.formatOtherNodes(oppositeNodes(fault.node, edges))).
+			node.Name, d.formatOtherNodes(nodesAtOtherEnd(fault.node, edges))).
 			WithRemedy(showMTU.Repeatable())
 	default:
-		finding = mtuCheck.Fail(platformBasis, "all nodes", "large packets between the nodes are dropped silently").
+		finding = mtuCheck.Fail(inferredFromAllNodes, "all nodes", "large packets between the nodes are dropped silently").
 			WithRemedy(d.inspectPathRemedy("the nodes", example))
 	}
 
@@ -165,13 +166,13 @@ func (d *networkDiagnosis) describeBlackHole(fault networkFault, edges []traffic
 		Want("%d bytes (policy)", minMTUSetting.Value(d.scope))
 }
 
-func (d *networkDiagnosis) describePacketLoss(node *nodeInfo, edges []trafficEdge) checks.Finding {
-	others := oppositeNodes(node.index, edges)
+func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []trafficEdge) checks.Finding {
+	others := nodesAtOtherEnd(node.index, edges)
 	otherAddress := nodeAddress(d.nodes[others[0]].Node)
 	measureLoss := checks.RunOn(node.Name,
 		"ip -s link; ping -c50 -i0.2 "+otherAddress+"   # then look at its cable and its switch port")
 
-	return d.checkFor(edges).Fail(platformBasis, checks.ServiceTarget("packet loss", node.Name),
+	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
 		"packets from and to %s are lost", node.Name).
 		Got("loss between it and %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
@@ -180,7 +181,7 @@ func (d *networkDiagnosis) describePacketLoss(node *nodeInfo, edges []trafficEdg
 
 // describeBlockedNode returns the finding for a node that is partly reachable, but is the source or the destination of
 // all the given failed traffic.
-func (d *networkDiagnosis) describeBlockedNode(node *nodeInfo, edges []trafficEdge) checks.Finding {
+func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []trafficEdge) checks.Finding {
 	// Ignore traffic that fails only because its replies are blocked.
 	// Otherwise a block in one direction would look like a block in both.
 	direct := xslices.Filter(edges, func(edge trafficEdge) bool { return !d.links.failsForLackOfReplies(edge) })
@@ -202,39 +203,39 @@ func (d *networkDiagnosis) describeBlockedNode(node *nodeInfo, edges []trafficEd
 
 // failBlockedNode returns the failure for a node whose traffic is blocked, without evidence or remedy.
 // The finding's target and message depend on whether incoming or outgoing traffic fails.
-func (d *networkDiagnosis) failBlockedNode(node *nodeInfo, edges []trafficEdge) checks.Finding {
-	check := d.checkFor(edges)
-	otherNodes := oppositeNodes(node.index, edges)
+func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdge) checks.Finding {
+	check := d.checkForFailedTraffic(edges)
+	otherNodes := nodesAtOtherEnd(node.index, edges)
 	others := d.formatOtherNodes(otherNodes)
-	suffix := d.failedTrafficSuffix(edges)
+	suffix := d.failedTrafficMessageSuffix(edges)
 	answersAnyNode := slices.ContainsFunc(d.links, func(row []linkState) bool {
 		return row[node.index].passed != 0 || row[node.index].blocker != blockerUnknown
 	})
 
 	switch {
 	case len(otherNodes) > 1 && !answersAnyNode:
-		return check.Fail(platformBasis, node.Name,
+		return check.Fail(inferredFromAllNodes, node.Name,
 			"%s does not respond to any node, though it reached them: a firewall, or it has gone down since", node.Name)
 	case !slices.Contains(sourceNodes(edges), node.index):
-		return check.Fail(platformBasis, d.firewallFindingTarget(node, edges),
+		return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),
 			"a firewall keeps %s from reaching %s%s", others, node.Name, suffix)
 	case !slices.Contains(destinationNodes(edges), node.index):
-		return check.Fail(platformBasis, checks.ServiceTarget("connections", node.Name),
+		return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 			"%s does not reach %s%s", node.Name, others, suffix)
 	case len(otherNodes) == 1: // With only one other node involved, either end may be at fault.
 		pair := node.Name + " and " + others
-		return check.Fail(platformBasis, pair, "%s do not reach each other%s", pair, suffix)
+		return check.Fail(inferredFromAllNodes, pair, "%s do not reach each other%s", pair, suffix)
 	}
-	return check.Fail(platformBasis, checks.ServiceTarget("connections", node.Name),
+	return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 		"connections between %s and %s fail both ways%s", node.Name, others, suffix)
 }
 
 // firewallFindingTarget returns the target of the finding about a node's firewall.
 // If the firewall blocks a single port and does so for all nodes, the target is that port.
-func (d *networkDiagnosis) firewallFindingTarget(node *nodeInfo, edges []trafficEdge) string {
+func (d *networkDiagnosis) firewallFindingTarget(node *indexedNode, edges []trafficEdge) string {
 	blocked := combinedTraffic(edges)
 	ports := blocked.ports()
-	isSinglePort := len(ports) == 1 && blocked == ports[0].traffic()
+	isSinglePort := len(ports) == 1 && blocked == ports[0].asTrafficSet()
 	passesFromAnyNode := slices.ContainsFunc(d.links, func(row []linkState) bool {
 		return row[node.index].passed.overlaps(blocked)
 	})
@@ -245,9 +246,9 @@ func (d *networkDiagnosis) firewallFindingTarget(node *nodeInfo, edges []traffic
 	return checks.ServiceTarget("firewall", node.Name)
 }
 
-// failedTrafficSuffix returns the end of a sentence that names the failed traffic, such as " on 22/tcp".
+// failedTrafficMessageSuffix returns the end of a sentence that names the failed traffic, such as " on 22/tcp".
 // It is empty if nothing at all gets through.
-func (d *networkDiagnosis) failedTrafficSuffix(edges []trafficEdge) checks.Text {
+func (d *networkDiagnosis) failedTrafficMessageSuffix(edges []trafficEdge) checks.Text {
 	failedPorts := combinedTraffic(edges) & allPortTraffic
 	portCount := len(failedPorts.ports())
 
@@ -256,7 +257,7 @@ func (d *networkDiagnosis) failedTrafficSuffix(edges []trafficEdge) checks.Text 
 		return checks.Text{}
 	case portCount == 0:
 		return checks.Textf(" by ping")
-	case portCount > maxNamedInMessage:
+	case portCount > maxNamesPerMessage:
 		return checks.Textf(" on %d ports", portCount)
 	}
 	return checks.Textf(" on %s", failedPorts.String())
@@ -296,7 +297,7 @@ func (d *networkDiagnosis) formatOtherNodes(indexes []int) string {
 	if len(indexes) > 1 && len(indexes) == len(d.nodes)-1 {
 		return "the other nodes"
 	}
-	return d.formatNodes(indexes, maxNamedInMessage)
+	return d.formatNodes(indexes, maxNamesPerMessage)
 }
 
 // formatNodes returns the names of the first limit nodes, and counts the rest.

@@ -27,7 +27,7 @@ type networkDiagnosis struct {
 	// lossCauseByNode maps the index of a node that loses packets to the root cause that reports the loss.
 	lossCauseByNode map[int]*rootCause
 	// causesByLink maps an ordered pair of nodes to the root causes that explain its failed traffic.
-	causesByLink map[trafficEdge][]linkCause
+	causesByLink map[trafficEdge][]linkFailureCause
 }
 
 // A rootCause is a network fault together with the finding that reports it.
@@ -38,8 +38,8 @@ type rootCause struct {
 	memberCounts map[checks.Status]int
 }
 
-// A linkCause pairs a root cause with the traffic from one node to another whose failure it explains.
-type linkCause struct {
+// A linkFailureCause pairs a root cause with the traffic from one node to another whose failure it explains.
+type linkFailureCause struct {
 	cause   *rootCause
 	traffic trafficSet
 }
@@ -51,16 +51,16 @@ func diagnose(index *platformIndex, observations checks.Observations) *networkDi
 		platformIndex:   index,
 		impostorMACs:    map[int]string{},
 		lossCauseByNode: map[int]*rootCause{},
-		causesByLink:    map[trafficEdge][]linkCause{},
+		causesByLink:    map[trafficEdge][]linkFailureCause{},
 	}
 	if len(index.scope.Vantages) < 2 {
 		return d
 	}
 
 	largePacketLinks := d.buildLinkMatrices(observations)
-	d.markImpostors(observations)
+	d.markDuplicateAddressLinks(observations)
 
-	assignment := d.links.solve()
+	assignment := d.links.findExplainingFaults()
 	d.partitionOf = assignment.partitionOf
 	for _, fault := range assignment.sortedFaults() {
 		d.addFault(fault, assignment.faults[fault])
@@ -68,10 +68,10 @@ func diagnose(index *platformIndex, observations checks.Observations) *networkDi
 
 	// Find the causes of lost large packets separately, because a firewall rule does not explain an MTU black hole, or
 	// vice versa.
-	blackHoles := largePacketLinks.solve()
+	blackHoles := largePacketLinks.findExplainingFaults()
 	for _, fault := range blackHoles.sortedFaults() {
 		edges := blackHoles.faults[fault]
-		d.addCause(&rootCause{fault: fault, finding: d.describeBlackHole(fault, edges)}, edges)
+		d.addCause(&rootCause{fault: fault, finding: d.describeMTUBlackHole(fault, edges)}, edges)
 	}
 	return d
 }
@@ -84,7 +84,7 @@ func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 		if d.looksLikePacketLoss(fault.node, edges) {
 			d.lossCauseByNode[fault.node] = cause
 		} else {
-			edges = withoutTraffic(edges, trafficEveryPing)
+			edges = withoutTraffic(edges, trafficAllPingsAnswered)
 		}
 	}
 
@@ -97,7 +97,7 @@ func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 // looksLikePacketLoss reports whether the failed traffic to and from the node is best explained by packet loss at that
 // node.
 func (d *networkDiagnosis) looksLikePacketLoss(node int, edges []trafficEdge) bool {
-	lossy := xslices.Filter(edges, func(edge trafficEdge) bool { return edge.traffic.overlaps(trafficEveryPing) })
+	lossy := xslices.Filter(edges, func(edge trafficEdge) bool { return edge.traffic.overlaps(trafficAllPingsAnswered) })
 
 	// Require the node to be on a third of all lossy links.
 	// If the whole network loses packets, some lossy links share a node by chance.
@@ -105,7 +105,7 @@ func (d *networkDiagnosis) looksLikePacketLoss(node int, edges []trafficEdge) bo
 	// Require half of the node's failed links to show lost pings.
 	// Packet loss makes a port look closed now and then, but not on most links.
 	isMostlyLoss := 2*len(lossy) >= len(edges)
-	return len(oppositeNodes(node, lossy)) > 1 && hasMuchOfTheLoss && isMostlyLoss
+	return len(nodesAtOtherEnd(node, lossy)) > 1 && hasMuchOfTheLoss && isMostlyLoss
 }
 
 // addCause records a root cause as the explanation for the given failed traffic between nodes.
@@ -114,7 +114,7 @@ func (d *networkDiagnosis) addCause(cause *rootCause, edges []trafficEdge) {
 	d.causes = append(d.causes, cause)
 	for _, edge := range edges {
 		pair := trafficEdge{from: edge.from, to: edge.to}
-		d.causesByLink[pair] = append(d.causesByLink[pair], linkCause{cause, edge.traffic})
+		d.causesByLink[pair] = append(d.causesByLink[pair], linkFailureCause{cause, edge.traffic})
 	}
 }
 
@@ -124,7 +124,7 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 	d.links = newLinkMatrix(len(d.nodes))
 	largePacketLinks = newLinkMatrix(len(d.nodes))
 
-	for result := range nodeProbe.Results(observations) {
+	for result := range pingTraceMTUProbe.Results(observations) {
 		data, _ := result.Data()
 		d.pingSelected = d.pingSelected || result.Target.Ask.Pings > 1 || data.wasPinged() && data.Ping.Sent > 1
 
@@ -148,8 +148,8 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 	}
 
 	for _, link := range d.links.allLinks() {
-		link.discountUDPRefusals()
-		if link.failed.overlaps(trafficEveryPing) {
+		link.ignoreAmbiguousUDPRefusals()
+		if link.failed.overlaps(trafficAllPingsAnswered) {
 			d.lossyLinkCount++
 		}
 	}
@@ -158,7 +158,7 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 
 // mergeLink adds probe results to the link between two nodes. Results with failures are ignored if the destination was
 // probed at an address other than the one that the platform uses for it, because that is not a network fault.
-func (d *networkDiagnosis) mergeLink(from, to *nodeInfo, triedAddress string, evidence linkState) {
+func (d *networkDiagnosis) mergeLink(from, to *indexedNode, triedAddress string, evidence linkState) {
 	if evidence.failed == 0 || !to.Address.IsValid() || triedAddress == to.Address.String() {
 		d.links[from.index][to.index].merge(evidence)
 	}
@@ -166,7 +166,9 @@ func (d *networkDiagnosis) mergeLink(from, to *nodeInfo, triedAddress string, ev
 
 // groupUnderCause attaches a finding about traffic from one node to another to the root cause that explains it, and
 // returns the finding. If no root cause explains it, the finding is unchanged.
-func (d *networkDiagnosis) groupUnderCause(finding checks.Finding, from, to *nodeInfo, traffic trafficSet) checks.Finding {
+func (d *networkDiagnosis) groupUnderCause(
+	finding checks.Finding, from, to *indexedNode, traffic trafficSet,
+) checks.Finding {
 	cause := d.findCause(finding, trafficEdge{from: from.index, to: to.index}, traffic)
 	if cause == nil {
 		return finding
@@ -183,7 +185,7 @@ func (d *networkDiagnosis) findCause(finding checks.Finding, pair trafficEdge, t
 
 	candidates := d.causesByLink[pair]
 	indexExplaining := func(traffic trafficSet) int {
-		return slices.IndexFunc(candidates, func(c linkCause) bool { return c.traffic.overlaps(traffic) })
+		return slices.IndexFunc(candidates, func(c linkFailureCause) bool { return c.traffic.overlaps(traffic) })
 	}
 	if i := indexExplaining(traffic); i >= 0 {
 		return candidates[i].cause
@@ -205,7 +207,7 @@ func (d *networkDiagnosis) findCause(finding checks.Finding, pair trafficEdge, t
 
 // groupIsolationUnderCause takes the finding that a node reaches no other node, and returns it attached to the root
 // cause that explains most of that node's failed links.
-func (d *networkDiagnosis) groupIsolationUnderCause(finding checks.Finding, from *nodeInfo) checks.Finding {
+func (d *networkDiagnosis) groupIsolationUnderCause(finding checks.Finding, from *indexedNode) checks.Finding {
 	linkCounts := map[*rootCause]int{}
 	highestCount := 0
 	for to := range d.nodes {

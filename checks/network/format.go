@@ -14,8 +14,8 @@ const (
 	traceStopLoop    = "loop"
 )
 
-// unknownStateFormat is the message for a recorded connection state that this version never writes.
-const unknownStateFormat = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
+// unknownConnectionStateFormat is the message for a recorded connection state that this version never writes.
+const unknownConnectionStateFormat = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
 
 // describePathEnd returns where and why a trace ended before its target.
 func describePathEnd(path checks.Path) checks.Text {

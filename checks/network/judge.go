@@ -17,30 +17,30 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	tally := scope.NewTally()
 
 	// There is a result for every pair of nodes, so only those of one probing node are held in memory at a time.
-	vantage := &vantageState{networkDiagnosis: diagnosis, tally: tally}
+	vantage := &probingNode{networkDiagnosis: diagnosis, tally: tally}
 	isolated := map[string]bool{}
 	for name, vantageObservations := range observations.ByVantage() {
-		vantage.load(name, vantageObservations)
+		vantage.loadProbeResults(name, vantageObservations)
 		vantage.judgePeersAndPorts()
 		tally.Add(judgeOutboundServices(scope, vantage.Vantage, vantageObservations)...)
 		isolated[name] = vantage.isIsolated
 	}
 
 	for _, node := range slices.Sorted(maps.Keys(index.listenersByNode)) {
-		tally.Add(index.listenersByNode[node].judgeTranslation(scope, node))
+		tally.Add(index.listenersByNode[node].judgeAddressTranslation(scope, node))
 	}
 	for result := range interfacesProbe.Results(observations) {
-		tally.Add(judgeInterface(result, index.vantageNode(result.Vantage).Node))
+		tally.Add(judgeInterface(result, index.nodeNamedIgnoringCase(result.Vantage).Node))
 	}
 
 	findings := tally.Findings()
-	blameIsolatedNodes(findings, isolated)
+	addIsolationCauses(findings, isolated)
 	return append(findings, diagnosis.rootCauseFindings()...), nil
 }
 
-// blameIsolatedNodes links each ping finding whose source or destination reaches no other node to the finding about
+// addIsolationCauses links each ping finding whose source or destination reaches no other node to the finding about
 // that isolation, as a possible cause. It modifies findings in place.
-func blameIsolatedNodes(findings []checks.Finding, isolated map[string]bool) {
+func addIsolationCauses(findings []checks.Finding, isolated map[string]bool) {
 	for i, finding := range findings {
 		if finding.Check != pingCheck || finding.Vantage == finding.Target {
 			continue
@@ -53,14 +53,14 @@ func blameIsolatedNodes(findings []checks.Finding, isolated map[string]bool) {
 	}
 }
 
-// A vantageState holds the results of one node while they are judged.
-type vantageState struct {
+// A probingNode holds the results of one node while they are judged.
+type probingNode struct {
 	checks.Vantage
 	*networkDiagnosis
 	tally *checks.Tally
-	self  *nodeInfo
+	self  *indexedNode
 
-	peers []peerState
+	peers []measuredPeer
 	// peerIndex maps a node name to its position in peers.
 	peerIndex   map[string]int
 	portsProbes []portsProbeResult
@@ -77,23 +77,28 @@ type vantageState struct {
 	smallInterfaceMTU int
 }
 
-// load replaces the state with the results of another probing node. It reuses the memory of the slices.
-func (v *vantageState) load(name string, observations checks.Observations) {
-	*v = vantageState{
+// loadProbeResults replaces the state with the results of another probing node. It reuses the memory of the slices.
+func (v *probingNode) loadProbeResults(name string, observations checks.Observations) {
+	*v = probingNode{
 		Vantage:          v.scope.Vantage(name),
 		networkDiagnosis: v.networkDiagnosis,
 		tally:            v.tally,
-		self:             v.vantageNode(name),
+		self:             v.nodeNamedIgnoringCase(name),
 		peers:            v.peers[:0],
 		peerIndex:        make(map[string]int, len(v.peers)),
 		portsProbes:      v.portsProbes[:0],
 		portsIndex:       make(map[string]int, len(v.portsProbes)),
 	}
 
-	for result := range nodeProbe.Results(observations) {
+	for result := range pingTraceMTUProbe.Results(observations) {
 		data, _ := result.Data()
 		v.peerIndex[result.Target.Node] = len(v.peers)
-		v.peers = append(v.peers, peerState{nodeProbeResult: result, nodeData: data, from: v, name: result.Target.Name})
+		v.peers = append(v.peers, measuredPeer{
+			pingTraceMTUResult: result,
+			pingTraceMTUData:   data,
+			from:               v,
+			name:               result.Target.Name,
+		})
 	}
 	for result := range portsProbe.Results(observations) {
 		v.portsIndex[result.Target.Node] = len(v.portsProbes)
@@ -102,7 +107,7 @@ func (v *vantageState) load(name string, observations checks.Observations) {
 }
 
 // judgePeersAndPorts adds the probing node's findings about the other nodes to the report.
-func (v *vantageState) judgePeersAndPorts() {
+func (v *probingNode) judgePeersAndPorts() {
 	v.tally.Add(v.judgeIsolation()...)
 	v.tally.Add(v.judgeInterfaceMTU()...)
 	for i := range v.peers {
@@ -115,9 +120,9 @@ func (v *vantageState) judgePeersAndPorts() {
 	}
 }
 
-// report records a finding about traffic to a node, linked to the causes that may explain it.
+// reportTrafficFinding records a finding about traffic to a node, linked to the causes that may explain it.
 // A problem gets the status unknown if the node was probed at an address on its management network.
-func (v *vantageState) report(finding checks.Finding, node, triedAddress string, traffic trafficSet) {
+func (v *probingNode) reportTrafficFinding(finding checks.Finding, node, triedAddress string, traffic trafficSet) {
 	to := v.nodeNamed(node)
 	if to.isManagementAddress(triedAddress) && finding.Status != checks.Pass && finding.Status != checks.Skip {
 		v.tally.Add(finding.Check.Unknown(checks.Unobserved(v.Node), finding.Target,
@@ -147,7 +152,7 @@ func (s lifeSigns) hasRespondingPort() bool { return s.respondingPort != transpo
 func (s lifeSigns) isAlive() bool { return s.answeredPingOrTrace || s.hasRespondingPort() }
 
 // lifeSignsOf returns the evidence that this probing node has of whether node is running.
-func (v *vantageState) lifeSignsOf(node string) lifeSigns {
+func (v *probingNode) lifeSignsOf(node string) lifeSigns {
 	var signs lifeSigns
 	if i, ok := v.peerIndex[node]; ok {
 		signs.answeredPingOrTrace = v.peers[i].answeredPingOrTrace()
@@ -161,7 +166,7 @@ func (v *vantageState) lifeSignsOf(node string) lifeSigns {
 }
 
 // addPorts records what the connection attempts to a node's ports show about whether the node is running.
-func (s *lifeSigns) addPorts(groups []outcomeGroup, basis checks.Provenance) {
+func (s *lifeSigns) addPorts(groups []portsWithSameOutcome, basis checks.Provenance) {
 	s.basis = basis
 
 	conclusive := true

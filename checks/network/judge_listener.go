@@ -55,9 +55,9 @@ func (l *listenerLog) heardFrom(port transportPort, client netip.Addr) bool {
 	return found
 }
 
-// wasAnsweredElsewhere reports whether the reply that client got cannot have come from the listener, even allowing
+// wasAnsweredByOtherHost reports whether the reply that client got cannot have come from the listener, even allowing
 // for address translation. That is so if the reply was a refusal, or if nobody at all reached the port.
-func (l *listenerLog) wasAnsweredElsewhere(result portResult, client netip.Addr) bool {
+func (l *listenerLog) wasAnsweredByOtherHost(result portResult, client netip.Addr) bool {
 	return !l.heardFrom(result.transportPort, client) &&
 		(result.State == peer.Refused || len(l.clients[result.transportPort]) == 0)
 }
@@ -97,7 +97,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 
 	// The probing node got a reply, but the listener on the destination never saw a packet from its address.
 	listener.unheardNodes = append(listener.unheardNodes, p.from.Node)
-	if !listener.wasAnsweredElsewhere(*p.portResult, source) {
+	if !listener.wasAnsweredByOtherHost(*p.portResult, source) {
 		return portCheck.Pass(p.basis, p.target, "%s is reachable, from another address (%s)", p.target, purpose)
 	}
 	return portCheck.Fail(p.basis, p.target, "another machine answers in place of %s (%s)", p.target, purpose).
@@ -106,9 +106,9 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 		WithRemedy(checks.RunHere("ip route get " + p.triedAddress + "; arping -c3 " + p.triedAddress).Repeatable())
 }
 
-// judgeTranslation judges whether a router rewrites the source address of connections to the listening node.
+// judgeAddressTranslation judges whether a router rewrites the source address of connections to the listening node.
 // It must be called after the ports of all probing nodes have been judged.
-func (l *listenerLog) judgeTranslation(scope checks.Scope, node string) checks.Finding {
+func (l *listenerLog) judgeAddressTranslation(scope checks.Scope, node string) checks.Finding {
 	if len(l.ports) == 0 {
 		return TranslationCheck.Skip(l.basis, node, "%s listened on no port: Carbonio is installed, or none is free", node)
 	}

@@ -12,30 +12,30 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A peerState is another node as one probing node measured it with ping, trace and path MTU discovery.
-type peerState struct {
-	nodeProbeResult
-	nodeData
-	from *vantageState
+// A measuredPeer is another node as one probing node measured it with ping, trace and path MTU discovery.
+type measuredPeer struct {
+	pingTraceMTUResult
+	pingTraceMTUData
+	from *probingNode
 	name string
 }
 
 // Node returns the peer's name. Package cluster calls this method to get the name of a cluster member.
-func (p peerState) Node() string { return p.Target.Node }
+func (p measuredPeer) Node() string { return p.Target.Node }
 
-func (p peerState) lifeSigns() lifeSigns { return p.from.lifeSignsOf(p.Target.Node) }
+func (p measuredPeer) lifeSigns() lifeSigns { return p.from.lifeSignsOf(p.Target.Node) }
 
 // judgeIsolation returns a failure, and sets v.isIsolated, if the probing node gets no response from any of several
 // peers. The fault is then more likely on this node than on all the others.
-func (v *vantageState) judgeIsolation() []checks.Finding {
-	if slices.ContainsFunc(v.peers, func(p peerState) bool { return p.lifeSigns().isAlive() }) {
+func (v *probingNode) judgeIsolation() []checks.Finding {
+	if slices.ContainsFunc(v.peers, func(p measuredPeer) bool { return p.lifeSigns().isAlive() }) {
 		return nil
 	}
-	tried := xslices.Filter(v.peers, func(p peerState) bool {
+	tried := xslices.Filter(v.peers, func(p measuredPeer) bool {
 		return p.Target.Address != "" && !v.nodeNamed(p.Node()).isManagementAddress(p.Target.Address)
 	})
 
-	var silent []peerState
+	var silent []measuredPeer
 	for _, p := range tried {
 		switch {
 		case p.wasPinged(), p.lifeSigns().silentPorts > 0:
@@ -59,9 +59,9 @@ func (v *vantageState) judgeIsolation() []checks.Finding {
 
 // judgeInterfaceMTU returns a single warning if the MTU of the probing node's interface limits the packet size to
 // several peers, instead of one warning per peer. It then also sets v.smallInterfaceMTU.
-func (v *vantageState) judgeInterfaceMTU() []checks.Finding {
-	limited := xslices.Filter(v.peers, peerState.isLimitedByLocalMTU)
-	if len(limited) < 2 || !xslices.All(limited, func(p peerState) bool { return p.MTU.Bytes == limited[0].MTU.Bytes }) {
+func (v *probingNode) judgeInterfaceMTU() []checks.Finding {
+	limited := xslices.Filter(v.peers, measuredPeer.isLimitedByLocalMTU)
+	if len(limited) < 2 || !xslices.All(limited, func(p measuredPeer) bool { return p.MTU.Bytes == limited[0].MTU.Bytes }) {
 		return nil
 	}
 
@@ -77,7 +77,7 @@ func (v *vantageState) judgeInterfaceMTU() []checks.Finding {
 }
 
 // isLimitedByLocalMTU reports whether the probing node's own interface keeps full-size packets from reaching the peer.
-func (p peerState) isLimitedByLocalMTU() bool {
+func (p measuredPeer) isLimitedByLocalMTU() bool {
 	mtu := p.MTU
 	return mtu != nil && !mtu.BlackHole && !mtu.Hop.IsValid() &&
 		mtu.Bytes < minMTUSetting.Value(p.from.scope) && mtu.Bytes < p.Target.Ask.MTU
@@ -85,28 +85,28 @@ func (p peerState) isLimitedByLocalMTU() bool {
 
 // judgePeer adds the ping, path and MTU findings about one peer to the report.
 // On a large platform, passes are counted instead of being listed one by one.
-func (v *vantageState) judgePeer(p *peerState) {
+func (v *probingNode) judgePeer(p *measuredPeer) {
 	report := func(finding checks.Finding, traffic trafficSet) {
-		v.report(finding, p.Target.Node, p.Target.Address, traffic)
+		v.reportTrafficFinding(finding, p.Target.Node, p.Target.Address, traffic)
 	}
 	if p.Target.Address == "" {
 		report(pingCheck.UnknownAddress(p, p.name, p.name).WithEvidence("address", "none"), 0)
-		report(pathCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
+		report(tracePathCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
 		report(mtuCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
 		return
 	}
 
 	pingCounted := p.answersPromptly() && v.tally.CountPasses(pingCheck, p.Proof(), 1,
-		checks.Measurement{Metric: lossMetric}, checks.Measurement{Metric: rttMetric, Value: p.Ping.Min.Seconds()})
+		checks.Measurement{Metric: packetLossMetric}, checks.Measurement{Metric: rttMetric, Value: p.Ping.Min.Seconds()})
 	if !pingCounted {
 		// The ping finding covers ping traffic. If no ping could be sent, it is based on the ports and covers them too.
-		traffic := trafficAnyPing | trafficEveryPing | allPortTraffic.onlyIf(!p.wasPinged())
-		address := v.nodeNamed(p.name).withAddressSource(p.Target.Address)
+		traffic := trafficAnyPingAnswered | trafficAllPingsAnswered | allPortTraffic.onlyIf(!p.wasPinged())
+		address := v.nodeNamed(p.name).formatAddressWithSource(p.Target.Address)
 		report(p.withPingMetrics(p.judgePing()).WithEvidence("address", "%s", address), traffic)
 	}
 
 	if !p.needsNoTrace() {
-		report(p.judgePath(), trafficAnyPing)
+		report(p.judgePath(), trafficAnyPingAnswered)
 	}
 
 	switch {
@@ -120,35 +120,35 @@ func (v *vantageState) judgePeer(p *peerState) {
 
 // answersPromptly reports whether the peer answered every ping, and the fastest reply was within the limit.
 // The slower replies do not count, because they may have waited for ARP or for this process.
-func (p peerState) answersPromptly() bool {
+func (p measuredPeer) answersPromptly() bool {
 	maxRTT := time.Duration(maxRTTSetting.Value(p.from.scope))
 	return p.wasPinged() && p.Ping.Received >= p.Ping.Sent && (maxRTT <= 0 || p.Ping.Min <= maxRTT)
 }
 
 // receivesFullSizePackets reports whether packets of the size that the setting policy.mtu requires reach the peer.
-func (p peerState) receivesFullSizePackets() bool {
+func (p measuredPeer) receivesFullSizePackets() bool {
 	return p.MTU != nil && !p.MTU.BlackHole && p.MTU.Bytes >= minMTUSetting.Value(p.from.scope)
 }
 
 // needsNoTrace reports whether the path was not traced because the peer responds and --trace was not given.
-func (p peerState) needsNoTrace() bool {
+func (p measuredPeer) needsNoTrace() bool {
 	return p.Path == nil && p.answeredPing() && !p.Target.Ask.Trace
 }
 
 // skipPathsIfUntraced returns a single "skipped" finding for the check network.path if no route from the probing node
 // had to be traced.
-func (v *vantageState) skipPathsIfUntraced() []checks.Finding {
-	if len(v.peers) == 0 || !xslices.All(v.peers, peerState.needsNoTrace) {
+func (v *probingNode) skipPathsIfUntraced() []checks.Finding {
+	if len(v.peers) == 0 || !xslices.All(v.peers, measuredPeer.needsNoTrace) {
 		return nil
 	}
 	return []checks.Finding{
-		pathCheck.Skip(checks.Unobserved(v.Node), v.Node, "every node responds; --trace follows the paths anyway"),
+		tracePathCheck.Skip(checks.Unobserved(v.Node), v.Node, "every node responds; --trace follows the paths anyway"),
 	}
 }
 
-// unknownMeasurement returns a finding with the status unknown for a missing measurement.
+// missingMeasurementFinding returns a finding with the status unknown for a missing measurement.
 // The finding cites the first non-nil error among the arguments, or else the error of the whole probe.
-func (p peerState) unknownMeasurement(check *checks.Check, reasons ...*checks.ProbeError) checks.Finding {
+func (p measuredPeer) missingMeasurementFinding(check *checks.Check, reasons ...*checks.ProbeError) checks.Finding {
 	if reason := cmp.Or(reasons...); reason != nil {
 		return check.CouldNotCheck(p, p.name, "%s", reason)
 	}
@@ -159,12 +159,12 @@ func (p peerState) unknownMeasurement(check *checks.Check, reasons ...*checks.Pr
 }
 
 // withPingMetrics returns finding with the packet loss and the round-trip time, as far as they were measured.
-func (p peerState) withPingMetrics(finding checks.Finding) checks.Finding {
+func (p measuredPeer) withPingMetrics(finding checks.Finding) checks.Finding {
 	if !p.wasPinged() {
 		return finding
 	}
 
-	finding = finding.WithMeasurement(lossMetric, float64(p.Ping.Sent-p.Ping.Received)/float64(p.Ping.Sent))
+	finding = finding.WithMeasurement(packetLossMetric, float64(p.Ping.Sent-p.Ping.Received)/float64(p.Ping.Sent))
 	if p.Ping.Received > 0 {
 		finding = finding.WithMeasurement(rttMetric, p.Ping.Min.Seconds())
 	}
@@ -172,7 +172,7 @@ func (p peerState) withPingMetrics(finding checks.Finding) checks.Finding {
 }
 
 // judgePing judges whether the peer responds quickly and without loss.
-func (p peerState) judgePing() checks.Finding {
+func (p measuredPeer) judgePing() checks.Finding {
 	if !p.wasPinged() {
 		return p.judgeWithoutPing()
 	}
@@ -200,7 +200,7 @@ func (p peerState) judgePing() checks.Finding {
 
 // judgeWithoutPing judges a peer that could not be pinged, from its trace and its ports.
 // If no port responds either, this one failure explains the failures of all its ports.
-func (p peerState) judgeWithoutPing() checks.Finding {
+func (p measuredPeer) judgeWithoutPing() checks.Finding {
 	if p.answeredTrace() {
 		return pingCheck.Pass(p, p.name,
 			"%s responds in %s (to a probe of its path: this user may not ping)",
@@ -208,7 +208,7 @@ func (p peerState) judgeWithoutPing() checks.Finding {
 	}
 	signs := p.lifeSigns()
 	if signs.silentPorts == 0 {
-		return p.unknownMeasurement(pingCheck, p.PingError)
+		return p.missingMeasurementFinding(pingCheck, p.PingError)
 	}
 
 	reason := p.ProbeError().String()
@@ -224,7 +224,7 @@ func (p peerState) judgeWithoutPing() checks.Finding {
 }
 
 // judgeUnansweredPings judges a peer that answered no ping. That is only a warning if it responds to something else.
-func (p peerState) judgeUnansweredPings() checks.Finding {
+func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 	ping := *p.Ping
 	address := p.Target.Address
 	lost := p.from.describeLostPings(ping)
@@ -250,7 +250,7 @@ func (p peerState) judgeUnansweredPings() checks.Finding {
 		finding = pingCheck.Warn(p, p.name,
 			"ping to %s is rejected: %s according to %s, though %s",
 			p.name, ping.Stop, p.from.icmpSenderName(ping.By), signOfLife).
-			WithRemedy(p.from.adviseICMPSender(ping.By, advice))
+			WithRemedy(p.from.remedyForICMPSender(ping.By, advice))
 	case signs.isAlive():
 		finding = pingCheck.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, signOfLife).
 			WithRemedy(checks.RunOn(p.name, allowPingCommand))
@@ -272,9 +272,9 @@ func (p peerState) judgeUnansweredPings() checks.Finding {
 }
 
 // judgePath judges the trace to the peer. For an unreachable peer, the ping finding also reports where the path ends.
-func (p peerState) judgePath() checks.Finding {
+func (p measuredPeer) judgePath() checks.Finding {
 	if p.Path == nil {
-		return p.unknownMeasurement(pathCheck, p.PathError, p.PingError)
+		return p.missingMeasurementFinding(tracePathCheck, p.PathError, p.PingError)
 	}
 
 	path := *p.Path
@@ -282,20 +282,20 @@ func (p peerState) judgePath() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case path.Reached:
-		finding = pathCheck.Pass(p, p.name, "%s is %s away", p.name, hops)
+		finding = tracePathCheck.Pass(p, p.name, "%s is %s away", p.name, hops)
 	case p.answeredPing() && path.Stop == traceStopLoop:
-		finding = pathCheck.Warn(p, p.name, "%s responds, but %s", p.name, describePathEnd(path)).
+		finding = tracePathCheck.Warn(p, p.name, "%s responds, but %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
 	case p.answeredPing():
-		finding = pathCheck.Pass(p, p.name, "%s responds to ping; its path is visible for %s", p.name, hops)
+		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping; its path is visible for %s", p.name, hops)
 	case !p.wasPinged() && path.Stop == traceStopNoReply:
-		finding = pathCheck.Unknown(p, p.name, "%s does not respond to probes, and this user may not ping", p.name)
+		finding = tracePathCheck.Unknown(p, p.name, "%s does not respond to probes, and this user may not ping", p.name)
 	case p.lifeSigns().hasRespondingPort():
-		return pathCheck.Skip(p, p.name,
+		return tracePathCheck.Skip(p, p.name,
 			"%s responds on %s but not to probes: its path cannot be followed to the end",
 			p.name, p.lifeSigns().respondingPort)
 	default:
-		finding = pathCheck.Fail(p, p.name, "%s: %s", p.name, describePathEnd(path)).
+		finding = tracePathCheck.Fail(p, p.name, "%s: %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
 	}
 	return finding.WithEvidence("path", "%s", formatHops(path))
@@ -303,7 +303,7 @@ func (p peerState) judgePath() checks.Finding {
 
 // judgeMTU judges the size of the largest packet that reaches the peer.
 // The result is unknown if the setting policy.mtu is now larger than the largest size that the probe tried.
-func (p peerState) judgeMTU() checks.Finding {
+func (p measuredPeer) judgeMTU() checks.Finding {
 	mtu := p.MTU
 	minBytes := minMTUSetting.Value(p.from.scope)
 	want := checks.Textf("%d bytes (policy)", minBytes)
@@ -311,7 +311,7 @@ func (p peerState) judgeMTU() checks.Finding {
 
 	switch {
 	case mtu == nil && (p.MTUError != nil || !p.wasPinged()):
-		return p.unknownMeasurement(mtuCheck, p.MTUError, p.PingError)
+		return p.missingMeasurementFinding(mtuCheck, p.MTUError, p.PingError)
 
 	case mtu == nil:
 		return mtuCheck.Unknown(p, p.name, "could not be measured: %s responds neither to ping nor to probes", p.name)
@@ -338,7 +338,7 @@ func (p peerState) judgeMTU() checks.Finding {
 	if mtu.Hop.IsValid() {
 		message = checks.Textf(
 			"the path to %s carries packets of at most %d bytes, according to %s", p.name, mtu.Bytes, mtu.Hop)
-		remedy = p.from.adviseICMPSender(mtu.Hop, fmt.Sprintf(
+		remedy = p.from.remedyForICMPSender(mtu.Hop, fmt.Sprintf(
 			"an MTU of %d on its interface towards %s; or policy.mtu: %d, where this is intended",
 			minBytes, p.Target.Address, mtu.Bytes))
 	} else {

@@ -16,8 +16,8 @@ import (
 type probedPort struct {
 	*portResult
 	basis checks.Provenance
-	from  *vantageState
-	to    *nodeInfo
+	from  *probingNode
+	to    *indexedNode
 	// spec describes the port as the platform's list of required ports defines it.
 	spec *platform.Port
 	// target is the target of the finding, such as "svc1.example.com:8301/tcp".
@@ -30,7 +30,7 @@ type probedPort struct {
 // judgePorts adds a finding to the report for every port that the probing node must reach on one node.
 // The list of required ports is computed anew, so it may differ from the list that the probe used.
 // A port that was tried is judged even if the probe ended before it had tried all ports.
-func (v *vantageState) judgePorts(result portsProbeResult) {
+func (v *probingNode) judgePorts(result portsProbeResult) {
 	to := v.nodeNamed(result.Target.Node)
 	results := v.portResultsFor(result)
 	basis := result.Proof().AcceptPartial()
@@ -40,8 +40,8 @@ func (v *vantageState) judgePorts(result portsProbeResult) {
 
 	// Test whether all of the node's ports pass. On a large platform they are then counted instead of being listed.
 	allPass := xslices.All(v.cachedEdges, func(edge platform.Edge) bool {
-		port := results.find(portOfEdge(edge))
-		return port != nil && port.ProbeError.Code == "" && v.passFormat(port, edge.Port, to) != ""
+		port := results.find(portOfRequiredConnection(edge))
+		return port != nil && port.ProbeError.Code == "" && v.portPassMessageFormat(port, edge.Port, to) != ""
 	})
 	if result.Target.Address != "" && allPass && v.tally.CountPasses(portCheck, basis, len(v.cachedEdges)) {
 		return
@@ -50,7 +50,7 @@ func (v *vantageState) judgePorts(result portsProbeResult) {
 	_, hasData := result.Data()
 	nodeIsAlive := v.lifeSignsOf(to.Name).isAlive()
 	for _, edge := range v.cachedEdges {
-		port := portOfEdge(edge)
+		port := portOfRequiredConnection(edge)
 		probed := probedPort{
 			portResult:   results.find(port),
 			basis:        basis,
@@ -62,17 +62,17 @@ func (v *vantageState) judgePorts(result portsProbeResult) {
 			nodeIsAlive:  nodeIsAlive,
 		}
 
-		traffic := port.traffic()
+		traffic := port.asTrafficSet()
 		if probed.portResult != nil && probed.refusalIsAmbiguous {
-			traffic |= port.tcpTwin().traffic()
+			traffic |= port.sameNumberTCPPort().asTrafficSet()
 		}
-		v.report(probed.judgePort(hasData), to.Name, probed.triedAddress, traffic)
+		v.reportTrafficFinding(probed.judgePort(hasData), to.Name, probed.triedAddress, traffic)
 	}
 }
 
-// passFormat returns the format of the pass message for a port, or "" if the port does not pass.
+// portPassMessageFormat returns the format of the pass message for a port, or "" if the port does not pass.
 // The format's arguments are the finding's target and the port's purpose.
-func (v *vantageState) passFormat(result *portResult, spec *platform.Port, to *nodeInfo) string {
+func (v *probingNode) portPassMessageFormat(result *portResult, spec *platform.Port, to *indexedNode) string {
 	if to.listener.listenedOn(result.transportPort) {
 		if result.ReachedHost() && to.listener.heardFrom(result.transportPort, v.self.Address) {
 			return "%s is reachable, as both ends saw (%s)"
@@ -81,7 +81,7 @@ func (v *vantageState) passFormat(result *portResult, spec *platform.Port, to *n
 	}
 
 	switch {
-	case result.State == peer.Open && (result.Greeted || result.protocol == udp):
+	case result.State == peer.Open && (result.Greeted || result.protocol == protocolUDP):
 		return "%s responds (%s)"
 	case result.State == peer.Open:
 		return "something listens on %s (expected: %s)"
@@ -117,7 +117,7 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
 	}
 
-	if format := p.from.passFormat(p.portResult, p.spec, p.to); format != "" {
+	if format := p.from.portPassMessageFormat(p.portResult, p.spec, p.to); format != "" {
 		return portCheck.Pass(p.basis, p.target, format, p.target, p.spec.Purpose)
 	}
 
@@ -186,7 +186,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 
 	findNode := unreachableNodeRemedy(p.to.Name, p.triedAddress)
 	switch {
-	case p.State == peer.NoResponse && p.spec.Protocol == udp:
+	case p.State == peer.NoResponse && p.spec.Protocol == protocolUDP:
 		return p.judgeSilentUDP()
 
 	case p.State == peer.NoResponse && !p.nodeIsAlive:
@@ -220,7 +220,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 		return portCheck.Fail(p.basis, p.target, "%s is unreachable: %s (%s)", p.target, p.Words, purpose).
 			WithRemedy(findNode)
 	}
-	return portCheck.Unknown(p.basis, p.target, unknownStateFormat, p.State)
+	return portCheck.Unknown(p.basis, p.target, unknownConnectionStateFormat, p.State)
 }
 
 // withFirewallRemedy returns finding with the expected state of the port and the command that opens it.
@@ -260,7 +260,7 @@ func (p probedPort) openFirewallRemedy() checks.Remedy {
 	source := cmp.Or(nodeAddress(p.from.self.Node), "any")
 	portRange, protocol, _ := strings.Cut(p.spec.String(), "/")
 	if p.By.IsValid() && p.By.String() != p.triedAddress {
-		return p.from.adviseICMPSender(p.By,
+		return p.from.remedyForICMPSender(p.By,
 			fmt.Sprintf("let %s through to %s, %s port %s", source, p.triedAddress, protocol, portRange))
 	}
 

@@ -37,9 +37,9 @@ func peerProblems(c checkstest.Case, earlierPasses int) string {
 	}
 
 	observations := checks.NewObservations(c.Seen)
-	vantage := &vantageState{networkDiagnosis: diagnose(newPlatformIndex(c.Scope, observations), observations), tally: tally}
+	vantage := &probingNode{networkDiagnosis: diagnose(newPlatformIndex(c.Scope, observations), observations), tally: tally}
 	for name, vantageObservations := range observations.ByVantage() {
-		vantage.load(name, vantageObservations)
+		vantage.loadProbeResults(name, vantageObservations)
 		vantage.judgePeersAndPorts()
 	}
 	return checkstest.RenderFindings(xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }))
@@ -51,16 +51,16 @@ func TestSilentPortsCountOnlyIfAllAreConclusive(t *testing.T) {
 	interrupted.ProbeError.Code = checks.CodeInterrupted
 
 	for name, c := range map[string]struct {
-		other outcomeGroup
+		other portsWithSameOutcome
 		want  int
 	}{
 		"another silent port":         {groupOf(gossipTCPPort, peer.NoResponse), 2},
 		"an interrupted attempt":      {interrupted, 0},
 		"a rejection by a firewall":   {groupOf(gossipTCPPort, peer.Rejected), 0},
-		"an open group without ports": {outcomeGroup{portOutcome: groupOf(sshPort, peer.Open).portOutcome}, 0},
+		"an open group without ports": {portsWithSameOutcome{portOutcome: groupOf(sshPort, peer.Open).portOutcome}, 0},
 	} {
 		var signs lifeSigns
-		signs.addPorts([]outcomeGroup{silent, c.other}, checks.Provenance{})
+		signs.addPorts([]portsWithSameOutcome{silent, c.other}, checks.Provenance{})
 		assert.Equal(t, c.want, signs.silentPorts, name)
 	}
 }
@@ -102,9 +102,9 @@ func TestOnlyProblemsAtAManagementAddressBecomeUnknown(t *testing.T) {
 	} {
 		d := testDiagnosis(2, nil)
 		d.nodes[1].managementAddress = "192.168.7.2"
-		vantage := vantageState{networkDiagnosis: d, tally: d.scope.NewTally(), self: d.nodes[0]}
+		vantage := probingNode{networkDiagnosis: d, tally: d.scope.NewTally(), self: d.nodes[0]}
 
-		vantage.report(checks.Finding{Check: pingCheck, Target: "n1", Status: status}, "n1", "192.168.7.2", trafficAnyPing)
+		vantage.reportTrafficFinding(checks.Finding{Check: pingCheck, Target: "n1", Status: status}, "n1", "192.168.7.2", trafficAnyPingAnswered)
 		assert.Equal(t, want, vantage.tally.Findings()[0].Status)
 	}
 }
@@ -125,9 +125,9 @@ func TestDescribePathEndWithFewHops(t *testing.T) {
 }
 
 func TestMissingAdvancedModulesExplainNoOtherPort(t *testing.T) {
-	results := newPortResults([]outcomeGroup{groupOf(transportPort{adminSOAPPort, tcp}, peer.Open)})
-	assert.NotEmpty(t, results.explainIdlePort(advancedModulePorts[0]))
-	assert.Empty(t, results.explainIdlePort(7025))
+	results := newPortResults([]portsWithSameOutcome{groupOf(transportPort{adminSOAPPort, protocolTCP}, peer.Open)})
+	assert.NotEmpty(t, results.explainExpectedRefusal(advancedEditionPorts[0]))
+	assert.Empty(t, results.explainExpectedRefusal(7025))
 }
 
 func TestServiceIsNotRequiredFromItsLastRelease(t *testing.T) {

@@ -59,7 +59,7 @@ func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listene
 			continue
 		}
 		for _, edge := range platform.EdgesBetween(node, self, scope.Release) {
-			required[portOfEdge(edge)] = true
+			required[portOfRequiredConnection(edge)] = true
 		}
 	}
 
@@ -87,7 +87,7 @@ func observeListener(ctx context.Context, host checks.Host, target checks.Target
 	bound := map[transportPort]bool{}
 	for _, port := range params.Ports.flatten() {
 		address := net.JoinHostPort(params.Address, strconv.Itoa(port.number))
-		if port.protocol == tcp {
+		if port.protocol == protocolTCP {
 			if listener, err := network.Listen(address); err == nil {
 				bound[port] = true
 				workers.Go(func() { recorder.serveTCP(ctx, port, listener) })

@@ -63,7 +63,7 @@ func TestListener(t *testing.T) {
 	file := filepath.Join(dir, "listening")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	e := &loopbackListeners{at: map[string]string{}}
-	params := listenerParams{Address: "10.0.0.12", Ports: portsByProtocol{tcp: {22, 8301}, udp: {8301}}, MarkerPath: "/listening"}
+	params := listenerParams{Address: "10.0.0.12", Ports: portsByProtocol{protocolTCP: {22, 8301}, protocolUDP: {8301}}, MarkerPath: "/listening"}
 
 	recorded := make(chan listenerData)
 	go func() {
@@ -81,16 +81,16 @@ func TestListener(t *testing.T) {
 		}, 10e9, 1e6)
 		return address
 	}
-	for _, protocol := range []string{tcp, udp} {
+	for _, protocol := range []string{protocolTCP, protocolUDP} {
 		conn, err := net.Dial(protocol, at("10.0.0.12:8301/"+protocol))
 		require.NoError(t, err)
 		_, err = conn.Write(nil)
 		require.NoError(t, err)
 		n, _ := conn.Read(make([]byte, 10))
-		require.Equal(t, map[string]int{tcp: 0, udp: 1}[protocol], n)
+		require.Equal(t, map[string]int{protocolTCP: 0, protocolUDP: 1}[protocol], n)
 		require.NoError(t, conn.Close())
 	}
 
 	require.NoError(t, os.Remove(file))
-	require.Equal(t, listenerData{portsByProtocol{tcp: {8301}, udp: {8301}}, map[netip.Addr]portsByProtocol{netip.MustParseAddr("127.0.0.1"): {tcp: {8301}, udp: {8301}}}}, <-recorded)
+	require.Equal(t, listenerData{portsByProtocol{protocolTCP: {8301}, protocolUDP: {8301}}, map[netip.Addr]portsByProtocol{netip.MustParseAddr("127.0.0.1"): {protocolTCP: {8301}, protocolUDP: {8301}}}}, <-recorded)
 }

@@ -77,10 +77,10 @@ func (l *linkState) merge(other linkState) {
 	l.repliesLost = l.repliesLost || other.repliesLost
 }
 
-// discountUDPRefusals stops counting UDP as passed if TCP failed and nothing but UDP got a reply.
+// ignoreAmbiguousUDPRefusals stops counting UDP as passed if TCP failed and nothing but UDP got a reply.
 // "Port unreachable" then comes from a rejecting firewall and not from a closed port.
-func (l *linkState) discountUDPRefusals() {
-	onlyUDPPassed := l.passed != 0 && !l.passed.overlaps(trafficAnyPing|allTCPTraffic)
+func (l *linkState) ignoreAmbiguousUDPRefusals() {
+	onlyUDPPassed := l.passed != 0 && !l.passed.overlaps(trafficAnyPingAnswered|allTCPTraffic)
 	if onlyUDPPassed && l.failed.overlaps(allTCPTraffic) {
 		l.passed = 0
 		l.blocker = max(l.blocker, blockerTargetFirewall)
@@ -89,15 +89,15 @@ func (l *linkState) discountUDPRefusals() {
 
 // linkFromPings returns the link state that follows from the pings and the trace, and from the ports that were tried
 // because the node answered neither.
-func linkFromPings(data nodeData, from, to *nodeInfo) linkState {
+func linkFromPings(data pingTraceMTUData, from, to *indexedNode) linkState {
 	link := linkFromPorts(newPortResults(data.Ports), from, to)
 	switch {
 	case data.answeredPing() && data.Ping.Received >= data.Ping.Sent:
-		link.merge(linkState{passed: trafficAnyPing | trafficEveryPing})
+		link.merge(linkState{passed: trafficAnyPingAnswered | trafficAllPingsAnswered})
 	case data.answeredPing():
-		link.merge(linkState{passed: trafficAnyPing, failed: trafficEveryPing})
+		link.merge(linkState{passed: trafficAnyPingAnswered, failed: trafficAllPingsAnswered})
 	case data.wasPinged():
-		link.merge(linkState{failed: trafficAnyPing, blocker: pingBlocker(*data.Ping, from.Address, to.Address)})
+		link.merge(linkState{failed: trafficAnyPingAnswered, blocker: pingBlocker(*data.Ping, from.Address, to.Address)})
 	}
 
 	if data.answeredTrace() && link.passed == 0 && link.blocker == blockerUnknown {
@@ -108,7 +108,7 @@ func linkFromPings(data nodeData, from, to *nodeInfo) linkState {
 
 // linkFromPorts returns the link state that follows from the port results.
 // A refused port counts as passed, because the refusal crossed the network.
-func linkFromPorts(results portResults, from, to *nodeInfo) linkState {
+func linkFromPorts(results portResults, from, to *indexedNode) linkState {
 	var link linkState
 	for _, result := range results {
 		bit := result.trafficBit
@@ -118,7 +118,7 @@ func linkFromPorts(results portResults, from, to *nodeInfo) linkState {
 		}
 
 		switch {
-		case listened && result.ReachedHost() && to.listener.wasAnsweredElsewhere(result, from.Address):
+		case listened && result.ReachedHost() && to.listener.wasAnsweredByOtherHost(result, from.Address):
 			refused := result.State == peer.Refused
 			link.merge(linkState{passed: bit.onlyIf(!refused), failed: bit.onlyIf(refused), answeredElsewhere: true})
 
@@ -129,7 +129,7 @@ func linkFromPorts(results portResults, from, to *nodeInfo) linkState {
 			// The packet reached the port, so the fault is on the return path.
 			link.repliesLost = true
 
-		case result.State == peer.NoResponse && result.protocol == udp:
+		case result.State == peer.NoResponse && result.protocol == protocolUDP:
 			// A UDP service need not reply. Silence is a failure only if a reply was certain: from our own test
 			// listener, or from the kernel because the port must be closed.
 			mustBeClosed := !result.tcpTwinIsOpen && from.vantage.Phase != checks.Health

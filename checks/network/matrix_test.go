@@ -13,24 +13,24 @@ import (
 )
 
 var (
-	sshPort       = transportPort{22, tcp}
-	gossipTCPPort = transportPort{8301, tcp}
-	gossipUDPPort = transportPort{8301, udp}
+	sshPort       = transportPort{22, protocolTCP}
+	gossipTCPPort = transportPort{8301, protocolTCP}
+	gossipUDPPort = transportPort{8301, protocolUDP}
 
-	sshTraffic       = sshPort.traffic()
-	gossipTCPTraffic = gossipTCPPort.traffic()
-	gossipUDPTraffic = gossipUDPPort.traffic()
+	sshTraffic       = sshPort.asTrafficSet()
+	gossipTCPTraffic = gossipTCPPort.asTrafficSet()
+	gossipUDPTraffic = gossipUDPPort.asTrafficSet()
 )
 
 // testNode returns the node "nI" with the address 10.0.0.(I+1).
-func testNode(index int) *nodeInfo {
+func testNode(index int) *indexedNode {
 	node := checkstest.Node(fmt.Sprintf("n%d", index), fmt.Sprintf("10.0.0.%d", index+1))
-	return &nodeInfo{Node: node, index: index}
+	return &indexedNode{Node: node, index: index}
 }
 
 // groupOf returns an outcome group with a single port.
-func groupOf(port transportPort, state peer.ContactState) outcomeGroup {
-	return outcomeGroup{portOutcome{Contact: peer.Contact{State: state}}, portsByProtocol{port.protocol: {port.number}}}
+func groupOf(port transportPort, state peer.ContactState) portsWithSameOutcome {
+	return portsWithSameOutcome{portOutcome{Contact: peer.Contact{State: state}}, portsByProtocol{port.protocol: {port.number}}}
 }
 
 func TestMergeKeepsEarlierEvidence(t *testing.T) {
@@ -40,19 +40,19 @@ func TestMergeKeepsEarlierEvidence(t *testing.T) {
 }
 
 func TestUDPRefusalCountsUnlessTCPFails(t *testing.T) {
-	link := linkState{passed: gossipUDPTraffic, failed: trafficAnyPing}
-	link.discountUDPRefusals()
+	link := linkState{passed: gossipUDPTraffic, failed: trafficAnyPingAnswered}
+	link.ignoreAmbiguousUDPRefusals()
 	assert.Equal(t, gossipUDPTraffic, link.passed)
 }
 
 func TestTraceCountsOnlyWithoutOtherEvidence(t *testing.T) {
 	from, to := testNode(0), testNode(1)
 	passed := func(ping checks.Echo) trafficSet {
-		return linkFromPings(nodeData{Ping: &ping, Path: &checks.Path{Reached: true}}, from, to).passed
+		return linkFromPings(pingTraceMTUData{Ping: &ping, Path: &checks.Path{Reached: true}}, from, to).passed
 	}
 
 	assert.Equal(t, trafficTrace, passed(checks.Echo{Sent: 3}))
-	assert.Equal(t, trafficAnyPing|trafficEveryPing, passed(checks.Echo{Sent: 3, Received: 3}))
+	assert.Equal(t, trafficAnyPingAnswered|trafficAllPingsAnswered, passed(checks.Echo{Sent: 3, Received: 3}))
 	assert.Zero(t, passed(checks.Echo{Sent: 3, Stop: "port unreachable", By: to.Address}), "a firewall replied")
 }
 
@@ -66,45 +66,45 @@ func TestLinkFromPorts(t *testing.T) {
 	silentUDP.SilentAfterRetries = true
 
 	for name, c := range map[string]struct {
-		groups    []outcomeGroup
+		groups    []portsWithSameOutcome
 		phase     checks.Phase
 		listening bool // The target listens on the UDP port.
 		heard     bool // The listener got a packet from the sender.
 		want      linkState
 	}{
-		"a probe error proves nothing": {groups: []outcomeGroup{notTried}},
+		"a probe error proves nothing": {groups: []portsWithSameOutcome{notTried}},
 		"a UDP refusal may come from the firewall that rejects TCP": {
-			groups: []outcomeGroup{rejectedTCP, refusedUDP},
+			groups: []portsWithSameOutcome{rejectedTCP, refusedUDP},
 			want:   linkState{failed: gossipTCPTraffic},
 		},
 		"a UDP refusal cannot come from a listener": {
-			groups:    []outcomeGroup{rejectedTCP, refusedUDP},
+			groups:    []portsWithSameOutcome{rejectedTCP, refusedUDP},
 			listening: true,
 			want:      linkState{failed: gossipTCPTraffic | gossipUDPTraffic, answeredElsewhere: true},
 		},
 		"a UDP reply passes although a firewall rejects TCP": {
-			groups: []outcomeGroup{rejectedTCP, groupOf(gossipUDPPort, peer.Open)},
+			groups: []portsWithSameOutcome{rejectedTCP, groupOf(gossipUDPPort, peer.Open)},
 			want:   linkState{passed: gossipUDPTraffic, failed: gossipTCPTraffic},
 		},
 		"both ends saw the exchange": {
-			groups:    []outcomeGroup{groupOf(gossipUDPPort, peer.Open)},
+			groups:    []portsWithSameOutcome{groupOf(gossipUDPPort, peer.Open)},
 			listening: true,
 			heard:     true,
 			want:      linkState{passed: gossipUDPTraffic},
 		},
 		"a refusal after the listener heard the sender is not from another machine": {
-			groups:    []outcomeGroup{refusedUDP},
+			groups:    []portsWithSameOutcome{refusedUDP},
 			listening: true,
 			heard:     true,
 			want:      linkState{passed: gossipUDPTraffic},
 		},
 		"UDP silence fails before the installation": {
-			groups: []outcomeGroup{silentUDP},
+			groups: []portsWithSameOutcome{silentUDP},
 			want:   linkState{failed: gossipUDPTraffic},
 		},
-		"UDP silence proves nothing after the installation": {groups: []outcomeGroup{silentUDP}, phase: checks.Health},
+		"UDP silence proves nothing after the installation": {groups: []portsWithSameOutcome{silentUDP}, phase: checks.Health},
 		"UDP silence proves nothing beside an open TCP port": {
-			groups: []outcomeGroup{groupOf(gossipTCPPort, peer.Open), silentUDP},
+			groups: []portsWithSameOutcome{groupOf(gossipTCPPort, peer.Open), silentUDP},
 			want:   linkState{passed: gossipTCPTraffic},
 		},
 	} {

@@ -26,20 +26,20 @@ import (
 var Module = &checks.Module{
 	Name:        "network",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{maxRTTSetting, minMTUSetting, outboundSetting, traceSetting},
+	Settings:    []checks.AnySetting{maxRTTSetting, minMTUSetting, outboundSetting, alwaysTraceSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyInNetwork,
 	ChecksPaths: true,
 }
 
 var (
-	nodeProbe = &checks.Probe[nodeParams, nodeData]{
+	pingTraceMTUProbe = &checks.Probe[pingTraceMTUParams, pingTraceMTUData]{
 		Kind:    "node",
 		Common:  true,
-		Targets: nodeTargets,
-		Observe: observeNode,
+		Targets: pingTraceMTUTargets,
+		Observe: observePingTraceMTU,
 	}
-	portsProbe = &checks.Probe[portsByProtocol, []outcomeGroup]{
+	portsProbe = &checks.Probe[portsByProtocol, []portsWithSameOutcome]{
 		Kind:    "ports",
 		Common:  true,
 		Targets: portTargets,
@@ -73,8 +73,8 @@ var (
 )
 
 type (
-	nodeProbeResult  = checks.ProbeResult[nodeParams, nodeData]
-	portsProbeResult = checks.ProbeResult[portsByProtocol, []outcomeGroup]
+	pingTraceMTUResult = checks.ProbeResult[pingTraceMTUParams, pingTraceMTUData]
+	portsProbeResult   = checks.ProbeResult[portsByProtocol, []portsWithSameOutcome]
 )
 
 // nodeAddress returns the node's IP address as text, or "" if it is not known.

@@ -34,35 +34,35 @@ func threeNodes() checks.Scope {
 func TestTargets(t *testing.T) {
 	scope := threeNodes()
 	minMTUSetting.Set(scope.Settings, 1400)
-	traceSetting.Set(scope.Settings, true)
-	others, err := nodeTargets(scope, checks.Host{})
+	alwaysTraceSetting.Set(scope.Settings, true)
+	others, err := pingTraceMTUTargets(scope, checks.Host{})
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[nodeParams]{
-		{Name: "svc2.example.com", Node: "svc2.example.com", Address: "10.0.0.12", Ask: nodeParams{Pings: pingCount, MTU: 1400, Trace: true}},
-		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: nodeParams{Pings: pingCount, MTU: 1400, Trace: true}},
+	require.Equal(t, []checks.Target[pingTraceMTUParams]{
+		{Name: "svc2.example.com", Node: "svc2.example.com", Address: "10.0.0.12", Ask: pingTraceMTUParams{Pings: pingCount, MTU: 1400, Trace: true}},
+		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: pingTraceMTUParams{Pings: pingCount, MTU: 1400, Trace: true}},
 	}, others)
 
-	only := func(asked ...string) nodeParams {
-		others, err := nodeTargets(scope.WithSelection(func(id string) bool { return slices.Contains(asked, id) }), checks.Host{})
+	only := func(asked ...string) pingTraceMTUParams {
+		others, err := pingTraceMTUTargets(scope.WithSelection(func(id string) bool { return slices.Contains(asked, id) }), checks.Host{})
 		require.NoError(t, err)
 		return others[0].Ask
 	}
-	open := portsByProtocol{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}}
-	require.Equal(t, nodeParams{Pings: 1}, only(checks.NetworkPortID), "a sign of life")
-	require.Equal(t, nodeParams{Pings: pingCount, Ports: open}, only(checks.NetworkPingID))
-	require.Equal(t, nodeParams{Trace: true, Ports: open}, only(pathCheckID))
-	traceSetting.Set(scope.Settings, false)
-	require.Equal(t, nodeParams{Pings: 1, Ports: open}, only(pathCheckID), "the path of those that do not respond")
-	require.Equal(t, nodeParams{Pings: 1, MTU: 1400, Ports: open}, only(mtuCheckID))
+	open := portsByProtocol{protocolTCP: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}}
+	require.Equal(t, pingTraceMTUParams{Pings: 1}, only(checks.NetworkPortID), "a sign of life")
+	require.Equal(t, pingTraceMTUParams{Pings: pingCount, Ports: open}, only(checks.NetworkPingID))
+	require.Equal(t, pingTraceMTUParams{Trace: true, Ports: open}, only(pathCheckID))
+	alwaysTraceSetting.Set(scope.Settings, false)
+	require.Equal(t, pingTraceMTUParams{Pings: 1, Ports: open}, only(pathCheckID), "the path of those that do not respond")
+	require.Equal(t, pingTraceMTUParams{Pings: 1, MTU: 1400, Ports: open}, only(mtuCheckID))
 
 	probes, err := portTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []checks.Target[portsByProtocol]{
 		{
 			Name: "svc2.example.com", Node: "svc2.example.com", Address: "10.0.0.12",
-			Ask: portsByProtocol{tcp: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}, udp: []int{8301, 8302, 8600}},
+			Ask: portsByProtocol{protocolTCP: []int{22, 8301, 20000, 21255, 8300, 8302, 8600, 9092, 9093}, protocolUDP: []int{8301, 8302, 8600}},
 		},
-		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: portsByProtocol{tcp: []int{22, 8301, 20000, 21255}, udp: []int{8301}}},
+		{Name: "mbox1.example.com", Node: "mbox1.example.com", Ask: portsByProtocol{protocolTCP: []int{22, 8301, 20000, 21255}, protocolUDP: []int{8301}}},
 	}, probes, "no 2888: KRaft since 25.9")
 
 	self, err := interfacesTargets(scope, checks.Host{})

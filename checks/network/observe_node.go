@@ -16,8 +16,8 @@ const (
 	mtuProbeTimeout = time.Second
 )
 
-// nodeParams selects the measurements that are made of another node.
-type nodeParams struct {
+// pingTraceMTUParams selects the measurements that are made of another node.
+type pingTraceMTUParams struct {
 	Pings int `json:"pings,omitempty"`
 	// MTU is the size of the largest packet to try, or 0 to leave the path MTU unmeasured.
 	MTU int `json:"mtu,omitempty"`
@@ -28,14 +28,14 @@ type nodeParams struct {
 	Ports portsByProtocol `json:"ports,omitempty"`
 }
 
-// nodeTargets returns all other nodes, with only the measurements that the selected checks need.
-func nodeTargets(scope checks.Scope, host checks.Host) ([]checks.Target[nodeParams], error) {
-	params := nodeParams{Trace: scope.IsSelected(pathCheckID) && traceSetting.Value(scope)}
+// pingTraceMTUTargets returns all other nodes, with only the measurements that the selected checks need.
+func pingTraceMTUTargets(scope checks.Scope, host checks.Host) ([]checks.Target[pingTraceMTUParams], error) {
+	params := pingTraceMTUParams{Trace: scope.IsSelected(pathCheckID) && alwaysTraceSetting.Value(scope)}
 	switch {
 	case scope.IsSelected(checks.NetworkPingID):
 		params.Pings = pingCount
 	case !params.Trace:
-		params.Pings = 1 // One ping shows whether the node is alive. If it is not, observeNode measures more.
+		params.Pings = 1 // One ping shows whether the node is alive. If it is not, the probe measures more.
 	}
 	if scope.IsSelected(mtuCheckID) {
 		params.MTU = minMTUSetting.Value(scope)
@@ -45,18 +45,18 @@ func nodeTargets(scope checks.Scope, host checks.Host) ([]checks.Target[nodePara
 	if !scope.IsSelected(checks.NetworkPortID) {
 		targets, _ := portTargets(scope, host) // portTargets never returns an error.
 		for _, target := range targets {
-			fallbackPorts[target.Node] = portsByProtocol{tcp: target.Ask[tcp]}
+			fallbackPorts[target.Node] = portsByProtocol{protocolTCP: target.Ask[protocolTCP]}
 		}
 	}
 
-	var targets []checks.Target[nodeParams]
+	var targets []checks.Target[pingTraceMTUParams]
 	self := scope.Node(scope.Self().Node)
 	for _, node := range scope.Topology.Nodes {
 		if node.Name == self.Name {
 			continue
 		}
 		params.Ports = fallbackPorts[node.Name]
-		targets = append(targets, checks.Target[nodeParams]{
+		targets = append(targets, checks.Target[pingTraceMTUParams]{
 			Name:    node.Name,
 			Node:    node.Name,
 			Address: nodeAddress(node),
@@ -66,37 +66,39 @@ func nodeTargets(scope checks.Scope, host checks.Host) ([]checks.Target[nodePara
 	return targets, nil
 }
 
-// nodeData holds the measurements of another node. A measurement is nil if it failed or was not made. If it failed, the
-// corresponding error field gives the reason.
-type nodeData struct {
-	Ping      *checks.Echo       `json:"echo,omitempty"`
-	PingError *checks.ProbeError `json:"echo_unseen,omitempty"`
-	Path      *checks.Path       `json:"path,omitempty"`
-	PathError *checks.ProbeError `json:"path_unseen,omitempty"`
-	MTU       *checks.MTU        `json:"mtu,omitempty"`
-	MTUError  *checks.ProbeError `json:"mtu_unseen,omitempty"`
-	Ports     []outcomeGroup     `json:"ports,omitempty"`
+// pingTraceMTUData holds the measurements of another node. A measurement is nil if it failed or was not made. If it
+// failed, the corresponding error field gives the reason.
+type pingTraceMTUData struct {
+	Ping      *checks.Echo           `json:"echo,omitempty"`
+	PingError *checks.ProbeError     `json:"echo_unseen,omitempty"`
+	Path      *checks.Path           `json:"path,omitempty"`
+	PathError *checks.ProbeError     `json:"path_unseen,omitempty"`
+	MTU       *checks.MTU            `json:"mtu,omitempty"`
+	MTUError  *checks.ProbeError     `json:"mtu_unseen,omitempty"`
+	Ports     []portsWithSameOutcome `json:"ports,omitempty"`
 }
 
 // wasPinged reports whether any ping was sent to the node. An unprivileged user may not be allowed to send one.
-func (d nodeData) wasPinged() bool { return d.Ping != nil && d.Ping.Sent > 0 }
+func (d pingTraceMTUData) wasPinged() bool { return d.Ping != nil && d.Ping.Sent > 0 }
 
-func (d nodeData) answeredPing() bool { return d.wasPinged() && d.Ping.Received > 0 }
+func (d pingTraceMTUData) answeredPing() bool { return d.wasPinged() && d.Ping.Received > 0 }
 
-func (d nodeData) answeredTrace() bool { return d.Path != nil && d.Path.Reached }
+func (d pingTraceMTUData) answeredTrace() bool { return d.Path != nil && d.Path.Reached }
 
-func (d nodeData) answeredPingOrTrace() bool { return d.answeredPing() || d.answeredTrace() }
+func (d pingTraceMTUData) answeredPingOrTrace() bool { return d.answeredPing() || d.answeredTrace() }
 
-// observeNode makes the requested measurements of a node concurrently, in the first half of the time.
+// observePingTraceMTU makes the requested measurements of a node concurrently, in the first half of the time.
 // If the node does not respond, the second half goes to its path and its ports, which may show the reason.
-func observeNode(ctx context.Context, host checks.Host, target checks.Target[nodeParams]) (nodeData, error) {
+func observePingTraceMTU(
+	ctx context.Context, host checks.Host, target checks.Target[pingTraceMTUParams],
+) (pingTraceMTUData, error) {
 	address, err := netip.ParseAddr(target.Address)
 	if err != nil {
-		return nodeData{}, checks.ErrNoAddress
+		return pingTraceMTUData{}, checks.ErrNoAddress
 	}
 
 	params := target.Ask
-	var data nodeData
+	var data pingTraceMTUData
 	var workers sync.WaitGroup
 	ping := func(ctx context.Context, count int) {
 		result, err := host.Network.Ping(ctx, address, count)

@@ -72,15 +72,17 @@ func (o portOutcome) hasNoRoute() bool {
 		o.State == peer.Rejected && (o.Words == "host unreachable" || o.Words == "network unreachable")
 }
 
-// An outcomeGroup lists the ports of a node that had the same outcome.
-type outcomeGroup struct {
+// portsWithSameOutcome lists the ports of a node that had the same outcome.
+type portsWithSameOutcome struct {
 	portOutcome
 	Ports portsByProtocol `json:"ports"`
 }
 
 // observePorts tries all ports of a node concurrently, so that a dead node costs a single timeout.
 // A local failure is recorded for the ports that it affects. It is also returned, so that the runner can retry.
-func observePorts(ctx context.Context, host checks.Host, target checks.Target[portsByProtocol]) ([]outcomeGroup, error) {
+func observePorts(
+	ctx context.Context, host checks.Host, target checks.Target[portsByProtocol],
+) ([]portsWithSameOutcome, error) {
 	address, err := netip.ParseAddr(target.Address)
 	if err != nil {
 		return nil, checks.ErrNoAddress
@@ -97,7 +99,7 @@ func observePorts(ctx context.Context, host checks.Host, target checks.Target[po
 	var workers sync.WaitGroup
 	var connectIndexes, connectNumbers []int
 	for i, port := range ports {
-		if port.protocol == tcp && expectedGreetings[port.number] == "" {
+		if port.protocol == protocolTCP && expectedGreetings[port.number] == "" {
 			connectIndexes = append(connectIndexes, i)
 			connectNumbers = append(connectNumbers, port.number)
 		} else {
@@ -121,8 +123,8 @@ func observePorts(ctx context.Context, host checks.Host, target checks.Target[po
 
 // groupByOutcome returns the ports grouped by their outcome.
 // The three slices have one element per port, in the same order.
-func groupByOutcome(ports []transportPort, outcomes []portOutcome, errs []error) []outcomeGroup {
-	var groups []outcomeGroup
+func groupByOutcome(ports []transportPort, outcomes []portOutcome, errs []error) []portsWithSameOutcome {
+	var groups []portsWithSameOutcome
 	for i, port := range ports {
 		outcome := outcomes[i]
 		if err := errs[i]; err != nil {
@@ -134,10 +136,10 @@ func groupByOutcome(ports []transportPort, outcomes []portOutcome, errs []error)
 			outcome.ProbeError = checks.ClassifyError(err)
 		}
 
-		g := slices.IndexFunc(groups, func(group outcomeGroup) bool { return group.portOutcome == outcome })
+		g := slices.IndexFunc(groups, func(group portsWithSameOutcome) bool { return group.portOutcome == outcome })
 		if g < 0 {
 			g = len(groups)
-			groups = append(groups, outcomeGroup{outcome, portsByProtocol{}})
+			groups = append(groups, portsWithSameOutcome{outcome, portsByProtocol{}})
 		}
 		groups[g].Ports[port.protocol] = append(groups[g].Ports[port.protocol], port.number)
 	}
@@ -157,7 +159,7 @@ type portProber struct {
 // probePort reads the greeting of a TCP port. For a UDP port it sends datagrams, because connecting proves nothing.
 func (p *portProber) probePort(ctx context.Context, port transportPort) (portOutcome, error) {
 	address := net.JoinHostPort(p.address, strconv.Itoa(port.number))
-	if port.protocol == tcp {
+	if port.protocol == protocolTCP {
 		greeting, contact, err := peer.FetchGreeting(ctx, p.network, address, expectedGreetings[port.number])
 		return portOutcome{Contact: contact, Greeted: greeting != ""}, err
 	}

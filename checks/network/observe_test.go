@@ -38,7 +38,7 @@ func toJSON(t *testing.T, data any) string {
 // observeSvc2 runs the node probe against svc2 and returns its data as JSON.
 func observeSvc2(ctx context.Context, t *testing.T, n checkstest.FakeNetwork, trace bool) string {
 	t.Helper()
-	data, err := observeNode(ctx, checks.Host{Network: n}, checks.Target[nodeParams]{Address: "10.0.0.12", Ask: nodeParams{Pings: pingCount, MTU: 1500, Trace: trace}})
+	data, err := observePingTraceMTU(ctx, checks.Host{Network: n}, checks.Target[pingTraceMTUParams]{Address: "10.0.0.12", Ask: pingTraceMTUParams{Pings: pingCount, MTU: 1500, Trace: trace}})
 	require.NoError(t, err)
 	return toJSON(t, data)
 }
@@ -69,7 +69,7 @@ func TestObserveNode(t *testing.T) {
 func TestObserveNodeOnlyRequestedMeasurements(t *testing.T) {
 	n := healthyNetwork()
 	n.PingFunc, n.MTUFunc = nil, nil
-	data, err := observeNode(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[nodeParams]{Address: "10.0.0.12", Ask: nodeParams{Trace: true}})
+	data, err := observePingTraceMTU(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[pingTraceMTUParams]{Address: "10.0.0.12", Ask: pingTraceMTUParams{Trace: true}})
 	require.NoError(t, err)
 	require.JSONEq(t, `{"path":{"hops":[{"ttl":1,"address":"10.0.0.12","rtt":1}],"reached":true}}`, toJSON(t, data))
 }
@@ -86,8 +86,8 @@ func TestObserveSilentNodeByItsPorts(t *testing.T) {
 	n.TraceFunc = func(context.Context, netip.Addr) (checks.Path, error) {
 		return checks.Path{Stop: traceStopNoReply}, nil
 	}
-	at := portsByProtocol{tcp: []int{portNumber(l.Addr())}}
-	data, err := observeNode(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[nodeParams]{Address: "127.0.0.1", Ask: nodeParams{Pings: 1, MTU: 1500, Ports: at}})
+	at := portsByProtocol{protocolTCP: []int{portNumber(l.Addr())}}
+	data, err := observePingTraceMTU(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, checks.Target[pingTraceMTUParams]{Address: "127.0.0.1", Ask: pingTraceMTUParams{Pings: 1, MTU: 1500, Ports: at}})
 	require.NoError(t, err)
 	require.JSONEq(t, `{"echo":{"sent":1,"received":0},"path":{"hops":null,"reached":false,"stop":"no reply"},"ports":[{"state":"open","ports":`+toJSON(t, at)+`}]}`, toJSON(t, data))
 }
@@ -127,9 +127,9 @@ func TestObserveNodeKeepsPartialData(t *testing.T) {
 }
 
 func TestObserveWithoutAddress(t *testing.T) {
-	_, err := observeNode(t.Context(), checks.Host{Network: healthyNetwork()}, checks.Target[nodeParams]{Name: "mbox1.example.com"})
+	_, err := observePingTraceMTU(t.Context(), checks.Host{Network: healthyNetwork()}, checks.Target[pingTraceMTUParams]{Name: "mbox1.example.com"})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
-	data, err := observePorts(t.Context(), checks.Host{Network: healthyNetwork()}, checks.Target[portsByProtocol]{Ask: portsByProtocol{tcp: []int{22}}})
+	data, err := observePorts(t.Context(), checks.Host{Network: healthyNetwork()}, checks.Target[portsByProtocol]{Ask: portsByProtocol{protocolTCP: []int{22}}})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 	require.Nil(t, data)
 }
@@ -147,21 +147,21 @@ func portNumber(a net.Addr) int { return int(netip.MustParseAddrPort(a.String())
 func TestObserveTCP(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	require.NoError(t, err)
-	at := portsByProtocol{tcp: []int{portNumber(l.Addr())}} // The kernel completes the handshake without Accept.
+	at := portsByProtocol{protocolTCP: []int{portNumber(l.Addr())}} // The kernel completes the handshake without Accept.
 	got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
-	require.JSONEq(t, `[{"state":"open","ports":{"tcp":`+toJSON(t, at[tcp])+`}}]`, got)
+	require.JSONEq(t, `[{"state":"open","ports":{"tcp":`+toJSON(t, at[protocolTCP])+`}}]`, got)
 	require.NoError(t, l.Close())
 	got, err = observePortsAsJSON(contextWithTimeout(t, time.Minute), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
-	require.JSONEq(t, `[{"state":"refused","ports":{"tcp":`+toJSON(t, at[tcp])+`}}]`, got)
+	require.JSONEq(t, `[{"state":"refused","ports":{"tcp":`+toJSON(t, at[protocolTCP])+`}}]`, got)
 }
 
 func TestObserveUDP(t *testing.T) {
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	require.NoError(t, err)
-	at := portsByProtocol{udp: []int{portNumber(conn.LocalAddr())}}
-	port := toJSON(t, at[udp])
+	at := portsByProtocol{protocolUDP: []int{portNumber(conn.LocalAddr())}}
+	port := toJSON(t, at[protocolUDP])
 	got, err := observePortsAsJSON(contextWithTimeout(t, 50*time.Millisecond), t, checkstest.FakeNetwork{}, "127.0.0.1", at)
 	require.NoError(t, err)
 	require.JSONEq(t, `[{"state":"silent","ports":{"udp":`+port+`}}]`, got)
@@ -238,7 +238,7 @@ func TestObserveUDPAtTheKernelsPace(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k.since = time.Now()
 			var err error
-			got, err = observePortsAsJSON(contextWithTimeout(t, 5*time.Second), t, checkstest.FakeNetwork{DialFunc: k.dial}, "10.0.0.12", portsByProtocol{udp: params})
+			got, err = observePortsAsJSON(contextWithTimeout(t, 5*time.Second), t, checkstest.FakeNetwork{DialFunc: k.dial}, "10.0.0.12", portsByProtocol{protocolUDP: params})
 			require.NoError(t, err)
 		})
 		return got
@@ -256,7 +256,7 @@ func TestObserveGreetings(t *testing.T) {
 		"HTTP/1.1 400 Bad Request\r\n\r\n":     `"state":"stranger","words":"HTTP/1.1 400 Bad Request"`,
 	} {
 		at := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.WriteString(conn, says) })
-		got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, networkDialing(at), "10.0.0.12", portsByProtocol{tcp: []int{7025, 389}})
+		got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, networkDialing(at), "10.0.0.12", portsByProtocol{protocolTCP: []int{7025, 389}})
 		require.NoError(t, err)
 		require.JSONEq(t, `[{`+want+`,"ports":{"tcp":[7025]}},{"state":"open","ports":{"tcp":[389]}}]`, got)
 	}
@@ -306,7 +306,7 @@ func TestObservePortsThatFail(t *testing.T) {
 		"rejected":      {&checks.RejectedError{By: netip.MustParseAddr("10.0.0.1"), Reason: "administratively prohibited", Err: syscall.EHOSTUNREACH}, `"state":"rejected","by":"10.0.0.1","words":"administratively prohibited"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := observePortsAsJSON(contextWithTimeout(t, 20*time.Millisecond), t, failingNetwork(c.err), "10.0.0.12", portsByProtocol{tcp: []int{1, 2}})
+			got, err := observePortsAsJSON(contextWithTimeout(t, 20*time.Millisecond), t, failingNetwork(c.err), "10.0.0.12", portsByProtocol{protocolTCP: []int{1, 2}})
 			require.NoError(t, err)
 			require.JSONEq(t, `[{`+c.want+`,"ports":{"tcp":[1,2]}}]`, got)
 		})
@@ -324,7 +324,7 @@ func TestObservePortsLocalFailure(t *testing.T) {
 			}
 			return fails(ctx, network, address)
 		}
-		got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, n, "10.0.0.12", portsByProtocol{tcp: []int{1, 2, 3}})
+		got, err := observePortsAsJSON(contextWithTimeout(t, time.Minute), t, n, "10.0.0.12", portsByProtocol{protocolTCP: []int{1, 2, 3}})
 		require.ErrorIs(t, err, trouble, "the run may look again")
 		require.JSONEq(t, `[{"unseen":{"code":"`+code+`","words":"socket: `+trouble.Error()+`"},"ports":{"tcp":[1,2]}},{"state":"refused","ports":{"tcp":[3]}}]`, got)
 	}
@@ -338,7 +338,7 @@ func TestObservePortsConcurrently(t *testing.T) {
 		n := failingNetwork(nil)
 		dead := n.DialFunc
 		begun := time.Now()
-		got, err := observePortsAsJSON(ctx, t, n, "10.0.0.12", portsByProtocol{tcp: []int{1, 2, 3, 22, 25, 7025}})
+		got, err := observePortsAsJSON(ctx, t, n, "10.0.0.12", portsByProtocol{protocolTCP: []int{1, 2, 3, 22, 25, 7025}})
 		require.NoError(t, err)
 		require.JSONEq(t, `[{"state":"silent","ports":{"tcp":[1,2,3,22,25,7025]}}]`, got)
 		require.Equal(t, 2*time.Second, time.Since(begun))
@@ -353,7 +353,7 @@ func TestObservePortsConcurrently(t *testing.T) {
 		ctx, cancel = context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		begun = time.Now()
-		got, err = observePortsAsJSON(ctx, t, n, "10.0.0.12", portsByProtocol{tcp: []int{1, 2}})
+		got, err = observePortsAsJSON(ctx, t, n, "10.0.0.12", portsByProtocol{protocolTCP: []int{1, 2}})
 		require.NoError(t, err)
 		require.JSONEq(t, `[{"state":"refused","ports":{"tcp":[1]}},{"state":"silent","ports":{"tcp":[2]}}]`, got)
 		require.Equal(t, 1800*time.Millisecond, time.Since(begun))
@@ -371,10 +371,10 @@ func TestInterrupted(t *testing.T) {
 	repo := checks.Target[checks.NoParams]{Name: "repo.zextras.io:443"}
 	for name, observe := range map[string]func(context.Context) (any, error){
 		"tcp": func(ctx context.Context) (any, error) {
-			return observePorts(ctx, checks.Host{Network: failingNetwork(nil)}, checks.Target[portsByProtocol]{Address: "10.0.0.12", Ask: portsByProtocol{tcp: make([]int, 40)}})
+			return observePorts(ctx, checks.Host{Network: failingNetwork(nil)}, checks.Target[portsByProtocol]{Address: "10.0.0.12", Ask: portsByProtocol{protocolTCP: make([]int, 40)}})
 		},
 		"udp": func(ctx context.Context) (any, error) {
-			return observePorts(ctx, checks.Host{Network: checkstest.FakeNetwork{}}, checks.Target[portsByProtocol]{Address: "127.0.0.1", Ask: portsByProtocol{udp: []int{portNumber(conn.LocalAddr())}}})
+			return observePorts(ctx, checks.Host{Network: checkstest.FakeNetwork{}}, checks.Target[portsByProtocol]{Address: "127.0.0.1", Ask: portsByProtocol{protocolUDP: []int{portNumber(conn.LocalAddr())}}})
 		},
 		"lookup": func(ctx context.Context) (any, error) {
 			return connectToService(ctx, checks.Host{Network: stuck}, repo.Name)

@@ -24,7 +24,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 	}
 
 	var findings []checks.Finding
-	for _, service := range requiredServices(scope, vantage) {
+	for _, service := range requiredOutboundServices(scope, vantage) {
 		result, wasProbed := results[service.String()]
 		if !wasProbed {
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
@@ -34,7 +34,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 
 		// A package mirror may also be listed in the setting policy.outbound.
 		// The loop reports each host and port only once.
-		for _, finding := range judgeServiceOrReplacement(vantage, result, service) {
+		for _, finding := range judgeServiceOrMirrors(vantage, result, service) {
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)
 			}
@@ -43,8 +43,8 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 	return findings
 }
 
-// judgeServiceOrReplacement judges an outside service, or the mirrors that the node uses in its place.
-func judgeServiceOrReplacement(
+// judgeServiceOrMirrors judges an outside service, or the mirrors that the node uses in its place.
+func judgeServiceOrMirrors(
 	vantage checks.Vantage, result checks.LocalResult[outboundData], service Outbound,
 ) []checks.Finding {
 	data, ok := result.Data()
@@ -109,7 +109,7 @@ func judgeServiceConnection(
 			"could not check whether %s is reachable: no name server responds (%s)", target, service.Why).
 			CausedBy(checks.ResolversRef(origin.Vantage))
 	case problem == "":
-		return outboundCheck.Unknown(origin, target, unknownStateFormat, data.State)
+		return outboundCheck.Unknown(origin, target, unknownConnectionStateFormat, data.State)
 	}
 
 	var finding checks.Finding

@@ -52,7 +52,7 @@ type mirrorData struct {
 
 // outboundTargets returns the outside services that this node needs.
 func outboundTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	return xslices.Map(requiredServices(scope, scope.Self()), func(service Outbound) checks.Target[checks.NoParams] {
+	return xslices.Map(requiredOutboundServices(scope, scope.Self()), func(service Outbound) checks.Target[checks.NoParams] {
 		return checks.Target[checks.NoParams]{Name: service.String(), Address: service.String()}
 	}), nil
 }
@@ -115,7 +115,7 @@ func connectToService(ctx context.Context, host checks.Host, hostPort string) (o
 	_, err = host.Network.Lookup(attemptCtx, name)
 	switch {
 	case err == nil:
-		conn, dialErr := host.Network.Dial(attemptCtx, tcp, hostPort)
+		conn, dialErr := host.Network.Dial(attemptCtx, protocolTCP, hostPort)
 		if dialErr == nil {
 			conn.Close()
 		}

@@ -59,8 +59,8 @@ func (o Outbound) validate() error {
 	return nil
 }
 
-// requiredServices returns the outside services that a node needs, without duplicates.
-func requiredServices(scope checks.Scope, vantage checks.Vantage) []Outbound {
+// requiredOutboundServices returns the outside services that a node needs, without duplicates.
+func requiredOutboundServices(scope checks.Scope, vantage checks.Vantage) []Outbound {
 	node := scope.Node(vantage.Node)
 
 	var required []Outbound
@@ -77,29 +77,29 @@ func requiredServices(scope checks.Scope, vantage checks.Vantage) []Outbound {
 }
 
 var (
-	everyComponent     = []platform.Component{platform.ComponentAny}
+	anyComponentList   = []platform.Component{platform.ComponentAny}
 	postgresComponents = []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentChats}
 
-	preliminariesSources = []platform.Source{platform.SourceManualPreliminaries}
-	repositorySources    = []platform.Source{platform.SourceManualPreliminaries, platform.SourceInstallPlaybook.WithDetail("set-repos")}
-	requirementsSources  = []platform.Source{platform.SourceManualRequirements.WithDetail("network")}
+	manualPreliminariesSources = []platform.Source{platform.SourceManualPreliminaries}
+	repositorySources          = []platform.Source{platform.SourceManualPreliminaries, platform.SourceInstallPlaybook.WithDetail("set-repos")}
+	manualRequirementsSources  = []platform.Source{platform.SourceManualRequirements.WithDetail("network")}
 )
 
 var defaultOutboundServices = []Outbound{
 	{
 		Host:       "repo.zextras.io",
 		Port:       443,
-		Components: everyComponent,
+		Components: anyComponentList,
 		Why:        "Carbonio packages",
-		Sources:    preliminariesSources,
+		Sources:    manualPreliminariesSources,
 	},
 	{
 		Host:       "keyserver.ubuntu.com",
 		Port:       443,
-		Components: everyComponent,
+		Components: anyComponentList,
 		OS:         "ubuntu",
 		Why:        "repository key",
-		Sources:    preliminariesSources,
+		Sources:    manualPreliminariesSources,
 	},
 	{
 		Host:       "apt.postgresql.org",
@@ -128,10 +128,10 @@ var defaultOutboundServices = []Outbound{
 	{
 		Host:       "dl.fedoraproject.org",
 		Port:       443,
-		Components: everyComponent,
+		Components: anyComponentList,
 		OS:         "rhel",
 		Why:        "EPEL",
-		Sources:    requirementsSources,
+		Sources:    manualRequirementsSources,
 	},
 	{
 		Host:       "archive.apache.org",
@@ -160,7 +160,7 @@ var defaultOutboundServices = []Outbound{
 		Port:       smtpPort,
 		Components: []platform.Component{platform.ComponentMTA},
 		Why:        "mail to the Internet",
-		Sources:    requirementsSources,
+		Sources:    manualRequirementsSources,
 	},
 	{
 		Host:       "notification.zextras.io",
@@ -168,6 +168,6 @@ var defaultOutboundServices = []Outbound{
 		Components: []platform.Component{platform.ComponentChats},
 		Why:        "mobile push",
 		Optional:   true,
-		Sources:    requirementsSources,
+		Sources:    manualRequirementsSources,
 	},
 }

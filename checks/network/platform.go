@@ -11,8 +11,8 @@ import (
 type platformIndex struct {
 	scope checks.Scope
 	// nodes holds every node in the order of the topology.
-	nodes       []*nodeInfo
-	nodesByName map[string]*nodeInfo
+	nodes       []*indexedNode
+	nodesByName map[string]*indexedNode
 	// interfacesByNode holds the interfaces of the nodes that probed them.
 	interfacesByNode map[string]interfacesData
 	// listenersByNode holds the logs of the nodes that listened for this run.
@@ -24,10 +24,10 @@ type platformIndex struct {
 	portResultsFor func(portsProbeResult) portResults
 }
 
-// A nodeInfo is everything that is known about a node, regardless of which node probed it.
-type nodeInfo struct {
+// An indexedNode is everything that is known about a node, regardless of which node probed it.
+type indexedNode struct {
 	platform.Node
-	// index is the node's position in the topology, or notInTopology.
+	// index is the node's position in the topology, or unknownNodeIndex.
 	index int
 	// vantage describes the node in its role as a probing node, such as its operating system and installation phase.
 	// It is the zero value if the node ran no probes.
@@ -39,13 +39,13 @@ type nodeInfo struct {
 	managementAddress string
 }
 
-// notInTopology is the node index of a machine that is not part of the platform.
-const notInTopology = -1
+// unknownNodeIndex is the node index of a machine that is not part of the platform.
+const unknownNodeIndex = -1
 
 func newPlatformIndex(scope checks.Scope, observations checks.Observations) *platformIndex {
 	p := &platformIndex{
 		scope:            scope,
-		nodesByName:      map[string]*nodeInfo{},
+		nodesByName:      map[string]*indexedNode{},
 		interfacesByNode: map[string]interfacesData{},
 		listenersByNode:  collectListenerLogs(observations),
 		portResultsFor:   checks.MemoizeByData(portsProbe, newPortResults),
@@ -57,7 +57,7 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 	}
 
 	for i, node := range scope.Topology.Nodes {
-		info := &nodeInfo{Node: node, index: i, listener: p.listenersByNode[node.Name]}
+		info := &indexedNode{Node: node, index: i, listener: p.listenersByNode[node.Name]}
 		p.nodes = append(p.nodes, info)
 		p.nodesByName[node.Name] = info
 	}
@@ -75,22 +75,23 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 }
 
 // nodeNamed returns the node with that name. For an unknown name it returns a placeholder, and never nil.
-func (p *platformIndex) nodeNamed(name string) *nodeInfo {
+func (p *platformIndex) nodeNamed(name string) *indexedNode {
 	if info := p.nodesByName[name]; info != nil {
 		return info
 	}
-	return &nodeInfo{Node: platform.Node{Name: name}, index: notInTopology}
+	return &indexedNode{Node: platform.Node{Name: name}, index: unknownNodeIndex}
 }
 
-// vantageNode returns the node with the name of a probing node. The name may differ in case from that in the topology.
-func (p *platformIndex) vantageNode(vantage string) *nodeInfo {
+// nodeNamedIgnoringCase returns the node with the name of a probing node. The name may differ in case from that in the
+// topology.
+func (p *platformIndex) nodeNamedIgnoringCase(vantage string) *indexedNode {
 	return p.nodeNamed(p.scope.Node(vantage).Name)
 }
 
 // detectManagementAddress sets n.managementAddress if the node has its ansible_host on one interface but resolves its
 // own name to another. If the node's address was only a guess, the resolved address replaces it. The argument listed is
 // the node as the inventory alone describes it.
-func (n *nodeInfo) detectManagementAddress(listed platform.Node, interfaces interfacesData) {
+func (n *indexedNode) detectManagementAddress(listed platform.Node, interfaces interfacesData) {
 	if !listed.HasGuessedAddress() || !interfaces.hasAddress(listed.Address) {
 		return
 	}
@@ -110,12 +111,12 @@ func (n *nodeInfo) detectManagementAddress(listed platform.Node, interfaces inte
 
 // isManagementAddress reports whether address is the node's address on a management network.
 // A failure there proves nothing, because that network need not connect the nodes with each other.
-func (n *nodeInfo) isManagementAddress(address string) bool {
+func (n *indexedNode) isManagementAddress(address string) bool {
 	return address != "" && address == n.managementAddress
 }
 
-// withAddressSource returns address followed by where the node's address came from, as in "10.0.0.7 (DNS)".
-func (n *nodeInfo) withAddressSource(address string) string {
+// formatAddressWithSource returns address followed by where the node's address came from, as in "10.0.0.7 (DNS)".
+func (n *indexedNode) formatAddressWithSource(address string) string {
 	if n.AddressFrom != "" {
 		return address + " (" + n.AddressFrom + ")"
 	}

@@ -27,11 +27,11 @@ type portResult struct {
 // portResults holds the results of all required ports that one probing node tried on one node.
 type portResults []portResult
 
-func newPortResults(groups []outcomeGroup) portResults {
+func newPortResults(groups []portsWithSameOutcome) portResults {
 	var results portResults
 	for i, group := range groups {
 		for _, port := range group.Ports.flatten() {
-			if bit := port.traffic(); bit != 0 {
+			if bit := port.asTrafficSet(); bit != 0 {
 				results = append(results, portResult{
 					transportPort: port,
 					portOutcome:   &groups[i].portOutcome,
@@ -44,12 +44,12 @@ func newPortResults(groups []outcomeGroup) portResults {
 	for i := range results {
 		result := &results[i]
 		isRefused := result.State == peer.Refused
-		if twin := results.find(result.tcpTwin()); twin != nil {
+		if twin := results.find(result.sameNumberTCPPort()); twin != nil {
 			result.tcpTwinIsOpen = twin.State == peer.Open
 			result.refusalIsAmbiguous = isRefused && twin.Words == "port unreachable"
 		}
 		if isRefused {
-			result.idleReason = results.explainIdlePort(result.number)
+			result.idleReason = results.explainExpectedRefusal(result.number)
 		}
 	}
 	return results
@@ -71,33 +71,33 @@ const adminSOAPPort = 7071
 var (
 	// pop3AndIMAPPorts can each be switched off on a mailstore by an attribute (carbonio-mailbox, ServerManager.java).
 	pop3AndIMAPPorts = []int{7110, 7143, 7993, 7995}
-	// advancedModulePorts are open only on a mailstore with the advanced modules, which the Community Edition lacks.
-	advancedModulePorts = []int{8735, 8742, 8743}
+	// advancedEditionPorts are open only on a mailstore with the advanced modules, which the Community Edition lacks.
+	advancedEditionPorts = []int{8735, 8742, 8743}
 )
 
-// idlePortReasons maps a port to the reason why any healthy node may refuse connections on it.
+// expectedRefusalReasons maps a port to the reason why any healthy node may refuse connections on it.
 // The source for 636 is Carbonio's ldap.sh, and the source for 8600 is Consul's client_addr.
-var idlePortReasons = map[int]string{
+var expectedRefusalReasons = map[int]string{
 	636:  "Carbonio uses port 389 of the directory, and listens here only if ldap_url says so",
 	2888: "only the ZooKeeper leader listens there",
 	8090: "the manual has it opened, and no public part of the video server listens there",
 	8600: "the mesh serves DNS on loopback unless configured otherwise",
 }
 
-// explainIdlePort returns why it is normal that the node refuses connections on the given port, or "" if it is not
-// normal.
-func (r portResults) explainIdlePort(number int) string {
-	soap := r.find(transportPort{adminSOAPPort, tcp})
+// explainExpectedRefusal returns why it is normal that the node refuses connections on the given port, or "" if it is
+// not normal.
+func (r portResults) explainExpectedRefusal(number int) string {
+	soap := r.find(transportPort{adminSOAPPort, protocolTCP})
 	mailstoreRuns := soap != nil && soap.State == peer.Open
 	allAdvancedRefused := xslices.All(r, func(result portResult) bool {
-		return !slices.Contains(advancedModulePorts, result.number) || result.State == peer.Refused
+		return !slices.Contains(advancedEditionPorts, result.number) || result.State == peer.Refused
 	})
 
 	switch {
 	case mailstoreRuns && slices.Contains(pop3AndIMAPPorts, number):
 		return "nothing listens there: services.ports on that node says whether the protocol is switched off"
-	case mailstoreRuns && slices.Contains(advancedModulePorts, number) && allAdvancedRefused:
+	case mailstoreRuns && slices.Contains(advancedEditionPorts, number) && allAdvancedRefused:
 		return "the mailstore runs without the advanced modules, as the Community Edition does"
 	}
-	return idlePortReasons[number]
+	return expectedRefusalReasons[number]
 }

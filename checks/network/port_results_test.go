@@ -32,8 +32,8 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 		"the mailstore does not run": {[]int{7071, 7110, 8735, 8742, 8743}, peer.Refused, checks.Fail},
 		"a firewall":                 {[]int{7143, 8735, 8742, 8743}, peer.NoResponse, checks.Fail},
 	} {
-		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[tcp]), func(n int) bool { return slices.Contains(c.ports, n) })
-		data, err := json.Marshal([]outcomeGroup{{portOutcome{Contact: peer.Contact{State: peer.Open}}, portsByProtocol{tcp: open}}, {portOutcome{Contact: peer.Contact{State: c.state}}, portsByProtocol{tcp: c.ports}}})
+		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[protocolTCP]), func(n int) bool { return slices.Contains(c.ports, n) })
+		data, err := json.Marshal([]portsWithSameOutcome{{portOutcome{Contact: peer.Contact{State: peer.Open}}, portsByProtocol{protocolTCP: open}}, {portOutcome{Contact: peer.Contact{State: c.state}}, portsByProtocol{protocolTCP: c.ports}}})
 		require.NoError(t, err)
 		findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
 			{Kind: portsProbe.Kind, Vantage: from, Data: data, Target: checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"}},
@@ -43,7 +43,7 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 			got[f.Check.Ref(f.Target)] = f.Status
 		}
 		for _, n := range c.ports {
-			assert.Equal(t, c.want, got[checks.PortRef(to, n, tcp)], "%s: %d", name, n)
+			assert.Equal(t, c.want, got[checks.PortRef(to, n, protocolTCP)], "%s: %d", name, n)
 		}
 	}
 }

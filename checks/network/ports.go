@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	tcp = "tcp"
-	udp = "udp"
+	protocolTCP = "tcp"
+	protocolUDP = "udp"
 )
 
 // A transportPort is a TCP or UDP port number together with its protocol.
@@ -19,16 +19,16 @@ type transportPort struct {
 	protocol string
 }
 
-// portOfEdge returns the destination port of a connection that the platform requires between two nodes.
-func portOfEdge(edge platform.Edge) transportPort {
+// portOfRequiredConnection returns the destination port of a connection that the platform requires between two nodes.
+func portOfRequiredConnection(edge platform.Edge) transportPort {
 	return transportPort{edge.Number, edge.Port.Protocol}
 }
 
 // String returns the port in the form "8301/udp".
 func (p transportPort) String() string { return fmt.Sprintf("%d/%s", p.number, p.protocol) }
 
-// tcpTwin returns the TCP port with the same number.
-func (p transportPort) tcpTwin() transportPort { return transportPort{p.number, tcp} }
+// sameNumberTCPPort returns the TCP port with the same number.
+func (p transportPort) sameNumberTCPPort() transportPort { return transportPort{p.number, protocolTCP} }
 
 // comparePorts orders ports by number, and then by protocol.
 func comparePorts(a, b transportPort) int {
@@ -53,7 +53,7 @@ func groupByProtocol(set map[transportPort]bool) portsByProtocol {
 // flatten returns all ports as one list, with the TCP ports first.
 func (p portsByProtocol) flatten() []transportPort {
 	var ports []transportPort
-	for _, protocol := range []string{tcp, udp} {
+	for _, protocol := range []string{protocolTCP, protocolUDP} {
 		for _, number := range p[protocol] {
 			ports = append(ports, transportPort{number, protocol})
 		}

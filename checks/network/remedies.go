@@ -46,9 +46,9 @@ func senderBlockRemedy(blocker packetBlocker, address string) checks.Remedy {
 	return checks.RunHere(showFirewallCommand + "   # allow what this node sends to " + address).Repeatable()
 }
 
-// adviseICMPSender returns advice for the machine that sent an ICMP error.
+// remedyForICMPSender returns advice for the machine that sent an ICMP error.
 // It is advice and not a command, because that machine is usually a router and not a node.
-func (p *platformIndex) adviseICMPSender(sender netip.Addr, advice string) checks.Remedy {
+func (p *platformIndex) remedyForICMPSender(sender netip.Addr, advice string) checks.Remedy {
 	if name := p.icmpSenderName(sender); checks.IsShellSafe(name) {
 		advice = "on " + name + "\n" + advice
 	}
@@ -156,10 +156,10 @@ const maxRangesPerFirewallRule = 14
 // firewallCommands returns the firewalld or ufw commands that let the blocked traffic in from the source addresses.
 func firewallCommands(osFamily string, sources []string, blocked trafficSet) string {
 	var lines []string
-	if blocked.overlaps(trafficAnyPing) {
+	if blocked.overlaps(trafficAnyPingAnswered) {
 		lines = append(lines, allowPingCommand)
 	}
-	for _, protocol := range []string{tcp, udp} {
+	for _, protocol := range []string{protocolTCP, protocolUDP} {
 		for ranges := range slices.Chunk(blocked.firewallRanges(protocol), maxRangesPerFirewallRule) {
 			lines = append(lines, allowPortsCommand(osFamily, sources, protocol, ranges))
 		}
@@ -189,7 +189,7 @@ func allowPortsCommand(osFamily string, sources []string, protocol string, range
 func (s trafficSet) firewallRanges(protocol string) []string {
 	var ranges []string
 	for _, port := range requiredPorts {
-		if port.protocol != protocol || !s.overlaps(port.traffic()|port.tcpTwin().traffic()) {
+		if port.protocol != protocol || !s.overlaps(port.asTrafficSet()|port.sameNumberTCPPort().asTrafficSet()) {
 			continue
 		}
 		i := slices.IndexFunc(platform.Ports, func(spec platform.Port) bool {

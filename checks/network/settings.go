@@ -26,7 +26,7 @@ var minMTUSetting = &checks.Setting[int]{
 	Within:  checks.Clamped(576, 65535),
 }
 
-var traceSetting = &checks.Setting[bool]{
+var alwaysTraceSetting = &checks.Setting[bool]{
 	Flag: "trace",
 	Doc:  "Follow the path to every node, not only to those that do not respond.",
 }

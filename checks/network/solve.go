@@ -35,28 +35,28 @@ type faultAssignment struct {
 	unexplained []trafficEdge
 }
 
-// solve returns a small set of faults that explains all failed traffic in the matrix.
+// findExplainingFaults returns a small set of faults that explains all failed traffic in the matrix.
 //
 // It first takes the faults that can be read directly from the matrix: duplicate addresses, nodes that are down, and a
 // partition. It explains the rest by a vertex cover, which is a set of nodes that touches every failed link. That step
 // is tried with and without a platform-wide fault, and the result with the fewest faults wins.
-func (m linkMatrix) solve() faultAssignment {
+func (m linkMatrix) findExplainingFaults() faultAssignment {
 	base := faultAssignment{faults: map[networkFault][]trafficEdge{}, unexplained: m.failedEdges()}
 	if len(base.unexplained) == 0 {
 		return base
 	}
 
 	base.blameDuplicateAddresses(m)
-	base.blameEndpoints(faultNodeDown, m.isolatedNodes())
+	base.blameFaultyEndpoints(faultNodeDown, m.isolatedNodes())
 	base.blamePartition(m)
 
 	var candidates []faultAssignment
-	for _, blockedEverywhere := range m.platformWideCandidates(base.unexplained) {
+	for _, blockedEverywhere := range m.platformWideBlockCandidates(base.unexplained) {
 		candidate := faultAssignment{maps.Clone(base.faults), base.partitionOf, slices.Clone(base.unexplained)}
-		candidate.blameEdges(func(trafficEdge) (networkFault, trafficSet) {
+		candidate.assignEdgesToFaults(func(trafficEdge) (networkFault, trafficSet) {
 			return networkFault{kind: faultPlatformWide}, blockedEverywhere
 		})
-		candidate.blameCoveringNodes(m)
+		candidate.blameVertexCoverNodes(m)
 		candidates = append(candidates, candidate)
 	}
 	return slices.MinFunc(candidates, func(a, b faultAssignment) int { return len(a.faults) - len(b.faults) })
@@ -69,9 +69,9 @@ func (a *faultAssignment) sortedFaults() []networkFault {
 	})
 }
 
-// blameEdges calls explain for each pair of nodes that still has unexplained failed traffic. The callback returns a
-// fault and the traffic that the fault can explain, and that traffic is then attributed to the fault.
-func (a *faultAssignment) blameEdges(explain func(trafficEdge) (networkFault, trafficSet)) {
+// assignEdgesToFaults calls explain for each pair of nodes that still has unexplained failed traffic. The callback
+// returns a fault and the traffic that the fault can explain, and that traffic is then attributed to the fault.
+func (a *faultAssignment) assignEdgesToFaults(explain func(trafficEdge) (networkFault, trafficSet)) {
 	remaining := a.unexplained[:0]
 	for _, edge := range a.unexplained {
 		fault, explained := explain(edge)
@@ -85,13 +85,13 @@ func (a *faultAssignment) blameEdges(explain func(trafficEdge) (networkFault, tr
 	a.unexplained = remaining
 }
 
-// blameEndpoints attributes failed traffic to the nodes that isFaulty marks.
+// blameFaultyEndpoints attributes failed traffic to the nodes that isFaulty marks.
 // Traffic is attributed to its destination if that node is faulty, and otherwise to its source if that node is faulty.
-func (a *faultAssignment) blameEndpoints(kind faultKind, isFaulty []bool) {
-	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+func (a *faultAssignment) blameFaultyEndpoints(kind faultKind, isFaulty []bool) {
+	a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
 		return networkFault{kind, edge.to}, allTraffic.onlyIf(isFaulty[edge.to])
 	})
-	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+	a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
 		return networkFault{kind, edge.from}, allTraffic.onlyIf(isFaulty[edge.from])
 	})
 }
@@ -105,7 +105,7 @@ func (a *faultAssignment) blameDuplicateAddresses(m linkMatrix) {
 		hasImpostor[edge.to] = hasImpostor[edge.to] || link.reachesImpostor
 	}
 
-	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+	a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
 		onlyRepliesGoAstray := m.linkAt(edge.reversed()).reachesImpostor && !m.linkAt(edge).reachesImpostor
 		node := edge.from
 		if hasImpostor[edge.to] && !onlyRepliesGoAstray {
@@ -140,10 +140,10 @@ func (m linkMatrix) isolatedNodes() []bool {
 func (a *faultAssignment) blamePartition(m linkMatrix) {
 	bestScore := 0
 	var bestBlocked trafficSet
-	for traffic := range (combinedTraffic(a.unexplained) &^ trafficEveryPing).eachBit() {
+	for traffic := range (combinedTraffic(a.unexplained) &^ trafficAllPingsAnswered).eachBit() {
 		groups := m.connectedGroups(traffic)
 		failsBetweenGroups := slices.ContainsFunc(a.unexplained, func(edge trafficEdge) bool {
-			return edge.crossesGroups(groups) && edge.traffic.overlaps(traffic)
+			return edge.crossesPartition(groups) && edge.traffic.overlaps(traffic)
 		})
 		if !failsBetweenGroups {
 			continue
@@ -151,11 +151,11 @@ func (a *faultAssignment) blamePartition(m linkMatrix) {
 
 		blocked := allTraffic
 		for edge, link := range m.allLinks() {
-			blocked &^= link.passed.onlyIf(edge.crossesGroups(groups))
+			blocked &^= link.passed.onlyIf(edge.crossesPartition(groups))
 		}
 		score := 0
 		for _, edge := range a.unexplained {
-			score += bits.OnesCount64(uint64(edge.traffic & blocked.onlyIf(edge.crossesGroups(groups))))
+			score += bits.OnesCount64(uint64(edge.traffic & blocked.onlyIf(edge.crossesPartition(groups))))
 		}
 
 		if score > bestScore {
@@ -166,8 +166,8 @@ func (a *faultAssignment) blamePartition(m linkMatrix) {
 	}
 
 	if bestScore > 0 {
-		a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
-			return networkFault{kind: faultPartition}, bestBlocked.onlyIf(edge.crossesGroups(a.partitionOf))
+		a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
+			return networkFault{kind: faultPartition}, bestBlocked.onlyIf(edge.crossesPartition(a.partitionOf))
 		})
 	}
 }
@@ -195,17 +195,17 @@ func (m linkMatrix) connectedGroups(traffic trafficSet) []int {
 	return groups
 }
 
-// crossesGroups reports whether the source and the destination are on different sides of a network partition.
+// crossesPartition reports whether the source and the destination are on different sides of a network partition.
 // The argument holds the side of each node, where 0 means no side.
-func (e trafficEdge) crossesGroups(groups []int) bool {
+func (e trafficEdge) crossesPartition(groups []int) bool {
 	return groups[e.from] != groups[e.to] && groups[e.from] != 0 && groups[e.to] != 0
 }
 
-// platformWideCandidates returns the sets of traffic that a platform-wide fault might block, smallest first. The first
-// set is empty. The second holds the traffic that never gets through and fails towards several nodes. The third holds
-// all traffic that never gets through.
-func (m linkMatrix) platformWideCandidates(unexplained []trafficEdge) []trafficSet {
-	passesNowhere := combinedTraffic(unexplained) &^ trafficEveryPing
+// platformWideBlockCandidates returns the sets of traffic that a platform-wide fault might block, smallest first. The
+// first set is empty. The second holds the traffic that never gets through and fails towards several nodes. The third
+// holds all traffic that never gets through.
+func (m linkMatrix) platformWideBlockCandidates(unexplained []trafficEdge) []trafficSet {
+	passesNowhere := combinedTraffic(unexplained) &^ trafficAllPingsAnswered
 	for _, link := range m.allLinks() {
 		passesNowhere &^= link.passed
 	}
@@ -222,10 +222,10 @@ func (m linkMatrix) platformWideCandidates(unexplained []trafficEdge) []trafficS
 	return slices.Compact([]trafficSet{0, widespread, passesNowhere.onlyIf(widespread != 0)})
 }
 
-// blameCoveringNodes picks a small set of nodes that touches every failed link (a vertex cover), and attributes all
+// blameVertexCoverNodes picks a small set of nodes that touches every failed link (a vertex cover), and attributes all
 // remaining failed traffic to them. If both ends of a link are in the set, it blames the node that is known to block
 // the traffic, or else the node for which that traffic always fails.
-func (a *faultAssignment) blameCoveringNodes(m linkMatrix) {
+func (a *faultAssignment) blameVertexCoverNodes(m linkMatrix) {
 	isFaulty := m.greedyVertexCover(a.unexplained)
 	passesTo := make([]trafficSet, len(m))
 	passesFrom := make([]trafficSet, len(m))
@@ -234,22 +234,22 @@ func (a *faultAssignment) blameCoveringNodes(m linkMatrix) {
 		passesFrom[edge.from] |= link.passed
 	}
 
-	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+	a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
 		node, known := m.blockingNode(edge)
 		return networkFault{faultAtNode, node}, allTraffic.onlyIf(known && isFaulty[node])
 	})
-	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+	a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
 		return networkFault{faultAtNode, edge.to}, (^passesTo[edge.to]).onlyIf(isFaulty[edge.to])
 	})
-	a.blameEdges(func(edge trafficEdge) (networkFault, trafficSet) {
+	a.assignEdgesToFaults(func(edge trafficEdge) (networkFault, trafficSet) {
 		return networkFault{faultAtNode, edge.from}, (^passesFrom[edge.from]).onlyIf(isFaulty[edge.from])
 	})
-	a.blameEndpoints(faultAtNode, isFaulty)
+	a.blameFaultyEndpoints(faultAtNode, isFaulty)
 }
 
-// A coverCandidate is a node that may be blamed for failed traffic.
+// A vertexCoverCandidate is a node that may be blamed for failed traffic.
 // It counts the node's failed links that are not yet blamed on another node.
-type coverCandidate struct {
+type vertexCoverCandidate struct {
 	node  int
 	edges int
 	// blockedEdges counts the unexplained failed links that this node is known to block.
@@ -258,10 +258,10 @@ type coverCandidate struct {
 	incomingEdges int
 }
 
-// compareCandidates orders nodes by how likely they are to be at fault.
+// compareFaultLikelihood orders nodes by how likely they are to be at fault.
 // The number of a node's failed links counts most.
 // In a tie, a node that is known to block traffic is more likely, and then a destination is more likely than a source.
-func compareCandidates(a, b coverCandidate) int {
+func compareFaultLikelihood(a, b vertexCoverCandidate) int {
 	return cmp.Or(a.edges-b.edges, a.blockedEdges-b.blockedEdges, a.incomingEdges-b.incomingEdges)
 }
 
@@ -269,7 +269,7 @@ func compareCandidates(a, b coverCandidate) int {
 // link. It starts with the nodes that are certainly at fault, and then keeps adding the most likely remaining node.
 func (m linkMatrix) greedyVertexCover(edges []trafficEdge) []bool {
 	chosen := make([]bool, len(m))
-	candidates := make([]coverCandidate, len(m))
+	candidates := make([]vertexCoverCandidate, len(m))
 	edgesOf := make([][]trafficEdge, len(m))
 	for _, edge := range edges {
 		// A node is certainly at fault if its kernel refuses to send, or if its firewall rejects even replies.
@@ -299,7 +299,7 @@ func (m linkMatrix) greedyVertexCover(edges []trafficEdge) []bool {
 	}
 
 	for {
-		likeliest := slices.MaxFunc(candidates, compareCandidates)
+		likeliest := slices.MaxFunc(candidates, compareFaultLikelihood)
 		if likeliest.edges == 0 {
 			return chosen
 		}

@@ -49,9 +49,9 @@ var trafficBetweenRoles = sync.OnceValue(func() [][]trafficSet {
 	out := make([][]trafficSet, len(roles))
 	for i, from := range roles {
 		for _, to := range roles {
-			set := trafficAnyPing | trafficEveryPing
+			set := trafficAnyPingAnswered | trafficAllPingsAnswered
 			for _, e := range platform.EdgesBetween(platform.Node{Components: from}, platform.Node{Components: to}, platform.Release26_6) {
-				set |= transportPort{e.Number, e.Port.Protocol}.traffic()
+				set |= transportPort{e.Number, e.Port.Protocol}.asTrafficSet()
 			}
 			out[i] = append(out[i], set)
 		}
@@ -84,7 +84,7 @@ func (s *simulation) plant() {
 	s.spare = s.spare[1:]
 	others := xslices.Filter(all, func(node int) bool { return node != x[0] })
 	some, here := others[:2+s.IntN(len(others)-2)], networkFault{faultAtNode, x[0]}
-	common := []transportPort{{22, tcp}, {8301, tcp}, {8301, udp}, {20000, tcp}}[s.IntN(4)].traffic()
+	common := []transportPort{{22, protocolTCP}, {8301, protocolTCP}, {8301, protocolUDP}, {20000, protocolTCP}}[s.IntN(4)].asTrafficSet()
 	ports := common | trafficSet(s.Uint64())&allPortTraffic
 
 	switch s.IntN(11) {
@@ -106,8 +106,8 @@ func (s *simulation) plant() {
 		}
 	case 6:
 		at := s.IntN(len(some))
-		s.block(here, x, some[:at], trafficEveryPing, blockerUnknown)
-		s.block(here, some[at:], x, trafficEveryPing, blockerUnknown)
+		s.block(here, x, some[:at], trafficAllPingsAnswered, blockerUnknown)
+		s.block(here, some[at:], x, trafficAllPingsAnswered, blockerUnknown)
 	case 7:
 		s.block(networkFault{faultDuplicateAddress, x[0]}, x, some, allTraffic, blockerUnknown)
 		for _, misled := range some {
@@ -189,11 +189,11 @@ func requirePlantedFaultsAreFound(t *testing.T, seeds int) {
 	var same, asMany, fewer int
 	for seed := range seeds {
 		s := simulate(seed, 1)
-		found := s.solve()
+		found := s.findExplainingFaults()
 		require.True(t, s.foundPlantedFaults(found) && s.explainsAll(found), "seed %d: planted %v, found %v", seed, slices.Collect(maps.Keys(s.broken)), slices.Collect(maps.Keys(found.faults)))
 
 		s = simulate(seed, 2+seed%2)
-		found = s.solve()
+		found = s.findExplainingFaults()
 		require.True(t, s.explainsAll(found), "seed %d", seed)
 		switch {
 		case s.foundPlantedFaults(found):
@@ -212,8 +212,8 @@ func TestPlantedFaultsAreNamed(t *testing.T) { requirePlantedFaultsAreFound(t, 2
 
 func TestEachPortHasABitAndARule(t *testing.T) {
 	for _, s := range requiredPorts {
-		require.NotZero(t, s.traffic(), "%s: the rules have more ports than a probeSet has bits", s)
-		require.Len(t, s.traffic().firewallRanges(s.protocol), 1, s)
+		require.NotZero(t, s.asTrafficSet(), "%s: the rules have more ports than a probeSet has bits", s)
+		require.Len(t, s.asTrafficSet().firewallRanges(s.protocol), 1, s)
 	}
 }
 
@@ -229,10 +229,10 @@ func (links linksByPair) matrix(nodeCount int) linkMatrix {
 }
 
 func TestFaultOfOneLink(t *testing.T) {
-	failed := linkState{passed: trafficAnyPing, failed: sshTraffic}
-	rejected := linkState{passed: trafficAnyPing, failed: sshTraffic, blocker: blockerTargetFirewall}
-	gossipFailed := linkState{passed: trafficAnyPing | sshTraffic, failed: gossipTCPTraffic}
-	impostor := linkState{passed: trafficAnyPing, reachesImpostor: true}
+	failed := linkState{passed: trafficAnyPingAnswered, failed: sshTraffic}
+	rejected := linkState{passed: trafficAnyPingAnswered, failed: sshTraffic, blocker: blockerTargetFirewall}
+	gossipFailed := linkState{passed: trafficAnyPingAnswered | sshTraffic, failed: gossipTCPTraffic}
+	impostor := linkState{passed: trafficAnyPingAnswered, reachesImpostor: true}
 
 	// want is the fault to which the failure from node 0 to node 1 must be attributed.
 	for name, c := range map[string]struct {
@@ -269,7 +269,7 @@ func TestFaultOfOneLink(t *testing.T) {
 		},
 	} {
 		var got []networkFault
-		for fault, edges := range c.links.matrix(4).solve().faults {
+		for fault, edges := range c.links.matrix(4).findExplainingFaults().faults {
 			if slices.ContainsFunc(edges, func(edge trafficEdge) bool { return edge.from == 0 && edge.to == 1 }) {
 				got = append(got, fault)
 			}
@@ -286,7 +286,7 @@ func TestPartitionNeedsAFailureBetweenItsGroups(t *testing.T) {
 		{2, 3}: {passed: sshTraffic},
 		{0, 2}: {failed: gossipTCPTraffic},
 	}
-	require.Empty(t, links.matrix(4).solve().partitionOf)
+	require.Empty(t, links.matrix(4).findExplainingFaults().partitionOf)
 }
 
 func TestOfTwoEqualPartitionsThatOfTheLowerPortWins(t *testing.T) {
@@ -296,7 +296,7 @@ func TestOfTwoEqualPartitionsThatOfTheLowerPortWins(t *testing.T) {
 		{0, 2}: {passed: gossipTCPTraffic, failed: sshTraffic},
 		{1, 3}: {passed: gossipTCPTraffic},
 	}
-	require.Equal(t, []int{1, 1, 2, 2}, links.matrix(4).solve().partitionOf)
+	require.Equal(t, []int{1, 1, 2, 2}, links.matrix(4).findExplainingFaults().partitionOf)
 }
 
 func TestVertexCoverKeepsNodesThatAreCertainlyAtFault(t *testing.T) {

@@ -14,14 +14,14 @@ import (
 type trafficSet uint64
 
 const (
-	trafficAnyPing     trafficSet = 1 << iota // This traffic passes if at least one ping is answered.
-	trafficEveryPing                          // This traffic passes if no ping is lost.
-	trafficTrace                              // This traffic passes if a trace reaches the node.
-	trafficLargePacket                        // This traffic passes unless large packets are dropped silently.
-	trafficFirstPort                          // This is the first of the bits for ports, one per required port.
+	trafficAnyPingAnswered  trafficSet = 1 << iota // This traffic passes if at least one ping is answered.
+	trafficAllPingsAnswered                        // This traffic passes if no ping is lost.
+	trafficTrace                                   // This traffic passes if a trace reaches the node.
+	trafficLargePacket                             // This traffic passes unless large packets are dropped silently.
+	trafficFirstPortBit                            // This is the first of the bits for ports, one per required port.
 
 	allTraffic     = ^trafficSet(0)
-	allPortTraffic = ^(trafficFirstPort - 1)
+	allPortTraffic = ^(trafficFirstPortBit - 1)
 )
 
 // requiredPorts are all ports that some node must reach on another, sorted by number.
@@ -38,15 +38,15 @@ var requiredPorts = func() []transportPort {
 var allTCPTraffic = func() trafficSet {
 	var set trafficSet
 	for _, port := range requiredPorts {
-		set |= port.traffic().onlyIf(port.protocol == tcp)
+		set |= port.asTrafficSet().onlyIf(port.protocol == protocolTCP)
 	}
 	return set
 }()
 
-// traffic returns a trafficSet that contains only this port. The set is empty if no node requires the port.
-func (p transportPort) traffic() trafficSet {
+// asTrafficSet returns a trafficSet that contains only this port. The set is empty if no node requires the port.
+func (p transportPort) asTrafficSet() trafficSet {
 	i, found := slices.BinarySearchFunc(requiredPorts, p, comparePorts)
-	return (trafficFirstPort << i).onlyIf(found)
+	return (trafficFirstPortBit << i).onlyIf(found)
 }
 
 // overlaps reports whether the two sets have any traffic in common.
@@ -62,7 +62,7 @@ func (s trafficSet) onlyIf(condition bool) trafficSet {
 
 // ports returns the ports in the set, sorted by number.
 func (s trafficSet) ports() []transportPort {
-	return xslices.Filter(requiredPorts, func(port transportPort) bool { return s.overlaps(port.traffic()) })
+	return xslices.Filter(requiredPorts, func(port transportPort) bool { return s.overlaps(port.asTrafficSet()) })
 }
 
 // eachBit yields every kind of traffic in s as a set of its own, lowest bit first.
@@ -79,7 +79,7 @@ func (s trafficSet) eachBit() iter.Seq[trafficSet] {
 // String returns the set in the form "ping, 22/tcp".
 func (s trafficSet) String() string {
 	var names []string
-	if s.overlaps(trafficAnyPing) {
+	if s.overlaps(trafficAnyPingAnswered) {
 		names = append(names, "ping")
 	}
 	for _, port := range s.ports() {
@@ -128,7 +128,7 @@ func destinationNodes(edges []trafficEdge) []int {
 	return xslices.SortedUnique(xslices.Map(edges, func(edge trafficEdge) int { return edge.to }))
 }
 
-// oppositeNodes returns the sorted indexes of the nodes at the other end of the edges, which must all touch node.
-func oppositeNodes(node int, edges []trafficEdge) []int {
+// nodesAtOtherEnd returns the sorted indexes of the nodes at the other end of the edges, which must all touch node.
+func nodesAtOtherEnd(node int, edges []trafficEdge) []int {
 	return xslices.SortedUnique(xslices.Map(edges, func(edge trafficEdge) int { return edge.from + edge.to - node }))
 }
