@@ -17,13 +17,13 @@ import (
 var Module = &checks.Module{
 	Name:        "backup",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{maxAgeSetting},
+	Settings:    []checks.AnySetting{maxBackupAgeSetting},
 	Judge:       judge,
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
 }
 
-var maxAgeSetting = &checks.Setting[platform.Duration]{
+var maxBackupAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.backup_age",
 	Default: platform.Duration(36 * time.Hour),
 	Doc:     "How old the last SmartScan, and the last dump of the directory, may be. Both are made every night.",
@@ -31,7 +31,14 @@ var maxAgeSetting = &checks.Setting[platform.Duration]{
 	Within:  checks.Between(platform.Duration(time.Hour), platform.Duration(90*24*time.Hour)),
 }
 
-var allChecks = []*checks.Check{moduleCheck, smartScanCheck, filesystemCheck, spaceCheck, ldapDumpCheck, bucketCheck}
+var allChecks = []*checks.Check{
+	moduleRunningCheck,
+	smartScanCheck,
+	separateFilesystemCheck,
+	spaceCheck,
+	ldapDumpCheck,
+	separateBucketCheck,
+}
 
 var (
 	servicesProbe = &checks.LocalProbe[servicesData]{
@@ -86,11 +93,11 @@ func mailstoreTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks
 }
 
 var (
-	healthPhase        = []checks.Phase{checks.Health}
-	mailstoreComponent = []platform.Component{platform.ComponentMailstore}
+	healthPhaseList        = []checks.Phase{checks.Health}
+	mailstoreComponentList = []platform.Component{platform.ComponentMailstore}
 )
 
-var moduleCheck = &checks.Check{
+var moduleRunningCheck = &checks.Check{
 	ID:    "backup.module",
 	Title: "The backup module runs, with both of its scanners",
 	Why: "Each mailstore backs up its own accounts. Without the Realtime Scanner, what is deleted between two " +
@@ -98,8 +105,8 @@ var moduleCheck = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio backup getServices'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doStartService module'"),
 	Sources:    []platform.Source{platform.SourceManualBackup},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{servicesProbe},
 }
 
@@ -111,13 +118,13 @@ var smartScanCheck = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio --json backup getBackupInfo'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doSmartScan start'"),
 	Sources:    []platform.Source{platform.SourceManualBackup, platform.SourcePolicy.WithDetail("backup_age")},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{smartScanProbe, destinationProbe},
-	Needs:      []*checks.Check{moduleCheck},
+	Needs:      []*checks.Check{moduleRunningCheck},
 }
 
-var filesystemCheck = &checks.Check{
+var separateFilesystemCheck = &checks.Check{
 	ID:    "backup.filesystem",
 	Title: "The backup is on a different file system from the mail",
 	Why: "By default the backup is below /opt/zextras, beside the mail: one broken disk or file system loses " +
@@ -126,8 +133,8 @@ var filesystemCheck = &checks.Check{
 		"df -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
 	Remedy:     checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("mount a storage device at your target location")},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{destinationProbe},
 }
 
@@ -139,8 +146,8 @@ var spaceCheck = &checks.Check{
 	Manual:     "df -h /opt/zextras/backup/zextras /opt/zextras/store",
 	Remedy:     checks.RunHere("df -h /opt/zextras/backup/zextras /opt/zextras/store     # enlarge the first").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("at least 80% of primary + secondary volume size")},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{destinationProbe},
 }
 
@@ -156,20 +163,20 @@ var ldapDumpCheck = &checks.Check{
 		platform.SourceManualBackup.WithDetail("LDAP backup"),
 		platform.SourcePolicy.WithDetail("backup_age"),
 	},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{ldapDumpProbe, destinationProbe},
-	Needs:      []*checks.Check{moduleCheck},
+	Needs:      []*checks.Check{moduleRunningCheck},
 }
 
-var bucketCheck = &checks.Check{
+var separateBucketCheck = &checks.Check{
 	ID:         "backup.bucket",
 	Title:      "A backup on object storage does not share its bucket with the mail",
 	Why:        "What empties or loses the bucket, loses mail and backup together; Carbonio does not support it either.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio core listBuckets all'     # create another bucket, and move the backup there: carbonio backup migrateBackupVolume").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("one bucket for either storage or backup")},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{bucketsProbe},
 }

@@ -243,7 +243,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("/mnt/backup /dev/sdc1 900 500\n")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, volume := range parseDiskFree(text) {
+		for _, volume := range parseDFOutput(text) {
 			if volume.Path == "" || volume.Source == "" {
 				t.Error("a volume without a name")
 			}

@@ -11,14 +11,14 @@ import (
 
 // These are the names of the backup's services in the output of "carbonio backup getServices".
 const (
-	moduleService    = "module"
-	smartScanService = "smartscan-cron"
-	realtimeService  = "backup-realtime"
+	backupModuleServiceName    = "module"
+	smartScanServiceName       = "smartscan-cron"
+	realtimeScannerServiceName = "backup-realtime"
 )
 
-// minSpaceRatio is the smallest size of the backup file system that the Carbonio manual allows, as a fraction of the
-// space that the mail uses.
-const minSpaceRatio = 0.8
+// minBackupToMailSizeRatio is the smallest size of the backup file system that the Carbonio manual allows, as a
+// fraction of the space that the mail uses.
+const minBackupToMailSizeRatio = 0.8
 
 type destinationResult = checks.LocalResult[destinationData]
 
@@ -36,7 +36,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	destinations := map[string]destinationResult{}
 	for result := range destinationProbe.Results(observations) {
 		destinations[result.Vantage] = result
-		findings = append(findings, judgeFilesystem(result), judgeSpace(result))
+		findings = append(findings, judgeSeparateFilesystem(result), judgeSpace(result))
 	}
 
 	for result := range smartScanProbe.Results(observations) {
@@ -64,29 +64,30 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return moduleCheck.UnknownFromProbe(result, node)
+		return moduleRunningCheck.UnknownFromProbe(result, node)
 	}
 
 	var finding checks.Finding
 	var stopped string
 	switch {
-	case data.isStopped(moduleService):
-		stopped = moduleService
-		finding = moduleCheck.Fail(result, node, "the backup of %s is not running", node)
-	case data.isStopped(smartScanService) && data.isStopped(realtimeService):
-		stopped = smartScanService
-		finding = moduleCheck.Fail(result, node,
+	case data.isStopped(backupModuleServiceName):
+		stopped = backupModuleServiceName
+		finding = moduleRunningCheck.Fail(result, node, "the backup of %s is not running", node)
+	case data.isStopped(smartScanServiceName) && data.isStopped(realtimeScannerServiceName):
+		stopped = smartScanServiceName
+		finding = moduleRunningCheck.Fail(result, node,
 			"neither SmartScan nor the Realtime Scanner runs on %s: nothing is backed up", node)
-	case data.isStopped(smartScanService):
-		stopped = smartScanService
-		finding = moduleCheck.Warn(result, node, "SmartScan is not scheduled on %s", node)
-	case data.isStopped(realtimeService):
-		stopped = realtimeService
-		finding = moduleCheck.Warn(result, node, "the Realtime Scanner is not running on %s", node)
-	case data.Services[moduleService].Running == nil:
-		return moduleCheck.Unknown(result, node, "carbonio backup getServices does not say whether the module runs")
+	case data.isStopped(smartScanServiceName):
+		stopped = smartScanServiceName
+		finding = moduleRunningCheck.Warn(result, node, "SmartScan is not scheduled on %s", node)
+	case data.isStopped(realtimeScannerServiceName):
+		stopped = realtimeScannerServiceName
+		finding = moduleRunningCheck.Warn(result, node, "the Realtime Scanner is not running on %s", node)
+	case data.Services[backupModuleServiceName].Running == nil:
+		return moduleRunningCheck.Unknown(result, node,
+			"carbonio backup getServices does not say whether the module runs")
 	default:
-		return moduleCheck.Pass(result, node, "the backup of %s is running", node)
+		return moduleRunningCheck.Pass(result, node, "the backup of %s is running", node)
 	}
 
 	if startError := data.Services[stopped].StartError; startError != "" {
@@ -112,9 +113,9 @@ func judgeSmartScan(
 
 	switch {
 	case !data.LastRun.IsZero():
-		return judgeAge(scope, smartScanCheck, result.Origin, node, "the last SmartScan of "+node, data.LastRun)
+		return judgeBackupAge(scope, smartScanCheck, result.Origin, node, "the last SmartScan of "+node, data.LastRun)
 	case !files.NewestArchive.IsZero():
-		return judgeAge(scope, smartScanCheck, destination.Origin, node,
+		return judgeBackupAge(scope, smartScanCheck, destination.Origin, node,
 			"the last archive of a SmartScan on "+node, files.NewestArchive)
 	case !ok:
 		return smartScanCheck.UnknownFromProbe(result, node)
@@ -123,16 +124,16 @@ func judgeSmartScan(
 		"neither carbonio backup getBackupInfo nor the files of the backup say when SmartScan last ran")
 }
 
-// judgeAge returns a failure if a part of the backup, such as the LDAP dump, was older than the setting
+// judgeBackupAge returns a failure if a part of the backup, such as the LDAP dump, was older than the setting
 // policy.backup_age at the time of the probe. Otherwise it returns a pass.
-func judgeAge(
+func judgeBackupAge(
 	scope checks.Scope, check *checks.Check, origin checks.Origin, node, item string, created time.Time,
 ) checks.Finding {
 	// Accept a partial probe result, because a file's age is known even if the probe's later call of df failed.
 	provenance := origin.Proof().AcceptPartial()
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 
-	if maxAge := time.Duration(maxAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
+	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
 		return check.Fail(provenance, node, "%s is too old", item).
 			Got("%s UTC", date).
 			Want("within the last %.0f hours", maxAge.Hours())
@@ -140,23 +141,23 @@ func judgeAge(
 	return check.Pass(provenance, node, "%s dates from %s UTC", item, date)
 }
 
-// judgeFilesystem returns a warning if the backup shares a file system with the mail store or its database.
-func judgeFilesystem(result destinationResult) checks.Finding {
+// judgeSeparateFilesystem returns a warning if the backup shares a file system with the mail store or its database.
+func judgeSeparateFilesystem(result destinationResult) checks.Finding {
 	node := result.Target.Name
 	data, _ := result.Data()
-	if data.Backup == (volumeUsage{}) || len(data.Mail) == 0 {
-		return filesystemCheck.UnknownFromProbe(result, node)
+	if data.Backup == (filesystemUsage{}) || len(data.Mail) == 0 {
+		return separateFilesystemCheck.UnknownFromProbe(result, node)
 	}
 
-	shared := slices.IndexFunc(data.Mail, func(v volumeUsage) bool { return v.Source == data.Backup.Source })
+	shared := slices.IndexFunc(data.Mail, func(v filesystemUsage) bool { return v.Source == data.Backup.Source })
 	if shared < 0 {
-		return filesystemCheck.Pass(result, node, "the backup of %s has a file system of its own", node).
+		return separateFilesystemCheck.Pass(result, node, "the backup of %s has a file system of its own", node).
 			WithEvidence("path", "%s", data.Path)
 	}
 
 	remedy := checks.RunOn(node,
 		"lsblk -f     # mount a disk of its own at "+data.Path+", with the files that are there now")
-	return filesystemCheck.Warn(result, node, "the backup of %s is on the same file system as its mail", node).
+	return separateFilesystemCheck.Warn(result, node, "the backup of %s is on the same file system as its mail", node).
 		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
 		Want("a file system of its own").
 		WithRemedy(remedy.Repeatable(), data.Path)
@@ -166,11 +167,11 @@ func judgeFilesystem(result destinationResult) checks.Finding {
 func judgeSpace(result destinationResult) checks.Finding {
 	node := result.Target.Name
 	data, _ := result.Data()
-	if data.Backup == (volumeUsage{}) {
+	if data.Backup == (filesystemUsage{}) {
 		return spaceCheck.UnknownFromProbe(result, node)
 	}
 
-	i := slices.IndexFunc(data.Mail, func(v volumeUsage) bool { return v.Path == mailDir })
+	i := slices.IndexFunc(data.Mail, func(v filesystemUsage) bool { return v.Path == mailDir })
 	if i < 0 {
 		return spaceCheck.Unknown(result, node, "df shows no %s on %s", mailDir, node)
 	}
@@ -181,7 +182,7 @@ func judgeSpace(result destinationResult) checks.Finding {
 
 	mailBytes := store.Size - min(store.Free, store.Size)
 	sizes := checks.Textf("%d GB for %d GB of mail", data.Backup.Size/1e9, mailBytes/1e9)
-	if float64(data.Backup.Size) < minSpaceRatio*float64(mailBytes) {
+	if float64(data.Backup.Size) < minBackupToMailSizeRatio*float64(mailBytes) {
 		remedy := checks.RunOn(node, "df -h "+data.Path+" "+mailDir+"     # enlarge the first")
 		return spaceCheck.Warn(result, node, "the backup file system of %s is too small", node).
 			Got("%s", sizes).
@@ -207,7 +208,7 @@ func judgeLDAPDump(
 			Got("%s", data.Refusal).
 			WithRemedy(remedy.Repeatable())
 	case !files.NewestDump.IsZero():
-		return judgeAge(scope, ldapDumpCheck, destination.Origin, node,
+		return judgeBackupAge(scope, ldapDumpCheck, destination.Origin, node,
 			"the last dump of the directory on "+node, files.NewestDump)
 	case !ok:
 		return ldapDumpCheck.UnknownFromProbe(result, node)
@@ -221,7 +222,7 @@ func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
 	node := result.Target.Name
 	buckets, ok := result.Data()
 	if !ok {
-		return bucketCheck.UnknownFromProbe(result, node)
+		return separateBucketCheck.UnknownFromProbe(result, node)
 	}
 
 	var backupBuckets []string
@@ -235,13 +236,14 @@ func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
 			return other.Mail && other.Name == bucket.Name && other.URL == bucket.URL
 		})
 		if holdsMail {
-			return bucketCheck.Fail(result, node, "mail and backup are in the same bucket").Got("%s", bucket.Name)
+			return separateBucketCheck.Fail(result, node, "mail and backup are in the same bucket").Got("%s", bucket.Name)
 		}
 		backupBuckets = append(backupBuckets, bucket.Name)
 	}
 
 	if len(backupBuckets) == 0 {
-		return bucketCheck.Skip(result, node, "no backup is on object storage")
+		return separateBucketCheck.Skip(result, node, "no backup is on object storage")
 	}
-	return bucketCheck.Pass(result, node, "the backup has a bucket of its own: %s", strings.Join(backupBuckets, ", "))
+	return separateBucketCheck.Pass(result, node,
+		"the backup has a bucket of its own: %s", strings.Join(backupBuckets, ", "))
 }

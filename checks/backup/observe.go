@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	mailDir     = "/opt/zextras/store"
-	databaseDir = "/opt/zextras/db"
+	mailDir            = "/opt/zextras/store"
+	mailboxDatabaseDir = "/opt/zextras/db"
 )
 
-type nodeTarget = checks.Target[checks.NoParams]
+type targetWithoutParams = checks.Target[checks.NoParams]
 
 // servicesData is the state of the backup module and its scanners.
 type servicesData struct {
@@ -38,7 +38,7 @@ type serviceState struct {
 }
 
 // observeServices returns the state of the backup's services. A missing backup command means the Community Edition.
-func observeServices(ctx context.Context, host checks.Host, _ nodeTarget) (servicesData, error) {
+func observeServices(ctx context.Context, host checks.Host, _ targetWithoutParams) (servicesData, error) {
 	var reply servicesData
 	err := carbonio.RunJSON(ctx, host, &reply, "backup", "getServices")
 	if errors.Is(err, carbonio.ErrCommandMissing) {
@@ -55,7 +55,7 @@ type smartScanData struct {
 }
 
 // observeSmartScan returns the time of the last SmartScan as Carbonio reports it.
-func observeSmartScan(ctx context.Context, host checks.Host, _ nodeTarget) (smartScanData, error) {
+func observeSmartScan(ctx context.Context, host checks.Host, _ targetWithoutParams) (smartScanData, error) {
 	var reply struct {
 		Stat struct {
 			Scan struct {
@@ -73,17 +73,17 @@ func observeSmartScan(ctx context.Context, host checks.Host, _ nodeTarget) (smar
 
 // destinationData describes the directory that the backup is written to, and the file systems of backup and mail.
 type destinationData struct {
-	Path   string        `json:"path"`
-	Backup volumeUsage   `json:"backup,omitzero"`
-	Mail   []volumeUsage `json:"mail,omitempty"`
+	Path   string            `json:"path"`
+	Backup filesystemUsage   `json:"backup,omitzero"`
+	Mail   []filesystemUsage `json:"mail,omitempty"`
 	// NewestArchive is the time of the newest configuration archive that SmartScan wrote.
 	NewestArchive time.Time `json:"archive,omitzero"`
 	// NewestDump is the time of the newest LDAP dump.
 	NewestDump time.Time `json:"dump,omitzero"`
 }
 
-// volumeUsage is one line of df: a directory, the device that holds it, and that device's size in bytes.
-type volumeUsage struct {
+// filesystemUsage is one line of df: a directory, the device that holds it, and that device's size in bytes.
+type filesystemUsage struct {
 	Path   string `json:"path"`
 	Source string `json:"source"`
 	Size   uint64 `json:"size"`
@@ -91,7 +91,7 @@ type volumeUsage struct {
 }
 
 // observeDestination returns the backup directory, the times of its newest files, and the file systems involved.
-func observeDestination(ctx context.Context, host checks.Host, target nodeTarget) (destinationData, error) {
+func observeDestination(ctx context.Context, host checks.Host, target targetWithoutParams) (destinationData, error) {
 	backupDir, err := carbonio.ReadAttribute(ctx, host, "ZxBackup_DestPath", "server", target.Name)
 	if err != nil {
 		return destinationData{}, err
@@ -101,10 +101,10 @@ func observeDestination(ctx context.Context, host checks.Host, target nodeTarget
 	}
 
 	data := destinationData{Path: path.Clean(backupDir)}
-	data.NewestArchive, data.NewestDump = findNewestFiles(host, data.Path)
+	data.NewestArchive, data.NewestDump = findNewestBackupTimes(host, data.Path)
 
-	output, err := host.Run(ctx, "df", "-B1", "--output=file,source,size,avail", data.Path, mailDir, databaseDir)
-	for _, volume := range parseDiskFree(output) {
+	output, err := host.Run(ctx, "df", "-B1", "--output=file,source,size,avail", data.Path, mailDir, mailboxDatabaseDir)
+	for _, volume := range parseDFOutput(output) {
 		if volume.Path == data.Path {
 			data.Backup = volume
 		} else {
@@ -114,15 +114,15 @@ func observeDestination(ctx context.Context, host checks.Host, target nodeTarget
 
 	// Ignore an error from df if the backup and the mail were both measured. df fails if any directory is missing, but
 	// still prints a line for each of the others.
-	if data.Backup != (volumeUsage{}) && len(data.Mail) > 0 {
+	if data.Backup != (filesystemUsage{}) && len(data.Mail) > 0 {
 		return data, nil
 	}
 	return data, err
 }
 
-// parseDiskFree returns the volumes in the output of "df --output=file,source,size,avail".
-func parseDiskFree(output string) []volumeUsage {
-	var volumes []volumeUsage
+// parseDFOutput returns the volumes in the output of "df --output=file,source,size,avail".
+func parseDFOutput(output string) []filesystemUsage {
+	var volumes []filesystemUsage
 	for line := range strings.Lines(output) {
 		fields := strings.Fields(line)
 		if len(fields) != 4 {
@@ -135,7 +135,7 @@ func parseDiskFree(output string) []volumeUsage {
 			continue
 		}
 
-		volumes = append(volumes, volumeUsage{
+		volumes = append(volumes, filesystemUsage{
 			Path:   fields[0],
 			Source: platform.RedactMountSource(fields[1]),
 			Size:   size,
@@ -145,9 +145,10 @@ func parseDiskFree(output string) []volumeUsage {
 	return volumes
 }
 
-// findNewestFiles returns the times of the newest configuration archive and the newest LDAP dump in backupDir. The
-// Carbonio manual calls the archives' subdirectory both "server" and "servers", and names no subdirectory for the dump.
-func findNewestFiles(host checks.Host, backupDir string) (archive, dump time.Time) {
+// findNewestBackupTimes returns the times of the newest configuration archive and the newest LDAP dump in backupDir.
+// The Carbonio manual calls the archives' subdirectory both "server" and "servers", and names no subdirectory for the
+// dump.
+func findNewestBackupTimes(host checks.Host, backupDir string) (archive, dump time.Time) {
 	for _, subdir := range []string{"", "server", "servers"} {
 		// An unreadable directory proves nothing, so it is treated as empty.
 		entries, _ := fs.ReadDir(host.Files, strings.TrimPrefix(path.Join(backupDir, subdir), "/"))
@@ -179,7 +180,7 @@ type ldapDumpData struct {
 }
 
 // observeLDAPDump returns whether Carbonio can dump LDAP for the backup.
-func observeLDAPDump(ctx context.Context, host checks.Host, _ nodeTarget) (ldapDumpData, error) {
+func observeLDAPDump(ctx context.Context, host checks.Host, _ targetWithoutParams) (ldapDumpData, error) {
 	var reply json.RawMessage
 	err := carbonio.RunJSON(ctx, host, &reply, "backup", "check-ldap-dump")
 	if refused, ok := errors.AsType[*carbonio.RefusedError](err); ok {
@@ -197,7 +198,7 @@ type bucketUsage struct {
 }
 
 // observeBuckets returns the buckets that are configured in Carbonio, with their uses.
-func observeBuckets(ctx context.Context, host checks.Host, _ nodeTarget) ([]bucketUsage, error) {
+func observeBuckets(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]bucketUsage, error) {
 	type bucket struct {
 		Name, BucketName, URL string
 		Mail                  json.RawMessage `json:"usage in powerstore volumes"`

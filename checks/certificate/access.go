@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// An accessBarrier is a file or directory whose permissions keep the user zextras from reading a file.
-type accessBarrier struct {
+// An fileAccessDenial is a file or directory whose permissions keep the user zextras from reading a file.
+type fileAccessDenial struct {
 	// File is the file that zextras cannot read.
 	File string `json:"file"`
 	// DeniedAt is the path with the restrictive permissions, either the file itself or a directory above it.
@@ -24,20 +24,20 @@ type accessBarrier struct {
 	Owner string `json:"owner"`
 }
 
-// unprivilegedReaders maps a certificate's purpose to the program that reads the certificate and its key as the user
-// zextras. See carbonio-nginx.service and carbonio-openldap.service in carbonio-thirds. Postfix reads its files as
+// nonRootProgramsByPurpose maps a certificate's purpose to the program that reads the certificate and its key as the
+// user zextras. See carbonio-nginx.service and carbonio-openldap.service in carbonio-thirds. Postfix reads its files as
 // root.
-var unprivilegedReaders = map[certUse]string{
-	useDeployment: "zmcertmgr",
-	useLDAP:       "slapd",
-	useProxy:      "nginx",
-	useDomain:     "nginx",
-	useCertbot:    "nginx",
+var nonRootProgramsByPurpose = map[certPurpose]string{
+	purposeToBeDeployed: "zmcertmgr",
+	purposeLDAP:         "slapd",
+	purposeProxy:        "nginx",
+	purposeMailDomain:   "nginx",
+	purposeCertbot:      "nginx",
 }
 
-// findAccessBarrier returns the first file that the user zextras cannot read, with the path whose permissions deny
+// findAccessDenial returns the first file that the user zextras cannot read, with the path whose permissions deny
 // access. It returns nil if zextras can read every file, or if that user does not exist.
-func findAccessBarrier(ctx context.Context, host checks.Host, files ...string) *accessBarrier {
+func findAccessDenial(ctx context.Context, host checks.Host, files ...string) *fileAccessDenial {
 	user, exists := lookupZextrasUser(host)
 	if !exists {
 		return nil
@@ -47,7 +47,7 @@ func findAccessBarrier(ctx context.Context, host checks.Host, files ...string) *
 		if file == "" {
 			continue
 		}
-		if barrier := user.findBarrier(host.Files, file); barrier != nil && !canZextrasRead(ctx, host, file) {
+		if barrier := user.findAccessDenial(host.Files, file); barrier != nil && !canZextrasRead(ctx, host, file) {
 			return barrier
 		}
 	}
@@ -93,9 +93,9 @@ func lookupZextrasUser(host checks.Host) (user userAccount, exists bool) {
 	return user, exists
 }
 
-// findBarrier returns the file or parent directory whose mode denies the user access, or nil if there is none.
+// findAccessDenial returns the file or parent directory whose mode denies the user access, or nil if there is none.
 // For a symbolic link, such as those that certbot creates, it also examines the directories above the link's target.
-func (u userAccount) findBarrier(files fs.FS, file string) *accessBarrier {
+func (u userAccount) findAccessDenial(files fs.FS, file string) *fileAccessDenial {
 	absolute := path.Join("/", file)
 	paths := []string{absolute}
 	if target, err := fs.ReadLink(files, absolute[1:]); path.IsAbs(target) {
@@ -112,7 +112,7 @@ func (u userAccount) findBarrier(files fs.FS, file string) *accessBarrier {
 			}
 			if stat, ok := info.Sys().(*syscall.Stat_t); ok && !u.canAccess(info.Mode(), stat) {
 				owner := fmt.Sprintf("%d:%d", stat.Uid, stat.Gid)
-				return &accessBarrier{File: file, DeniedAt: current, Mode: info.Mode(), Owner: owner}
+				return &fileAccessDenial{File: file, DeniedAt: current, Mode: info.Mode(), Owner: owner}
 			}
 		}
 	}

@@ -17,11 +17,11 @@ import (
 var Module = &checks.Module{
 	Name:     "certificate",
 	Checks:   catalogue,
-	Settings: []checks.AnySetting{deploymentSetting, warnDaysSetting, failDaysSetting},
+	Settings: []checks.AnySetting{certToDeploySetting, expiryWarnDaysSetting, expiryFailDaysSetting},
 	Judge:    judge,
 }
 
-var deploymentSetting = &checks.Setting[platform.CertificateFiles]{
+var certToDeploySetting = &checks.Setting[platform.CertificateFiles]{
 	Key: "certificate",
 	Doc: "A certificate to check before it is deployed. The files are those that `zmcertmgr verifycrt comm` " +
 		"gets: the chain holds the intermediate certificates, then the root.",
@@ -31,9 +31,9 @@ var deploymentSetting = &checks.Setting[platform.CertificateFiles]{
 }
 
 var (
-	warnDaysSetting = newExpirySetting("policy.certificate_warn", 30, "there is a warning", "a quarter",
+	expiryWarnDaysSetting = newExpirySetting("policy.certificate_warn", 30, "there is a warning", "a quarter",
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"))
-	failDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth",
+	expiryFailDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth",
 		platform.SourcePolicy)
 )
 
@@ -52,10 +52,18 @@ func newExpirySetting(
 	}
 }
 
-var catalogue = []*checks.Check{pemCheck, keyCheck, chainCheck, namesCheck, expiryCheck, strengthCheck, servedCheck}
+var catalogue = []*checks.Check{
+	pemCheck,
+	keyCheck,
+	chainCheck,
+	hostnamesCheck,
+	expiryCheck,
+	strengthCheck,
+	servedCertificateCheck,
+}
 
 var (
-	filesProbe = &checks.Probe[filesParams, filesData]{
+	filesProbe = &checks.Probe[certFilesParams, certFilesData]{
 		Kind:    "files",
 		Root:    "private keys are read",
 		Targets: fileTargets,
@@ -76,7 +84,7 @@ var pemCheck = &checks.Check{
 		platform.SourceManualScenarioHA.WithDetail("certificates in PEM format"),
 	},
 	Probes: []checks.AnyProbe{filesProbe},
-	Wants:  deploymentSetting,
+	Wants:  certToDeploySetting,
 }
 
 var keyCheck = &checks.Check{
@@ -91,7 +99,7 @@ var keyCheck = &checks.Check{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtkey"),
 	},
 	Probes: []checks.AnyProbe{filesProbe},
-	Wants:  deploymentSetting,
+	Wants:  certToDeploySetting,
 	Needs:  []*checks.Check{pemCheck},
 }
 
@@ -109,11 +117,11 @@ var chainCheck = &checks.Check{
 		platform.SourceRFC5246.WithDetail("§7.4.2"),
 	},
 	Probes: []checks.AnyProbe{filesProbe},
-	Wants:  deploymentSetting,
+	Wants:  certToDeploySetting,
 	Needs:  []*checks.Check{pemCheck, strengthCheck},
 }
 
-var namesCheck = &checks.Check{
+var hostnamesCheck = &checks.Check{
 	ID:     "certificate.names",
 	Title:  "The certificate is valid for the public name of the webmail",
 	Why:    "Browsers warn of any other name, and mobile apps refuse to connect.",
@@ -124,7 +132,7 @@ var namesCheck = &checks.Check{
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
 	},
 	Probes: []checks.AnyProbe{filesProbe, portProbe},
-	Wants:  deploymentSetting,
+	Wants:  certToDeploySetting,
 	Needs:  []*checks.Check{pemCheck},
 }
 
@@ -146,7 +154,7 @@ var expiryCheck = &checks.Check{
 		platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail"),
 	},
 	Probes:  []checks.AnyProbe{filesProbe, portProbe},
-	Wants:   deploymentSetting,
+	Wants:   certToDeploySetting,
 	Needs:   []*checks.Check{pemCheck},
 	Metrics: []*checks.Metric{remainingValidityMetric},
 }
@@ -162,11 +170,11 @@ var strengthCheck = &checks.Check{
 		platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2"),
 	},
 	Probes: []checks.AnyProbe{filesProbe},
-	Wants:  deploymentSetting,
+	Wants:  certToDeploySetting,
 	Needs:  []*checks.Check{pemCheck},
 }
 
-var servedCheck = &checks.Check{
+var servedCertificateCheck = &checks.Check{
 	ID:    "certificate.served",
 	Title: "Each service presents the certificate that is deployed",
 	Why: "Services read their certificate when they start. After a renewal they go on presenting the old one " +

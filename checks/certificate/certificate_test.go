@@ -442,7 +442,7 @@ func judgeBeforeInstall(t *testing.T, files fileSet) []checks.Finding {
 		},
 	}}
 
-	deploymentSetting.Set(scope.Settings,
+	certToDeploySetting.Set(scope.Settings,
 		platform.CertificateFiles{Certificate: "/tmp/crt", Key: "/tmp/key", Chain: "/tmp/chain"})
 
 	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{

@@ -21,24 +21,24 @@ import (
 type fileFormat string
 
 const (
-	formatMissing  fileFormat = "missing"
-	formatEmpty    fileFormat = "empty"
-	formatPEM      fileFormat = "pem"
-	formatOtherPEM fileFormat = "other pem" // The file is valid PEM but holds the wrong type of object.
+	formatMissing      fileFormat = "missing"
+	formatEmpty        fileFormat = "empty"
+	formatPEM          fileFormat = "pem"
+	formatWrongPEMType fileFormat = "other pem" // The file is valid PEM but holds the wrong type of object.
 	// The file starts with a byte order mark, which the program that reads it rejects.
 	formatByteOrderMark fileFormat = "marked"
 	formatDER           fileFormat = "der"
 	formatPKCS12        fileFormat = "pkcs12"
 	formatUnknown       fileFormat = "unknown"
 	formatEncryptedKey  fileFormat = "encrypted" // The private key is protected by a passphrase.
-	formatUnreadableKey fileFormat = "unread"    // The private key is valid PEM, but crypto/x509 cannot parse it.
+	formatUnparsableKey fileFormat = "unread"    // The private key is valid PEM, but crypto/x509 cannot parse it.
 )
 
-// formatDetail explains why a file is not in the expected format.
-type formatDetail struct {
-	pemFault
+// fileFormatProblem explains why a file is not in the expected format.
+type fileFormatProblem struct {
+	pemDamageLocation
 	// Holds is the type of object that was found in the file instead of the expected PEM block.
-	Holds contentKind `json:"holds,omitempty"`
+	Holds cryptoObjectKind `json:"holds,omitempty"`
 	// ParseErr is the error from crypto/x509 for a certificate that is valid PEM.
 	ParseErr string `json:"unread,omitempty"`
 }
@@ -46,13 +46,13 @@ type formatDetail struct {
 // A pemFile is a file that is expected to be in PEM format.
 // Its parse methods record the file's real format, and any problem that they find.
 type pemFile struct {
-	formatDetail
+	fileFormatProblem
 	format  fileFormat
 	content string
 	blocks  []pemBlock
 	// skippedBlock is the first block that OpenSSL silently ignores.
 	// It is reported only if a needed certificate or key turns out to be missing.
-	skippedBlock pemFault
+	skippedBlock pemDamageLocation
 }
 
 // readPEMFile reads and parses a file. A file that does not exist is not an error, and has formatMissing.
@@ -89,8 +89,8 @@ func parsePEMFile(content string) *pemFile {
 	case identifyDER([]byte(content)) != "":
 		file.format = formatDER
 		file.Holds = identifyDER([]byte(content))
-	case looseMarkerPattern.MatchString(text.ReplaceOddCharacters(content)):
-		file.pemFault = skipped
+	case looseBeginOrEndPattern.MatchString(text.ReplaceOddCharacters(content)):
+		file.pemDamageLocation = skipped
 	default:
 		// The content may be base64 without BEGIN and END lines.
 		// A decoding error is ignored, because other content is then simply not recognised.
@@ -107,23 +107,24 @@ func isPKCS12(content string) bool {
 
 // markDamaged records the fault as the reason why the file is unusable.
 // It does nothing if the fault is empty or the file is already known to be unusable.
-func (f *pemFile) markDamaged(fault pemFault) {
+func (f *pemFile) markDamaged(fault pemDamageLocation) {
 	if f.format == formatPEM && fault.Line > 0 {
 		f.format = formatUnknown
-		f.pemFault = fault
+		f.pemDamageLocation = fault
 	}
 }
 
-// explainMissingObject records why the file lacks the expected object: a damaged block, or an object of another type.
-func (f *pemFile) explainMissingObject() {
+// recordWhyObjectIsMissing records why the file lacks the expected object: a damaged block, or an object of another
+// type.
+func (f *pemFile) recordWhyObjectIsMissing() {
 	for _, block := range f.blocks {
 		f.markDamaged(block.fault)
-		f.Holds = cmp.Or(f.Holds, block.contentKind())
+		f.Holds = cmp.Or(f.Holds, block.objectKind())
 	}
 
 	f.markDamaged(f.skippedBlock)
 	if f.format == formatPEM {
-		f.format = formatOtherPEM
+		f.format = formatWrongPEMType
 	}
 }
 
@@ -141,7 +142,7 @@ func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
 	var certs []*x509.Certificate
 	for _, block := range f.blocks {
 		f.markDamaged(block.fault)
-		if !block.isCertificate() || block.contentKind() != kindCertificate {
+		if !block.isCertificate() || block.objectKind() != kindCertificate {
 			continue
 		}
 
@@ -156,14 +157,14 @@ func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
 		case err != nil:
 			f.ParseErr = err.Error()
 		case block.label == trustedCertificateLabel && !isServerCert && !peer.IsSelfSigned(cert):
-			f.skippedBlock = cmp.Or(f.skippedBlock, pemFault{Damage: damageTrustedInChain, Line: block.line})
+			f.skippedBlock = cmp.Or(f.skippedBlock, pemDamageLocation{Damage: damageTrustedLabelInChain, Line: block.line})
 		default:
 			certs = append(certs, cert)
 		}
 	}
 
 	if len(certs) == 0 && f.ParseErr == "" {
-		f.explainMissingObject()
+		f.recordWhyObjectIsMissing()
 	}
 	if f.format != formatPEM {
 		return nil
@@ -182,10 +183,10 @@ func (b pemBlock) firstDERValue() []byte {
 // parsePublicKey returns the public half of the first undamaged private key, or nil if the file has no usable key.
 func (f *pemFile) parsePublicKey() crypto.PublicKey {
 	i := slices.IndexFunc(f.blocks, func(block pemBlock) bool {
-		return block.isPrivateKey() && block.fault.Line == 0 && block.contentKind() == kindPrivateKey
+		return block.isPrivateKey() && block.fault.Line == 0 && block.objectKind() == kindPrivateKey
 	})
 	if i < 0 {
-		f.explainMissingObject()
+		f.recordWhyObjectIsMissing()
 		return nil
 	}
 
@@ -209,9 +210,9 @@ func (f *pemFile) parsePublicKey() crypto.PublicKey {
 
 	// Trailing data after an unparsable key means that one of its lines was duplicated.
 	if len(block.firstDERValue()) < len(block.der) {
-		f.markDamaged(pemFault{Damage: damageIncomplete, Line: block.line})
+		f.markDamaged(pemDamageLocation{Damage: damageIncomplete, Line: block.line})
 	} else {
-		f.format = formatUnreadableKey
+		f.format = formatUnparsableKey
 	}
 	return nil
 }

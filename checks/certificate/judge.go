@@ -11,15 +11,15 @@ import (
 )
 
 type (
-	filesResult = checks.ProbeResult[filesParams, filesData]
-	portResult  = checks.ProbeResult[portParams, portData]
+	certFilesResult = checks.ProbeResult[certFilesParams, certFilesData]
+	portResult      = checks.ProbeResult[portParams, portData]
 )
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	issuers := issuersInUse(observations)
 
-	filesByNode := map[string][]filesResult{}
+	filesByNode := map[string][]certFilesResult{}
 	for result := range filesProbe.Results(observations) {
 		filesByNode[result.Vantage] = append(filesByNode[result.Vantage], result)
 		findings = append(findings, judgeFiles(scope, result, issuers)...)
@@ -33,7 +33,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	// These checks apply only to some certificates, so add a skip where one has produced no finding.
 	for _, vantage := range scope.Vantages {
 		node := vantage.Node
-		for _, check := range []*checks.Check{keyCheck, chainCheck, namesCheck} {
+		for _, check := range []*checks.Check{keyCheck, chainCheck, hostnamesCheck} {
 			isJudged := func(f checks.Finding) bool { return f.Check == check && f.Vantage == node }
 			if len(filesByNode[node]) > 0 && !slices.ContainsFunc(findings, isJudged) {
 				findings = append(findings,
@@ -48,7 +48,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 func issuersInUse(observations checks.Observations) map[string]bool {
 	issuers := map[string]bool{}
 	for result := range filesProbe.Results(observations) {
-		if data, _ := result.Data(); data.Leaf != nil && result.Target.Ask.Use != useCarbonioCA {
+		if data, _ := result.Data(); data.Leaf != nil && result.Target.Ask.Use != purposeCarbonioCA {
 			issuers[data.Leaf.Issuer] = true
 		}
 	}
@@ -61,19 +61,19 @@ func issuersInUse(observations checks.Observations) map[string]bool {
 }
 
 // applicableChecks returns the checks that apply to the files of a certificate with the given use.
-func applicableChecks(use certUse) []*checks.Check {
+func applicableChecks(use certPurpose) []*checks.Check {
 	applicable := []*checks.Check{pemCheck, expiryCheck, strengthCheck}
-	if use != useCarbonioCA && use != useMesh {
+	if use != purposeCarbonioCA && use != purposeMesh {
 		applicable = append(applicable, keyCheck, chainCheck)
 	}
-	if use == useDeployment {
-		applicable = append(applicable, namesCheck)
+	if use == purposeToBeDeployed {
+		applicable = append(applicable, hostnamesCheck)
 	}
 	return applicable
 }
 
 // judgeFiles returns the findings of every check that applies to one certificate's files.
-func judgeFiles(scope checks.Scope, result filesResult, issuers map[string]bool) []checks.Finding {
+func judgeFiles(scope checks.Scope, result certFilesResult, issuers map[string]bool) []checks.Finding {
 	certFile := result.Target.Name
 	data, ok := result.Data()
 
@@ -94,28 +94,28 @@ func judgeFiles(scope checks.Scope, result filesResult, issuers map[string]bool)
 			findings = append(findings, judgeKey(result, data))
 		case check == chainCheck:
 			findings = append(findings, judgeChain(result, data))
-		case check == namesCheck:
-			findings = append(findings, judgeNames(scope, result, certFile, data.Leaf))
+		case check == hostnamesCheck:
+			findings = append(findings, judgeHostnames(scope, result, certFile, data.Leaf))
 		}
 	}
 	return findings
 }
 
-func judgeKey(result filesResult, data filesData) checks.Finding {
+func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 	certFile, keyFile := result.Target.Name, result.Target.Ask.Key
 
 	switch {
 	case keyFile == "":
 		return keyCheck.Skip(result, certFile, "no private key is given for %s", certFile)
 	case data.Barrier != nil && (data.KeyOwner == 1 || data.KeyReadErr.Code == checks.CodePermissionDenied):
-		return judgeAccessBarrier(result, *data.Barrier)
+		return judgeAccessDenial(result, *data.Barrier)
 	case data.KeyReadErr != checks.ProbeError{}:
 		return keyCheck.Unknown(result, certFile, "could not read the private key: %s", data.KeyReadErr)
 
 	case data.KeyFormat == formatEncryptedKey:
 		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).
 			WithRemedy(checks.RunHere(convertInPlaceCommand(keyFile, kindPrivateKey, "openssl pkey -in")), keyFile)
-	case data.KeyFormat == formatUnreadableKey:
+	case data.KeyFormat == formatUnparsableKey:
 		return keyCheck.Unknown(result, certFile,
 			"the private key %s is damaged, or of a type that carbonio-check cannot read", keyFile).
 			WithRemedy(checks.RunHere("openssl pkey -check -noout -in "+keyFile).Repeatable(), keyFile)
@@ -139,16 +139,16 @@ func judgeKey(result filesResult, data filesData) checks.Finding {
 		WithRemedy(checks.RunHere(commands).Repeatable(), certFile, keyFile)
 }
 
-// judgeAccessBarrier returns the finding for a file that the user zextras cannot read.
+// judgeAccessDenial returns the finding for a file that the user zextras cannot read.
 // Before deployment this is only a warning, because the file may still be copied to a readable place.
-func judgeAccessBarrier(result filesResult, barrier accessBarrier) checks.Finding {
+func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.Finding {
 	certFile := result.Target.Name
 	use := result.Target.Ask.Use
-	program := unprivilegedReaders[use]
+	program := nonRootProgramsByPurpose[use]
 
 	finding := keyCheck.Fail(result, certFile,
 		"the user zextras cannot read %s, so %s will fail at its next start", barrier.File, program)
-	if use == useDeployment {
+	if use == purposeToBeDeployed {
 		finding = keyCheck.Warn(result, certFile,
 			"the user zextras cannot read %s, so %s cannot deploy it from there", barrier.File, program)
 	}
@@ -161,7 +161,7 @@ func judgeAccessBarrier(result filesResult, barrier accessBarrier) checks.Findin
 	return finding.WithRemedy(checks.RunHere("chown zextras:zextras "+denied+" && chmod u+rX "+denied), denied)
 }
 
-func judgeChain(result filesResult, data filesData) checks.Finding {
+func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 	certFile := result.Target.Name
 	params := result.Target.Ask
 	chainFile := cmp.Or(params.Chain, certFile)
@@ -170,7 +170,7 @@ func judgeChain(result filesResult, data filesData) checks.Finding {
 	chainUnreadable := params.Chain != "" && (data.ChainFormat != formatPEM || data.ChainDetail.ParseErr != "")
 
 	switch {
-	case params.Use == useDeployment && params.Chain == "":
+	case params.Use == purposeToBeDeployed && params.Chain == "":
 		return chainCheck.Skip(result, certFile, "no chain is given for %s", certFile)
 	case untrusted && chainUnreadable:
 		return chainCheck.Unknown(result, certFile, "the chain %s cannot be read", params.Chain).
@@ -201,20 +201,20 @@ func judgeChain(result filesResult, data filesData) checks.Finding {
 		WithEvidence("issuer", "%s", data.Leaf.Issuer)
 }
 
-// judgeNames judges whether the certificate is valid for the webmail's public name.
+// judgeHostnames judges whether the certificate is valid for the webmail's public name.
 // The argument leaf, the server's certificate, is nil if a port presented no certificate.
-func judgeNames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
+func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
 	publicName, problem := scope.Topology.WebmailHostname()
 	switch {
 	case problem != "":
-		return namesCheck.Skip(basis, target, "%s", problem)
+		return hostnamesCheck.Skip(basis, target, "%s", problem)
 	case leaf == nil:
-		return namesCheck.Unknown(basis, target, "%s presented no certificate", target)
+		return hostnamesCheck.Unknown(basis, target, "%s presented no certificate", target)
 	case !leaf.Misnamed:
-		return namesCheck.Pass(basis, target, "%s is valid for %s", target, publicName)
+		return hostnamesCheck.Pass(basis, target, "%s is valid for %s", target, publicName)
 	}
 
-	return namesCheck.Fail(basis, target, "the certificate of %s is not valid for %s", target, publicName).
+	return hostnamesCheck.Fail(basis, target, "the certificate of %s is not valid for %s", target, publicName).
 		Got("%s", strings.Join(leaf.Names, ", ")).
 		Want("%s", publicName).
 		WithRemedy(checks.RunHere(createCSRCommand(publicName, publicName)), publicName)
@@ -222,7 +222,7 @@ func judgeNames(scope checks.Scope, basis checks.Basis, target string, leaf *lea
 
 // judgeStrength fails on the first weak key or signature in the chain. A root's signature is never verified by
 // clients, so it does not count.
-func judgeStrength(result filesResult, data filesData) checks.Finding {
+func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 	certFile := result.Target.Name
 	commonName := data.Leaf.Common
 	altNames := strings.Join(data.Leaf.Names, ",")
@@ -250,39 +250,39 @@ func judgeStrength(result filesResult, data filesData) checks.Finding {
 
 // judgePort judges the certificate that a port presents.
 // The argument deployed holds the probe results for the certificate files on the same node.
-func judgePort(scope checks.Scope, result portResult, deployed []filesResult) []checks.Finding {
+func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult) []checks.Finding {
 	socket := result.Target.Name
 	params := result.Target.Ask
 	data, ok := result.Data()
 
 	var findings []checks.Finding
 	if params.Number == 443 {
-		findings = append(findings, judgeNames(scope, result, socket, data.Leaf))
+		findings = append(findings, judgeHostnames(scope, result, socket, data.Leaf))
 	}
 
 	switch {
 	case !ok:
-		return append(findings, servedCheck.UnknownFromProbe(result, socket))
+		return append(findings, servedCertificateCheck.UnknownFromProbe(result, socket))
 	case data.Contact.State == peer.Refused:
-		return append(findings, servedCheck.Skip(result, socket, "nothing listens on %s", socket))
+		return append(findings, servedCertificateCheck.Skip(result, socket, "nothing listens on %s", socket))
 	case data.NoTLS:
-		return append(findings, servedCheck.Skip(result, socket, "%s offers no TLS", socket))
+		return append(findings, servedCertificateCheck.Skip(result, socket, "%s offers no TLS", socket))
 	case data.Leaf == nil:
-		return append(findings, servedCheck.CouldNotCheck(result, socket, "%s %s", socket, data.Contact))
-	case params.Use == useMailbox:
+		return append(findings, servedCertificateCheck.CouldNotCheck(result, socket, "%s %s", socket, data.Contact))
+	case params.Use == purposeMailbox:
 		// Judge the certificate that the mailbox's port presents, because the mailbox's keystore is never read.
 		// Reading it with "zmcertmgr viewdeployedcrt" would write a file.
-		cert := observedCertificate{leafCertificate: *data.Leaf, target: socket, use: useMailbox, observedAt: result.At}
+		cert := observedCertificate{leafCertificate: *data.Leaf, target: socket, use: purposeMailbox, observedAt: result.At}
 		return append(findings,
 			judgeExpiry(scope, result, cert),
-			servedCheck.Skip(result, socket,
+			servedCertificateCheck.Skip(result, socket,
 				"the keystore of the mailbox is not opened: what it presents is judged by %s", expiryCheck.ID))
 	}
-	return append(findings, judgeServed(result, data.Leaf, deployed))
+	return append(findings, judgeServedCertificate(result, data.Leaf, deployed))
 }
 
-// judgeServed judges whether the presented certificate is one of the service's deployed certificates.
-func judgeServed(result portResult, presented *leafCertificate, deployed []filesResult) checks.Finding {
+// judgeServedCertificate judges whether the presented certificate is one of the service's deployed certificates.
+func judgeServedCertificate(result portResult, presented *leafCertificate, deployed []certFilesResult) checks.Finding {
 	socket := result.Target.Name
 	service := result.Target.Ask.Use
 
@@ -298,7 +298,7 @@ func judgeServed(result portResult, presented *leafCertificate, deployed []files
 		case data.Leaf == nil:
 			someUnreadable = true
 		case data.Leaf.Fingerprint == presented.Fingerprint:
-			return servedCheck.Pass(result, socket, "%s presents %s", socket, file.Target.Name)
+			return servedCertificateCheck.Pass(result, socket, "%s presents %s", socket, file.Target.Name)
 		default:
 			expected = append(expected,
 				checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
@@ -306,10 +306,10 @@ func judgeServed(result portResult, presented *leafCertificate, deployed []files
 	}
 
 	if someUnreadable || len(expected) == 0 {
-		return servedCheck.Unknown(result, socket,
+		return servedCertificateCheck.Unknown(result, socket,
 			"%s presents a certificate that may be one of the files that could not be read", socket)
 	}
-	return servedCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
+	return servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
 		Got("valid until %s", formatDate(presented.NotAfter)).
 		Want("%s", expected).
 		WithRemedy(checks.RunHere(reloadCommands[service]))
@@ -317,9 +317,9 @@ func judgeServed(result portResult, presented *leafCertificate, deployed []files
 
 // presentingService returns the service that presents this kind of certificate to clients.
 // For a mail domain's certificate, that is the proxy.
-func (u certUse) presentingService() certUse {
-	if u == useDomain || u == useCertbot {
-		return useProxy
+func (u certPurpose) presentingService() certPurpose {
+	if u == purposeMailDomain || u == purposeCertbot {
+		return purposeProxy
 	}
 	return u
 }

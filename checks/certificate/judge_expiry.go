@@ -12,14 +12,14 @@ type observedCertificate struct {
 	leafCertificate
 	// target is the file or the port that the certificate came from.
 	target     string
-	use        certUse
+	use        certPurpose
 	observedAt time.Time
 }
 
 // String returns the words that name the certificate in a message about its expiry.
 // If a CA in the chain has expired, they name that CA.
 func (c observedCertificate) String() string {
-	if c.use == useCarbonioCA {
+	if c.use == purposeCarbonioCA {
 		return "Carbonio's own CA"
 	}
 	if c.Ending != "" && c.observedAt.After(c.Until) {
@@ -30,7 +30,9 @@ func (c observedCertificate) String() string {
 
 // judgeFileExpiry judges the validity period of the certificate in a file.
 // The argument issuers is the set of CAs that issued any service's certificate.
-func judgeFileExpiry(scope checks.Scope, result filesResult, data filesData, issuers map[string]bool) checks.Finding {
+func judgeFileExpiry(
+	scope checks.Scope, result certFilesResult, data certFilesData, issuers map[string]bool,
+) checks.Finding {
 	cert := observedCertificate{
 		leafCertificate: *data.Leaf,
 		target:          result.Target.Name,
@@ -39,7 +41,7 @@ func judgeFileExpiry(scope checks.Scope, result filesResult, data filesData, iss
 	}
 
 	switch {
-	case cert.use == useCarbonioCA:
+	case cert.use == purposeCarbonioCA:
 		return judgeCarbonioCAExpiry(scope, result, cert, issuers[cert.Subject])
 	case data.Detour != nil && cert.Ending != "":
 		return judgeExpiry(scope, result, cert).CausedBy(chainCheck.Ref(cert.target))
@@ -70,9 +72,9 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
 			WithRemedy(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
-	case daysLeft < min(failDaysSetting.Value(scope), cert.LifetimeDays/8):
+	case daysLeft < min(expiryFailDaysSetting.Value(scope), cert.LifetimeDays/8):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
-	case daysLeft < min(warnDaysSetting.Value(scope), cert.LifetimeDays/4):
+	case daysLeft < min(expiryWarnDaysSetting.Value(scope), cert.LifetimeDays/4):
 		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
 	default:
 		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", cert, date)

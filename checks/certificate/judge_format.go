@@ -13,44 +13,44 @@ import (
 
 // An observedFile is the certificate file, the key file or the chain file of one certificate.
 type observedFile struct {
-	formatDetail
+	fileFormatProblem
 	name     string
 	format   fileFormat
-	expected contentKind
+	expected cryptoObjectKind
 	// pkcs12Options are the options of "openssl pkcs12" that extract this file from a PKCS #12 archive.
 	pkcs12Options string
 }
 
 // observedFiles returns the certificate file, followed by the key file and the chain file if they were observed.
-func observedFiles(result filesResult, data filesData) []observedFile {
+func observedFiles(result certFilesResult, data certFilesData) []observedFile {
 	params := result.Target.Ask
 	files := []observedFile{{
-		formatDetail:  data.CertDetail,
-		name:          result.Target.Name,
-		format:        data.CertFormat,
-		expected:      kindCertificate,
-		pkcs12Options: "-nokeys",
+		fileFormatProblem: data.CertDetail,
+		name:              result.Target.Name,
+		format:            data.CertFormat,
+		expected:          kindCertificate,
+		pkcs12Options:     "-nokeys",
 	}}
 	files[0].ParseErr = data.CertParseErr
 
 	if params.Key != "" && data.KeyFormat != "" {
 		files = append(files, observedFile{
-			formatDetail:  data.KeyDetail,
-			name:          params.Key,
-			format:        data.KeyFormat,
-			expected:      kindPrivateKey,
-			pkcs12Options: "-nocerts -nodes",
+			fileFormatProblem: data.KeyDetail,
+			name:              params.Key,
+			format:            data.KeyFormat,
+			expected:          kindPrivateKey,
+			pkcs12Options:     "-nocerts -nodes",
 		})
 	}
 
 	if params.Chain != "" {
 		files[0].pkcs12Options = "-clcerts -nokeys"
 		files = append(files, observedFile{
-			formatDetail:  data.ChainDetail,
-			name:          params.Chain,
-			format:        data.ChainFormat,
-			expected:      kindCertificate,
-			pkcs12Options: "-cacerts -nokeys",
+			fileFormatProblem: data.ChainDetail,
+			name:              params.Chain,
+			format:            data.ChainFormat,
+			expected:          kindCertificate,
+			pkcs12Options:     "-cacerts -nokeys",
 		})
 	}
 	return files
@@ -61,7 +61,7 @@ func (f observedFile) isMissingOrEmpty() bool {
 }
 
 // judgeFormats returns a finding of the check certificate.pem for each of a certificate's files.
-func judgeFormats(result filesResult, data filesData) []checks.Finding {
+func judgeFormats(result certFilesResult, data certFilesData) []checks.Finding {
 	files := observedFiles(result, data)
 	certFileRef := pemCheck.Ref(result.Target.Name)
 
@@ -83,7 +83,7 @@ func judgeFormats(result filesResult, data filesData) []checks.Finding {
 }
 
 // judgeSwappedFiles returns the finding for a certificate file and a key file that hold each other's content.
-func judgeSwappedFiles(result filesResult) checks.Finding {
+func judgeSwappedFiles(result certFilesResult) checks.Finding {
 	certFile, keyFile := result.Target.Name, result.Target.Ask.Key
 	finding := pemCheck.Fail(result, certFile, "%s holds the private key, and %s the certificate", certFile, keyFile)
 	if path.Ext(certFile) == ".key" {
@@ -110,8 +110,8 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
 		return pemCheck.Fail(basis, name, "%s begins with a byte order mark, which some programs reject", name).
 			WithRemedy(checks.RunHere(mark.FixCommand(name)), name)
-	case file.pemFault != pemFault{}:
-		return judgeDamage(basis, file)
+	case file.pemDamageLocation != pemDamageLocation{}:
+		return judgePEMDamage(basis, file)
 
 	case file.format == formatPKCS12:
 		commands, written := extractPKCS12Commands(file, allFiles)
@@ -122,18 +122,18 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 		return pemCheck.Fail(basis, name, "%s holds a %s", name, file.Holds).
 			Want("a %s in PEM format", file.expected).
 			WithRemedy(file.wrongContentRemedy(), name)
-	case file.format == formatOtherPEM:
+	case file.format == formatWrongPEMType:
 		return pemCheck.Fail(basis, name, "%s holds no %s", name, file.expected).
 			WithRemedy(checks.RunHere("grep BEGIN "+name).Repeatable(), name)
 	case file.format == formatDER:
-		subcommand := map[contentKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
+		subcommand := map[cryptoObjectKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
 		command := convertInPlaceCommand(name, file.expected, "openssl "+subcommand+" -inform der -in")
 		return pemCheck.Fail(basis, name, "%s is in DER format", name).Want("PEM").
 			WithRemedy(checks.RunHere(command), name)
 
 	case file.format == formatUnknown && file.Holds != "":
 		return pemCheck.Fail(basis, name, "%s lacks the lines BEGIN and END around its %s", name, file.Holds).
-			WithRemedy(copyAgainRemedy)
+			WithRemedy(recopyFileRemedy)
 	case file.format == formatUnknown:
 		return pemCheck.Fail(basis, name, "%s is not in PEM format", name).
 			WithRemedy(checks.RunHere("file "+name).Repeatable(), name)
@@ -143,23 +143,23 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	return pemCheck.Pass(basis, name, "%s is in PEM format", name)
 }
 
-var copyAgainRemedy = checks.Advise("copy the original again, as a file and not through the clipboard")
+var recopyFileRemedy = checks.Advise("copy the original again, as a file and not through the clipboard")
 
-// damageDescriptions holds, for each type of damage, a phrase about the damaged line and a sed script that repairs it.
-// The script is empty if the damage cannot be repaired automatically.
-var damageDescriptions = map[pemDamage]struct{ phrase, sedScript string }{
-	damageBlankLine:      {"is blank", `/^\s*$/d; /^DEK-Info/G`},
-	damageGluedBlocks:    {"ends one block and begins the next", `s/(END [A-Z0-9 ]+-----).*(-----BEGIN)/\1\n\2/`},
-	damageBadMarker:      {"is not BEGIN or END alone between five hyphens", `s/^[> \t]+//; s/^[^#BE]*((BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY))[^BE]*$/-----\1-----/`},
-	damageTrustedInChain: {"begins a TRUSTED CERTIFICATE, which services leave out of their chain", `s/TRUSTED CERTIFICATE/CERTIFICATE/`},
-	damageNoLineBreaks:   {"is a whole block that has lost its line breaks", ""},
-	damageMissingEnd:     {"begins a block that has no matching END", ""},
-	damageNotBase64:      {"has characters that are not base64", ""},
-	damageIncomplete:     {"begins a block in which something is missing, or there twice", ""},
+// pemDamageDescriptions holds, for each type of damage, a phrase about the damaged line and a sed script that repairs
+// it. The script is empty if the damage cannot be repaired automatically.
+var pemDamageDescriptions = map[pemDamage]struct{ phrase, sedScript string }{
+	damageBlankLine:           {"is blank", `/^\s*$/d; /^DEK-Info/G`},
+	damageBlocksShareLine:     {"ends one block and begins the next", `s/(END [A-Z0-9 ]+-----).*(-----BEGIN)/\1\n\2/`},
+	damageBadBeginOrEnd:       {"is not BEGIN or END alone between five hyphens", `s/^[> \t]+//; s/^[^#BE]*((BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY))[^BE]*$/-----\1-----/`},
+	damageTrustedLabelInChain: {"begins a TRUSTED CERTIFICATE, which services leave out of their chain", `s/TRUSTED CERTIFICATE/CERTIFICATE/`},
+	damageNoLineBreaks:        {"is a whole block that has lost its line breaks", ""},
+	damageMissingEnd:          {"begins a block that has no matching END", ""},
+	damageNotBase64:           {"has characters that are not base64", ""},
+	damageIncomplete:          {"begins a block in which something is missing, or there twice", ""},
 }
 
-func judgeDamage(basis checks.Basis, file observedFile) checks.Finding {
-	damage := damageDescriptions[file.Damage]
+func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
+	damage := pemDamageDescriptions[file.Damage]
 	finding := pemCheck.Fail(basis, file.name,
 		"OpenSSL cannot use %s: line %s %s", file.name, strconv.Itoa(file.Line), damage.phrase)
 
@@ -178,7 +178,7 @@ func judgeDamage(basis checks.Basis, file observedFile) checks.Finding {
 	}
 
 	if repair == "" {
-		return finding.WithRemedy(copyAgainRemedy)
+		return finding.WithRemedy(recopyFileRemedy)
 	}
 	return finding.WithRemedy(checks.RunHere(repair), file.name)
 }
@@ -193,7 +193,7 @@ func (f observedFile) wrongContentRemedy() checks.Remedy {
 		return checks.Advise("use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
 	case f.Holds == kindPKCS7 && f.format == formatDER:
 		return checks.RunHere(convertInPlaceCommand(f.name, f.expected, "openssl pkcs7 -print_certs -inform der -in"))
-	case f.Holds == kindPKCS7 && f.format == formatOtherPEM:
+	case f.Holds == kindPKCS7 && f.format == formatWrongPEMType:
 		return checks.RunHere(convertInPlaceCommand(f.name, f.expected, "openssl pkcs7 -print_certs -in"))
 	}
 	return checks.Advise("use the file that the CA sent in answer to the request")

@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// A contentKind is the type of object that a file really holds, regardless of its name or its PEM label.
-type contentKind string
+// A cryptoObjectKind is the type of object that a file really holds, regardless of its name or its PEM label.
+type cryptoObjectKind string
 
 const (
-	kindCertificate contentKind = "certificate"
-	kindPrivateKey  contentKind = "private key"
-	kindPublicKey   contentKind = "public key"
-	kindRequest     contentKind = "certificate request"
-	kindPKCS7       contentKind = "PKCS #7 bundle"
-	kindOpenSSHKey  contentKind = "key in the format of OpenSSH"
+	kindCertificate    cryptoObjectKind = "certificate"
+	kindPrivateKey     cryptoObjectKind = "private key"
+	kindPublicKey      cryptoObjectKind = "public key"
+	kindSigningRequest cryptoObjectKind = "certificate request"
+	kindPKCS7          cryptoObjectKind = "PKCS #7 bundle"
+	kindOpenSSHKey     cryptoObjectKind = "key in the format of OpenSSH"
 )
 
 // identifyDER returns the type of object that der encodes, or "" if the type is unknown.
 // It examines only the ASN.1 tags (RFC 5280, 2986, 2315, 5958), so it recognises objects that crypto/x509 cannot parse.
-func identifyDER(der []byte) contentKind {
+func identifyDER(der []byte) cryptoObjectKind {
 	const sequence, bitString = asn1.TagSequence, asn1.TagBitString
-	tags, firstElement := sequenceTags(der)
+	tags, firstElement := asn1SequenceTags(der)
 
 	switch {
 	case bytes.HasPrefix(der, []byte("openssh-key-v1")):
@@ -32,8 +32,8 @@ func identifyDER(der []byte) contentKind {
 	case slices.Equal(tags, []int{sequence, sequence, bitString}):
 		// A certificate and a certificate signing request have the same outer structure, but a request has at most four
 		// signed fields.
-		if signedFields, _ := sequenceTags(firstElement); len(signedFields) <= 4 {
-			return kindRequest
+		if signedFields, _ := asn1SequenceTags(firstElement); len(signedFields) <= 4 {
+			return kindSigningRequest
 		}
 		return kindCertificate
 	case tags[0] == asn1.TagOID:
@@ -46,8 +46,8 @@ func identifyDER(der []byte) contentKind {
 	return ""
 }
 
-// sequenceTags returns the tags of the elements in the ASN.1 sequence at the start of der, and the first element.
-func sequenceTags(der []byte) (tags []int, firstElement []byte) {
+// asn1SequenceTags returns the tags of the elements in the ASN.1 sequence at the start of der, and the first element.
+func asn1SequenceTags(der []byte) (tags []int, firstElement []byte) {
 	var elements []asn1.RawValue
 	if _, err := asn1.Unmarshal(der, &elements); err != nil || len(elements) == 0 {
 		return nil, nil
@@ -59,9 +59,9 @@ func sequenceTags(der []byte) (tags []int, firstElement []byte) {
 	return tags, elements[0].FullBytes
 }
 
-// contentKind returns the type of object in the block.
+// objectKind returns the type of object in the block.
 // It does not trust the label CERTIFICATE, because Windows also puts that label on PKCS #7 bundles.
-func (b pemBlock) contentKind() contentKind {
+func (b pemBlock) objectKind() cryptoObjectKind {
 	switch {
 	case b.encrypted:
 		return kindPrivateKey

@@ -15,28 +15,28 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// filesParams holds a certificate's purpose, and the paths of its key file and chain file.
-type filesParams struct {
-	Use   certUse `json:"use"`
-	Key   string  `json:"key,omitempty"`
-	Chain string  `json:"chain,omitempty"`
+// certFilesParams holds a certificate's purpose, and the paths of its key file and chain file.
+type certFilesParams struct {
+	Use   certPurpose `json:"use"`
+	Key   string      `json:"key,omitempty"`
+	Chain string      `json:"chain,omitempty"`
 	// Name is the host name that the certificate must be valid for.
 	Name string `json:"name,omitempty"`
 }
 
-// filesData describes a certificate file, its key file and its chain file.
+// certFilesData describes a certificate file, its key file and its chain file.
 // It contains nothing about the private key except which certificate the key matches.
-type filesData struct {
-	CertFormat  fileFormat   `json:"certificate"`
-	ChainFormat fileFormat   `json:"chain,omitempty"`
-	KeyFormat   fileFormat   `json:"key,omitempty"`
-	CertDetail  formatDetail `json:"of_certificate,omitzero"`
-	ChainDetail formatDetail `json:"of_chain,omitzero"`
-	KeyDetail   formatDetail `json:"of_key,omitzero"`
+type certFilesData struct {
+	CertFormat  fileFormat        `json:"certificate"`
+	ChainFormat fileFormat        `json:"chain,omitempty"`
+	KeyFormat   fileFormat        `json:"key,omitempty"`
+	CertDetail  fileFormatProblem `json:"of_certificate,omitzero"`
+	ChainDetail fileFormatProblem `json:"of_chain,omitzero"`
+	KeyDetail   fileFormatProblem `json:"of_key,omitzero"`
 
 	// Barrier names a file that the user zextras cannot read, and the permissions that prevent it.
 	// It is nil if all files are readable.
-	Barrier *accessBarrier `json:"barrier,omitempty"`
+	Barrier *fileAccessDenial `json:"barrier,omitempty"`
 	// CertParseErr is the error from crypto/x509 for a certificate that is valid PEM.
 	CertParseErr string `json:"unread,omitempty"`
 	// KeyReadErr is set if the key file could not be read although the certificate file could.
@@ -46,12 +46,12 @@ type filesData struct {
 
 	Leaf *leafCertificate `json:"leaf,omitempty"`
 	// Members describes the server's certificate and the CA certificates that are sent with it.
-	Members []chainMember `json:"members,omitempty"`
+	Members []chainCertAlgorithms `json:"members,omitempty"`
 	// MissingIssuer is the name of the CA whose certificate the chain lacks.
 	MissingIssuer string `json:"missing,omitempty"`
 	// Disordered is set if a CA's certificate precedes a certificate that the CA signed.
-	Disordered bool             `json:"disordered,omitempty"`
-	Detour     *crossSignDetour `json:"detour,omitempty"`
+	Disordered bool                    `json:"disordered,omitempty"`
+	Detour     *crossSignedCertificate `json:"detour,omitempty"`
 	// NoCarbonioCA is set if the certificate is untrusted and no certificate of Carbonio's own CA could be read.
 	NoCarbonioCA bool `json:"no_ca,omitempty"`
 }
@@ -99,8 +99,8 @@ func allowsServerUse(cert *x509.Certificate) bool {
 	return usageAllows && extendedUsageAllows
 }
 
-// A chainMember describes the key and the signature of one certificate in a chain.
-type chainMember struct {
+// A chainCertAlgorithms describes the key and the signature of one certificate in a chain.
+type chainCertAlgorithms struct {
 	Subject string `json:"subject"`
 	// Key is the public key algorithm, such as "RSA".
 	Key       string `json:"key"`
@@ -112,15 +112,15 @@ type chainMember struct {
 // maxChainLength limits how many certificates of a chain are followed and recorded.
 const maxChainLength = 20
 
-func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (filesData, error) {
-	var data filesData
+func observeFiles(ctx context.Context, host checks.Host, target certFilesTarget) (certFilesData, error) {
+	var data certFilesData
 	params := target.Ask
 
 	certFile, err := readPEMFile(host, target.Name)
 	if err != nil {
 		return data, err
 	}
-	if params.Use == useDeployment {
+	if params.Use == purposeToBeDeployed {
 		// zmcertmgr uses only the first certificate in the file.
 		certFile.keepFirstCertificate()
 	}
@@ -129,7 +129,7 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 	// the result lets the key be matched against every certificate in the file.
 	lenient, _ := peer.ParseCertificates(certFile.content)
 	sent := lenient
-	if params.Use != useMesh || len(lenient) == 0 {
+	if params.Use != purposeMesh || len(lenient) == 0 {
 		sent = certFile.parseCertificates(0)
 	}
 
@@ -142,7 +142,7 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 			return data, err
 		}
 	} else if len(sent) > 0 {
-		data.recordChain(sent, describeLeaf(sent, params.Name, clientRoots(host, params.Use)))
+		data.recordChain(sent, describeLeaf(sent, params.Name, rootsTrustedByClients(host, params.Use)))
 	}
 
 	untrusted := data.Leaf != nil && data.Leaf.Untrusted != ""
@@ -153,7 +153,7 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 
 	// If the issuer or the key's certificate seems to be missing, the likely cause is a damaged PEM block that OpenSSL
 	// skipped.
-	lacksIssuer := untrusted && params.Use != useDeployment && params.Use != useMesh
+	lacksIssuer := untrusted && params.Use != purposeToBeDeployed && params.Use != purposeMesh
 	lacksKeyOwner := data.KeyFormat == formatPEM && data.KeyOwner == 0
 	if lacksIssuer || lacksKeyOwner {
 		certFile.markDamaged(certFile.skippedBlock)
@@ -162,20 +162,20 @@ func observeFiles(ctx context.Context, host checks.Host, target filesTarget) (fi
 		}
 	}
 
-	if unprivilegedReaders[params.Use] != "" {
-		data.Barrier = findAccessBarrier(ctx, host, params.Key, target.Name, params.Chain)
+	if nonRootProgramsByPurpose[params.Use] != "" {
+		data.Barrier = findAccessDenial(ctx, host, params.Key, target.Name, params.Chain)
 	}
 
 	data.CertFormat = certFile.format
 	data.CertParseErr = certFile.ParseErr
-	data.CertDetail = formatDetail{pemFault: certFile.pemFault, Holds: certFile.Holds}
+	data.CertDetail = fileFormatProblem{pemDamageLocation: certFile.pemDamageLocation, Holds: certFile.Holds}
 	return data, nil
 }
 
-// clientRoots returns the root certificates that the clients of a service are assumed to trust.
-func clientRoots(host checks.Host, use certUse) *x509.CertPool {
+// rootsTrustedByClients returns the root certificates that the clients of a service are assumed to trust.
+func rootsTrustedByClients(host checks.Host, use certPurpose) *x509.CertPool {
 	// The LDAP server's only clients are Carbonio's own nodes, so use the roots that Carbonio trusts.
-	if use == useLDAP {
+	if use == purposeLDAP {
 		roots, _ := peer.TrustedRoots(host)
 		return roots
 	}
@@ -184,7 +184,9 @@ func clientRoots(host checks.Host, use certUse) *x509.CertPool {
 
 // observeChainFile examines a separate chain file as zmcertmgr would. That tool verifies the certificate against the
 // chain alone, passes the chain to keytool, and deploys the certificate followed by the chain.
-func (d *filesData) observeChainFile(host checks.Host, params filesParams, serverCerts []*x509.Certificate) error {
+func (d *certFilesData) observeChainFile(
+	host checks.Host, params certFilesParams, serverCerts []*x509.Certificate,
+) error {
 	chainFile, err := readPEMFile(host, params.Chain)
 	if err != nil {
 		return err
@@ -199,7 +201,7 @@ func (d *filesData) observeChainFile(host checks.Host, params filesParams, serve
 
 		endsInExpiredCA := now.After(d.Leaf.Until) && d.Leaf.Ending == path[len(path)-1].Subject.String()
 		if d.MissingIssuer != "" || endsInExpiredCA {
-			d.Detour = path.findDetour(authorities)
+			d.Detour = path.findNeedlessCrossSign(authorities)
 			chainFile.markDamaged(chainFile.skippedBlock)
 		}
 	}
@@ -210,17 +212,17 @@ func (d *filesData) observeChainFile(host checks.Host, params filesParams, serve
 	}
 
 	d.ChainFormat = chainFile.format
-	d.ChainDetail = chainFile.formatDetail
+	d.ChainDetail = chainFile.fileFormatProblem
 	return nil
 }
 
 // recordChain records the server's certificate, and the order and the algorithms of the certificates sent with it.
-func (d *filesData) recordChain(sent []*x509.Certificate, leaf *leafCertificate) {
+func (d *certFilesData) recordChain(sent []*x509.Certificate, leaf *leafCertificate) {
 	d.Leaf = leaf
-	d.MissingIssuer, d.Disordered = analyzeChain(sent)
+	d.MissingIssuer, d.Disordered = findChainProblems(sent)
 
 	for _, cert := range sent[:min(len(sent), maxChainLength)] {
-		member := chainMember{
+		member := chainCertAlgorithms{
 			Subject:   cert.Subject.String(),
 			Key:       cert.PublicKeyAlgorithm.String(),
 			Signature: cert.SignatureAlgorithm.String(),
@@ -234,7 +236,7 @@ func (d *filesData) recordChain(sent []*x509.Certificate, leaf *leafCertificate)
 }
 
 // observeKey records the format of the key file, and which of the certificates matches the key.
-func (d *filesData) observeKey(host checks.Host, keyPath string, certs []*x509.Certificate) {
+func (d *certFilesData) observeKey(host checks.Host, keyPath string, certs []*x509.Certificate) {
 	keyFile, err := readPEMFile(host, keyPath)
 	if err != nil {
 		d.KeyReadErr = checks.ClassifyError(err)
@@ -245,5 +247,5 @@ func (d *filesData) observeKey(host checks.Host, keyPath string, certs []*x509.C
 		d.KeyOwner = 1 + slices.IndexFunc(certs, func(cert *x509.Certificate) bool { return key.Equal(cert.PublicKey) })
 	}
 	d.KeyFormat = keyFile.format
-	d.KeyDetail = keyFile.formatDetail
+	d.KeyDetail = keyFile.fileFormatProblem
 }

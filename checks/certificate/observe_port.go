@@ -18,8 +18,8 @@ import (
 
 // portParams describes a port on which a service presents a certificate.
 type portParams struct {
-	Use    certUse `json:"use"`
-	Number int     `json:"number"`
+	Use    certPurpose `json:"use"`
+	Number int         `json:"number"`
 	// Name is the host name to request through SNI.
 	Name string `json:"name"`
 }
@@ -32,7 +32,7 @@ type portData struct {
 	Leaf  *leafCertificate `json:"leaf,omitempty"`
 }
 
-func formatSocket(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
+func formatHostPort(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
 
 var errNoTLS = errors.New("no TLS is offered")
 
@@ -104,11 +104,11 @@ var startTLSByPort = map[int]func(net.Conn) error{
 	389: startTLSForLDAP,
 }
 
-// maxPlaintextBytes limits how much is read from a server before TLS starts.
-const maxPlaintextBytes = 64 << 10
+// maxBytesBeforeSTARTTLS limits how much is read from a server before TLS starts.
+const maxBytesBeforeSTARTTLS = 64 << 10
 
 func newLineReader(conn net.Conn) *textproto.Reader {
-	return textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxPlaintextBytes)))
+	return textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxBytesBeforeSTARTTLS)))
 }
 
 // startTLSForSMTP negotiates STARTTLS as described in RFC 3207.

@@ -77,17 +77,17 @@ func isIssuerOf(ca, cert *x509.Certificate) bool {
 	return bytes.Equal(ca.RawSubject, cert.RawIssuer) && serialMatches && keyMatches
 }
 
-// A crossSignDetour is a cross-signed certificate that OpenSSL follows instead of a root in the same chain file.
-type crossSignDetour struct {
+// A crossSignedCertificate is a cross-signed certificate that OpenSSL follows instead of a root in the same chain file.
+type crossSignedCertificate struct {
 	Subject string `json:"subject"`
 	Issuer  string `json:"issuer"`
 	// Base64Tail is the end of the certificate's base64 text. The remedy uses it to find the certificate in the file.
 	Base64Tail string `json:"tail"`
 }
 
-// findDetour returns the first cross-signed certificate that OpenSSL follows although the authorities include a
-// matching root. It returns nil if there is none.
-func (p certPath) findDetour(authorities []*x509.Certificate) *crossSignDetour {
+// findNeedlessCrossSign returns the first cross-signed certificate that OpenSSL follows although the authorities
+// include a matching root. It returns nil if there is none.
+func (p certPath) findNeedlessCrossSign(authorities []*x509.Certificate) *crossSignedCertificate {
 	const tailLength = 24
 
 	for i, issuer := range p[1:] {
@@ -99,7 +99,7 @@ func (p certPath) findDetour(authorities []*x509.Certificate) *crossSignDetour {
 		}
 
 		encoded := base64.StdEncoding.EncodeToString(issuer.Raw)
-		return &crossSignDetour{
+		return &crossSignedCertificate{
 			Subject:    issuer.Subject.String(),
 			Issuer:     issuer.Issuer.String(),
 			Base64Tail: encoded[len(encoded)-tailLength:],
@@ -108,9 +108,9 @@ func (p certPath) findDetour(authorities []*x509.Certificate) *crossSignDetour {
 	return nil
 }
 
-// analyzeChain follows the issuers from the first certificate. It returns the name of the first issuer that is missing,
-// and whether any issuer precedes a certificate that it signed.
-func analyzeChain(sent []*x509.Certificate) (missingIssuer string, disordered bool) {
+// findChainProblems follows the issuers from the first certificate. It returns the name of the first issuer that is
+// missing, and whether any issuer precedes a certificate that it signed.
+func findChainProblems(sent []*x509.Certificate) (missingIssuer string, disordered bool) {
 	path := buildOpenSSLPath(sent[0], sent, time.Now())
 	if last := path[len(path)-1]; !peer.IsSelfSigned(last) {
 		missingIssuer = last.Issuer.String()

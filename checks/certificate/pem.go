@@ -14,19 +14,20 @@ import (
 type pemDamage string
 
 const (
-	damageBlankLine    pemDamage = "blank line"
-	damageGluedBlocks  pemDamage = "glued"  // One block's END and the next block's BEGIN are on the same line.
-	damageNoLineBreaks pemDamage = "joined" // A block's BEGIN and END are on the same line.
-	damageBadMarker    pemDamage = "marker"
-	damageMissingEnd   pemDamage = "unended"
-	damageNotBase64    pemDamage = "not base64"
-	damageIncomplete   pemDamage = "incomplete"
+	damageBlankLine       pemDamage = "blank line"
+	damageBlocksShareLine pemDamage = "glued"  // One block's END and the next block's BEGIN are on the same line.
+	damageNoLineBreaks    pemDamage = "joined" // A block's BEGIN and END are on the same line.
+	damageBadBeginOrEnd   pemDamage = "marker"
+	damageMissingEnd      pemDamage = "unended"
+	damageNotBase64       pemDamage = "not base64"
+	damageIncomplete      pemDamage = "incomplete"
 	// A TRUSTED CERTIFICATE block follows the first block, so services do not send it.
-	damageTrustedInChain pemDamage = "unsent"
+	damageTrustedLabelInChain pemDamage = "unsent"
 )
 
-// A pemFault tells where and how a PEM file is damaged. It contains none of the file's content, which may be secret.
-type pemFault struct {
+// A pemDamageLocation tells where and how a PEM file is damaged. It contains none of the file's content, which may be
+// secret.
+type pemDamageLocation struct {
 	Damage pemDamage            `json:"damage,omitempty"`
 	Line   int                  `json:"line,omitempty"`
 	Flaw   text.EncodingProblem `json:"flaw,omitzero"`
@@ -39,13 +40,13 @@ type pemBlock struct {
 	line      int
 	der       []byte
 	encrypted bool
-	fault     pemFault
+	fault     pemDamageLocation
 }
 
 var (
 	beginLinePattern = regexp.MustCompile(`^-----BEGIN ([ -,.-~]*)-----$`)
-	// looseMarkerPattern matches text that was meant to be a BEGIN or END line, even if its hyphens are wrong.
-	looseMarkerPattern      = regexp.MustCompile(`(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)`)
+	// looseBeginOrEndPattern matches text that was meant to be a BEGIN or END line, even if its hyphens are wrong.
+	looseBeginOrEndPattern  = regexp.MustCompile(`(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)`)
 	encryptionHeaderPattern = regexp.MustCompile(`^(Proc-Type|DEK-Info):`)
 	base64LinePattern       = regexp.MustCompile(`^[A-Za-z0-9+/= \t\r]*$`)
 )
@@ -57,7 +58,7 @@ type pemLines []string
 
 // parsePEMBlocks returns the blocks in the content, and the fault of the first block that is so damaged that OpenSSL
 // skips it as ordinary text.
-func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
+func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemDamageLocation) {
 	lines := pemLines(strings.Split(strings.TrimSuffix(content, "\n"), "\n"))
 
 	// OpenSSL skips a byte order mark at the start of the file and directly after each block.
@@ -67,7 +68,7 @@ func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
 			lines[i] = text.TrimByteOrderMark(lines[i])
 		}
 
-		begin := beginLinePattern.FindStringSubmatch(lines.trimmed(i))
+		begin := beginLinePattern.FindStringSubmatch(lines.trimmedLine(i))
 		switch {
 		case begin != nil:
 			block, end := lines.parseBlock(i, begin[1])
@@ -78,51 +79,51 @@ func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemFault) {
 			// OpenSSL treats a line that starts with a NUL byte as the end of the file.
 			return blocks, cmp.Or(skipped, lines.faultAt(i, damageNotBase64))
 		case skipped.Line == 0 && !strings.HasPrefix(lines[i], "#") &&
-			looseMarkerPattern.MatchString(text.ReplaceOddCharacters(lines[i])):
-			skipped = lines.faultAt(i, classifyMarkerDamage(lines[i]))
+			looseBeginOrEndPattern.MatchString(text.ReplaceOddCharacters(lines[i])):
+			skipped = lines.faultAt(i, classifyBeginOrEndDamage(lines[i]))
 		}
 	}
 	return blocks, skipped
 }
 
-// trimmed returns line i without the trailing characters that OpenSSL treats as white space.
-func (l pemLines) trimmed(i int) string {
+// trimmedLine returns line i without the trailing characters that OpenSSL treats as white space.
+func (l pemLines) trimmedLine(i int) string {
 	return strings.TrimRightFunc(l[i], func(r rune) bool { return r <= ' ' || r > unicode.MaxASCII })
 }
 
 // faultAt returns a fault for line i, including any invisible or look-alike character in that line.
-func (l pemLines) faultAt(i int, damage pemDamage) pemFault {
+func (l pemLines) faultAt(i int, damage pemDamage) pemDamageLocation {
 	flaw, _ := text.FindProblemInLine(i+1, strings.TrimRight(l[i], "\r"))
-	return pemFault{Damage: damage, Line: i + 1, Flaw: flaw}
+	return pemDamageLocation{Damage: damage, Line: i + 1, Flaw: flaw}
 }
 
 // parseBlock returns the block whose BEGIN line has the index start, and the index of the block's last line.
 func (l pemLines) parseBlock(start int, label string) (block pemBlock, end int) {
 	block = pemBlock{label: label, line: start + 1, encrypted: strings.HasPrefix(label, "ENCRYPTED")}
 
-	for end = start + 1; end < len(l) && !beginLinePattern.MatchString(l.trimmed(end)); end++ {
+	for end = start + 1; end < len(l) && !beginLinePattern.MatchString(l.trimmedLine(end)); end++ {
 		switch {
-		case l.trimmed(end) == "-----END "+label+"-----":
+		case l.trimmedLine(end) == "-----END "+label+"-----":
 			block.fault = l.decodeBody(&block, start+1, end)
 			return block, end
 		case strings.Contains(text.ReplaceOddCharacters(l[end]), "END "+label):
-			block.fault = l.faultAt(end, classifyMarkerDamage(l[end]))
+			block.fault = l.faultAt(end, classifyBeginOrEndDamage(l[end]))
 			return block, end
 		}
 	}
 
-	block.fault = pemFault{Damage: damageMissingEnd, Line: block.line}
+	block.fault = pemDamageLocation{Damage: damageMissingEnd, Line: block.line}
 	return block, end - 1
 }
 
-// classifyMarkerDamage returns the type of damage in a malformed BEGIN or END line.
-func classifyMarkerDamage(line string) pemDamage {
-	markers := looseMarkerPattern.FindAllStringSubmatch(line, 2)
+// classifyBeginOrEndDamage returns the type of damage in a malformed BEGIN or END line.
+func classifyBeginOrEndDamage(line string) pemDamage {
+	markers := looseBeginOrEndPattern.FindAllStringSubmatch(line, 2)
 	switch {
 	case len(markers) < 2:
-		return damageBadMarker
+		return damageBadBeginOrEnd
 	case markers[0][1] == "END":
-		return damageGluedBlocks
+		return damageBlocksShareLine
 	}
 	return damageNoLineBreaks
 }
@@ -130,7 +131,7 @@ func classifyMarkerDamage(line string) pemDamage {
 // decodeBody decodes the lines l[from:end] into the block, and returns the fault if they are damaged.
 // OpenSSL takes a leading blank line as the end of the headers, even if there are none.
 // After that blank line, every line except the last must have exactly 64 characters.
-func (l pemLines) decodeBody(block *pemBlock, from, end int) pemFault {
+func (l pemLines) decodeBody(block *pemBlock, from, end int) pemDamageLocation {
 	const fullLineLength = 64
 
 	for ; from < end && block.isPrivateKey() && encryptionHeaderPattern.MatchString(l[from]); from++ {
@@ -139,14 +140,14 @@ func (l pemLines) decodeBody(block *pemBlock, from, end int) pemFault {
 
 	var encoded strings.Builder
 	for i := from; i < end; i++ {
-		line := l.trimmed(i)
+		line := l.trimmedLine(i)
 		hasWrongLength := len(line) > fullLineLength || len(line) < fullLineLength && i < end-1
 
 		switch {
 		case i > from && line == "":
-			return pemFault{Damage: damageBlankLine, Line: i + 1}
-		case i > from && l.trimmed(from) == "" && hasWrongLength:
-			return pemFault{Damage: damageBlankLine, Line: from + 1}
+			return pemDamageLocation{Damage: damageBlankLine, Line: i + 1}
+		case i > from && l.trimmedLine(from) == "" && hasWrongLength:
+			return pemDamageLocation{Damage: damageBlankLine, Line: from + 1}
 		case !base64LinePattern.MatchString(line):
 			return l.faultAt(i, damageNotBase64)
 		}
@@ -156,11 +157,11 @@ func (l pemLines) decodeBody(block *pemBlock, from, end int) pemFault {
 	der, err := base64.StdEncoding.DecodeString(encoded.String())
 	mustBeDER := !block.encrypted && (block.isCertificate() || block.isPrivateKey())
 	if err != nil || mustBeDER && identifyDER(der) == "" {
-		return pemFault{Damage: damageIncomplete, Line: block.line}
+		return pemDamageLocation{Damage: damageIncomplete, Line: block.line}
 	}
 
 	block.der = der
-	return pemFault{}
+	return pemDamageLocation{}
 }
 
 const trustedCertificateLabel = "TRUSTED CERTIFICATE"

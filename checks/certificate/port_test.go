@@ -133,7 +133,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 		"node1.example.com:995": "skip nothing listens on node1.example.com:995",
 		"node1.example.com:143": "fail node1.example.com:143 presents a certificate that is no longer deployed",
 		"node1.example.com:110": "pass node1.example.com:110 presents /opt/zextras/conf/nginx.crt",
-	}, verdictsByTarget(findings, servedCheck))
+	}, verdictsByTarget(findings, servedCertificateCheck))
 
 	findings = judgeInstalledNode(t, platform.ComponentMTA, map[string]string{
 		"25":  serveTLS(t, dialoguesByPort["25"], renewed),
@@ -142,20 +142,20 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	}, files)
 
 	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt",
-		verdictsByTarget(findings, servedCheck)["node1.example.com:25"])
+		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:25"])
 	assert.Equal(t, "skip node1.example.com:587 offers no TLS",
-		verdictsByTarget(findings, servedCheck)["node1.example.com:587"])
-	assert.Contains(t, verdictsByTarget(findings, servedCheck)["node1.example.com:465"], "unknown could not check: ")
+		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:587"])
+	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:465"], "unknown could not check: ")
 
 	findings = judgeInstalledNode(t, platform.ComponentDirectory,
 		map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
 	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt",
-		verdictsByTarget(findings, servedCheck)["node1.example.com:389"])
-	assert.Contains(t, verdictsByTarget(findings, servedCheck)["node1.example.com:636"], "no longer deployed")
+		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:389"])
+	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:636"], "no longer deployed")
 
 	findings = judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": serveTLS(t, nil, old)},
 		files)
-	assert.Contains(t, verdictsByTarget(findings, servedCheck)["node1.example.com:7071"],
+	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:7071"],
 		"skip the keystore of the mailbox is not opened")
 	assert.Contains(t, verdictsByTarget(findings, expiryCheck)["node1.example.com:7071"],
 		"pass the certificate of node1.example.com:7071 is valid until")
@@ -228,7 +228,7 @@ func TestOddTLS(t *testing.T) {
 			const target = "node1.example.com:7071"
 			assert.Contains(t,
 				cmp.Or(verdictsByTarget(findings, expiryCheck)[target],
-					verdictsByTarget(findings, servedCheck)[target]), test.want)
+					verdictsByTarget(findings, servedCertificateCheck)[target]), test.want)
 		})
 	}
 }
@@ -300,7 +300,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			findings := judgeInstalledNode(t, platform.Component(test.component),
 				map[string]string{test.port: serveTLS(t, test.dialogue, keyPair{})}, nil)
-			assert.Equal(t, test.want, verdictsByTarget(findings, servedCheck)["node1.example.com:"+test.port])
+			assert.Equal(t, test.want, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:"+test.port])
 		})
 	}
 }
@@ -312,7 +312,7 @@ func TestFilesThatMayNotBeRead(t *testing.T) {
 	require.NotEmpty(t, findings)
 
 	for _, finding := range findings {
-		if finding.Check != namesCheck && finding.Check != servedCheck {
+		if finding.Check != hostnamesCheck && finding.Check != servedCertificateCheck {
 			assert.Equal(t, checks.Unknown, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
 		}
 	}
@@ -330,7 +330,7 @@ func FuzzFiles(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"c": text, "k": text})}
 		data, err := observeFiles(t.Context(), host,
-			filesTarget{Name: "/c", Ask: filesParams{useDeployment, "/k", "/c", publicName}})
+			certFilesTarget{Name: "/c", Ask: certFilesParams{purposeToBeDeployed, "/k", "/c", publicName}})
 		if err == nil && data.CertFormat == formatPEM && !strings.Contains(text, "CERTIFICATE-----") {
 			t.Error("found a PEM certificate in a file that has none")
 		}

@@ -9,10 +9,10 @@ import (
 
 // reloadCommands holds the command that makes each service load its deployed certificate.
 // The sources are proxyctl.sh and postfix.sh in carbonio-core-utils.
-var reloadCommands = map[certUse]string{
-	useProxy: "su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'",
-	useMTA:   "/opt/zextras/common/sbin/postfix reload",
-	useLDAP:  "systemctl restart carbonio-openldap     # Ubuntu 22.04, RHEL 8: su - zextras -c 'ldap restart'; one directory server at a time",
+var reloadCommands = map[certPurpose]string{
+	purposeProxy: "su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'",
+	purposeMTA:   "/opt/zextras/common/sbin/postfix reload",
+	purposeLDAP:  "systemctl restart carbonio-openldap     # Ubuntu 22.04, RHEL 8: su - zextras -c 'ldap restart'; one directory server at a time",
 }
 
 // isCarbonioCA reports whether the issuer is Carbonio's own CA, judging by the subject that zmcertmgr gives that CA.
@@ -33,12 +33,12 @@ func removeCertificateCommand(file, base64Tail string) string {
 
 // convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
 // The file keeps its owner, and the original stays as a backup.
-func convertInPlaceCommand(file string, kind contentKind, converter string) string {
+func convertInPlaceCommand(file string, kind cryptoObjectKind, converter string) string {
 	return convertFileCommand(file, file, kind, converter) + "     # the original is kept as a numbered backup"
 }
 
 // convertFileCommand returns a command that runs the converter on source and writes its output to destination.
-func convertFileCommand(source, destination string, kind contentKind, converter string) string {
+func convertFileCommand(source, destination string, kind cryptoObjectKind, converter string) string {
 	temporary := destination + ".converted"
 
 	steps := []string{"cp -p " + source + " " + temporary}
@@ -53,21 +53,21 @@ func convertFileCommand(source, destination string, kind contentKind, converter 
 // It also returns the values in the remedy that came from files, which the caller must check for shell safety.
 func (c observedCertificate) renewalRemedy(scope checks.Scope) (remedy checks.Remedy, untrusted []string) {
 	switch c.use {
-	case useDeployment:
+	case purposeToBeDeployed:
 		if c.Ending != "" && c.observedAt.Before(c.NotAfter) {
 			return checks.Advise("get the current chain from the CA that issued the certificate"), nil
 		}
 		altNames := strings.Join(c.Names, ",")
 		return checks.RunHere(createCSRCommand(c.Common, altNames)), []string{c.Common, altNames}
-	case useCarbonioCA:
+	case purposeCarbonioCA:
 		return renewCarbonioCARemedy(scope, c.Common), nil
-	case useDomain:
+	case purposeMailDomain:
 		return checks.RunHere("su - zextras -c '/opt/zextras/libexec/zmdomaincertmgr deploycrts'     # after uploading the renewed one in the Admin Panel\n" +
-			reloadCommands[useProxy]), nil
-	case useCertbot:
+			reloadCommands[purposeProxy]), nil
+	case purposeCertbot:
 		return checks.RunHere("systemctl enable --now carbonio-certbot.timer\nsu - zextras -c 'certbot renew'\n" +
-			reloadCommands[useProxy]), nil
-	case useMesh:
+			reloadCommands[purposeProxy]), nil
+	case purposeMesh:
 		return checks.RunHere("openssl x509 -noout -issuer -dates -in " + c.target).Repeatable(), []string{c.target}
 	}
 

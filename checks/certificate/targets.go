@@ -10,19 +10,19 @@ import (
 	"carbonio-check/platform"
 )
 
-// A certUse is the service or purpose that a certificate is for.
-type certUse string
+// A certPurpose is the service or purpose that a certificate is for.
+type certPurpose string
 
 const (
-	useDeployment certUse = "deployment" // The certificate is about to be deployed.
-	useLDAP       certUse = "directory"
-	useMTA        certUse = "mta"
-	useProxy      certUse = "proxy"   // The proxy's default, for host names that have no certificate of their own.
-	useDomain     certUse = "domain"  // The proxy presents this certificate for one mail domain.
-	useCertbot    certUse = "certbot" // This is a domain certificate that certbot obtains from Let's Encrypt.
-	useMailbox    certUse = "mailbox" // The mailbox keeps its certificate in a Java keystore.
-	useCarbonioCA certUse = "authority"
-	useMesh       certUse = "mesh"
+	purposeToBeDeployed certPurpose = "deployment" // The certificate is about to be deployed.
+	purposeLDAP         certPurpose = "directory"
+	purposeMTA          certPurpose = "mta"
+	purposeProxy        certPurpose = "proxy"   // The proxy's default, for host names that have no certificate of their own.
+	purposeMailDomain   certPurpose = "domain"  // The proxy presents this certificate for one mail domain.
+	purposeCertbot      certPurpose = "certbot" // This is a domain certificate that certbot obtains from Let's Encrypt.
+	purposeMailbox      certPurpose = "mailbox" // The mailbox keeps its certificate in a Java keystore.
+	purposeCarbonioCA   certPurpose = "authority"
+	purposeMesh         certPurpose = "mesh"
 )
 
 // Carbonio keeps its certificates in these places. The sources are certmgr.pl and zmdomaincertmgr in
@@ -38,59 +38,59 @@ const (
 // maxFilesPerDir limits how many entries of a certificate directory are examined.
 const maxFilesPerDir = 100
 
-type filesTarget = checks.Target[filesParams]
+type certFilesTarget = checks.Target[certFilesParams]
 
 // fileTargets returns the certificate that is about to be deployed, if any, and the certificate files of this node.
-func fileTargets(scope checks.Scope, host checks.Host) ([]filesTarget, error) {
+func fileTargets(scope checks.Scope, host checks.Host) ([]certFilesTarget, error) {
 	self := scope.Self()
 	node := scope.Node(self.Node)
 
-	var targets []filesTarget
-	add := func(file string, params filesParams) {
-		targets = append(targets, filesTarget{Name: file, Node: self.Node, Ask: params})
+	var targets []certFilesTarget
+	add := func(file string, params certFilesParams) {
+		targets = append(targets, certFilesTarget{Name: file, Node: self.Node, Ask: params})
 	}
 
-	if files := deploymentSetting.Value(scope); files.Certificate != "" {
+	if files := certToDeploySetting.Value(scope); files.Certificate != "" {
 		publicName, _ := scope.Topology.WebmailHostname()
-		add(files.Certificate, filesParams{Use: useDeployment, Key: files.Key, Chain: files.Chain, Name: publicName})
+		add(files.Certificate, certFilesParams{Use: purposeToBeDeployed, Key: files.Key, Chain: files.Chain, Name: publicName})
 	}
 	if self.Phase != checks.Health {
 		return targets, nil
 	}
 
-	add(carbonioCAPath, filesParams{Use: useCarbonioCA})
+	add(carbonioCAPath, certFilesParams{Use: purposeCarbonioCA})
 	if node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
-		add(carbonioConfDir+"/slapd.crt", filesParams{Use: useLDAP, Key: carbonioConfDir + "/slapd.key"})
+		add(carbonioConfDir+"/slapd.crt", certFilesParams{Use: purposeLDAP, Key: carbonioConfDir + "/slapd.key"})
 	}
 	if node.Has(platform.ComponentMTA) {
-		add(carbonioConfDir+"/smtpd.crt", filesParams{Use: useMTA, Key: carbonioConfDir + "/smtpd.key"})
+		add(carbonioConfDir+"/smtpd.crt", certFilesParams{Use: purposeMTA, Key: carbonioConfDir + "/smtpd.key"})
 	}
 
 	if node.Has(platform.ComponentProxy) {
-		add(carbonioConfDir+"/nginx.crt", filesParams{Use: useProxy, Key: carbonioConfDir + "/nginx.key"})
-		for _, file := range listBySuffix(host, domainCertsDir, ".crt") {
+		add(carbonioConfDir+"/nginx.crt", certFilesParams{Use: purposeProxy, Key: carbonioConfDir + "/nginx.key"})
+		for _, file := range listFilesBySuffix(host, domainCertsDir, ".crt") {
 			if stem := strings.TrimSuffix(file, ".crt"); path.Ext(stem) != ".ca" {
-				add(file, filesParams{Use: useDomain, Key: stem + ".key"})
+				add(file, certFilesParams{Use: purposeMailDomain, Key: stem + ".key"})
 			}
 		}
-		for _, dir := range listBySuffix(host, certbotLiveDir, "") {
+		for _, dir := range listFilesBySuffix(host, certbotLiveDir, "") {
 			if path.Base(dir) != "README" {
-				add(dir+"/fullchain.pem", filesParams{Use: useCertbot, Key: dir + "/privkey.pem"})
+				add(dir+"/fullchain.pem", certFilesParams{Use: purposeCertbot, Key: dir + "/privkey.pem"})
 			}
 		}
 	}
 
-	for _, file := range listBySuffix(host, meshCertsDir, ".pem") {
+	for _, file := range listFilesBySuffix(host, meshCertsDir, ".pem") {
 		if !strings.HasSuffix(file, "-key.pem") {
-			add(file, filesParams{Use: useMesh})
+			add(file, certFilesParams{Use: purposeMesh})
 		}
 	}
 	return targets, nil
 }
 
-// listBySuffix returns the paths in dir that end in suffix.
+// listFilesBySuffix returns the paths in dir that end in suffix.
 // If dir cannot be listed, it returns a single path with a "*", so that probing that path reports the error.
-func listBySuffix(host checks.Host, dir, suffix string) []string {
+func listFilesBySuffix(host checks.Host, dir, suffix string) []string {
 	entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(dir, "/"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return []string{dir + "/*" + suffix}
@@ -109,14 +109,14 @@ func listBySuffix(host checks.Host, dir, suffix string) []string {
 // Port 7071 is probed on behalf of all ports that use the mailbox's keystore.
 // Ports that nginx only forwards, 5222 and 8636, are not probed, because they are mapped by name alone.
 var tlsPortsByComponent = []struct {
-	use        certUse
+	use        certPurpose
 	components []platform.Component
 	ports      []int
 }{
-	{useProxy, []platform.Component{platform.ComponentProxy}, []int{443, 993, 995, 143, 110}},
-	{useMTA, []platform.Component{platform.ComponentMTA}, []int{25, 465, 587}},
-	{useLDAP, []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}, []int{389, 636}},
-	{useMailbox, []platform.Component{platform.ComponentMailstore}, []int{7071}},
+	{purposeProxy, []platform.Component{platform.ComponentProxy}, []int{443, 993, 995, 143, 110}},
+	{purposeMTA, []platform.Component{platform.ComponentMTA}, []int{25, 465, 587}},
+	{purposeLDAP, []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}, []int{389, 636}},
+	{purposeMailbox, []platform.Component{platform.ComponentMailstore}, []int{7071}},
 }
 
 // portTargets returns this node's TLS ports. It returns none before Carbonio is installed.
@@ -135,12 +135,12 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portParams]
 		}
 
 		serverName := node.Name
-		if service.use == useProxy && publicName != "" {
+		if service.use == purposeProxy && publicName != "" {
 			serverName = publicName
 		}
 		for _, port := range service.ports {
 			targets = append(targets, checks.Target[portParams]{
-				Name:    formatSocket(node.Name, port),
+				Name:    formatHostPort(node.Name, port),
 				Node:    node.Name,
 				Address: node.AddressWithPort(port),
 				Ask:     portParams{Use: service.use, Number: port, Name: serverName},

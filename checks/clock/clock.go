@@ -27,23 +27,30 @@ var Module = &checks.Module{
 	Local:    true,
 }
 
-var catalogue = []*checks.Check{serviceCheck, sourcesCheck, synchronizedCheck, offsetCheck, rtcCheck, timezoneCheck}
+var catalogue = []*checks.Check{
+	timeServiceCheck,
+	timeSourcesCheck,
+	synchronizedCheck,
+	offsetCheck,
+	rtcCheck,
+	timezoneCheck,
+}
 
 var (
-	// machineProbe records the state and the configuration of this machine's clock.
-	machineProbe = checks.NewLocalProbe("machine", observeMachine)
-	// serverProbe measures this machine's clock against one time server.
-	serverProbe = &checks.Probe[checks.NoParams, serverData]{
+	// clockStateProbe records the state and the configuration of this machine's clock.
+	clockStateProbe = checks.NewLocalProbe("machine", observeClockState)
+	// timeServerProbe measures this machine's clock against one time server.
+	timeServerProbe = &checks.Probe[checks.NoParams, timeServerData]{
 		Kind:    "server",
 		Targets: timeServerTargets,
-		Observe: observeServer,
+		Observe: observeTimeServer,
 	}
 
-	machineProbeOnly       = []checks.AnyProbe{machineProbe}
-	machineAndServerProbes = []checks.AnyProbe{machineProbe, serverProbe}
+	clockStateProbeList       = []checks.AnyProbe{clockStateProbe}
+	clockStateAndServerProbes = []checks.AnyProbe{clockStateProbe, timeServerProbe}
 )
 
-var serviceCheck = &checks.Check{
+var timeServiceCheck = &checks.Check{
 	ID:     "clock.service",
 	Title:  "One time service runs on the node",
 	Why:    "Without one the clock drifts by seconds a week; two of them work against each other.",
@@ -52,10 +59,10 @@ var serviceCheck = &checks.Check{
 		"# apt-get install -y chrony && systemctl enable --now chrony\n" +
 		"# dnf install -y chrony && systemctl enable --now chronyd     # RHEL"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show NTP service: active")},
-	Probes:  machineProbeOnly,
+	Probes:  clockStateProbeList,
 }
 
-var sourcesCheck = &checks.Check{
+var timeSourcesCheck = &checks.Check{
 	ID:     "clock.sources",
 	Title:  "The node has time servers, and they respond",
 	Why:    "A time service whose servers do not respond leaves the clock uncorrected, and does not report it.",
@@ -68,7 +75,7 @@ var sourcesCheck = &checks.Check{
 		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronised"),
 		platform.SourceRFC5905.WithDetail("which replies must not be used"),
 	},
-	Probes: machineAndServerProbes,
+	Probes: clockStateAndServerProbes,
 }
 
 var synchronizedCheck = &checks.Check{
@@ -81,8 +88,8 @@ var synchronizedCheck = &checks.Check{
 		"timedatectl                # until it shows System clock synchronized: yes\n" +
 		"chronyc makestep           # chrony: step at once"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes")},
-	Needs:   []*checks.Check{serviceCheck, sourcesCheck},
-	Probes:  machineProbeOnly,
+	Needs:   []*checks.Check{timeServiceCheck, timeSourcesCheck},
+	Probes:  clockStateProbeList,
 }
 
 var offsetMetric = &checks.Metric{
@@ -99,8 +106,8 @@ var offsetCheck = &checks.Check{
 	Remedy: checks.RunHere("chronyc makestep                          # chrony\n" +
 		"systemctl restart systemd-timesyncd       # timesyncd"),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail: the manual gives no number")},
-	Needs:   []*checks.Check{sourcesCheck},
-	Probes:  machineAndServerProbes,
+	Needs:   []*checks.Check{timeSourcesCheck},
+	Probes:  clockStateAndServerProbes,
 	Metrics: []*checks.Metric{offsetMetric},
 }
 
@@ -112,7 +119,7 @@ var rtcCheck = &checks.Check{
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
 	Remedy:  checks.RunHere("timedatectl set-local-rtc 0").Automatable("timedatectl show -p LocalRTC"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show RTC in local TZ: no")},
-	Probes:  machineProbeOnly,
+	Probes:  clockStateProbeList,
 }
 
 var timezoneCheck = &checks.Check{
@@ -126,7 +133,7 @@ var timezoneCheck = &checks.Check{
 		platform.SourceBootstrapScript,
 		platform.SourcePolicy.WithDetail("the same on every node"),
 	},
-	Probes: machineProbeOnly,
+	Probes: clockStateProbeList,
 }
 
 var ntpServersSetting = &checks.Setting[[]string]{

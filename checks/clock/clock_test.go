@@ -21,7 +21,7 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 func TestTargets(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("core.example.com", ""))
-	local, err := machineProbe.Targets(scope, checks.Host{})
+	local, err := clockStateProbe.Targets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []serverTarget{{Name: "core.example.com", Node: "core.example.com"}}, local)
 

@@ -58,8 +58,8 @@ func parseServers(names []string) ([]timeServer, error) {
 	return servers, nil
 }
 
-// timeConfig holds the time sources that a time service is configured with, and any problems in its files.
-type timeConfig struct {
+// timeServiceConfig holds the time sources that a time service is configured with, and any problems in its files.
+type timeServiceConfig struct {
 	// Service is the time service that reads this configuration. It is empty if no service is known to be in use.
 	Service string `json:"service,omitempty"`
 	// File is the first file that names a time source. It is empty if no file does.
@@ -96,25 +96,25 @@ type timeConfig struct {
 
 // readFile returns the content of a configuration file, or "" if it cannot be read, and records any problem in c.
 // The argument significant is a function that must return the part of the content that the time service acts on.
-func (c *timeConfig) readFile(host checks.Host, file string, significant func(string) any) string {
+func (c *timeServiceConfig) readFile(host checks.Host, file string, significant func(string) any) string {
 	content, err := host.ReadFile(file)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
 	if errors.As(err, new(text.TooLargeError)) {
 		c.ReadErr = checks.ClassifyError(err)
 	}
 
-	c.recordFlaw(file, content, significant)
+	c.recordEncodingProblem(file, content, significant)
 	return content
 }
 
 // glob returns the files that match a pattern. An invalid pattern matches nothing.
-func (c *timeConfig) glob(host checks.Host, pattern string) []string {
+func (c *timeServiceConfig) glob(host checks.Host, pattern string) []string {
 	files, err := host.Glob(pattern)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
 	return files
 }
 
-func (c *timeConfig) addServer(file, name string, port int) {
+func (c *timeServiceConfig) addServer(file, name string, port int) {
 	server := timeServer{Name: name, Port: port}
 	if name != "" && len(c.Servers) < maxTimeServers && !slices.Contains(c.Servers, server) {
 		c.Servers = append(c.Servers, server)
@@ -122,7 +122,7 @@ func (c *timeConfig) addServer(file, name string, port int) {
 	}
 }
 
-func (c *timeConfig) addRefclock(file, name string) {
+func (c *timeServiceConfig) addRefclock(file, name string) {
 	if len(c.Refclocks) < maxTimeServers {
 		c.Refclocks = append(c.Refclocks, name)
 	}
@@ -130,7 +130,7 @@ func (c *timeConfig) addRefclock(file, name string) {
 }
 
 // hasSourceOrProblem reports whether the files name a time source or contain something that must be reported.
-func (c *timeConfig) hasSourceOrProblem() bool {
+func (c *timeServiceConfig) hasSourceOrProblem() bool {
 	return c.File != "" || c.SyntaxError != "" || len(c.IgnoredLines) > 0 || c.FlawedFile != "" || c.ReadErr.Code != ""
 }
 
@@ -139,7 +139,7 @@ type timeService struct {
 	name string
 	// units are the systemd units that start the service on the various distributions.
 	units      []string
-	readConfig func(checks.Host) timeConfig
+	readConfig func(checks.Host) timeServiceConfig
 }
 
 // timeServicesByPrecedence lists the time services, starting with the one that wins if several are installed.
@@ -152,9 +152,9 @@ var timeServicesByPrecedence = []timeService{
 
 // readActiveConfig returns the configuration of the time service that is in use.
 // Among several candidates it takes the first one that names a time source or has a problem.
-func readActiveConfig(host checks.Host, running []string) timeConfig {
-	var fallback timeConfig
-	for _, service := range candidateServices(host, running) {
+func readActiveConfig(host checks.Host, running []string) timeServiceConfig {
+	var fallback timeServiceConfig
+	for _, service := range candidateTimeServices(host, running) {
 		config := service.readConfig(host)
 		config.Service = service.name
 		if config.hasSourceOrProblem() {
@@ -167,10 +167,10 @@ func readActiveConfig(host checks.Host, running []string) timeConfig {
 	return fallback
 }
 
-// candidateServices returns the time services that may be in use. These are the running ones or, if none is running,
-// those that systemd starts at boot. If there are none of either, it returns all supported services. This order keeps
-// the leftover files of a removed service from being used.
-func candidateServices(host checks.Host, running []string) []timeService {
+// candidateTimeServices returns the time services that may be in use. These are the running ones or, if none is
+// running, those that systemd starts at boot. If there are none of either, it returns all supported services. This
+// order keeps the leftover files of a removed service from being used.
+func candidateTimeServices(host checks.Host, running []string) []timeService {
 	// The PTP service phc2sys does not count as a running time service here, because it reads no NTP configuration
 	// file.
 	if slices.ContainsFunc(running, func(name string) bool { return name != phc2sysService }) {
@@ -205,8 +205,8 @@ func isUnitEnabled(host checks.Host, unit string) bool {
 }
 
 // readNTPDConfig reads the configuration of ntpd and NTPsec, as described in ntp.conf(5), and that of OpenNTPD.
-func readNTPDConfig(host checks.Host) timeConfig {
-	var config timeConfig
+func readNTPDConfig(host checks.Host) timeServiceConfig {
+	var config timeServiceConfig
 	for _, file := range []string{"etc/ntp.conf", "etc/ntpsec/ntp.conf", "etc/openntpd/ntpd.conf"} {
 		for line := range strings.Lines(config.readFile(host, file, significantNTPLines)) {
 			config.parseNTPDLine(file, line)
@@ -215,7 +215,7 @@ func readNTPDConfig(host checks.Host) timeConfig {
 	return config
 }
 
-func (c *timeConfig) parseNTPDLine(file, line string) {
+func (c *timeServiceConfig) parseNTPDLine(file, line string) {
 	line, _, _ = strings.Cut(line, "#")
 	fields := slices.DeleteFunc(text.Fields(line), func(field string) bool { return field == "-4" || field == "-6" })
 	if len(fields) < 2 {
@@ -237,9 +237,9 @@ func (c *timeConfig) parseNTPDLine(file, line string) {
 	}
 }
 
-// orderDropIns returns up to maxConfigFiles drop-in files, sorted by base name.
+// sortDropInFiles returns up to maxConfigFiles drop-in files, sorted by base name.
 // If several files have the same base name, only the first one counts.
-func orderDropIns(files []string) []string {
+func sortDropInFiles(files []string) []string {
 	byName := map[string]string{}
 	for _, file := range files {
 		if name := path.Base(file); byName[name] == "" {

@@ -27,7 +27,7 @@ func chronyConfigPath(host checks.Host) string {
 }
 
 // readChronyConfig reads chrony.conf(5) and the files that it includes, in the same way as chronyd.
-func readChronyConfig(host checks.Host) timeConfig {
+func readChronyConfig(host checks.Host) timeServiceConfig {
 	parser := chronyParser{host: host}
 	parser.parseFile(chronyConfigPath(host))
 	for _, dirs := range parser.sourceDirs {
@@ -35,12 +35,12 @@ func readChronyConfig(host checks.Host) timeConfig {
 	}
 
 	parser.recordMissingDevices()
-	return parser.timeConfig
+	return parser.timeServiceConfig
 }
 
-// A chronyParser collects a timeConfig from chrony's files.
+// A chronyParser collects a timeServiceConfig from chrony's files.
 type chronyParser struct {
-	timeConfig
+	timeServiceConfig
 	host         checks.Host
 	filesRead    int
 	includeDepth int
@@ -76,7 +76,7 @@ func (p *chronyParser) parseFile(file string) {
 func (p *chronyParser) parseDirective(file string, line int, directive string, args []string) {
 	switch {
 	case directive == "server", directive == "pool", directive == "peer":
-		p.parseSource(file, line, args)
+		p.parseTimeSource(file, line, args)
 
 	case path.Ext(file) == ".sources":
 		// Any other directive in a .sources file is skipped, because chronyd reads only server, pool and peer there.
@@ -98,7 +98,7 @@ func (p *chronyParser) parseDirective(file string, line int, directive string, a
 			p.recordSyntaxError(file, line)
 			return
 		}
-		p.parseMatchingFiles(args[0])
+		p.parseIncludedFiles(args[0])
 
 	case directive == "confdir":
 		p.parseDirectories(args, ".conf")
@@ -119,8 +119,8 @@ func (p *chronyParser) recordSyntaxError(file string, line int) {
 	}
 }
 
-// parseSource parses the arguments of a server, pool or peer directive.
-func (p *chronyParser) parseSource(file string, line int, args []string) {
+// parseTimeSource parses the arguments of a server, pool or peer directive.
+func (p *chronyParser) parseTimeSource(file string, line int, args []string) {
 	if len(args) == 0 {
 		p.recordSyntaxError(file, line)
 		return
@@ -129,12 +129,12 @@ func (p *chronyParser) parseSource(file string, line int, args []string) {
 	port := ntpPort
 	for i := 1; i < len(args); i++ {
 		option := strings.ToLower(args[i])
-		if slices.Contains(chronyFlagOptions, option) {
+		if slices.Contains(chronyValuelessSourceOptions, option) {
 			continue
 		}
 
 		i++
-		if i >= len(args) || !slices.Contains(chronyValueOptions, option) || !isValidOptionValue(option, args[i]) {
+		if i >= len(args) || !slices.Contains(chronyValuedSourceOptions, option) || !isValidChronyOptionValue(option, args[i]) {
 			p.recordSyntaxError(file, line)
 			return
 		}
@@ -145,9 +145,9 @@ func (p *chronyParser) parseSource(file string, line int, args []string) {
 	p.addServer(file, args[0], port)
 }
 
-// isValidOptionValue reports whether a source option may have the value.
+// isValidChronyOptionValue reports whether a source option may have the value.
 // Every option except extfield and asymmetry must have a decimal number.
-func isValidOptionValue(option, value string) bool {
+func isValidChronyOptionValue(option, value string) bool {
 	if option == "extfield" || option == "asymmetry" {
 		return true
 	}
@@ -158,9 +158,9 @@ func isValidOptionValue(option, value string) bool {
 // These are the options of a time source up to chrony 4.7, without and with a value.
 // They come from CPS_ParseNTPSourceAdd in chrony's cmdparse.c.
 var (
-	chronyFlagOptions = text.Fields("auto_offline burst copy iburst offline noselect prefer require trust nts xleave ipv4 ipv6")
+	chronyValuelessSourceOptions = text.Fields("auto_offline burst copy iburst offline noselect prefer require trust nts xleave ipv4 ipv6")
 
-	chronyValueOptions = text.Fields("asymmetry certset extfield filter key maxdelay maxdelaydevratio maxdelayquant " +
+	chronyValuedSourceOptions = text.Fields("asymmetry certset extfield filter key maxdelay maxdelaydevratio maxdelayquant " +
 		"maxdelayratio maxpoll maxsamples maxsources maxunreach mindelay minpoll minsamples minstratum ntsport offset port polltarget presend version")
 )
 
@@ -191,9 +191,9 @@ func (p *chronyParser) validateOtherDirective(file string, line int, directive s
 	}
 }
 
-// parseMatchingFiles parses the files that match an include pattern.
+// parseIncludedFiles parses the files that match an include pattern.
 // A pattern without matches is not an error for chronyd, although a missing directory makes it exit.
-func (p *chronyParser) parseMatchingFiles(pattern string) {
+func (p *chronyParser) parseIncludedFiles(pattern string) {
 	for _, file := range p.glob(p.host, pattern) {
 		p.parseFile(file)
 	}
@@ -207,7 +207,7 @@ func (p *chronyParser) parseDirectories(dirs []string, extension string) {
 		files = append(files, p.glob(p.host, dir+"/*"+extension)...)
 	}
 
-	for _, file := range orderDropIns(files) {
+	for _, file := range sortDropInFiles(files) {
 		p.parseFile(file)
 	}
 }
@@ -234,7 +234,7 @@ func (p *chronyParser) recordMissingDevices() {
 // validateWithChronyd lets "chronyd -p" decide whether the configuration is valid, overriding this package's own
 // parser. The option exists since chrony 4.0. It changes nothing if chronyd is not installed, or if the current user
 // cannot read the whole configuration.
-func (c *timeConfig) validateWithChronyd(ctx context.Context, host checks.Host) {
+func (c *timeServiceConfig) validateWithChronyd(ctx context.Context, host checks.Host) {
 	if c.Service != "chronyd" || c.Denied {
 		return
 	}

@@ -6,8 +6,9 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// recordFlaw records the first invisible or look-alike character that changes how the service reads its files.
-func (c *timeConfig) recordFlaw(file, content string, significant func(string) any) {
+// recordEncodingProblem records the first invisible or look-alike character that changes how the service reads its
+// files.
+func (c *timeServiceConfig) recordEncodingProblem(file, content string, significant func(string) any) {
 	if flaw, found := text.FindMisreading(content, significant); found && c.FlawedFile == "" {
 		c.Flaw = flaw
 		c.FlawedFile = "/" + file
@@ -29,7 +30,7 @@ func significantNTPLines(content string) any {
 // significantSystemdLines returns the lines of a systemd file that do not look like a comment or a blank line.
 func significantSystemdLines(content string) any {
 	var lines []string
-	for _, line := range systemdLines(content) {
+	for _, line := range logicalSystemdLines(content) {
 		if visible := text.TrimBlanks(text.ReplaceOddCharacters(line)); visible != "" && visible[0] != '#' &&
 			visible[0] != ';' {
 			lines = append(lines, line)

@@ -16,7 +16,7 @@ func TestFormsThatTimesyncdReads(t *testing.T) {
 		config := readTimesyncdConfig(checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{"etc/systemd/timesyncd.conf": content}),
 		})
-		assert.Equal(t, timeConfig{File: "/etc/systemd/timesyncd.conf", Servers: []timeServer{{"a", ntpPort}}}, config)
+		assert.Equal(t, timeServiceConfig{File: "/etc/systemd/timesyncd.conf", Servers: []timeServer{{"a", ntpPort}}}, config)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestConfigWithInvisibleCharacters(t *testing.T) {
 		})
 
 		finding := findings[slices.IndexFunc(findings, func(finding checks.Finding) bool {
-			return finding.Check == sourcesCheck
+			return finding.Check == timeSourcesCheck
 		})]
 
 		assert.Equal(t, test.wantStatus, finding.Status, test.wantText)

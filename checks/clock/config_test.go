@@ -162,7 +162,7 @@ func repeatNumbered(format string, count int) string {
 	return text.String()
 }
 
-func formatConfig(config timeConfig) string {
+func formatConfig(config timeServiceConfig) string {
 	if config.File == "" {
 		return ""
 	}

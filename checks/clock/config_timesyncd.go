@@ -13,18 +13,18 @@ import (
 // readTimesyncdConfig reads the files described in timesyncd.conf(5), and the servers that systemd-networkd learned
 // from DHCP. The setting FallbackNTP applies only if neither the setting NTP nor DHCP names a server. If FallbackNTP is
 // not set, systemd's compiled-in list applies, which the packaged file shows in a comment.
-func readTimesyncdConfig(host checks.Host) timeConfig {
+func readTimesyncdConfig(host checks.Host) timeServiceConfig {
 	const networkdStatePath = "run/systemd/netif/state"
 
 	// These are the timesyncd.conf keys that name time servers, in order of precedence. The commented-out key shows
 	// systemd's compiled-in default. Each key gets its own list of servers.
 	keys := []string{"NTP", "FallbackNTP", "#FallbackNTP"}
-	serverLists := make([]timeConfig, len(keys))
+	serverLists := make([]timeServiceConfig, len(keys))
 
-	var config timeConfig
+	var config timeServiceConfig
 	for _, file := range timesyncdFiles(host) {
 		section := ""
-		for number, line := range systemdLines(config.readFile(host, file, significantSystemdLines)) {
+		for number, line := range logicalSystemdLines(config.readFile(host, file, significantSystemdLines)) {
 			if strings.HasPrefix(line, "[") {
 				section = line
 				continue
@@ -54,16 +54,16 @@ func readTimesyncdConfig(host checks.Host) timeConfig {
 		}
 	}
 
-	if i := slices.IndexFunc(serverLists, func(list timeConfig) bool { return list.File != "" }); i >= 0 {
+	if i := slices.IndexFunc(serverLists, func(list timeServiceConfig) bool { return list.File != "" }); i >= 0 {
 		config.File = serverLists[i].File
 		config.Servers = serverLists[i].Servers
 	}
 	return config
 }
 
-// systemdLines yields each logical line of a systemd.syntax(7) file, with the number of the line where it starts.
-// A line that ends in a backslash continues on the next line, and comments in between are skipped.
-func systemdLines(content string) iter.Seq2[int, string] {
+// logicalSystemdLines yields each logical line of a systemd.syntax(7) file, with the number of the line where it
+// starts. A line that ends in a backslash continues on the next line, and comments in between are skipped.
+func logicalSystemdLines(content string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		var pending string
 		var startLine int
@@ -103,18 +103,18 @@ func timesyncdFiles(host checks.Host) []string {
 		files, _ := host.Glob(dir + "/timesyncd.conf.d/*.conf")
 		dropIns = append(dropIns, files...)
 	}
-	return append(mainFile, orderDropIns(dropIns)...)
+	return append(mainFile, sortDropInFiles(dropIns)...)
 }
 
 // assignServerList applies an assignment as systemd does: a list adds to the earlier ones, and an empty list clears them.
-func (c *timeConfig) assignServerList(file, list string) {
+func (c *timeServiceConfig) assignServerList(file, list string) {
 	if text.TrimBlanks(list) == "" {
-		*c = timeConfig{}
+		*c = timeServiceConfig{}
 	}
 	c.addServerList(file, list)
 }
 
-func (c *timeConfig) addServerList(file, list string) {
+func (c *timeServiceConfig) addServerList(file, list string) {
 	for _, name := range text.Fields(list) {
 		c.addServer(file, name, ntpPort)
 	}

@@ -12,8 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// allNodesTarget is the target of a finding that compares the nodes with each other.
-const allNodesTarget = "all nodes"
+// allNodesTargetName is the target of a finding that compares the nodes with each other.
+const allNodesTargetName = "all nodes"
 
 // judge judges each node's clock, and then compares the nodes.
 // A clock that is already reported as wrong is left out of the comparison.
@@ -31,12 +31,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		if offsetFinding.Status != checks.Fail && offsetFinding.Status != checks.Warn {
 			node.offsetUnknown = offsetFinding.Status == checks.Unknown
 			toCompare = append(toCompare, node)
-		} else if limits.hasUnconfirmedServer(node, nodes) {
-			offsetFinding = limits.withSecondOpinionRemedy(offsetFinding, node, nodes)
+		} else if limits.reliesOnUnconfirmedServer(node, nodes) {
+			offsetFinding = limits.withCrossCheckRemedy(offsetFinding, node, nodes)
 		}
 
-		findings = append(findings, judgeSources(node)...)
-		findings = append(findings, judgeMachine(node)...)
+		findings = append(findings, judgeTimeSources(node)...)
+		findings = append(findings, judgeClockState(node)...)
 		findings = append(findings, offsetFinding)
 	}
 
@@ -53,18 +53,18 @@ type nodeClock struct {
 	address  netip.Addr
 	osFamily string
 
-	machine machineData
+	machine clockStateData
 	// basis identifies the probe result with the node's clock state, on which the findings about the node rest.
 	basis checks.Provenance
 	// machineErr is the reason why the node's clock state could not be read. It is empty if the state was read.
 	machineErr string
 
 	// servers holds the result for each queried time server, sorted by name.
-	servers []serverResult
+	servers []timeServerResult
 	// trusted holds the usable time servers that agree on the time. It is empty unless they are a majority.
-	trusted []serverResult
+	trusted []timeServerResult
 	// outliers are the usable time servers that disagree with the majority about the time.
-	outliers []serverResult
+	outliers []timeServerResult
 	// offsetUnknown is set if the node's clock offset could not be measured.
 	offsetUnknown bool
 }
@@ -78,18 +78,18 @@ func (n nodeClock) usesHostClock() bool {
 	return n.machine.Container != "" && len(n.machine.Services) == 0
 }
 
-// A serverResult is the result of querying one time server from one node.
-type serverResult struct {
-	checks.ProbeResult[checks.NoParams, serverData]
-	serverData
+// A timeServerResult is the result of querying one time server from one node.
+type timeServerResult struct {
+	checks.ProbeResult[checks.NoParams, timeServerData]
+	timeServerData
 	// maxDistance is the largest root distance (a time server's own maximum error) that the node's time service
 	// accepts.
 	maxDistance time.Duration
 }
 
-// defaultMaxDistance maps each time service to the largest root distance that it accepts by default.
+// defaultMaxRootDistances maps each time service to the largest root distance that it accepts by default.
 // See maxdistance in chrony.conf(5), RootDistanceMaxSec in timesyncd.conf(5), and MAXDIST in ntpd.
-var defaultMaxDistance = map[string]time.Duration{
+var defaultMaxRootDistances = map[string]time.Duration{
 	"chronyd":           3 * time.Second,
 	"systemd-timesyncd": 5 * time.Second,
 	"ntpd":              1500 * time.Millisecond,
@@ -97,21 +97,21 @@ var defaultMaxDistance = map[string]time.Duration{
 
 // Node returns the time server's name.
 // It implements [cluster.Member], so that package cluster's helpers accept time servers.
-func (s serverResult) Node() string { return s.Target.Name }
+func (s timeServerResult) Node() string { return s.Target.Name }
 
 // isUsable reports whether the server returned a time that the node's time service would accept.
-func (s serverResult) isUsable() bool { return s.unusableReason().String() == "" }
+func (s timeServerResult) isUsable() bool { return s.unusableReason().String() == "" }
 
 // collectNodeClocks groups the observations by node, and returns the nodes sorted by name.
 // Time servers count as agreeing if their offsets differ by at most the tolerance.
 func collectNodeClocks(scope checks.Scope, observations checks.Observations, tolerance time.Duration) []nodeClock {
-	newServerResult := func(result checks.ProbeResult[checks.NoParams, serverData]) serverResult {
+	newServerResult := func(result checks.ProbeResult[checks.NoParams, timeServerData]) timeServerResult {
 		data, _ := result.Data()
-		return serverResult{ProbeResult: result, serverData: data}
+		return timeServerResult{ProbeResult: result, timeServerData: data}
 	}
 
 	byName := map[string]nodeClock{}
-	for _, view := range cluster.ViewsByVantage(observations, serverProbe, newServerResult) {
+	for _, view := range cluster.ViewsByVantage(observations, timeServerProbe, newServerResult) {
 		byName[view.Vantage] = nodeClock{
 			name:       view.Vantage,
 			basis:      checks.Unobserved(view.Vantage),
@@ -120,7 +120,7 @@ func collectNodeClocks(scope checks.Scope, observations checks.Observations, tol
 		}
 	}
 
-	for result := range machineProbe.Results(observations) {
+	for result := range clockStateProbe.Results(observations) {
 		machine, ok := result.Data()
 		node := nodeClock{
 			name:     result.Vantage,
@@ -138,22 +138,22 @@ func collectNodeClocks(scope checks.Scope, observations checks.Observations, tol
 	for name, node := range byName {
 		config := node.machine.Config
 		for i := range node.servers {
-			node.servers[i].maxDistance = cmp.Or(config.MaxDistance, defaultMaxDistance[config.Service], maxRootDistance)
+			node.servers[i].maxDistance = cmp.Or(config.MaxDistance, defaultMaxRootDistances[config.Service], maxRootDistance)
 		}
 
 		node.address = scope.Node(name).Address
-		node.trusted, node.outliers = splitByMajority(node.servers, tolerance)
+		node.trusted, node.outliers = splitServersByAgreement(node.servers, tolerance)
 		byName[name] = node
 	}
 
 	return slices.SortedStableFunc(maps.Values(byName), func(a, b nodeClock) int { return cmp.Compare(a.name, b.name) })
 }
 
-// splitByMajority splits the usable servers into the majority that agrees within the tolerance, and the rest.
+// splitServersByAgreement splits the usable servers into the majority that agrees within the tolerance, and the rest.
 // Without a majority it is unknown which servers are right, so both results are empty.
-func splitByMajority(servers []serverResult, tolerance time.Duration) (trusted, outliers []serverResult) {
-	usable := xslices.Filter(servers, serverResult.isUsable)
-	slices.SortStableFunc(usable, func(a, b serverResult) int { return cmp.Compare(a.Best.Offset, b.Best.Offset) })
+func splitServersByAgreement(servers []timeServerResult, tolerance time.Duration) (trusted, outliers []timeServerResult) {
+	usable := xslices.Filter(servers, timeServerResult.isUsable)
+	slices.SortStableFunc(usable, func(a, b timeServerResult) int { return cmp.Compare(a.Best.Offset, b.Best.Offset) })
 
 	// Find the longest run of servers, usable[from:to], whose offsets lie within the tolerance.
 	var from, to, end int

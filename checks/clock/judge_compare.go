@@ -13,9 +13,9 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// platformWideBasis returns the record of the probe results on which a comparison of the nodes rests.
+// combinedProvenance returns the record of the probe results on which a comparison of the nodes rests.
 // The record counts as complete even if some nodes returned no data.
-func platformWideBasis(nodes []nodeClock) checks.Provenance {
+func combinedProvenance(nodes []nodeClock) checks.Provenance {
 	var bases []checks.Provenance
 	for _, node := range nodes {
 		bases = append(bases, node.basis, checks.Combine(node.servers...))
@@ -23,8 +23,8 @@ func platformWideBasis(nodes []nodeClock) checks.Provenance {
 	return checks.Combine(bases...).AcceptPartial().PlatformWide()
 }
 
-// canonicalZone returns "UTC" for every alias of UTC, and any other zone name unchanged.
-func canonicalZone(zone string) string {
+// canonicalTimeZone returns "UTC" for every alias of UTC, and any other zone name unchanged.
+func canonicalTimeZone(zone string) string {
 	if slices.Contains([]string{"UTC", "UCT", "Zulu", "Universal"}, strings.TrimPrefix(zone, "Etc/")) {
 		return "UTC"
 	}
@@ -36,7 +36,7 @@ func canonicalZone(zone string) string {
 func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	nodesByZone := map[string][]string{}
 	for _, node := range nodes {
-		zone := canonicalZone(node.timeZone())
+		zone := canonicalTimeZone(node.timeZone())
 		nodesByZone[zone] = append(nodesByZone[zone], node.name)
 	}
 
@@ -57,7 +57,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	for _, zone := range zones[1:] {
 		differences = append(differences, fmt.Sprintf("%s is in %s", strings.Join(nodesByZone[zone], ", "), zone))
 		for _, name := range nodesByZone[zone] {
-			remedy = remedy.Then(checks.RunOn(name, "timedatectl set-timezone "+shellSafeZone(common)))
+			remedy = remedy.Then(checks.RunOn(name, "timedatectl set-timezone "+shellSafeTimeZone(common)))
 		}
 	}
 
@@ -66,17 +66,17 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 		remedy = remedy.Automatable("timedatectl show -p Timezone")
 	}
 
-	basis := platformWideBasis(nodes)
-	finding := timezoneCheck.Pass(basis, allNodesTarget, "%d nodes are in %s", knownCount, common)
+	basis := combinedProvenance(nodes)
+	finding := timezoneCheck.Pass(basis, allNodesTargetName, "%d nodes are in %s", knownCount, common)
 	switch {
 	case len(differences) > 0:
-		finding = timezoneCheck.Warn(basis, allNodesTarget, "%s, the others in %s", strings.Join(differences, ", "),
+		finding = timezoneCheck.Warn(basis, allNodesTargetName, "%s, the others in %s", strings.Join(differences, ", "),
 			common).
 			Got("%s", strings.Join(differences, "\n")).
 			Want("%s", common).
 			WithRemedy(remedy.Then(checks.Advise("or another zone, the same on every node")))
 	case len(unknown) > 0:
-		finding = timezoneCheck.Unknown(basis, allNodesTarget,
+		finding = timezoneCheck.Unknown(basis, allNodesTargetName,
 			"%d nodes are in %s; the time zone of %s is unknown", knownCount, common, strings.Join(unknown, ", "))
 	}
 	return []checks.Finding{finding}
@@ -86,7 +86,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 // warns if nodes that cannot be compared with the rest rely on a single time server, because that server's errors would
 // go unnoticed.
 func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
-	spreadFindings := l.judgeSpread(nodes)
+	spreadFindings := l.judgeSpreadBetweenNodes(nodes)
 	groups := groupByTimeSource(nodes)
 	if len(groups) < 2 || len(spreadFindings) > 0 && spreadFindings[0].Status != checks.Pass {
 		return spreadFindings
@@ -104,7 +104,7 @@ func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 		lines = append(lines, checks.Textf("%s: %s", servers, members))
 	}
 
-	finding := offsetCheck.Warn(platformWideBasis(nodes), allNodesTarget,
+	finding := offsetCheck.Warn(combinedProvenance(nodes), allNodesTargetName,
 		"the clocks cannot be compared: %d groups of nodes have no time server in common", len(groups)).
 		Got("%s", lines).
 		Want("a time server that all nodes use").
@@ -114,7 +114,7 @@ func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 
 // sharesTimeSource reports whether two nodes trust the same time server, or one node is the other's time server.
 func (n nodeClock) sharesTimeSource(other nodeClock) bool {
-	sharesServer := slices.ContainsFunc(n.trusted, func(server serverResult) bool {
+	sharesServer := slices.ContainsFunc(n.trusted, func(server timeServerResult) bool {
 		return slices.ContainsFunc(other.trusted, server.isSameServer)
 	})
 	return sharesServer || n.isTimeServerOf(other) || other.isTimeServerOf(n)
@@ -138,9 +138,9 @@ func groupByTimeSource(nodes []nodeClock) [][]nodeClock {
 	return groups
 }
 
-// judgeSpread judges how far apart the nodes' clocks are, as measured by the time server that most nodes reached.
-// The spread is correct even if that server's time is wrong.
-func (l offsetLimits) judgeSpread(nodes []nodeClock) []checks.Finding {
+// judgeSpreadBetweenNodes judges how far apart the nodes' clocks are, as measured by the time server that most nodes
+// reached. The spread is correct even if that server's time is wrong.
+func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Finding {
 	server, offsets := offsetsFromCommonServer(nodes)
 	if len(offsets) < 2 {
 		return nil
@@ -150,7 +150,7 @@ func (l offsetLimits) judgeSpread(nodes []nodeClock) []checks.Finding {
 	spread := slowest.offset - fastest.offset
 	minSpread := spread - fastest.uncertainty - slowest.uncertainty
 
-	farthest := farthestFromMedian(offsets)
+	farthest := nodeFarthestFromMedian(offsets)
 	summary := checks.Textf("up to %v apart according to %s; %s is farthest from the others", roundDuration(spread), server, farthest)
 	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node,
 		formatOffset(slowest.offset))
@@ -167,27 +167,28 @@ func (l offsetLimits) judgeSpread(nodes []nodeClock) []checks.Finding {
 	})
 	unknown := cluster.NodeNames(xslices.Filter(notCompared, func(node nodeClock) bool { return node.offsetUnknown }))
 
-	basis := platformWideBasis(nodes)
+	basis := combinedProvenance(nodes)
 	var finding checks.Finding
 	switch {
 	case minSpread > l.fail:
-		finding = offsetCheck.Fail(basis, allNodesTarget, "the clocks of the nodes are %s", summary).
+		finding = offsetCheck.Fail(basis, allNodesTargetName, "the clocks of the nodes are %s", summary).
 			Got("%s", extremes).
 			Want("within %s", l.fail).
 			WithRemedy(remedy)
 	case minSpread > l.warn:
-		finding = offsetCheck.Warn(basis, allNodesTarget, "the clocks of the nodes are %s", summary).
+		finding = offsetCheck.Warn(basis, allNodesTargetName, "the clocks of the nodes are %s", summary).
 			Got("%s", extremes).
 			Want("within %s", l.warn).
 			WithRemedy(remedy)
 	case spread > l.warn:
-		finding = offsetCheck.Unknown(basis, allNodesTarget, "%s took too long to respond to compare the clocks of the nodes", server)
+		finding = offsetCheck.Unknown(basis, allNodesTargetName,
+			"%s took too long to respond to compare the clocks of the nodes", server)
 	case len(unknown) > 0:
-		finding = offsetCheck.Unknown(basis, allNodesTarget,
+		finding = offsetCheck.Unknown(basis, allNodesTargetName,
 			"the clocks of %d nodes are within %v of each other according to %s; that of %s is unknown",
 			len(offsets), roundDuration(spread), server, strings.Join(unknown, ", "))
 	default:
-		finding = offsetCheck.Pass(basis, allNodesTarget,
+		finding = offsetCheck.Pass(basis, allNodesTargetName,
 			"the clocks of %d nodes are within %v of each other according to %s", len(offsets), roundDuration(spread), server)
 		if len(notCompared) > 0 {
 			names := checks.TruncateDetail(strings.Join(cluster.NodeNames(notCompared), ", "))
@@ -205,8 +206,9 @@ type nodeOffset struct {
 	uncertainty time.Duration
 }
 
-// farthestFromMedian returns the name of the node whose offset is farthest from the median. The offsets must be sorted.
-func farthestFromMedian(offsets []nodeOffset) string {
+// nodeFarthestFromMedian returns the name of the node whose offset is farthest from the median. The offsets must be
+// sorted.
+func nodeFarthestFromMedian(offsets []nodeOffset) string {
 	first, last := offsets[0], offsets[len(offsets)-1]
 	median := offsets[len(offsets)/2].offset
 	if last.offset-median > median-first.offset {
@@ -220,7 +222,7 @@ func farthestFromMedian(offsets []nodeOffset) string {
 func offsetsFromCommonServer(nodes []nodeClock) (string, []nodeOffset) {
 	byServer := map[string][]nodeOffset{}
 	for _, node := range nodes {
-		for _, server := range xslices.Filter(node.servers, serverResult.isUsable) {
+		for _, server := range xslices.Filter(node.servers, timeServerResult.isUsable) {
 			measured := nodeOffset{node: node.name, offset: server.Best.Offset, uncertainty: server.Best.Delay / 2}
 			byServer[server.Node()] = append(byServer[server.Node()], measured)
 		}

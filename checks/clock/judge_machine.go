@@ -9,26 +9,26 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxSynchronizedError is the kernel's maximum clock error below which systemd considers the clock synchronised
+// synchronizedErrorThreshold is the kernel's maximum clock error below which systemd considers the clock synchronised
 // (ntp_synced in timedated).
 // The kernel's "synchronised" flag is not enough, because chronyd sets that flag only if its directive rtcsync is on.
-const maxSynchronizedError = 16 * time.Second
+const synchronizedErrorThreshold = 16 * time.Second
 
-// judgeMachine returns the findings that need no reply from a time server: on the time service, synchronisation, the
+// judgeClockState returns the findings that need no reply from a time server: on the time service, synchronisation, the
 // hardware clock and the time zone.
-func judgeMachine(node nodeClock) []checks.Finding {
+func judgeClockState(node nodeClock) []checks.Finding {
 	if node.machineErr == "" {
-		return []checks.Finding{judgeService(node), judgeSynchronized(node), judgeRTC(node), judgeTimeZone(node)}
+		return []checks.Finding{judgeTimeService(node), judgeSynchronized(node), judgeRTC(node), judgeTimeZone(node)}
 	}
 
 	var findings []checks.Finding
-	for _, check := range []*checks.Check{serviceCheck, synchronizedCheck, rtcCheck, timezoneCheck} {
+	for _, check := range []*checks.Check{timeServiceCheck, synchronizedCheck, rtcCheck, timezoneCheck} {
 		findings = append(findings, check.CouldNotCheck(node.basis, node.name, "%s", node.machineErr))
 	}
 	return findings
 }
 
-func judgeService(node nodeClock) checks.Finding {
+func judgeTimeService(node nodeClock) checks.Finding {
 	machine := node.machine
 	competing := xslices.Filter(machine.Services, func(service string) bool {
 		return service != phc2sysService && timeServiceByProcess[service] != ""
@@ -36,23 +36,24 @@ func judgeService(node nodeClock) checks.Finding {
 
 	switch {
 	case machine.Container != "":
-		return serviceCheck.Skip(node.basis, node.name,
+		return timeServiceCheck.Skip(node.basis, node.name,
 			"in a container (%s) the clock is the host's: the time service runs there", machine.Container)
 	case len(competing) > 1:
-		return serviceCheck.Warn(node.basis, node.name,
+		return timeServiceCheck.Warn(node.basis, node.name,
 			"%s run side by side and work against each other", strings.Join(competing, " and ")).
 			Got("%s", strings.Join(competing, ", ")).
 			Want("only one of them").
 			WithRemedy(checks.RunHere("systemctl disable --now " + competing[len(competing)-1]))
 	case len(machine.Services) > 0:
-		return serviceCheck.Pass(node.basis, node.name, "%s is running", strings.Join(machine.Services, " with "))
+		return timeServiceCheck.Pass(node.basis, node.name, "%s is running", strings.Join(machine.Services, " with "))
 	case machine.Timedatectl["NTP"] == "yes":
-		return serviceCheck.Pass(node.basis, node.name, "systemd reports the time service as active")
+		return timeServiceCheck.Pass(node.basis, node.name, "systemd reports the time service as active")
 	case !machine.AllProcesses && machine.Timedatectl["NTP"] == "":
-		return serviceCheck.Unknown(node.basis, node.name, "no time service is visible, but this user cannot see all processes")
+		return timeServiceCheck.Unknown(node.basis, node.name,
+			"no time service is visible, but this user cannot see all processes")
 	}
 
-	return serviceCheck.Fail(node.basis, node.name, "no time service is running").
+	return timeServiceCheck.Fail(node.basis, node.name, "no time service is running").
 		Got("no process of chronyd, systemd-timesyncd or ntpd").
 		Want("NTP service: active").
 		WithRemedy(node.startServiceRemedy().Automatable("systemctl is-active chrony chronyd ntp ntpd systemd-timesyncd"))
@@ -82,7 +83,7 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 }
 
 func isKernelSynchronized(kernel checks.Clock) bool {
-	return kernel.Synchronized || kernel.MaxError > 0 && kernel.MaxError < maxSynchronizedError
+	return kernel.Synchronized || kernel.MaxError > 0 && kernel.MaxError < synchronizedErrorThreshold
 }
 
 func judgeRTC(node nodeClock) checks.Finding {

@@ -18,7 +18,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 		return l.judgeOffsetWithoutMajority(node)
 	}
 
-	nearest := slices.MinFunc(node.trusted, func(a, b serverResult) int {
+	nearest := slices.MinFunc(node.trusted, func(a, b timeServerResult) int {
 		return cmp.Compare(a.Best.Delay, b.Best.Delay)
 	})
 	reply := nearest.Best
@@ -58,7 +58,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding {
 	var offsets []time.Duration
 	var readings []checks.Text
-	for _, server := range xslices.Filter(node.servers, serverResult.isUsable) {
+	for _, server := range xslices.Filter(node.servers, timeServerResult.isUsable) {
 		offsets = append(offsets, server.Best.Offset.Abs())
 		readings = append(readings, checks.Textf("%s according to %s", formatOffset(server.Best.Offset), server.Node()))
 	}
@@ -91,10 +91,10 @@ func (l offsetLimits) hasAccurateClock(node nodeClock) bool {
 	return len(node.trusted) > 0 && node.trusted[0].Best.Offset.Abs() <= l.warn
 }
 
-// hasUnconfirmedServer reports whether the node relies on a single time server whose time no other node confirms.
+// reliesOnUnconfirmedServer reports whether the node relies on a single time server whose time no other node confirms.
 // Another node confirms it if that node's clock or other time servers show the same time.
 // The result is false if no other node has a trustworthy time server to compare with.
-func (l offsetLimits) hasUnconfirmedServer(node nodeClock, nodes []nodeClock) bool {
+func (l offsetLimits) reliesOnUnconfirmedServer(node nodeClock, nodes []nodeClock) bool {
 	witnesses := xslices.Filter(nodes, func(other nodeClock) bool {
 		return other.name != node.name && len(other.trusted) > 0
 	})
@@ -113,10 +113,10 @@ func (l offsetLimits) hasUnconfirmedServer(node nodeClock, nodes []nodeClock) bo
 	return !slices.ContainsFunc(witnesses, confirms)
 }
 
-// withSecondOpinionRemedy rewrites an offset finding that rests on a single unconfirmed time server.
+// withCrossCheckRemedy rewrites an offset finding that rests on a single unconfirmed time server.
 // Either the clock or the server may be wrong, and stepping a correct clock would break it.
 // The remedy therefore consults a second source before it sets anything.
-func (l offsetLimits) withSecondOpinionRemedy(finding checks.Finding, node nodeClock, nodes []nodeClock) checks.Finding {
+func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeClock, nodes []nodeClock) checks.Finding {
 	server := node.trusted[0]
 	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong",
 		server.Node(), roundDuration(server.Best.Offset.Abs()))
@@ -133,25 +133,25 @@ func (l offsetLimits) withSecondOpinionRemedy(finding checks.Finding, node nodeC
 	}
 
 	return finding.WithRemedy(checks.RunHere(compareCommand).Repeatable().Then(
-		checks.Advise("if the clock is right, correct the time server, or replace it in "+node.sourcesFile()),
+		checks.Advise("if the clock is right, correct the time server, or replace it in "+node.timeSourcesFilePath()),
 		checks.Advise("only if the clock is wrong: "+node.stepClockRemedy().String()),
 	))
 }
 
 // isSameServer reports whether two usable results come from the same time server, by name or by address.
 // Equal loopback addresses do not count, because they denote a different machine on each node.
-func (s serverResult) isSameServer(other serverResult) bool {
+func (s timeServerResult) isSameServer(other timeServerResult) bool {
 	return s.Node() == other.Node() || s.Best.Address == other.Best.Address && s.replyIP().IsGlobalUnicast()
 }
 
-func (s serverResult) replyIP() netip.Addr {
+func (s timeServerResult) replyIP() netip.Addr {
 	address, _ := netip.ParseAddrPort(s.Best.Address)
 	return address.Addr()
 }
 
 // isTimeServerOf reports whether n is one of the client's trusted time servers.
 func (n nodeClock) isTimeServerOf(client nodeClock) bool {
-	return slices.ContainsFunc(client.trusted, func(server serverResult) bool {
+	return slices.ContainsFunc(client.trusted, func(server timeServerResult) bool {
 		return strings.EqualFold(server.Node(), n.name) || n.address.IsValid() && server.replyIP() == n.address
 	})
 }

@@ -10,22 +10,22 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeSources returns one finding for the node's time sources as a whole, and one for each server with a problem.
+// judgeTimeSources returns one finding for the node's time sources as a whole, and one for each server with a problem.
 // If the configuration is broken or every server is unusable, it returns only the finding for the node.
-func judgeSources(node nodeClock) []checks.Finding {
+func judgeTimeSources(node nodeClock) []checks.Finding {
 	serverFindings, usable, reasons := judgeEachServer(node)
 	config := node.machine.Config
 
-	summary := summarizeSources(node, usable, len(reasons))
+	summary := judgeSourcesOverall(node, usable, len(reasons))
 	if summary.Status == checks.Pass && config.SuspectLine != "" {
-		summary = node.judgeSuspectLine()
+		summary = node.judgeUnverifiedConfigLine()
 	}
 
 	hasMachineData := node.machineErr == ""
 	configApplies := hasMachineData && !node.usesHostClock()
 	switch {
 	case configApplies && config.FlawedFile != "":
-		return []checks.Finding{node.judgeFlawedFile(len(reasons) < len(node.servers))}
+		return []checks.Finding{node.judgeEncodingProblem(len(reasons) < len(node.servers))}
 	case configApplies && config.hasErrors():
 		return []checks.Finding{node.judgeConfigErrors()}
 	case hasMachineData && (node.usesHostClock() || len(config.Servers) == 0):
@@ -33,7 +33,7 @@ func judgeSources(node nodeClock) []checks.Finding {
 		return []checks.Finding{summary}
 	case len(reasons) > 0 && len(reasons) == len(node.servers):
 		summary = summary.Got("%s", reasons).Want("at least one response")
-		if xslices.All(node.servers, func(server serverResult) bool { return server.ResolveErr != "" }) {
+		if xslices.All(node.servers, func(server timeServerResult) bool { return server.ResolveErr != "" }) {
 			summary = summary.CausedBy(checks.ResolversRef(node.name)).
 				WithRemedy(node.unusableServerRemedy(node.servers[0]))
 		}
@@ -52,9 +52,9 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 
 		switch {
 		case !ok:
-			findings = append(findings, sourcesCheck.UnknownFromProbe(server, name))
+			findings = append(findings, timeSourcesCheck.UnknownFromProbe(server, name))
 		case reason.String() != "":
-			findings = append(findings, sourcesCheck.Warn(server, name, "%s is unusable: %s", name, reason).
+			findings = append(findings, timeSourcesCheck.Warn(server, name, "%s is unusable: %s", name, reason).
 				WithRemedy(node.unusableServerRemedy(server)))
 			reasons = append(reasons, checks.Textf("%s: %s", name, reason))
 		default:
@@ -64,57 +64,60 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 
 	for _, server := range node.outliers {
 		name := server.Node()
-		remedy := checks.Advise(fmt.Sprintf("replace %s in %s, or correct its clock", name, node.sourcesFile()))
-		findings = append(findings, sourcesCheck.Warn(server, name, "%s disagrees with the majority of the time servers", name).
+		remedy := checks.Advise(fmt.Sprintf("replace %s in %s, or correct its clock", name, node.timeSourcesFilePath()))
+		findings = append(findings, timeSourcesCheck.Warn(server, name,
+			"%s disagrees with the majority of the time servers", name).
 			Got("according to %s the clock is %s", name, formatOffset(server.Best.Offset)).
 			WithRemedy(remedy, name))
 	}
 	return findings, usable, reasons
 }
 
-// summarizeSources returns the finding on whether the node has at least one working time source.
-func summarizeSources(node nodeClock, usable []string, unusableCount int) checks.Finding {
+// judgeSourcesOverall returns the finding on whether the node has at least one working time source.
+func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) checks.Finding {
 	config := node.machine.Config
 	refclocks := strings.Join(config.Refclocks, ", ")
 
 	switch {
 	case node.machineErr != "":
-		return sourcesCheck.CouldNotCheck(node.basis, node.name, "%s", node.machineErr)
+		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", node.machineErr)
 	case node.usesHostClock():
-		return sourcesCheck.Skip(node.basis, node.name,
+		return timeSourcesCheck.Skip(node.basis, node.name,
 			"in a container (%s) the clock is the host's: the time servers are configured there", node.machine.Container)
 	case config.ReadErr.Code != "":
-		return sourcesCheck.CouldNotCheck(node.basis, node.name, "%s", config.ReadErr)
+		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", config.ReadErr)
 
 	case len(config.Servers) == 0 && refclocks != "":
-		return sourcesCheck.Pass(node.basis, node.name,
+		return timeSourcesCheck.Pass(node.basis, node.name,
 			"the clock follows %s, a reference clock of this machine (%s)", refclocks, config.File)
 	case len(config.Servers) == 0 && config.Denied:
-		return sourcesCheck.Unknown(node.basis, node.name, "this user cannot read the configuration of %s", config.Service)
+		return timeSourcesCheck.Unknown(node.basis, node.name,
+			"this user cannot read the configuration of %s", config.Service)
 	case len(config.Servers) == 0:
-		return sourcesCheck.Warn(node.basis, node.name, "no time server is configured").
+		return timeSourcesCheck.Warn(node.basis, node.name, "no time server is configured").
 			Got("no server in chrony.conf, ntp.conf or timesyncd.conf, none from DHCP").
 			Want("at least one").
 			WithRemedy(node.addServerRemedy())
 
 	case len(usable) > 0:
 		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
-		return sourcesCheck.Pass(basis, node.name,
+		return timeSourcesCheck.Pass(basis, node.name,
 			"%d of %d time servers respond: %s", len(usable), len(node.servers), strings.Join(usable, ", "))
 	case unusableCount < len(node.servers), len(node.servers) == 0:
-		return sourcesCheck.Unknown(node.basis, node.name, "no time server in %s is known to respond", config.File)
+		return timeSourcesCheck.Unknown(node.basis, node.name, "no time server in %s is known to respond", config.File)
 	case refclocks != "":
-		return sourcesCheck.Warn(node.basis, node.name, "no time server responds: the clock only follows %s", refclocks).
+		return timeSourcesCheck.Warn(node.basis, node.name,
+			"no time server responds: the clock only follows %s", refclocks).
 			WithRemedy(node.addServerRemedy())
 	}
 
-	return sourcesCheck.Fail(node.basis, node.name, "none of the %d time servers in %s is usable: %s",
+	return timeSourcesCheck.Fail(node.basis, node.name, "none of the %d time servers in %s is usable: %s",
 		len(node.servers), config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
 		WithRemedy(node.addServerRemedy())
 }
 
 // hasErrors reports whether the time service rejects its configuration or ignores part of it.
-func (c *timeConfig) hasErrors() bool {
+func (c *timeServiceConfig) hasErrors() bool {
 	return c.SyntaxError != "" || len(c.MissingDevices) > 0 || len(c.IgnoredLines) > 0
 }
 
@@ -124,9 +127,9 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 	missing := strings.Join(config.MissingDevices, ", ")
 	unit, file := n.serviceUnitAndFile()
 
-	verdict, consequence := sourcesCheck.Fail, "cannot start"
+	verdict, consequence := timeSourcesCheck.Fail, "cannot start"
 	if slices.Contains(n.machine.Services, config.Service) {
-		verdict, consequence = sourcesCheck.Warn, "will not start again"
+		verdict, consequence = timeSourcesCheck.Warn, "will not start again"
 	}
 
 	switch {
@@ -138,7 +141,7 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 			Got("%s", config.SyntaxError).
 			WithRemedy(checks.RunHere(command))
 	case len(config.MissingDevices) > 0 && config.NoDevices:
-		return sourcesCheck.Unknown(n.basis, n.name,
+		return timeSourcesCheck.Unknown(n.basis, n.name,
 			"could not check whether %s of %s exists: this root has no devices", missing, config.File)
 	case len(config.MissingDevices) > 0:
 		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", config.Service, consequence,
@@ -148,22 +151,22 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 			WithRemedy(n.replaceMissingRefclocksRemedy())
 	}
 
-	return sourcesCheck.Warn(n.basis, n.name,
+	return timeSourcesCheck.Warn(n.basis, n.name,
 		"%s is ignored: it is outside of the section [Time]", strings.Join(config.IgnoredLines, ", ")).
 		Got("time servers before [Time], or below another section").
 		Want("[Time], and below it the line").
 		WithRemedy(n.addTimeSectionRemedy())
 }
 
-// judgeFlawedFile returns the finding for a configuration file with an invisible or look-alike character.
+// judgeEncodingProblem returns the finding for a configuration file with an invisible or look-alike character.
 // The finding is only a warning if the service can run and may still have a working time source.
-func (n nodeClock) judgeFlawedFile(serverMayRespond bool) checks.Finding {
+func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 	config := n.machine.Config
 
-	verdict := sourcesCheck.Fail
+	verdict := timeSourcesCheck.Fail
 	canRun := config.SyntaxError == "" || slices.Contains(n.machine.Services, config.Service)
 	if canRun && (serverMayRespond || len(config.Refclocks) > 0) {
-		verdict = sourcesCheck.Warn
+		verdict = timeSourcesCheck.Warn
 	}
 
 	finding := verdict(n.basis, n.name, "%s", config.Flaw.DescribeMisreading(config.FlawedFile, config.Service))
@@ -174,19 +177,20 @@ func (n nodeClock) judgeFlawedFile(serverMayRespond bool) checks.Finding {
 		config.FlawedFile)
 }
 
-// judgeSuspectLine returns an unknown finding for a configuration line that may be invalid.
+// judgeUnverifiedConfigLine returns an unknown finding for a configuration line that may be invalid.
 // It is used instead of a pass if chronyd could not be run to validate the line.
-func (n nodeClock) judgeSuspectLine() checks.Finding {
+func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 	_, file := n.serviceUnitAndFile()
 	command := "chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file"
 
-	return sourcesCheck.Unknown(n.basis, n.name, "chronyd may refuse %s, and could not be asked", n.machine.Config.SuspectLine).
+	return timeSourcesCheck.Unknown(n.basis, n.name,
+		"chronyd may refuse %s, and could not be asked", n.machine.Config.SuspectLine).
 		Want("a directive of chrony.conf(5), with no comment after it").
 		WithRemedy(checks.RunHere(command).Repeatable())
 }
 
 // unusableReason returns why the time server cannot be used, or an empty text if it can.
-func (s serverResult) unusableReason() checks.Text {
+func (s timeServerResult) unusableReason() checks.Text {
 	reply := s.Best
 
 	switch {
@@ -198,9 +202,9 @@ func (s serverResult) unusableReason() checks.Text {
 		return checks.Textf("it refuses to serve (kiss-o'-death %q)", reply.Kiss)
 	case reply.Stratum >= 16 || reply.Leap == 3:
 		return checks.Textf("it is not synchronised itself (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
-	case reply.FailedTest == rejectNegativeDelay:
+	case reply.FailedTest == rejectReasonNegativeDelay:
 		return checks.Textf("its timestamps are wrong: it claims to have had the request for longer than the reply took")
-	case reply.FailedTest == rejectBeforeReferenceTime:
+	case reply.FailedTest == rejectReasonBeforeReferenceTime:
 		return checks.Textf("its timestamps are wrong: it sent the reply before its own reference time")
 	case reply.RootDistance >= s.maxDistance:
 		return checks.Textf("its own time may be off by %v", roundDuration(reply.RootDistance))

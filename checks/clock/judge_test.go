@@ -24,7 +24,7 @@ func TestTimeZoneRemedyIsAutomatedOnlyForASafeMajority(t *testing.T) {
 			var nodes []nodeClock
 			for _, zone := range test.zones {
 				nodes = append(nodes,
-					nodeClock{name: "node", basis: checks.Inferred("node"), machine: machineData{Zone: zone}})
+					nodeClock{name: "node", basis: checks.Inferred("node"), machine: clockStateData{Zone: zone}})
 			}
 
 			remedy := compareTimeZones(nodes)[0].Remedy

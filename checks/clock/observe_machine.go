@@ -12,8 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// machineData is the state and the configuration of a node's clock.
-type machineData struct {
+// clockStateData is the state and the configuration of a node's clock.
+type clockStateData struct {
 	Kernel *checks.Clock `json:"kernel,omitempty"`
 	// Timedatectl holds the properties NTP, NTPSynchronized, CanNTP, Timezone and LocalRTC.
 	// It is empty if systemd's bus is not available.
@@ -27,15 +27,15 @@ type machineData struct {
 	// RTC is the hardware clock's mode according to /etc/adjtime, either "UTC" or "LOCAL".
 	RTC string `json:"rtc,omitempty"`
 	// Container is the container technology, such as "docker". It is empty outside a container.
-	Container string     `json:"container,omitempty"`
-	Config    timeConfig `json:"sources"`
+	Container string            `json:"container,omitempty"`
+	Config    timeServiceConfig `json:"sources"`
 	// ReadErrors holds the error for each field that could not be read, keyed by the field's JSON name.
 	ReadErrors map[string]checks.ProbeError `json:"unread,omitempty"`
 }
 
-// observeMachine reads the state of this machine's clock. If one part cannot be read, it still reads the others.
-func observeMachine(ctx context.Context, host checks.Host) (machineData, error) {
-	data := machineData{Container: detectContainer(ctx, host), ReadErrors: map[string]checks.ProbeError{}}
+// observeClockState reads the state of this machine's clock. If one part cannot be read, it still reads the others.
+func observeClockState(ctx context.Context, host checks.Host) (clockStateData, error) {
+	data := clockStateData{Container: detectContainer(ctx, host), ReadErrors: map[string]checks.ProbeError{}}
 	recordError := func(field string, err error) {
 		if err != nil {
 			data.ReadErrors[field] = checks.ClassifyError(err)

@@ -44,9 +44,9 @@ func TestObserveMachine(t *testing.T) {
 		},
 	}
 
-	data, err := observeMachine(t.Context(), host)
+	data, err := observeClockState(t.Context(), host)
 	require.NoError(t, err)
-	require.Equal(t, machineData{
+	require.Equal(t, clockStateData{
 		Kernel: &checks.Clock{Synchronized: true, MaxError: time.Millisecond},
 		Timedatectl: map[string]string{
 			"Timezone":        "Europe/Rome",
@@ -59,7 +59,7 @@ func TestObserveMachine(t *testing.T) {
 		AllProcesses: true,
 		Zone:         "Europe/Rome",
 		RTC:          "LOCAL",
-		Config:       timeConfig{Service: "chronyd", File: "/etc/chrony.conf", Servers: []timeServer{{"10.0.0.1", 123}}},
+		Config:       timeServiceConfig{Service: "chronyd", File: "/etc/chrony.conf", Servers: []timeServer{{"10.0.0.1", 123}}},
 		ReadErrors:   map[string]checks.ProbeError{},
 	}, data)
 }
@@ -75,7 +75,7 @@ func TestObserveBareContainer(t *testing.T) {
 		Machine: checkstest.FakeMachine{Err: errors.New("operation not permitted")},
 	}
 
-	data, err := observeMachine(t.Context(), host)
+	data, err := observeClockState(t.Context(), host)
 	require.NoError(t, err)
 	require.Equal(t, "docker", data.Container)
 	require.Equal(t, "Etc/UTC", data.Zone)
@@ -102,7 +102,7 @@ func TestObserveMachineWithAHangingBus(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
 
-	data, err := observeMachine(ctx, host)
+	data, err := observeClockState(ctx, host)
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err(), "timedatectl must not use up the probe's timeout")
 	require.True(t, data.Kernel.Synchronized)

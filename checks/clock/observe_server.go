@@ -15,8 +15,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// serverData is the outcome of querying one time server.
-type serverData struct {
+// timeServerData is the outcome of querying one time server.
+type timeServerData struct {
 	// Replies is the number of queries that the server replied to.
 	Replies int `json:"answered,omitempty"`
 	// Best is the most accurate reply, or nil if the server sent none.
@@ -52,25 +52,27 @@ const (
 	// With this many, at least one request is likely to meet no network delay, and a public server is not burdened.
 	queriesPerServer = 4
 
-	// lateReplyWaitFactor limits the wait for further replies to a multiple of the first reply's delay.
+	// lateReplyRTTMultiplier limits the wait for further replies to a multiple of the first reply's delay.
 	// The limit is needed because a rate-limited server replies only once.
-	lateReplyWaitFactor = 3
+	lateReplyRTTMultiplier = 3
 	// minLateReplyWait is the shortest wait for further replies after the first reply has arrived.
 	minLateReplyWait = 50 * time.Millisecond
 )
 
-// observeServer queries one time server. The queries end before the probe's deadline, so that a silent server is
+// observeTimeServer queries one time server. The queries end before the probe's deadline, so that a silent server is
 // recorded as silent and not as a probe timeout.
-func observeServer(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) (serverData, error) {
+func observeTimeServer(
+	ctx context.Context, host checks.Host, target checks.Target[checks.NoParams],
+) (timeServerData, error) {
 	queryCtx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
 	addresses, err := resolveServer(queryCtx, host.Network, target.Address)
 	switch {
 	case err != nil && checks.ClassifyError(err).Code == checks.CodeOther:
-		return serverData{ResolveErr: err.Error()}, nil
+		return timeServerData{ResolveErr: err.Error()}, nil
 	case err != nil:
-		return serverData{}, err
+		return timeServerData{}, err
 	}
 	return sampleServer(ctx, queryCtx, host.Network, addresses)
 }
@@ -99,7 +101,9 @@ func resolveServer(ctx context.Context, network checks.Network, address string) 
 
 // sampleServer sends concurrent queries and returns the best reply. It spreads the queries over the addresses,
 // which belong to a pool or are one server's IPv4 and IPv6 addresses. The queries end with queryCtx.
-func sampleServer(probeCtx, queryCtx context.Context, network checks.Network, addresses []string) (serverData, error) {
+func sampleServer(
+	probeCtx, queryCtx context.Context, network checks.Network, addresses []string,
+) (timeServerData, error) {
 	queryCtx, stopQueries := context.WithCancel(queryCtx)
 	defer stopQueries()
 
@@ -116,7 +120,7 @@ func sampleServer(probeCtx, queryCtx context.Context, network checks.Network, ad
 		}()
 	}
 
-	var data serverData
+	var data timeServerData
 	var localErr error
 	for range queriesPerServer {
 		result := <-results
@@ -129,7 +133,7 @@ func sampleServer(probeCtx, queryCtx context.Context, network checks.Network, ad
 
 		data.Replies++
 		if data.Replies == 1 {
-			timer := time.AfterFunc(max(lateReplyWaitFactor*time.Since(start), minLateReplyWait), stopQueries)
+			timer := time.AfterFunc(max(lateReplyRTTMultiplier*time.Since(start), minLateReplyWait), stopQueries)
 			defer timer.Stop()
 		}
 		if data.Best == nil || isBetterReply(result.reply, *data.Best) {
@@ -141,7 +145,7 @@ func sampleServer(probeCtx, queryCtx context.Context, network checks.Network, ad
 	case data.Best != nil:
 		data.Contact = peer.Contact{}
 	case localErr != nil:
-		return serverData{}, localErr
+		return timeServerData{}, localErr
 	}
 	return data, nil
 }
@@ -168,7 +172,7 @@ func queryNTP(ctx context.Context, network checks.Network, address string) (ntpR
 	response, err := ntp.QueryWithOptions(address, ntp.QueryOptions{
 		Timeout:       time.Until(deadline),
 		Dialer:        func(string, string) (net.Conn, error) { return filtered, nil },
-		GetSystemTime: filtered.lastEventTime,
+		GetSystemTime: filtered.lastPacketTime,
 	})
 	if err != nil {
 		return ntpReply{}, err
@@ -189,18 +193,18 @@ func queryNTP(ctx context.Context, network checks.Network, address string) (ntpR
 // These constants name the sanity tests that an NTP reply can fail (RFC 5905, A.5.1.1).
 // Packets that do not belong to our request are handled earlier, by replyFilterConn.
 const (
-	rejectKissOfDeath         = "kiss-o'-death"
-	rejectUnsynchronized      = "not synchronised"   // The stratum is 16 or the leap indicator is 3.
-	rejectRootDistance        = "root distance"      // The root distance reaches maxRootDistance.
-	rejectBeforeReferenceTime = "transmitted before" // The reply is dated before the server's last clock update.
-	rejectNegativeDelay       = "negative delay"     // The server's processing time exceeds the whole round trip.
+	rejectReasonKissOfDeath         = "kiss-o'-death"
+	rejectReasonUnsynchronized      = "not synchronised"   // The stratum is 16 or the leap indicator is 3.
+	rejectReasonRootDistance        = "root distance"      // The root distance reaches maxRootDistance.
+	rejectReasonBeforeReferenceTime = "transmitted before" // The reply is dated before the server's last clock update.
+	rejectReasonNegativeDelay       = "negative delay"     // The server's processing time exceeds the whole round trip.
 )
 
 const (
 	// maxRootDistance is the root distance from which an NTP reply is invalid (MAXDISP in RFC 5905).
 	maxRootDistance = 16 * time.Second
-	// maxDelaySkew is how much two healthy clocks may disagree about the length of one round trip.
-	maxDelaySkew = time.Millisecond
+	// maxRoundTripDiscrepancy is how much two healthy clocks may disagree about the length of one round trip.
+	maxRoundTripDiscrepancy = time.Millisecond
 )
 
 // failedSanityTest returns the first sanity test that the response fails, or "" if the response is valid.
@@ -213,15 +217,15 @@ func failedSanityTest(response *ntp.Response) string {
 
 	switch {
 	case response.Stratum == 0:
-		return rejectKissOfDeath
+		return rejectReasonKissOfDeath
 	case response.Stratum >= 16, response.Leap == ntp.LeapNotInSync:
-		return rejectUnsynchronized
+		return rejectReasonUnsynchronized
 	case response.RootDelay/2+response.RootDispersion >= maxRootDistance:
-		return rejectRootDistance
+		return rejectReasonRootDistance
 	case stamps.ServerXmit.Before(response.ReferenceTime):
-		return rejectBeforeReferenceTime
-	case heldByServer > waitedByClient+maxDelaySkew:
-		return rejectNegativeDelay
+		return rejectReasonBeforeReferenceTime
+	case heldByServer > waitedByClient+maxRoundTripDiscrepancy:
+		return rejectReasonNegativeDelay
 	}
 	return ""
 }
@@ -236,14 +240,14 @@ type replyFilterConn struct {
 
 // These constants describe the layout of an NTP packet, in bytes.
 const (
-	ntpPacketSize           = 48
-	originTimestampOffset   = 24
-	transmitTimestampOffset = 40
+	ntpPacketSize               = 48
+	originTimestampByteOffset   = 24
+	transmitTimestampByteOffset = 40
 )
 
-// lastEventTime returns the kernel's timestamp of the last received packet, or the current time if there is none.
+// lastPacketTime returns the kernel's timestamp of the last received packet, or the current time if there is none.
 // A busy machine reads a reply milliseconds after its arrival, and half of that lag would count as clock offset.
-func (c *replyFilterConn) lastEventTime() time.Time {
+func (c *replyFilterConn) lastPacketTime() time.Time {
 	if stamped, ok := c.Conn.(checks.TimestampedConn); ok && !stamped.Received().IsZero() {
 		return stamped.Received()
 	}
@@ -252,7 +256,7 @@ func (c *replyFilterConn) lastEventTime() time.Time {
 
 func (c *replyFilterConn) Write(request []byte) (int, error) {
 	if len(request) >= ntpPacketSize {
-		c.requestTimestamp = slices.Clone(request[transmitTimestampOffset : transmitTimestampOffset+8])
+		c.requestTimestamp = slices.Clone(request[transmitTimestampByteOffset : transmitTimestampByteOffset+8])
 	}
 	return c.Conn.Write(request)
 }
@@ -273,7 +277,7 @@ func (c *replyFilterConn) Read(buffer []byte) (int, error) {
 
 func (c *replyFilterConn) matchesRequest(packet []byte) bool {
 	return len(packet) >= ntpPacketSize &&
-		slices.Equal(packet[originTimestampOffset:originTimestampOffset+8], c.requestTimestamp)
+		slices.Equal(packet[originTimestampByteOffset:originTimestampByteOffset+8], c.requestTimestamp)
 }
 
 // classifyQueryError returns how the server behaved in a failed query.

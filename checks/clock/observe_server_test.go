@@ -25,8 +25,8 @@ import (
 const offsetTolerance = 500 * time.Millisecond
 
 // observeOneServer runs the server probe on one address, and requires that the data can be encoded as JSON.
-func observeOneServer(t testing.TB, ctx context.Context, network checks.Network, address string) (serverData, error) {
-	data, err := observeServer(ctx, checks.Host{Network: network}, serverTarget{Name: "ntp", Address: address})
+func observeOneServer(t testing.TB, ctx context.Context, network checks.Network, address string) (timeServerData, error) {
+	data, err := observeTimeServer(ctx, checks.Host{Network: network}, serverTarget{Name: "ntp", Address: address})
 	_, marshalErr := json.Marshal(data)
 	require.NoError(t, marshalErr)
 	return data, err
@@ -42,11 +42,11 @@ func startFakeNTP(t testing.TB, options fakentp.Options) string {
 func TestObserveServer(t *testing.T) {
 	tests := map[string]struct {
 		options fakentp.Options
-		want    func(t *testing.T, data serverData)
+		want    func(t *testing.T, data timeServerData)
 	}{
 		"correct time": {
 			options: fakentp.Options{},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Equal(t, queriesPerServer, data.Replies)
 				require.Empty(t, data.Best.FailedTest)
 				require.Equal(t, 2, data.Best.Stratum)
@@ -55,65 +55,65 @@ func TestObserveServer(t *testing.T) {
 		},
 		"an hour ahead": {
 			options: fakentp.Options{Offset: time.Hour},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.InDelta(t, time.Hour, data.Best.Offset, float64(offsetTolerance))
 			},
 		},
 		"a day behind": {
 			options: fakentp.Options{Offset: -24 * time.Hour},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.InDelta(t, -24*time.Hour, data.Best.Offset, float64(offsetTolerance))
 			},
 		},
 		"after 2036": {
 			options: fakentp.Options{Offset: 15 * 365 * 24 * time.Hour},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.InDelta(t, 15*365*24*time.Hour, data.Best.Offset, float64(offsetTolerance))
 			},
 		},
 		"far away": {
 			options: fakentp.Options{Delay: 30 * time.Millisecond},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.GreaterOrEqual(t, data.Best.Delay, 29*time.Millisecond)
 				require.Less(t, data.Best.Offset.Abs(), offsetTolerance)
 			},
 		},
 		"not synchronised": {
 			options: fakentp.Options{Stratum: 16},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Equal(t, 16, data.Best.Stratum)
 				require.NotEmpty(t, data.Best.FailedTest)
 			},
 		},
 		"leap indicator 3": {
 			options: fakentp.Options{Leap: 3},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Equal(t, 3, data.Best.Leap)
 				require.NotEmpty(t, data.Best.FailedTest)
 			},
 		},
 		"kiss of death": {
 			options: fakentp.Options{Kiss: "DENY"},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Equal(t, "DENY", data.Best.Kiss)
 				require.NotEmpty(t, data.Best.FailedTest)
 			},
 		},
 		"negative delay": {
 			options: fakentp.Options{Offset: 5 * time.Second, Held: 10 * time.Second},
-			want: func(t *testing.T, data serverData) {
-				require.Equal(t, rejectNegativeDelay, data.Best.FailedTest)
+			want: func(t *testing.T, data timeServerData) {
+				require.Equal(t, rejectReasonNegativeDelay, data.Best.FailedTest)
 			},
 		},
 		"far from the root": {
 			options: fakentp.Options{Root: 17 * time.Second},
-			want: func(t *testing.T, data serverData) {
-				require.Equal(t, rejectRootDistance, data.Best.FailedTest)
+			want: func(t *testing.T, data timeServerData) {
+				require.Equal(t, rejectReasonRootDistance, data.Best.FailedTest)
 			},
 		},
 		"close enough to the root": {
 			options: fakentp.Options{Root: 4 * time.Second},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Empty(t, data.Best.FailedTest)
 				require.InDelta(t, 4*time.Second, data.Best.RootDistance, float64(10*time.Millisecond),
 					"the judge decides whether the time service accepts this distance")
@@ -121,14 +121,14 @@ func TestObserveServer(t *testing.T) {
 		},
 		"after stray packets": {
 			options: fakentp.Options{Stray: 2},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Equal(t, queriesPerServer, data.Replies)
 				require.Empty(t, data.Best.FailedTest)
 			},
 		},
 		"garbage": {
 			options: fakentp.Options{Garbage: true},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Nil(t, data.Best)
 				require.Equal(t, peer.WrongProtocol, data.Contact.State)
 				require.Contains(t, data.Contact.Words, "invalid mode")
@@ -136,7 +136,7 @@ func TestObserveServer(t *testing.T) {
 		},
 		"forged": {
 			options: fakentp.Options{Forged: true},
-			want: func(t *testing.T, data serverData) {
+			want: func(t *testing.T, data timeServerData) {
 				require.Nil(t, data.Best)
 				require.Equal(t, peer.WrongProtocol, data.Contact.State)
 				require.Contains(t, data.Contact.Words, "didn't match")
@@ -179,11 +179,11 @@ func TestInsane(t *testing.T) {
 	require.Empty(t, failedSanityTest(&valid), "an old reference time is valid if the root distance is small")
 
 	tests := map[string]func(refclock *ntp.Response){
-		rejectKissOfDeath:         func(r *ntp.Response) { r.Stratum = 0 },
-		rejectUnsynchronized:      func(r *ntp.Response) { r.Leap = ntp.LeapNotInSync },
-		rejectRootDistance:        func(r *ntp.Response) { r.RootDelay = 32 * time.Second },
-		rejectBeforeReferenceTime: func(r *ntp.Response) { r.ReferenceTime = now.Add(time.Second) },
-		rejectNegativeDelay:       func(r *ntp.Response) { r.Timestamps.ServerRecv = now.Add(-10 * time.Second) },
+		rejectReasonKissOfDeath:         func(r *ntp.Response) { r.Stratum = 0 },
+		rejectReasonUnsynchronized:      func(r *ntp.Response) { r.Leap = ntp.LeapNotInSync },
+		rejectReasonRootDistance:        func(r *ntp.Response) { r.RootDelay = 32 * time.Second },
+		rejectReasonBeforeReferenceTime: func(r *ntp.Response) { r.ReferenceTime = now.Add(time.Second) },
+		rejectReasonNegativeDelay:       func(r *ntp.Response) { r.Timestamps.ServerRecv = now.Add(-10 * time.Second) },
 	}
 
 	for want, change := range tests {
@@ -200,7 +200,7 @@ func TestObserveServerSilent(t *testing.T) {
 	data, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Silent: true}))
 	require.NoError(t, err)
 	require.NoError(t, ctx.Err())
-	require.Equal(t, serverData{Contact: peer.Contact{State: peer.NoResponse}}, data)
+	require.Equal(t, timeServerData{Contact: peer.Contact{State: peer.NoResponse}}, data)
 }
 
 func TestObserveServerNobodyListens(t *testing.T) {
@@ -292,11 +292,11 @@ func TestObserveServerByName(t *testing.T) {
 
 	data, err = observeOneServer(t, t.Context(), network, "gone.example.com:"+port)
 	require.NoError(t, err)
-	require.Equal(t, serverData{ResolveErr: "lookup gone.example.com: no such host"}, data)
+	require.Equal(t, timeServerData{ResolveErr: "lookup gone.example.com: no such host"}, data)
 
 	data, err = observeOneServer(t, t.Context(), network, "empty.example.com:"+port)
 	require.NoError(t, err)
-	require.Equal(t, serverData{ResolveErr: "it has no address"}, data)
+	require.Equal(t, timeServerData{ResolveErr: "it has no address"}, data)
 }
 
 // A failure on this machine is a probe error, because it proves nothing about the server.

@@ -66,7 +66,7 @@ func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	for _, device := range n.machine.Config.MissingDevices {
 		if checks.IsShellSafe(device) {
 			commands = append(commands,
-				fmt.Sprintf(`sed -i '\#%s# s/^[ \t]*refclock .*/server ntp.ubuntu.com iburst/I' %s`, device, n.sourcesFile()))
+				fmt.Sprintf(`sed -i '\#%s# s/^[ \t]*refclock .*/server ntp.ubuntu.com iburst/I' %s`, device, n.timeSourcesFilePath()))
 		}
 	}
 
@@ -74,8 +74,8 @@ func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	return checks.RunHere(strings.Join(append(commands, "systemctl restart "+unit), "\n"))
 }
 
-// insertTimeSectionScript is a sed script that inserts a [Time] header before server settings outside that section.
-const insertTimeSectionScript = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
+// insertTimeSectionSedScript is a sed script that inserts a [Time] header before server settings outside that section.
+const insertTimeSectionSedScript = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
 
 // addTimeSectionRemedy returns a remedy that moves the lines that systemd-timesyncd ignores into a [Time] section.
 func (n nodeClock) addTimeSectionRemedy() checks.Remedy {
@@ -85,7 +85,7 @@ func (n nodeClock) addTimeSectionRemedy() checks.Remedy {
 		file, _, _ := strings.Cut(location, ":")
 		if checks.IsShellSafe(file) && !slices.Contains(files, file) {
 			files = append(files, file)
-			remedy = remedy.Then(n.editConfigRemedy(file, "sed -i -E '"+insertTimeSectionScript+"' "+file))
+			remedy = remedy.Then(n.editConfigRemedy(file, "sed -i -E '"+insertTimeSectionSedScript+"' "+file))
 		}
 	}
 	return remedy
@@ -104,9 +104,9 @@ func (n nodeClock) editConfigRemedy(file, command string) checks.Remedy {
 	return checks.RunHere(script).Automatable("cat " + file)
 }
 
-// sourcesFile returns the file that names the time sources, for use in a remedy. The path can come from an include
-// directive, so the service's main file is returned instead if the path is not safe to paste into a shell.
-func (n nodeClock) sourcesFile() string {
+// timeSourcesFilePath returns the file that names the time sources, for use in a remedy. The path can come from an
+// include directive, so the service's main file is returned instead if the path is not safe to paste into a shell.
+func (n nodeClock) timeSourcesFilePath() string {
 	if file := n.machine.Config.File; checks.IsShellSafe(file) {
 		return file
 	}
@@ -114,11 +114,11 @@ func (n nodeClock) sourcesFile() string {
 	return mainFile
 }
 
-func (n nodeClock) unusableServerRemedy(server serverResult) checks.Remedy {
+func (n nodeClock) unusableServerRemedy(server timeServerResult) checks.Remedy {
 	if server.ResolveErr != "" && platform.IsValidFQDN(server.Node()) {
 		return checks.RunHere("getent ahosts " + server.Node() +
 			"; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve it, or name another server in " +
-			n.sourcesFile()).Repeatable()
+			n.timeSourcesFilePath()).Repeatable()
 	}
 	return n.addServerRemedy()
 }
@@ -137,8 +137,8 @@ func (n nodeClock) addServerRemedy() checks.Remedy {
 		Then(checks.RunHere(commands))
 }
 
-// shellSafeZone returns the zone name if it is safe to paste into a shell, and "Etc/UTC" otherwise.
-func shellSafeZone(zone string) string {
+// shellSafeTimeZone returns the zone name if it is safe to paste into a shell, and "Etc/UTC" otherwise.
+func shellSafeTimeZone(zone string) string {
 	if checks.IsShellSafe(zone) {
 		return zone
 	}

@@ -13,11 +13,11 @@ import (
 	"carbonio-check/checks/systemd"
 )
 
-// localReplyTimeout limits the wait for a reply from a daemon on the same node. It is long enough for a busy daemon.
-const localReplyTimeout = 10 * time.Second
+// daemonReplyTimeout limits the wait for a reply from a daemon on the same node. It is long enough for a busy daemon.
+const daemonReplyTimeout = 10 * time.Second
 
-// daemon is a server program that mail depends on. For a daemon that is not part of Carbonio, only the name is set.
-type daemon struct {
+// mailDaemon is a server program that mail depends on. For a daemon that is not part of Carbonio, only the name is set.
+type mailDaemon struct {
 	name string
 	unit string // unit is the systemd unit, without ".service".
 	// script is the name of the daemon's control script, for systems that use zmcontrol instead of systemd.
@@ -26,7 +26,7 @@ type daemon struct {
 
 // isStarting reports whether systemd is still starting the daemon.
 // The pause before a restart after a crash does not count as starting.
-func (d daemon) isStarting(ctx context.Context, host checks.Host) bool {
+func (d mailDaemon) isStarting(ctx context.Context, host checks.Host) bool {
 	if d.unit == "" {
 		return false
 	}
@@ -35,12 +35,12 @@ func (d daemon) isStarting(ctx context.Context, host checks.Host) bool {
 }
 
 // restartRemedy returns the command that restarts the daemon, or nil if its unit is unknown.
-func (d daemon) restartRemedy() checks.Remedy {
+func (d mailDaemon) restartRemedy() checks.Remedy {
 	if d.unit == "" {
 		return nil
 	}
 	return checks.RunHere(
-		"systemctl restart " + d.unit + "     # Ubuntu 22.04, RHEL 8: " + asZextras(d.script+" restart"))
+		"systemctl restart " + d.unit + "     # Ubuntu 22.04, RHEL 8: " + wrapCommandAsZextras(d.script+" restart"))
 }
 
 // handshakeFunc performs the first exchange of a protocol on an open connection, and returns the outcome.
@@ -51,7 +51,7 @@ type handshakeFunc func(context.Context, net.Conn) (peer.Contact, error)
 func dialAndHandshake(
 	ctx context.Context, network checks.Network, protocol, address string, handshake handshakeFunc,
 ) (peer.Contact, error) {
-	ctx, cancel := context.WithTimeout(ctx, localReplyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, daemonReplyTimeout)
 	defer cancel()
 
 	conn, err := network.Dial(ctx, protocol, address)

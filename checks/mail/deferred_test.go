@@ -74,7 +74,7 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 	for name, test := range tests {
 		output := map[string]string{}
 		for _, reason := range test.reasons {
-			output[postqueuePath+" -j"] += postqueueLine(deferredQueue, int(now.Add(-test.age).Unix()), reason)
+			output[postqueuePath+" -j"] += postqueueLine(deferredQueueName, int(now.Add(-test.age).Unix()), reason)
 		}
 
 		data, err := observeQueue(t.Context(), checks.Host{
@@ -89,7 +89,7 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 		}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err, name)
 
-		got, _ := data.assessDeferred(scope, checks.Origin{At: now})
+		got, _ := data.assessDeferredQueue(scope, checks.Origin{At: now})
 		require.Equal(t, test.want, got, name)
 	}
 }

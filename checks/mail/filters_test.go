@@ -72,7 +72,7 @@ func TestLookups(t *testing.T) {
 		host := checks.Host{Zextras: func(context.Context, string, ...string) (string, error) {
 			return "", &checks.ExitError{Name: postmapPath, Code: 1, Stderr: stderr}
 		}}
-		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, lookupsCheck, host), stderr)
+		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, ldapLookupsCheck, host), stderr)
 	}
 }
 

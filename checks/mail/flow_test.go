@@ -43,7 +43,7 @@ func (s *fakeIMAPServer) remainingMessages() []string {
 	defer s.mu.Unlock()
 
 	var remaining []string
-	for _, folder := range arrivalFolders {
+	for _, folder := range testMessageFolders {
 		remaining = append(remaining, xslices.Filter(s.messages[folder], func(m string) bool { return m != "" })...)
 	}
 
@@ -116,7 +116,7 @@ func (s *fakeIMAPServer) serve(c net.Conn, config *tls.Config) {
 type mailSystem struct {
 	imap   *fakeIMAPServer
 	host   checks.Host
-	target checks.Target[mailAccount]
+	target checks.Target[testMailAccount]
 }
 
 // startMailSystem starts the MTA and the IMAP server. The test decides through mta.Take how mail is delivered.
@@ -147,10 +147,10 @@ func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeIMAPServer)
 				},
 			},
 		},
-		target: checks.Target[mailAccount]{
+		target: checks.Target[testMailAccount]{
 			Name:    "mta1.example.com",
 			Address: smtp,
-			Ask: mailAccount{
+			Ask: testMailAccount{
 				Server:   "example.com",
 				User:     "test@example.com",
 				Password: platform.SecretRef{Env: "MAILBOX"},
@@ -177,7 +177,7 @@ func TestFlow(t *testing.T) {
 
 		system := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { mailbox.deliver(folder, m) }},
 			mailbox)
-		got, err := observeFlow(t.Context(), system.host, system.target)
+		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, peer.Open, got.State)
 		require.Equal(t, folder, got.Folder)
@@ -208,7 +208,7 @@ func TestFlowInterrupted(t *testing.T) {
 		},
 	}, mailbox)
 
-	_, err := observeFlow(ctx, system.host, system.target)
+	_, err := observeMailFlow(ctx, system.host, system.target)
 	require.ErrorIs(t, err, context.Canceled)
 
 	late.Wait()
@@ -221,7 +221,7 @@ func TestFlowFails(t *testing.T) {
 	t.Run("refused by the MTA", func(t *testing.T) {
 		system := startMailSystem(t, fakemail.Server{Port: 25, Refuses: "550 5.1.1 unknown"},
 			&fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
-		got, err := observeFlow(t.Context(), system.host, system.target)
+		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, "550 5.1.1 unknown", got.Refusal)
 		require.Empty(t, got.ID)
@@ -229,7 +229,7 @@ func TestFlowFails(t *testing.T) {
 
 	t.Run("a wrong password", func(t *testing.T) {
 		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, &fakeIMAPServer{refuse: "LOGIN"})
-		got, err := observeFlow(t.Context(), system.host, system.target)
+		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Contains(t, got.OpenErr.Words, "not here")
 	})
@@ -239,7 +239,7 @@ func TestFlowFails(t *testing.T) {
 		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, mailbox)
 		system.host.Files = checkstest.FakeFiles(nil)
 
-		got, err := observeFlow(t.Context(), system.host, system.target)
+		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Contains(t, got.OpenErr.Words, "the certificate of example.com is not trusted")
 		require.Empty(t, mailbox.logins, "the password must not be sent to an untrusted server")
@@ -250,7 +250,7 @@ func TestFlowFails(t *testing.T) {
 		system := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { mailbox.deliver("INBOX", m) }},
 			mailbox)
 
-		got, err := observeFlow(t.Context(), system.host, system.target)
+		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Positive(t, got.ArrivedAfter)
 		require.Contains(t, got.CleanupErr.Words, "not here")
@@ -260,7 +260,7 @@ func TestFlowFails(t *testing.T) {
 		system := startMailSystem(t, fakemail.Server{Port: 25},
 			&fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
 		system.target.Address = closedAddress(t)
-		got, err := observeFlow(t.Context(), system.host, system.target)
+		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, peer.Refused, got.State)
 	})
@@ -269,7 +269,7 @@ func TestFlowFails(t *testing.T) {
 func TestMailAccountValidation(t *testing.T) {
 	secret := platform.SecretRef{Env: "MAILBOX"}
 
-	tests := map[mailAccount]bool{
+	tests := map[testMailAccount]bool{
 		{}: true,
 		{Server: "mail.example.com", User: "a@example.com", Password: secret}:      true,
 		{Server: "mail.example.com:7993", User: "a@example.com", Password: secret}: true,
@@ -283,7 +283,7 @@ func TestMailAccountValidation(t *testing.T) {
 		require.Equal(t, wantValid, account.validate() == nil, "%+v", account)
 	}
 
-	require.Equal(t, "mail.example.com:993", mailAccount{Server: "mail.example.com"}.serverAddress())
-	require.Equal(t, "mail.example.com:7993", mailAccount{Server: "mail.example.com:7993"}.serverAddress())
-	require.Equal(t, "mail.example.com", mailAccount{Server: "mail.example.com:7993"}.serverName())
+	require.Equal(t, "mail.example.com:993", testMailAccount{Server: "mail.example.com"}.serverAddress())
+	require.Equal(t, "mail.example.com:7993", testMailAccount{Server: "mail.example.com:7993"}.serverAddress())
+	require.Equal(t, "mail.example.com", testMailAccount{Server: "mail.example.com:7993"}.serverName())
 }

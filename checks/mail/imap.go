@@ -20,15 +20,15 @@ import (
 const (
 	imapCommandTimeout  = 5 * time.Second
 	maxIMAPSessionBytes = 4 << 20
-	// maxStaleMessages limits how many test messages of earlier runs are removed from one folder.
-	maxStaleMessages = 100
+	// maxStaleTestMessages limits how many test messages of earlier runs are removed from one folder.
+	maxStaleTestMessages = 100
 
 	inboxFolder = "INBOX"
 )
 
-// arrivalFolders are the IMAP folders in which a test message may arrive, including Junk, because the message may be
-// classified as spam.
-var arrivalFolders = []string{inboxFolder, "Junk"}
+// testMessageFolders are the IMAP folders in which a test message may arrive, including Junk, because the message may
+// be classified as spam.
+var testMessageFolders = []string{inboxFolder, "Junk"}
 
 var (
 	uidNextPattern    = regexp.MustCompile(`\[UIDNEXT (\d+)\]`)
@@ -51,7 +51,7 @@ func (e imapRefusedError) Error() string { return "the IMAP server answers: " + 
 
 // openIMAPSession logs in to the account and returns the session. It sends the password only if the certificate is
 // valid for the server's name. The context limits the connection and the TLS handshake, not the later commands.
-func openIMAPSession(ctx context.Context, host checks.Host, account mailAccount) (*imapSession, error) {
+func openIMAPSession(ctx context.Context, host checks.Host, account testMailAccount) (*imapSession, error) {
 	password, err := host.Secret(account.Password)
 	if err != nil {
 		return nil, fmt.Errorf("the password of %s: %w", account.User, err)
@@ -104,7 +104,7 @@ func (s *imapSession) login(user, password string) error {
 		return err
 	}
 
-	for _, folder := range arrivalFolders {
+	for _, folder := range testMessageFolders {
 		response, err := s.runCommand("SELECT " + folder)
 		if errors.As(err, new(imapRefusedError)) && folder != inboxFolder {
 			continue // The mailbox has no spam folder.
@@ -137,7 +137,7 @@ func (s *imapSession) removeStaleMessages() error {
 	}
 
 	uids := strings.Fields(strings.TrimPrefix(strings.TrimSpace(response), "* SEARCH"))
-	for _, uid := range uids[:min(len(uids), maxStaleMessages)] {
+	for _, uid := range uids[:min(len(uids), maxStaleTestMessages)] {
 		matchedUID, err := s.findByMessageID(uid, "<"+testMessageIDPrefix)
 		if err == nil && matchedUID == uid {
 			err = s.removeMessage(uid)
@@ -152,7 +152,7 @@ func (s *imapSession) removeStaleMessages() error {
 // findNewMessage returns the folder and UID of the message with the given ID, or "" if it has not arrived.
 // It fetches the headers instead of searching, because the server's search index may lag behind.
 func (s *imapSession) findNewMessage(messageID string) (folder, uid string, err error) {
-	for _, folder := range arrivalFolders {
+	for _, folder := range testMessageFolders {
 		if s.firstNewUID[folder] == "" {
 			continue
 		}

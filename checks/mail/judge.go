@@ -13,14 +13,14 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, finding)
 	}
 
-	for result := range lookupProbe.Results(observations) {
-		findings = append(findings, judgeLookup(scope, result))
+	for result := range ldapLookupProbe.Results(observations) {
+		findings = append(findings, judgeLDAPLookup(scope, result))
 	}
 	for result := range filtersProbe.Results(observations) {
 		findings = append(findings, judgeFilters(result)...)
 	}
-	for result := range socketProbe.Results(observations) {
-		findings = append(findings, judgeSocket(result))
+	for result := range unixSocketProbe.Results(observations) {
+		findings = append(findings, judgeUnixSocket(result))
 	}
 	for result := range antivirusProbe.Results(observations) {
 		findings = append(findings, judgeAntivirus(scope, result))
@@ -28,11 +28,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range blocklistsProbe.Results(observations) {
 		findings = append(findings, judgeBlocklists(result))
 	}
-	for result := range flowProbe.Results(observations) {
-		findings = append(findings, judgeFlow(result))
+	for result := range mailFlowProbe.Results(observations) {
+		findings = append(findings, judgeMailFlow(result))
 	}
-	return append(findings, judgeRelays(observations)...), nil
+	return append(findings, judgeOpenRelays(observations)...), nil
 }
 
-// asZextras returns a shell command that runs command as the user zextras.
-func asZextras(command string) string { return "su - zextras -c '" + command + "'" }
+// wrapCommandAsZextras returns a shell command that runs command as the user zextras.
+func wrapCommandAsZextras(command string) string { return "su - zextras -c '" + command + "'" }

@@ -51,12 +51,12 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 
 	age := result.At.Sub(clamd.Signatures)
 	date := checks.Amount(clamd.Signatures.Format(time.DateOnly))
-	if age <= time.Duration(signaturesWarnSetting.Value(scope)) {
+	if age <= time.Duration(signatureAgeWarnSetting.Value(scope)) {
 		return antivirusCheck.Pass(result, mta, "%s responds, with signatures dated %s", clamd.Version, date)
 	}
 
 	newFinding := antivirusCheck.Warn
-	if age > time.Duration(signaturesFailSetting.Value(scope)) {
+	if age > time.Duration(signatureAgeFailSetting.Value(scope)) {
 		newFinding = antivirusCheck.Fail
 	}
 	return newFinding(result, mta, "the signatures of the virus scanner are %d days old", int(age/day)).

@@ -27,7 +27,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 			mta, joinBlocklistZones(rejecting)).
 			Got("%s", formatBlocklistReplies(rejecting)).
 			Want("no answer for a sender that is not listed").
-			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(localResolverRemedy))
+			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy))
 	}
 
 	failed := xslices.Filter(data.Lists, func(list blocklist) bool { return list.QueryErr != checks.ProbeError{} })
@@ -80,14 +80,14 @@ func (d blocklistsData) listsRejectingEveryone() []blocklist {
 	return smtpdLists
 }
 
-// filterOctetPattern matches one octet of a Postfix filter for blocklist replies: a number, or ranges in brackets.
-var filterOctetPattern = regexp.MustCompile(`\[[^\]]*\]|\d+`)
+// replyFilterOctetPattern matches one octet of a Postfix filter for blocklist replies: a number, or ranges in brackets.
+var replyFilterOctetPattern = regexp.MustCompile(`\[[^\]]*\]|\d+`)
 
 // matchesReplyFilter reports whether a blocklist's reply matches a Postfix filter such as "127.0.0.[2..11;20]".
 // An empty filter matches every reply.
 func matchesReplyFilter(filter string, reply netip.Addr) bool {
 	octets := reply.AsSlice()
-	for i, pattern := range filterOctetPattern.FindAllString(filter, len(octets)) {
+	for i, pattern := range replyFilterOctetPattern.FindAllString(filter, len(octets)) {
 		containsOctet := func(span string) bool {
 			from, to, _ := strings.Cut(span, "..")
 			low, _ := strconv.Atoi(from) // The error is ignored, because Postfix accepts only numbers in a range.
@@ -120,15 +120,15 @@ func formatBlocklistReplies(lists []blocklist) checks.TextLines {
 	})
 }
 
-// quotableEntryPattern matches a blocklist entry that is safe inside shell quotes and has no redacted key.
-var quotableEntryPattern = regexp.MustCompile(`^\w[\w.-]*(=[\d.;\[\]]+)?(\*\d+)?$`)
+// shellSafeBlocklistPattern matches a blocklist entry that is safe inside shell quotes and has no redacted key.
+var shellSafeBlocklistPattern = regexp.MustCompile(`^\w[\w.-]*(=[\d.;\[\]]+)?(\*\d+)?$`)
 
 // removeBlocklistsRemedy returns commands that remove the lists from Carbonio's global configuration, where the admin
 // panel stores them. It returns nil if an entry cannot be quoted safely.
 func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 	var commands []string
 	for _, list := range lists {
-		isSafe := quotableEntryPattern.MatchString(list.Entry) &&
+		isSafe := shellSafeBlocklistPattern.MatchString(list.Entry) &&
 			(list.Restriction == "" || checks.IsShellSafe(list.Restriction))
 		if !isSafe {
 			return nil
@@ -138,7 +138,7 @@ func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 		if list.Restriction != "" {
 			command = `carbonio prov mcf -zimbraMtaRestriction "` + list.Restriction + " " + list.Entry + `"`
 		}
-		commands = append(commands, asZextras(command))
+		commands = append(commands, wrapCommandAsZextras(command))
 	}
 
 	return checks.Advise("until the list answers properly, do without it, on all MTAs:").

@@ -14,23 +14,23 @@ import (
 )
 
 const (
-	// minBlockedMessages is how many messages each of the most frequent deferral reasons must affect before port 25 is
-	// presumed blocked. Mail to a mistyped domain is unlikely to reach this number.
-	minBlockedMessages = 10
+	// minMessagesForPort25Block is how many messages each of the most frequent deferral reasons must affect before port
+	// 25 is presumed blocked. Mail to a mistyped domain is unlikely to reach this number.
+	minMessagesForPort25Block = 10
 	// stalledDeliveryAge is how long mail may stay deferred before delivery counts as stalled.
 	// It is long enough for a service to restart and for Postfix to retry afterwards.
 	stalledDeliveryAge = time.Hour
 )
 
-// assessDeferred returns the status of the deferred queue and, unless it passes, a description of the problem.
-func (q queueData) assessDeferred(scope checks.Scope, origin checks.Origin) (checks.Status, checks.Text) {
+// assessDeferredQueue returns the status of the deferred queue and, unless it passes, a description of the problem.
+func (q queueData) assessDeferredQueue(scope checks.Scope, origin checks.Origin) (checks.Status, checks.Text) {
 	count := q.deferredCount()
 	if q.isPort25Blocked() {
 		return checks.Fail, checks.Textf(
 			"no mail leaves for the Internet: %d messages are deferred, and port 25 of other mail servers cannot be reached",
 			count)
 	}
-	if reason, stalled := q.findStalledReason(scope, origin.At); stalled {
+	if reason, stalled := q.findStalledDeferralReason(scope, origin.At); stalled {
 		return checks.Fail, checks.Textf(
 			"mail has not been delivered for more than an hour: %d messages wait because: %s",
 			reason.Messages, reason.Text)
@@ -68,7 +68,7 @@ func (q queueData) summarizeDeferred() checks.Text {
 // hasOnlyPort25Failures reports whether the MTA has no relay host, and each of the most frequent deferral reasons
 // is a failed connection to port 25 of a public address.
 func (q queueData) hasOnlyPort25Failures() bool {
-	return q.Relay == "" && len(q.Reasons) == maxReportedReasons &&
+	return q.Relay == "" && len(q.Reasons) == maxReportedDeferralReasons &&
 		xslices.All(q.Reasons, func(reason deferralReason) bool {
 			hop := reason.unreachableHop()
 			return hop.port == smtpPort && hop.address.IsGlobalUnicast() && !hop.address.IsPrivate()
@@ -83,14 +83,15 @@ func (q queueData) isPort25Blocked() bool {
 		return false
 	}
 	if q.Provider.State == "" {
-		return q.Reasons[maxReportedReasons-1].Messages >= minBlockedMessages
+		return q.Reasons[maxReportedDeferralReasons-1].Messages >= minMessagesForPort25Block
 	}
 	return q.Provider.State != peer.Open
 }
 
-// findStalledReason returns a deferral reason that has lasted for over an hour and whose cause is part of the platform:
-// a node, a filter, the relay host or a Postfix service. Such a reason affects all mail that takes the same route.
-func (q queueData) findStalledReason(scope checks.Scope, now time.Time) (deferralReason, bool) {
+// findStalledDeferralReason returns a deferral reason that has lasted for over an hour and whose cause is part of the
+// platform: a node, a filter, the relay host or a Postfix service. Such a reason affects all mail that takes the same
+// route.
+func (q queueData) findStalledDeferralReason(scope checks.Scope, now time.Time) (deferralReason, bool) {
 	for _, reason := range q.Reasons {
 		hop := reason.unreachableHop()
 

@@ -6,8 +6,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeFlow returns a finding on whether the test message through one MTA arrived in the inbox and was removed.
-func judgeFlow(result checks.ProbeResult[mailAccount, deliveryData]) checks.Finding {
+// judgeMailFlow returns a finding on whether the test message through one MTA arrived in the inbox and was removed.
+func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData]) checks.Finding {
 	mta := result.Target.Name
 	delivery, ok := result.Data()
 	messageID := checks.Amount(delivery.ID)
@@ -16,36 +16,36 @@ func judgeFlow(result checks.ProbeResult[mailAccount, deliveryData]) checks.Find
 
 	switch {
 	case !ok && result.ProbeError().Code == checks.CodeNoAddress:
-		return flowCheck.UnknownAddress(result, mta, mta)
+		return mailFlowCheck.UnknownAddress(result, mta, mta)
 	case !ok:
-		return flowCheck.UnknownFromProbe(result, mta)
+		return mailFlowCheck.UnknownFromProbe(result, mta)
 	case delivery.OpenErr != checks.ProbeError{}:
-		return flowCheck.Unknown(result, mta,
+		return mailFlowCheck.Unknown(result, mta,
 			"nothing was sent, because the test mailbox could not be opened: %s", delivery.OpenErr)
 
 	case delivery.Refusal != "":
-		return flowCheck.Fail(result, mta, "%s refuses a message to the test mailbox", mta).
+		return mailFlowCheck.Fail(result, mta, "%s refuses a message to the test mailbox", mta).
 			Got("%s", delivery.Refusal).
 			Want("250 Ok")
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
 		remedy := checks.Advise(
 			"delete the message with the subject \"" + testMessageSubject + "\" from the test mailbox")
-		return flowCheck.Warn(result, mta,
+		return mailFlowCheck.Warn(result, mta,
 			"a message through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID).
 			WithRemedy(remedy)
 	case result.ProbeError() != checks.ProbeError{}:
-		return flowCheck.UnknownFromProbe(result, mta).WithEvidence("message", "%s", messageID)
+		return mailFlowCheck.UnknownFromProbe(result, mta).WithEvidence("message", "%s", messageID)
 	case delivery.ID == "":
-		return flowCheck.Fail(result, mta, "%s accepts no mail: it %s", mta, delivery.Contact).
+		return mailFlowCheck.Fail(result, mta, "%s accepts no mail: it %s", mta, delivery.Contact).
 			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
 
 	case cleanupFailed:
-		return flowCheck.Unknown(result, mta,
+		return mailFlowCheck.Unknown(result, mta,
 			"could not check whether a message through %s arrived: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID)
 	case delivery.ArrivedAfter == 0:
-		return flowCheck.Fail(result, mta, "a message through %s to %s did not arrive within %s",
+		return mailFlowCheck.Fail(result, mta, "a message through %s to %s did not arrive within %s",
 			mta, result.Target.Ask.User, delivery.Waited.Round(time.Second)).
 			WithEvidence("message", "%s", messageID).
 			Want("it arrives within seconds").
@@ -53,11 +53,11 @@ func judgeFlow(result checks.ProbeResult[mailAccount, deliveryData]) checks.Find
 			WithRemedy(traceMessageRemedy(mta, delivery.ID), mta, delivery.ID)
 	case delivery.Folder != inboxFolder:
 		remedy := checks.RunOn(mta, "grep 'amavis' /var/log/carbonio.log | tail     # what made it spam")
-		return flowCheck.Warn(result, mta,
+		return mailFlowCheck.Warn(result, mta,
 			"a message through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy.Repeatable())
 	}
-	return flowCheck.Pass(result, mta, "a message through %s arrived after %s, and was removed", mta, transitTime)
+	return mailFlowCheck.Pass(result, mta, "a message through %s arrived after %s, and was removed", mta, transitTime)
 }
 
 // traceMessageRemedy returns a command that prints the MTA's log lines for the message with the given Message-ID.

@@ -22,23 +22,23 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks
 		commands = append(commands, fixes...)
 	}
 
-	deferredStatus, deferredProblem := data.assessDeferred(scope, result.Origin)
+	deferredStatus, deferredProblem := data.assessDeferredQueue(scope, result.Origin)
 	if deferredStatus != checks.Pass {
 		addProblem(deferredProblem,
-			asZextras(postqueuePath+" -f")+"     # tries all again at once, when the cause is removed")
+			wrapCommandAsZextras(postqueuePath+" -f")+"     # tries all again at once, when the cause is removed")
 	}
-	if wait, overdue := data.Queues[incomingQueue].longestWait(scope, result.At); overdue {
+	if wait, overdue := data.Queues[incomingQueueName].longestWait(scope, result.At); overdue {
 		addProblem(checks.Textf("new messages have waited for %s, and Postfix has not tried to deliver them", wait),
 			"grep 'postfix/qmgr' /var/log/carbonio.log | tail")
 	}
-	if wait, overdue := data.Queues[maildropQueue].longestWait(scope, result.At); overdue {
+	if wait, overdue := data.Queues[maildropQueueName].longestWait(scope, result.At); overdue {
 		problem := checks.Textf(
 			"messages of this node's own programs have waited in maildrop for %s: Postfix does not pick them up", wait)
 		addProblem(problem, "grep -E 'postfix/(pickup|cleanup)' /var/log/carbonio.log | tail")
 	}
-	if held := data.Queues[holdQueue].Messages; held > heldWarnSetting.Value(scope) {
+	if held := data.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(scope) {
 		addProblem(checks.Textf("on hold: %d, which Postfix does not deliver until they are released", held),
-			asZextras(postqueuePath+" -p")+" | grep '!'     # those on hold",
+			wrapCommandAsZextras(postqueuePath+" -p")+" | grep '!'     # those on hold",
 			postsuperPath+" -H ALL     # releases them")
 	}
 	if data.Corrupt > 0 {
@@ -74,14 +74,14 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks
 // policy.mail_incoming.
 func (t messageTally) longestWait(scope checks.Scope, now time.Time) (formatted checks.Amount, overdue bool) {
 	wait := now.Sub(t.Oldest).Round(time.Minute)
-	overdue = t.Messages > 0 && wait > time.Duration(incomingWarnSetting.Value(scope))
+	overdue = t.Messages > 0 && wait > time.Duration(incomingAgeWarnSetting.Value(scope))
 	return checks.Amount(strings.TrimSuffix(wait.String(), "0s")), overdue
 }
 
 // formatQueues returns a line for each queue that holds messages, and a line for each deferral reason.
 func (q queueData) formatQueues() checks.TextLines {
 	var lines checks.TextLines
-	for _, name := range []string{maildropQueue, incomingQueue, activeQueue, deferredQueue, holdQueue} {
+	for _, name := range []string{maildropQueueName, incomingQueueName, activeQueueName, deferredQueueName, holdQueueName} {
 		if tally := q.Queues[name]; tally.Messages > 0 {
 			oldest := checks.Amount(tally.Oldest.Format("2006-01-02 15:04"))
 			lines = append(lines, checks.Textf("%s: %d, the oldest of %s UTC", name, tally.Messages, oldest))

@@ -12,17 +12,17 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// documentationAddresses are reserved by RFC 5737 and belong to no real network.
+// rfc5737ExampleAddresses are reserved by RFC 5737 and belong to no real network.
 // If Postfix's mynetworks includes one of them, it is so wide that it lets outsiders relay mail.
-var documentationAddresses = []netip.Addr{
+var rfc5737ExampleAddresses = []netip.Addr{
 	netip.MustParseAddr("192.0.2.1"),
 	netip.MustParseAddr("198.51.100.1"),
 	netip.MustParseAddr("203.0.113.1"),
 }
 
-// judgeRelays returns findings on each MTA's mynetworks, and on the attempts of other nodes to relay through it.
+// judgeOpenRelays returns findings on each MTA's mynetworks, and on the attempts of other nodes to relay through it.
 // Only an attempt from outside mynetworks is conclusive, because an MTA relays for those networks by design.
-func judgeRelays(observations checks.Observations) []checks.Finding {
+func judgeOpenRelays(observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 
 	networksByMTA := map[string]mynetworksData{}
@@ -31,8 +31,8 @@ func judgeRelays(observations checks.Observations) []checks.Finding {
 		findings = append(findings, judgeMynetworks(result))
 	}
 
-	for result := range relayProbe.Results(observations) {
-		findings = append(findings, judgeRelayAttempt(result, networksByMTA[result.Target.Name]))
+	for result := range openRelayProbe.Results(observations) {
+		findings = append(findings, judgeOpenRelayAttempt(result, networksByMTA[result.Target.Name]))
 	}
 	return findings
 }
@@ -43,73 +43,73 @@ func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return relayCheck.UnknownFromProbe(result, mta)
+		return openRelayCheck.UnknownFromProbe(result, mta)
 	}
 
 	mynetworks := strings.Join(data.Networks, " ")
-	if !slices.ContainsFunc(data.Networks, includesOutsiders) {
-		return relayCheck.Skip(result, mta,
+	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
+		return openRelayCheck.Skip(result, mta,
 			"only a machine that is not in mynetworks can tell whether %s is an open relay", mta).
 			Got("%s", mynetworks)
 	}
 
-	finding := relayCheck.Fail(result, mta, "%s is an open relay: its mynetworks includes outside addresses", mta).
+	finding := openRelayCheck.Fail(result, mta, "%s is an open relay: its mynetworks includes outside addresses", mta).
 		Got("%s", mynetworks).
 		Want("the platform's own networks only")
 
 	// The remedy puts the mynetworks entries that are to be kept into a quoted shell argument.
 	// That is safe only for IP addresses and networks, whose only shell metacharacters are the brackets of IPv6.
-	remaining := xslices.Filter(data.Networks, func(entry string) bool { return !includesOutsiders(entry) })
-	if !xslices.All(remaining, isPlainNetwork) {
+	remaining := xslices.Filter(data.Networks, func(entry string) bool { return !networkIncludesOutsiders(entry) })
+	if !xslices.All(remaining, isAddressOrCIDR) {
 		return finding
 	}
 	command := "carbonio prov ms " + mta + ` zimbraMtaMyNetworks "` + strings.Join(remaining, " ") + `"`
-	return finding.WithRemedy(checks.RunOn(mta, asZextras(command)), mta)
+	return finding.WithRemedy(checks.RunOn(mta, wrapCommandAsZextras(command)), mta)
 }
 
-// includesOutsiders reports whether a mynetworks entry is so wide that it contains a documentation address.
-func includesOutsiders(entry string) bool {
+// networkIncludesOutsiders reports whether a mynetworks entry is so wide that it contains a documentation address.
+func networkIncludesOutsiders(entry string) bool {
 	network, ok := parseMynetworksEntry(entry)
-	return ok && slices.ContainsFunc(documentationAddresses, network.Contains)
+	return ok && slices.ContainsFunc(rfc5737ExampleAddresses, network.Contains)
 }
 
-// isPlainNetwork reports whether a mynetworks entry is an address or network, and not a file, table or exclusion.
-func isPlainNetwork(entry string) bool {
+// isAddressOrCIDR reports whether a mynetworks entry is an address or network, and not a file, table or exclusion.
+func isAddressOrCIDR(entry string) bool {
 	_, ok := parseMynetworksEntry(entry)
 	return ok
 }
 
-// judgeRelayAttempt returns a finding on how an MTA replied to a recipient in a foreign domain.
-func judgeRelayAttempt(
-	result checks.ProbeResult[checks.NoParams, relayAttempt], mynetworks mynetworksData,
+// judgeOpenRelayAttempt returns a finding on how an MTA replied to a recipient in a foreign domain.
+func judgeOpenRelayAttempt(
+	result checks.ProbeResult[checks.NoParams, openRelayAttempt], mynetworks mynetworksData,
 ) checks.Finding {
 	mta := result.Target.Name
 	attempt, ok := result.Data()
 
 	switch {
 	case !ok && result.ProbeError().Code == checks.CodeNoAddress:
-		return relayCheck.UnknownAddress(result, mta, mta)
+		return openRelayCheck.UnknownAddress(result, mta, mta)
 	case !ok:
-		return relayCheck.UnknownFromProbe(result, mta)
+		return openRelayCheck.UnknownFromProbe(result, mta)
 	case attempt.State != peer.Open:
-		return relayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).
+		return openRelayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).
 			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
 
-	case attempt.Accepted && mynetworks.trusts(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
-		command := asZextras(carbonio.PostconfPath+" smtpd_relay_restrictions") +
+	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
+		command := wrapCommandAsZextras(carbonio.PostconfPath+" smtpd_relay_restrictions") +
 			"     # must contain reject_unauth_destination"
-		return relayCheck.Fail(result, mta,
+		return openRelayCheck.Fail(result, mta,
 			"%s is an open relay: it accepts a message from %s to another domain", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
 			WithRemedy(checks.RunOn(mta, command).Repeatable())
 	case attempt.Accepted:
-		return relayCheck.Skip(result, mta,
+		return openRelayCheck.Skip(result, mta,
 			"%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it is an open relay",
 			mta)
 	case strings.Contains(attempt.Refusal, "Relay access denied"):
-		return relayCheck.Pass(result, mta,
+		return openRelayCheck.Pass(result, mta,
 			"%s does not relay for %s, which is not in its mynetworks", mta, attempt.Source)
 	}
-	return relayCheck.Unknown(result, mta, "%s refuses for another reason: %s", mta, attempt.Refusal)
+	return openRelayCheck.Unknown(result, mta, "%s refuses for another reason: %s", mta, attempt.Refusal)
 }

@@ -15,36 +15,36 @@ const (
 	// enough, because Carbonio's zmmtainit writes the same servers and login into every LDAP table.
 	domainLookupTable = "ldap:/opt/zextras/conf/ldap-vmd.cf"
 	nonexistentDomain = "carbonio-check.invalid"
-	lookupCommand     = postmapPath + " -q " + nonexistentDomain + " " + domainLookupTable
+	ldapLookupCommand = postmapPath + " -q " + nonexistentDomain + " " + domainLookupTable
 )
 
-// lookupData is the outcome of an LDAP query made with Postfix's own lookup table.
-type lookupData struct {
+// ldapLookupData is the outcome of an LDAP query made with Postfix's own lookup table.
+type ldapLookupData struct {
 	QueryFailed bool `json:"failed,omitempty"`
 }
 
-// observeLookup runs postmap and returns whether its LDAP query failed. The mail log is no substitute, because it
+// observeLDAPLookup runs postmap and returns whether its LDAP query failed. The mail log is no substitute, because it
 // shows only past lookups, and only if mail came in.
-func observeLookup(ctx context.Context, host checks.Host, _ nodeTarget) (lookupData, error) {
+func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutParams) (ldapLookupData, error) {
 	_, err := host.Zextras(ctx, postmapPath, "-q", nonexistentDomain, domainLookupTable)
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	if !exited || exit.Code != 1 {
-		return lookupData{}, err
+		return ldapLookupData{}, err
 	}
 
 	// postmap exits with 1 both for "not found" and for an error, so only its stderr tells them apart.
 	if strings.Contains(exit.Stderr, ": query error") {
-		return lookupData{QueryFailed: true}, nil
+		return ldapLookupData{QueryFailed: true}, nil
 	}
 	onlyWarnings := strings.Contains(exit.Stderr, "postmap: ") && !strings.Contains(exit.Stderr, "fatal: ")
 	if exit.Stderr == "" || onlyWarnings {
-		return lookupData{}, nil
+		return ldapLookupData{}, nil
 	}
-	return lookupData{}, err
+	return ldapLookupData{}, err
 }
 
-// judgeLookup returns a failure, marked as an outage, if Postfix cannot query LDAP.
-func judgeLookup(scope checks.Scope, result checks.LocalResult[lookupData]) checks.Finding {
+// judgeLDAPLookup returns a failure, marked as an outage, if Postfix cannot query LDAP.
+func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupData]) checks.Finding {
 	mta := result.Target.Name
 
 	var ldapCauses []checks.FindingRef
@@ -55,10 +55,10 @@ func judgeLookup(scope checks.Scope, result checks.LocalResult[lookupData]) chec
 
 	data, ok := result.Data()
 	if !ok {
-		return lookupsCheck.UnknownFromProbe(result, mta).CausedBy(ldapCauses...)
+		return ldapLookupsCheck.UnknownFromProbe(result, mta).CausedBy(ldapCauses...)
 	}
 	if data.QueryFailed {
-		return lookupsCheck.Fail(result, mta,
+		return ldapLookupsCheck.Fail(result, mta,
 			"Postfix on %s cannot query the directory, and accepts no mail without it", mta).
 			Got("%s: query error", domainLookupTable).
 			Want("an answer").
@@ -66,5 +66,5 @@ func judgeLookup(scope checks.Scope, result checks.LocalResult[lookupData]) chec
 			CausedBy(ldapCauses...).
 			AsOutage()
 	}
-	return lookupsCheck.Pass(result, mta, "the directory answers the queries of Postfix")
+	return ldapLookupsCheck.Pass(result, mta, "the directory answers the queries of Postfix")
 }

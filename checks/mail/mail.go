@@ -21,14 +21,21 @@ var Module = &checks.Module{
 	Name:   "mail",
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
-		deferredWarnSetting, deferredFailSetting, incomingWarnSetting, heldWarnSetting,
-		signaturesWarnSetting, signaturesFailSetting, testMailboxSetting, mailFlowSetting,
+		deferredWarnSetting, deferredFailSetting, incomingAgeWarnSetting, heldWarnSetting,
+		signatureAgeWarnSetting, signatureAgeFailSetting, testMailboxSetting, mailFlowSetting,
 	},
 	Judge: judge,
 }
 
 var allChecks = []*checks.Check{
-	queueCheck, lookupsCheck, filtersCheck, socketsCheck, antivirusCheck, relayCheck, blocklistsCheck, flowCheck,
+	queueCheck,
+	ldapLookupsCheck,
+	filtersCheck,
+	unixSocketsCheck,
+	antivirusCheck,
+	openRelayCheck,
+	blocklistsCheck,
+	mailFlowCheck,
 }
 
 // These are the ports of Postfix, LDAP and ClamAV, and the paths of Carbonio's Postfix.
@@ -67,13 +74,13 @@ func newMessageCountSetting(key string, limit int, doc string) *checks.Setting[i
 const day = 24 * time.Hour
 
 var (
-	incomingWarnSetting = newAgeSetting("policy.mail_incoming", 15*time.Minute,
+	incomingAgeWarnSetting = newAgeSetting("policy.mail_incoming", 15*time.Minute,
 		"How long a new message may wait before Postfix first tries to deliver it.",
 		platform.SourcePolicy)
-	signaturesWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
+	signatureAgeWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
 		"How old the signatures of the virus scanner may be before there is a warning. New ones are published every day, with few exceptions.",
 		platform.SourcePolicy)
-	signaturesFailSetting = newAgeSetting("policy.signatures_fail", 7*day,
+	signatureAgeFailSetting = newAgeSetting("policy.signatures_fail", 7*day,
 		"How old the signatures of the virus scanner may be before the check fails.",
 		platform.SourceClamAVDocs.WithDetail("a database older than 7 days is outdated"))
 )
@@ -92,7 +99,7 @@ func newAgeSetting(
 	}
 }
 
-var testMailboxSetting = &checks.Setting[mailAccount]{
+var testMailboxSetting = &checks.Setting[testMailAccount]{
 	Key: "mailbox",
 	Doc: "A mailbox for the test messages of --mail-flow, on any mailstore, and the IMAP server that opens it " +
 		"over TLS. Nothing in it is touched but those messages, which are removed.",
@@ -100,7 +107,7 @@ var testMailboxSetting = &checks.Setting[mailAccount]{
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}`,
 	Sources: []platform.Source{platform.SourcePolicy},
-	Check:   mailAccount.validate,
+	Check:   testMailAccount.validate,
 }
 
 var mailFlowSetting = &checks.Setting[bool]{
@@ -110,8 +117,8 @@ var mailFlowSetting = &checks.Setting[bool]{
 }
 
 var (
-	healthPhase  = []checks.Phase{checks.Health}
-	mtaComponent = []platform.Component{platform.ComponentMTA}
+	healthPhaseList  = []checks.Phase{checks.Health}
+	mtaComponentList = []platform.Component{platform.ComponentMTA}
 )
 
 var (
@@ -144,13 +151,13 @@ var (
 		Targets: localMTATargets(""),
 		Observe: observeBlocklists,
 	}
-	lookupProbe = &checks.LocalProbe[lookupData]{
+	ldapLookupProbe = &checks.LocalProbe[ldapLookupData]{
 		Kind:    "lookup",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: localMTATargets(""),
-		Observe: observeLookup,
-		Certain: func(data lookupData) bool { return !data.QueryFailed },
+		Observe: observeLDAPLookup,
+		Certain: func(data ldapLookupData) bool { return !data.QueryFailed },
 	}
 	filtersProbe = &checks.LocalProbe[[]mailFilter]{
 		Kind:    "filters",
@@ -159,27 +166,27 @@ var (
 		Targets: localMTATargets(""),
 		Observe: observeFilters,
 	}
-	socketProbe = &checks.LocalProbe[socketData]{
+	unixSocketProbe = &checks.LocalProbe[unixSocketData]{
 		Kind:    "socket",
 		Root:    "the configurations and sockets of ClamAV and MariaDB are opened",
-		Timeout: 3 * localReplyTimeout,
-		Targets: socketTargets,
-		Observe: observeSocket,
+		Timeout: 3 * daemonReplyTimeout,
+		Targets: unixSocketTargets,
+		Observe: observeUnixSocket,
 	}
-	// relayProbe tries to relay mail through an MTA.
+	// openRelayProbe tries to relay mail through an MTA.
 	// Its timeout allows for Postfix's postscreen, which makes an unknown client wait for six seconds.
-	relayProbe = &checks.Probe[checks.NoParams, relayAttempt]{
+	openRelayProbe = &checks.Probe[checks.NoParams, openRelayAttempt]{
 		Kind:    "relay",
 		Timeout: 12 * time.Second,
-		Targets: relayTargets,
-		Observe: observeRelay,
+		Targets: openRelayTargets,
+		Observe: observeOpenRelay,
 	}
-	flowProbe = &checks.Probe[mailAccount, deliveryData]{
+	mailFlowProbe = &checks.Probe[testMailAccount, testDeliveryData]{
 		Kind:    "message",
 		Timeout: time.Minute,
-		Grace:   flowGracePeriod,
-		Targets: flowTargets,
-		Observe: observeFlow,
+		Grace:   testMessageCleanupGrace,
+		Targets: mailFlowTargets,
+		Observe: observeMailFlow,
 	}
 )
 
@@ -202,27 +209,27 @@ var queueCheck = &checks.Check{
 		platform.SourcePostfixDocs.WithDetail("postqueue.1.html"),
 		platform.SourceCoreUtilsRepo.WithDetail("postfix-prometheus.pl"),
 	},
-	Phases:     healthPhase,
-	Components: mtaComponent,
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{queueProbe},
 	Metrics:    []*checks.Metric{deferredMessagesMetric},
 }
 
-var lookupsCheck = &checks.Check{
+var ldapLookupsCheck = &checks.Check{
 	ID:    "mail.lookups",
 	Title: "Postfix can query the directory",
 	Why: "Postfix looks up every recipient there. When it cannot, it still runs and greets, and its queue is " +
 		"empty: each sender is told \"451 Temporary lookup failure\", and gives up after some days.",
-	Manual: asZextras(lookupCommand) + "     # prints nothing",
-	Remedy: checks.RunHere(asZextras(lookupCommand) + "     # says why: password, certificate or network\n" +
+	Manual: wrapCommandAsZextras(ldapLookupCommand) + "     # prints nothing",
+	Remedy: checks.RunHere(wrapCommandAsZextras(ldapLookupCommand) + "     # says why: password, certificate or network\n" +
 		"systemctl restart carbonio-postfix     # writes its tables anew from the local configuration; Ubuntu 22.04, RHEL 8: su - zextras -c 'zmmtactl restart'"),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
 		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
 	},
-	Phases:     healthPhase,
-	Components: mtaComponent,
-	Probes:     []checks.AnyProbe{lookupProbe},
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
+	Probes:     []checks.AnyProbe{ldapLookupProbe},
 }
 
 var filtersCheck = &checks.Check{
@@ -230,18 +237,18 @@ var filtersCheck = &checks.Check{
 	Title: "The filters that Postfix passes mail through answer",
 	Why: "While amavis, OpenDKIM or a milter does not answer, mail waits in the queue or is turned away. Each " +
 		"may be switched off, so those are asked that the configuration of Postfix names with a TCP port.",
-	Manual: asZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
+	Manual: wrapCommandAsZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy: checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("MTA"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
 	},
-	Phases:     healthPhase,
-	Components: mtaComponent,
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{filtersProbe},
 }
 
-var socketsCheck = &checks.Check{
+var unixSocketsCheck = &checks.Check{
 	ID:    "mail.sockets",
 	Title: "The virus scanner and the database of the mailboxes answer on their Unix sockets",
 	Why: "Programs of the same node connect there, such as Carbonio's tools for MariaDB. The file may be " +
@@ -254,9 +261,9 @@ var socketsCheck = &checks.Check{
 		platform.SourceCoreRepo.WithDetail("clamd.conf.in"),
 		platform.SourceCoreUtilsRepo.WithDetail("mycnf.sh"),
 	},
-	Phases:     healthPhase,
+	Phases:     healthPhaseList,
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentMailstore},
-	Probes:     []checks.AnyProbe{socketProbe},
+	Probes:     []checks.AnyProbe{unixSocketProbe},
 }
 
 var antivirusCheck = &checks.Check{
@@ -268,12 +275,12 @@ var antivirusCheck = &checks.Check{
 	Remedy: checks.RunHere(`systemctl restart carbonio-antivirus     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmclamdctl restart'
 tail /opt/zextras/log/clamd.log`),
 	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("ClamAV"), platform.SourceClamAVDocs, platform.SourcePolicy.WithDetail("the age")},
-	Phases:     healthPhase,
-	Components: mtaComponent,
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{antivirusProbe},
 }
 
-var relayCheck = &checks.Check{
+var openRelayCheck = &checks.Check{
 	ID:    "mail.relay",
 	Title: "No MTA is an open relay",
 	Why: "An open relay is found within hours. It sends spam in the name of the platform, whose addresses are " +
@@ -282,11 +289,11 @@ var relayCheck = &checks.Check{
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy:  checks.Run("su - zextras -c '" + carbonio.PostconfPath + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
 	Sources: []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourceBootstrapScript.WithDetail("zimbraMtaMyNetworks")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{mynetworksProbe, relayProbe},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{mynetworksProbe, openRelayProbe},
 }
 
-var localResolverRemedy = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
+var useLocalDNSResolverRemedy = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
 
 var blocklistsCheck = &checks.Check{
 	ID:    "mail.blocklists",
@@ -295,14 +302,14 @@ var blocklistsCheck = &checks.Check{
 		"has closed down may answer anything. Postfix takes that for a listing, and refuses all mail from " +
 		"outside, while every service runs.",
 	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
-	Remedy:     localResolverRemedy,
+	Remedy:     useLocalDNSResolverRemedy,
 	Sources:    []platform.Source{platform.SourceRFC5782.WithDetail("§5"), platform.SourcePostfixDocs.WithDetail("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites")},
-	Phases:     healthPhase,
-	Components: mtaComponent,
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{blocklistsProbe},
 }
 
-var flowCheck = &checks.Check{
+var mailFlowCheck = &checks.Check{
 	ID:    "mail.flow",
 	Title: "A message through each MTA arrives in the test mailbox",
 	Why: "Every service may run, and mail not arrive: it waits for a filter, a mailstore refuses it, or it ends " +
@@ -314,8 +321,8 @@ var flowCheck = &checks.Check{
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
 	Remedy:     checks.Run("grep 'status=' /var/log/carbonio.log | grep carbonio-check | tail     # on the MTA: where the message went, and what was answered"),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
-	Phases:     healthPhase,
-	Components: mtaComponent,
-	Probes:     []checks.AnyProbe{flowProbe},
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
+	Probes:     []checks.AnyProbe{mailFlowProbe},
 	Wants:      mailFlowSetting,
 }

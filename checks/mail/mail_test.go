@@ -48,7 +48,7 @@ func TestTargets(t *testing.T) {
 		scope.Vantages[0].Node = node
 
 		var got []string
-		for _, probe := range []checks.AnyProbe{queueProbe, mynetworksProbe, antivirusProbe, relayProbe} {
+		for _, probe := range []checks.AnyProbe{queueProbe, mynetworksProbe, antivirusProbe, openRelayProbe} {
 			plan, err := probe.Plan(scope, checks.Host{})
 			require.NoError(t, err)
 			for _, planned := range plan {
@@ -77,12 +77,12 @@ func TestObserveQueue(t *testing.T) {
 	tooLarge := errors.New("output larger than 67108864 bytes")
 	unixTime := func(unix int64) time.Time { return time.Unix(unix, 0).UTC() }
 
-	listing := postqueueLine(deferredQueue, 1000, greylisted("bob@example.org")) +
-		postqueueLine(deferredQueue, 900, "delivery temporarily suspended: "+greylisted("eve@example.org")) +
-		postqueueLine(deferredQueue, 950, "") + postqueueLine("active", 990, "")
+	listing := postqueueLine(deferredQueueName, 1000, greylisted("bob@example.org")) +
+		postqueueLine(deferredQueueName, 900, "delivery temporarily suspended: "+greylisted("eve@example.org")) +
+		postqueueLine(deferredQueueName, 950, "") + postqueueLine("active", 990, "")
 
 	counted := queueData{
-		Queues:  map[string]messageTally{deferredQueue: {3, unixTime(900)}, "active": {1, unixTime(990)}},
+		Queues:  map[string]messageTally{deferredQueueName: {3, unixTime(900)}, "active": {1, unixTime(990)}},
 		Reasons: []deferralReason{{greylisted("…"), 2, unixTime(900)}},
 	}
 
@@ -95,7 +95,7 @@ func TestObserveQueue(t *testing.T) {
 		"an empty queue": {want: queueData{Queues: map[string]messageTally{}}},
 		"counted":        {text: listing, want: counted},
 		"truncated output": {
-			text:    listing + postqueueLine(deferredQueue, 1, "")[:50],
+			text:    listing + postqueueLine(deferredQueueName, 1, "")[:50],
 			err:     tooLarge,
 			want:    counted,
 			wantErr: "larger than",
@@ -134,34 +134,34 @@ func TestObserveQueue(t *testing.T) {
 	}
 }
 
-// A frequent reason is found even if there are more than maxTrackedReasons different reasons.
+// A frequent reason is found even if there are more than maxTrackedDeferralReasons different reasons.
 func TestSlowReasonsAreBounded(t *testing.T) {
 	var text strings.Builder
-	for i := range 4 * maxTrackedReasons {
-		text.WriteString(postqueueLine(deferredQueue, 1000, fmt.Sprintf("lost connection %d", i)))
+	for i := range 4 * maxTrackedDeferralReasons {
+		text.WriteString(postqueueLine(deferredQueueName, 1000, fmt.Sprintf("lost connection %d", i)))
 		if i%2 == 0 {
-			text.WriteString(postqueueLine(deferredQueue, 1000, "mail transport unavailable"))
+			text.WriteString(postqueueLine(deferredQueueName, 1000, "mail transport unavailable"))
 		}
 	}
 
 	data, err := parseQueueListing(text.String())
 	require.NoError(t, err)
-	require.Equal(t, 6*maxTrackedReasons, data.Queues[deferredQueue].Messages)
-	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedReasons, time.Unix(1000, 0).UTC()},
+	require.Equal(t, 6*maxTrackedDeferralReasons, data.Queues[deferredQueueName].Messages)
+	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedDeferralReasons, time.Unix(1000, 0).UTC()},
 		data.Reasons[0])
 }
 
 // BenchmarkCountQueue parses a full queue of a large platform.
 func BenchmarkCountQueue(b *testing.B) {
 	text := strings.Repeat(
-		postqueueLine(deferredQueue, 1000, "connect to mbox1.example.com[10.0.0.11]:7025: Connection refused"), 200_000,
+		postqueueLine(deferredQueueName, 1000, "connect to mbox1.example.com[10.0.0.11]:7025: Connection refused"), 200_000,
 	)
 
 	b.ReportAllocs()
 	for b.Loop() {
 		data, err := parseQueueListing(text)
 		require.NoError(b, err)
-		require.Equal(b, 200_000, data.Queues[deferredQueue].Messages)
+		require.Equal(b, 200_000, data.Queues[deferredQueueName].Messages)
 	}
 }
 
@@ -208,37 +208,37 @@ func TestObserveRelay(t *testing.T) {
 
 	tests := map[string]struct {
 		server func(net.Conn)
-		want   relayAttempt
+		want   openRelayAttempt
 	}{
 		"refuses": {
 			server: fakemail.Server{Port: 25, Refuses: denied, Take: failIfSent}.ServeConn,
-			want:   relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: loopback, Refusal: denied},
+			want:   openRelayAttempt{Contact: peer.Contact{State: peer.Open}, Source: loopback, Refusal: denied},
 		},
 		"relays": {
 			server: fakemail.Server{Port: 25, Take: failIfSent}.ServeConn,
-			want:   relayAttempt{Contact: peer.Contact{State: peer.Open}, Source: loopback, Accepted: true},
+			want:   openRelayAttempt{Contact: peer.Contact{State: peer.Open}, Source: loopback, Accepted: true},
 		},
 		"is not an MTA": {
 			server: replyAndClose("HTTP/1.1 400 Bad Request\r\n"),
-			want: relayAttempt{
+			want: openRelayAttempt{
 				Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"},
 				Source:  loopback,
 			},
 		},
 		"never ends": {
 			server: replyAndClose(strings.Repeat("220-and\r\n", maxSMTPReplyBytes/8)),
-			want: relayAttempt{
+			want: openRelayAttempt{
 				Contact: peer.Contact{State: peer.WrongProtocol, Words: "mail server"},
 				Source:  loopback,
 			},
 		},
 		"hangs up": {
 			server: replyAndClose(""),
-			want:   relayAttempt{Contact: peer.Contact{State: peer.HungUp}, Source: loopback},
+			want:   openRelayAttempt{Contact: peer.Contact{State: peer.HungUp}, Source: loopback},
 		},
 		"is overloaded": {
 			server: replyAndClose("421 4.3.2 All server ports are busy\r\n"),
-			want: relayAttempt{
+			want: openRelayAttempt{
 				Contact: peer.Contact{State: peer.Open},
 				Source:  loopback,
 				Refusal: "421 4.3.2 All server ports are busy",
@@ -255,12 +255,12 @@ func TestObserveRelay(t *testing.T) {
 
 		target := checks.Target[checks.NoParams]{Address: checkstest.Serve(t, test.server)}
 
-		got, err := observeRelay(t.Context(), host, target)
+		got, err := observeOpenRelay(t.Context(), host, target)
 		require.NoError(t, err, name)
 		require.Equal(t, test.want, got, name)
 	}
 
-	_, err := observeRelay(t.Context(), checks.Host{}, checks.Target[checks.NoParams]{})
+	_, err := observeOpenRelay(t.Context(), checks.Host{}, checks.Target[checks.NoParams]{})
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 }
 
@@ -354,17 +354,19 @@ func TestSignaturesInLocalTime(t *testing.T) {
 }
 
 func FuzzCountQueue(f *testing.F) {
-	f.Add(postqueueLine(deferredQueue, 1000, "mail transport unavailable"))
+	f.Add(postqueueLine(deferredQueueName, 1000, "mail transport unavailable"))
 	f.Add(`{"queue_name":"hold","arrival_time":-9223372036854775808}`)
 
 	f.Fuzz(func(t *testing.T, text string) {
 		data, _ := parseQueueListing(text)
-		require.LessOrEqual(t, len(data.Reasons), maxReportedReasons)
+		require.LessOrEqual(t, len(data.Reasons), maxReportedDeferralReasons)
 		require.LessOrEqual(t, len(data.Queues), 11)
 	})
 }
 
 func FuzzNetwork(f *testing.F) {
 	f.Add("[::1]/128")
-	f.Fuzz(func(_ *testing.T, entry string) { _ = mynetworksData{[]string{entry}}.trusts(netip.IPv4Unspecified()) })
+	f.Fuzz(func(_ *testing.T, entry string) {
+		_ = mynetworksData{[]string{entry}}.includesClient(netip.IPv4Unspecified())
+	})
 }

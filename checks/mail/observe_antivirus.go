@@ -32,7 +32,7 @@ type clamdData struct {
 
 // observeAntivirus sends PING and VERSION to clamd and returns its state. clamd needs a new connection for each
 // command.
-func observeAntivirus(ctx context.Context, host checks.Host, target nodeTarget) (clamdData, error) {
+func observeAntivirus(ctx context.Context, host checks.Host, target targetWithoutParams) (clamdData, error) {
 	pong, contact, err := sendClamdCommand(ctx, host.Network, target.Address, "PING")
 	data := clamdData{Contact: contact}
 	switch {
@@ -66,7 +66,7 @@ func parseClamdVersion(reply string, zone *time.Location) (string, time.Time) {
 func sendClamdCommand(
 	ctx context.Context, network checks.Network, address, command string,
 ) (string, peer.Contact, error) {
-	ctx, cancel := context.WithTimeout(ctx, localReplyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, daemonReplyTimeout)
 	defer cancel()
 
 	conn, err := network.Dial(ctx, "tcp", address)

@@ -20,9 +20,9 @@ import (
 const (
 	maxBlocklists         = 64
 	blocklistQueryTimeout = 10 * time.Second
-	// minSubscriptionKeyLength is the length from which the first label of a blocklist's zone is treated as a
+	// minBlocklistKeyLength is the length from which the first label of a blocklist's zone is treated as a
 	// secret subscription key, such as Spamhaus issues.
-	minSubscriptionKeyLength = 24
+	minBlocklistKeyLength = 24
 )
 
 // smtpdRestrictionParameters are the Postfix parameters in which smtpd may be given a blocklist.
@@ -62,7 +62,7 @@ func (b blocklist) parseEntry() (zone, filter string, weight int) {
 }
 
 // observeBlocklists returns the blocklists that Postfix uses, each with its reply about a clean sender.
-func observeBlocklists(ctx context.Context, host checks.Host, _ nodeTarget) (blocklistsData, error) {
+func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutParams) (blocklistsData, error) {
 	names := append(
 		[]string{"postscreen_dnsbl_sites", "postscreen_dnsbl_action", "postscreen_dnsbl_threshold"},
 		smtpdRestrictionParameters...)
@@ -150,7 +150,7 @@ func (b blocklist) queryCleanSenders(ctx context.Context, network checks.Network
 
 // redactSubscriptionKey removes a secret key from the list's entry and query error.
 func (b *blocklist) redactSubscriptionKey() {
-	if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= minSubscriptionKeyLength {
+	if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= minBlocklistKeyLength {
 		b.Entry = strings.ReplaceAll(b.Entry, key, "…")
 		b.QueryErr.Words = strings.ReplaceAll(b.QueryErr.Words, key, "…")
 	}

@@ -31,11 +31,11 @@ type mailFilter struct {
 }
 
 var (
-	amavisDaemon = daemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
+	amavisDaemon = mailDaemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
 
 	// filterDaemonsByPort maps a TCP port to the Carbonio mail filter that listens on it.
 	// The source is postfix_master.cf.in in carbonio-mta.
-	filterDaemonsByPort = map[string]daemon{
+	filterDaemonsByPort = map[string]mailDaemon{
 		"10024": amavisDaemon,
 		"10032": amavisDaemon,
 		"8465":  {name: "OpenDKIM", unit: "carbonio-opendkim", script: "zmopendkimctl"},
@@ -44,12 +44,12 @@ var (
 )
 
 // daemon returns the program behind the filter. A filter that the administrator added has no known unit.
-func (f mailFilter) daemon() daemon {
+func (f mailFilter) daemon() mailDaemon {
 	_, port, _ := net.SplitHostPort(f.Address)
 	if known, ok := filterDaemonsByPort[port]; ok && isLoopbackEndpoint(f.Address) {
 		return known
 	}
-	return daemon{name: "the filter"}
+	return mailDaemon{name: "the filter"}
 }
 
 // isLoopbackEndpoint reports whether address has the form "host:port" with a loopback host.
@@ -61,7 +61,7 @@ func isLoopbackEndpoint(address string) bool {
 
 // observeFilters connects to each filter and returns the outcomes. It reads the filters from the Postfix
 // configuration, because each of Carbonio's filters may be switched off.
-func observeFilters(ctx context.Context, host checks.Host, _ nodeTarget) ([]mailFilter, error) {
+func observeFilters(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]mailFilter, error) {
 	mainConfig, err := carbonio.PostfixParameters(ctx, host, "content_filter", "smtpd_milters", "non_smtpd_milters")
 	if err != nil {
 		return nil, err
@@ -86,9 +86,9 @@ func observeFilters(ctx context.Context, host checks.Host, _ nodeTarget) ([]mail
 }
 
 var (
-	// masterOverridePattern matches a line of "postconf -P", such as
+	// masterCfOverridePattern matches a line of "postconf -P", such as
 	// "[127.0.0.1]:10030/inet/smtpd_milters = inet:localhost:8465".
-	masterOverridePattern = regexp.MustCompile(`(?m)^(\S+)/\w+/(\w+) =(.*)$`)
+	masterCfOverridePattern = regexp.MustCompile(`(?m)^(\S+)/\w+/(\w+) =(.*)$`)
 	// filterEndpointPattern matches a filter such as "smtp-amavis:[127.0.0.1]:10024" or "inet:localhost:8465".
 	filterEndpointPattern = regexp.MustCompile(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
 )
@@ -97,7 +97,7 @@ var (
 // services in master.cf. The filters of a master.cf service on loopback count only if mail is routed to that service,
 // because Carbonio keeps OpenDKIM's service even when OpenDKIM is switched off.
 func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilter, error) {
-	overrides := masterOverridePattern.FindAllStringSubmatch(masterConfig, -1)
+	overrides := masterCfOverridePattern.FindAllStringSubmatch(masterConfig, -1)
 	if len(overrides) == 0 && strings.TrimSpace(masterConfig) != "" {
 		return nil, errors.New("postconf printed no parameters of master.cf")
 	}

@@ -22,11 +22,11 @@ const (
 	testMessageIDPrefix = "carbonio-check-"
 )
 
-// flowGracePeriod is the extra time for removing a test message that is still in transit when the probe ends.
-const flowGracePeriod = 30 * time.Second
+// testMessageCleanupGrace is the extra time for removing a test message that is still in transit when the probe ends.
+const testMessageCleanupGrace = 30 * time.Second
 
-// mailAccount is the mailbox that receives the test messages, and the IMAP server that serves it.
-type mailAccount struct {
+// testMailAccount is the mailbox that receives the test messages, and the IMAP server that serves it.
+type testMailAccount struct {
 	// Server is the IMAP server as "name" or "name:port". The default port is 993.
 	Server string `yaml:"server" json:"server"`
 	// User is the e-mail address of the mailbox, which is also its login name.
@@ -35,8 +35,8 @@ type mailAccount struct {
 }
 
 // validate returns an error if the account is configured incompletely. An unconfigured account is valid.
-func (a mailAccount) validate() error {
-	if a == (mailAccount{}) {
+func (a testMailAccount) validate() error {
+	if a == (testMailAccount{}) {
 		return nil
 	}
 	if a.serverName() == "" || !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
@@ -49,7 +49,7 @@ func (a mailAccount) validate() error {
 }
 
 // serverName returns the host name of the IMAP server, without a port.
-func (a mailAccount) serverName() string {
+func (a testMailAccount) serverName() string {
 	if name, _, err := net.SplitHostPort(a.Server); err == nil {
 		return name
 	}
@@ -57,15 +57,15 @@ func (a mailAccount) serverName() string {
 }
 
 // serverAddress returns the IMAP server as "host:port".
-func (a mailAccount) serverAddress() string {
+func (a testMailAccount) serverAddress() string {
 	if _, _, err := net.SplitHostPort(a.Server); err == nil {
 		return a.Server
 	}
 	return net.JoinHostPort(a.Server, "993")
 }
 
-// deliveryData records how far one test message got.
-type deliveryData struct {
+// testDeliveryData records how far one test message got.
+type testDeliveryData struct {
 	// OpenErr is the error from opening the test mailbox. If it is set, no message was sent.
 	OpenErr checks.ProbeError `json:"closed,omitzero"`
 	// The embedded peer.Contact is the outcome of the connection to the MTA.
@@ -83,18 +83,20 @@ type deliveryData struct {
 	CleanupErr checks.ProbeError `json:"left,omitzero"`
 }
 
-// observeFlow sends a test message through one MTA, waits for it in the test mailbox, and removes it.
+// observeMailFlow sends a test message through one MTA, waits for it in the test mailbox, and removes it.
 // It opens the mailbox first, so that it never sends a message that it could not remove.
-func observeFlow(ctx context.Context, host checks.Host, target checks.Target[mailAccount]) (deliveryData, error) {
+func observeMailFlow(
+	ctx context.Context, host checks.Host, target checks.Target[testMailAccount],
+) (testDeliveryData, error) {
 	if target.Address == "" {
-		return deliveryData{}, checks.ErrNoAddress
+		return testDeliveryData{}, checks.ErrNoAddress
 	}
 
 	openCtx, cancel := checks.WithTimeFraction(ctx, 0.25)
 	defer cancel()
 	session, err := openIMAPSession(openCtx, host, target.Ask)
 	if err != nil {
-		return deliveryData{OpenErr: checks.ClassifyError(err)}, ctx.Err()
+		return testDeliveryData{OpenErr: checks.ClassifyError(err)}, ctx.Err()
 	}
 	defer session.close()
 
@@ -105,11 +107,11 @@ func observeFlow(ctx context.Context, host checks.Host, target checks.Target[mai
 	}
 
 	sentAt := time.Now()
-	delivery.awaitAndRemove(ctx, session, sentAt)
+	delivery.awaitAndRemoveMessage(ctx, session, sentAt)
 	if stillInTransit := delivery.ArrivedAfter == 0 && delivery.CleanupErr == (checks.ProbeError{}); stillInTransit {
-		graceCtx, stop := checks.CleanupContext(ctx, flowGracePeriod-3*imapCommandTimeout)
+		graceCtx, stop := checks.CleanupContext(ctx, testMessageCleanupGrace-3*imapCommandTimeout)
 		defer stop()
-		delivery.awaitAndRemove(graceCtx, session, sentAt)
+		delivery.awaitAndRemoveMessage(graceCtx, session, sentAt)
 	}
 
 	if delivery.ArrivedAfter == 0 {
@@ -121,8 +123,8 @@ func observeFlow(ctx context.Context, host checks.Host, target checks.Target[mai
 	return delivery, nil
 }
 
-// awaitAndRemove polls the mailbox until the message arrives or ctx ends, and removes the message if it arrives.
-func (d *deliveryData) awaitAndRemove(ctx context.Context, session *imapSession, sentAt time.Time) {
+// awaitAndRemoveMessage polls the mailbox until the message arrives or ctx ends, and removes the message if it arrives.
+func (d *testDeliveryData) awaitAndRemoveMessage(ctx context.Context, session *imapSession, sentAt time.Time) {
 	for {
 		folder, uid, err := session.findNewMessage(d.ID)
 		if uid != "" {
@@ -141,11 +143,11 @@ func (d *deliveryData) awaitAndRemove(ctx context.Context, session *imapSession,
 // sendTestMessage submits a test message to the MTA. The result has an ID if the message may have been accepted.
 func sendTestMessage(
 	ctx context.Context, host checks.Host, mtaAddress, recipient, messageID string,
-) (deliveryData, error) {
+) (testDeliveryData, error) {
 	conn, err := host.Network.Dial(ctx, "tcp", mtaAddress)
 	if err != nil {
 		contact, err := peer.ClassifyDialError(ctx, err)
-		return deliveryData{Contact: contact}, err
+		return testDeliveryData{Contact: contact}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
@@ -156,7 +158,7 @@ func sendTestMessage(
 		sent, err = writeTestMessage(client, recipient, messageID)
 	}
 
-	var delivery deliveryData
+	var delivery testDeliveryData
 	delivery.Contact, delivery.Refusal, err = classifySMTPError(ctx, err)
 	if sent && delivery.Refusal == "" {
 		delivery.ID = messageID

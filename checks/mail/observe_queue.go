@@ -21,24 +21,24 @@ import (
 
 // These are the names that Postfix gives its queues.
 const (
-	maildropQueue = "maildrop" // The maildrop queue holds mail that local programs submit with sendmail.
-	incomingQueue = "incoming"
-	activeQueue   = "active"
-	deferredQueue = "deferred"
-	holdQueue     = "hold"
+	maildropQueueName = "maildrop" // The maildrop queue holds mail that local programs submit with sendmail.
+	incomingQueueName = "incoming"
+	activeQueueName   = "active"
+	deferredQueueName = "deferred"
+	holdQueueName     = "hold"
 )
 
 const (
-	// maxReportedReasons is how many of the most frequent deferral reasons an observation keeps.
-	maxReportedReasons = 3
-	// maxTrackedReasons is how many different deferral reasons are held in memory while counting.
-	maxTrackedReasons  = 5000
-	maxReasonBytes     = 300
-	maxQueueNames      = 10
-	maxCorruptMessages = 1000
+	// maxReportedDeferralReasons is how many of the most frequent deferral reasons an observation keeps.
+	maxReportedDeferralReasons = 3
+	// maxTrackedDeferralReasons is how many different deferral reasons are held in memory while counting.
+	maxTrackedDeferralReasons = 5000
+	maxDeferralReasonBytes    = 300
+	maxQueueNames             = 10
+	maxCorruptMessages        = 1000
 
-	// providerDialTimeout limits the test connection to a large mail provider. It allows for two lost SYN packets.
-	providerDialTimeout = 5 * time.Second
+	// mailProviderDialTimeout limits the test connection to a large mail provider. It allows for two lost SYN packets.
+	mailProviderDialTimeout = 5 * time.Second
 )
 
 // queueData summarizes the Postfix queues of an MTA. It holds counts, and no individual messages.
@@ -57,7 +57,7 @@ type queueData struct {
 	Provider peer.Contact `json:"provider,omitzero"`
 }
 
-func (q queueData) deferredCount() int { return q.Queues[deferredQueue].Messages }
+func (q queueData) deferredCount() int { return q.Queues[deferredQueueName].Messages }
 
 // messageTally is a number of queued messages, and the arrival time of the oldest.
 type messageTally struct {
@@ -82,7 +82,7 @@ type deferralReason struct {
 }
 
 // observeQueue returns a summary of the local Postfix queues.
-func observeQueue(ctx context.Context, host checks.Host, _ nodeTarget) (queueData, error) {
+func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) (queueData, error) {
 	listing, commandErr := host.Zextras(ctx, postqueuePath, "-j")
 	if listing == "" && commandErr != nil {
 		return queueData{}, commandErr
@@ -108,7 +108,7 @@ func observeQueue(ctx context.Context, host checks.Host, _ nodeTarget) (queueDat
 // dialMailProvider connects to port 25 of a large provider and sends nothing. It returns the zero value if the
 // attempt failed for a reason that is unrelated to the network path.
 func dialMailProvider(ctx context.Context, network checks.Network) peer.Contact {
-	dialCtx, cancel := context.WithTimeout(ctx, providerDialTimeout)
+	dialCtx, cancel := context.WithTimeout(ctx, mailProviderDialTimeout)
 	defer cancel()
 
 	conn, err := network.Dial(dialCtx, "tcp", checks.OutboundSMTPRef().Target())
@@ -146,14 +146,14 @@ func parseQueueListing(listing string) (queueData, error) {
 
 		arrival := time.Unix(message.Arrival, 0).UTC()
 		data.Queues[message.Queue] = data.Queues[message.Queue].withMessage(arrival)
-		if message.Queue == deferredQueue && len(message.Recipients) > 0 && message.Recipients[0].Reason != "" {
+		if message.Queue == deferredQueueName && len(message.Recipients) > 0 && message.Recipients[0].Reason != "" {
 			reason := normalizeDeferralReason(message.Recipients[0].Reason)
 			reasons[reason] = reasons[reason].withMessage(arrival)
 		}
 
 		// To bound memory, drop the deferral reasons that occurred only once.
 		// Any frequent reason has occurred at least twice by now.
-		if len(reasons) > maxTrackedReasons {
+		if len(reasons) > maxTrackedDeferralReasons {
 			maps.DeleteFunc(reasons, func(_ string, tally messageTally) bool { return tally.Messages == 1 })
 		}
 	}
@@ -171,10 +171,10 @@ func normalizeDeferralReason(reason string) string {
 	if strings.Contains(reason, "@") {
 		reason = emailAddressPattern.ReplaceAllString(reason, "…")
 	}
-	return strings.ToValidUTF8(reason[:min(len(reason), maxReasonBytes)], "")
+	return strings.ToValidUTF8(reason[:min(len(reason), maxDeferralReasonBytes)], "")
 }
 
-// mostFrequentReasons returns up to maxReportedReasons reasons, by descending count and then alphabetically.
+// mostFrequentReasons returns up to maxReportedDeferralReasons reasons, by descending count and then alphabetically.
 func mostFrequentReasons(tallies map[string]messageTally) []deferralReason {
 	var reasons []deferralReason
 	for _, text := range slices.Sorted(maps.Keys(tallies)) {
@@ -183,7 +183,7 @@ func mostFrequentReasons(tallies map[string]messageTally) []deferralReason {
 	}
 
 	slices.SortStableFunc(reasons, func(a, b deferralReason) int { return b.Messages - a.Messages })
-	return reasons[:min(len(reasons), maxReportedReasons)]
+	return reasons[:min(len(reasons), maxReportedDeferralReasons)]
 }
 
 // countCorruptMessages returns the number of queue files that Postfix set aside because it cannot read them.

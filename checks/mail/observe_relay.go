@@ -20,7 +20,7 @@ type mynetworksData struct {
 }
 
 // observeMynetworks returns the entries of mynetworks on the local MTA.
-func observeMynetworks(ctx context.Context, host checks.Host, _ nodeTarget) (mynetworksData, error) {
+func observeMynetworks(ctx context.Context, host checks.Host, _ targetWithoutParams) (mynetworksData, error) {
 	parameters, err := carbonio.PostfixParameters(ctx, host, "mynetworks")
 	if err != nil {
 		return mynetworksData{}, err
@@ -33,9 +33,9 @@ func splitPostfixList(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
-// trusts reports whether the client is in mynetworks.
+// includesClient reports whether the client is in mynetworks.
 // It returns Unknown if the answer depends on an entry that is a file, a lookup table or an exclusion; see postconf(5).
-func (d mynetworksData) trusts(client netip.Addr) cluster.Tristate {
+func (d mynetworksData) includesClient(client netip.Addr) cluster.Tristate {
 	trusted := cluster.No
 	for _, entry := range d.Networks {
 		network, ok := parseMynetworksEntry(entry)
@@ -60,8 +60,8 @@ func parseMynetworksEntry(entry string) (netip.Prefix, bool) {
 	return network, err == nil
 }
 
-// relayAttempt records how an MTA replied to a recipient in a foreign domain.
-type relayAttempt struct {
+// openRelayAttempt records how an MTA replied to a recipient in a foreign domain.
+type openRelayAttempt struct {
 	peer.Contact
 	// Source is the local address from which the probe connected.
 	Source   netip.Addr `json:"source,omitzero"`
@@ -70,13 +70,13 @@ type relayAttempt struct {
 	Refusal string `json:"reply,omitempty"`
 }
 
-// foreignRecipient is in a reserved domain (RFC 2606), so no platform hosts it. No message is ever sent to it.
-const foreignRecipient = "postmaster@example.net"
+// openRelayTestRecipient is in a reserved domain (RFC 2606), so no platform hosts it. No message is ever sent to it.
+const openRelayTestRecipient = "postmaster@example.net"
 
-// observeRelay returns whether an MTA accepts a foreign recipient. It resets the transaction and never sends DATA.
-func observeRelay(ctx context.Context, host checks.Host, target nodeTarget) (relayAttempt, error) {
+// observeOpenRelay returns whether an MTA accepts a foreign recipient. It resets the transaction and never sends DATA.
+func observeOpenRelay(ctx context.Context, host checks.Host, target targetWithoutParams) (openRelayAttempt, error) {
 	if target.Address == "" {
-		return relayAttempt{}, checks.ErrNoAddress
+		return openRelayAttempt{}, checks.ErrNoAddress
 	}
 
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
@@ -85,17 +85,17 @@ func observeRelay(ctx context.Context, host checks.Host, target nodeTarget) (rel
 	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
 	if err != nil {
 		contact, err := peer.ClassifyDialError(ctx, err)
-		return relayAttempt{Contact: contact}, err
+		return openRelayAttempt{Contact: contact}, err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 
-	var attempt relayAttempt
+	var attempt openRelayAttempt
 	if local, ok := conn.LocalAddr().(*net.TCPAddr); ok {
 		attempt.Source = local.AddrPort().Addr().Unmap()
 	}
 
-	client, err := sendEnvelope(conn, host, foreignRecipient)
+	client, err := sendEnvelope(conn, host, openRelayTestRecipient)
 	if err == nil {
 		attempt.Accepted = true
 		// The outcome is already known, so errors from RSET and QUIT are ignored.

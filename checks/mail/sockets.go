@@ -14,25 +14,25 @@ import (
 	"carbonio-check/platform"
 )
 
-// socketDaemon is a daemon that listens on a Unix socket, whose path is in its configuration file.
-type socketDaemon struct {
-	daemon
+// unixSocketDaemon is a daemon that listens on a Unix socket, whose path is in its configuration file.
+type unixSocketDaemon struct {
+	mailDaemon
 	component     platform.Component
 	configPath    string
 	socketPattern *regexp.Regexp
 	handshake     handshakeFunc
 }
 
-var socketDaemons = []socketDaemon{
+var unixSocketDaemons = []unixSocketDaemon{
 	{
-		daemon:        daemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"},
+		mailDaemon:    mailDaemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"},
 		component:     platform.ComponentMTA,
 		configPath:    "/opt/zextras/conf/clamd.conf",
 		socketPattern: regexp.MustCompile(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
 		handshake:     clamdHandshake,
 	},
 	{
-		daemon:        daemon{name: "MariaDB", unit: "carbonio-appserver-db", script: "mysql.server"},
+		mailDaemon:    mailDaemon{name: "MariaDB", unit: "carbonio-appserver-db", script: "mysql.server"},
 		component:     platform.ComponentMailstore,
 		configPath:    "/opt/zextras/conf/my.cnf",
 		socketPattern: regexp.MustCompile(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`),
@@ -40,18 +40,18 @@ var socketDaemons = []socketDaemon{
 	},
 }
 
-// findSocketDaemon returns the daemon with the given name. For an unknown name, only the name is set.
-func findSocketDaemon(name string) socketDaemon {
-	for _, server := range socketDaemons {
+// findUnixSocketDaemon returns the daemon with the given name. For an unknown name, only the name is set.
+func findUnixSocketDaemon(name string) unixSocketDaemon {
+	for _, server := range unixSocketDaemons {
 		if server.name == name {
 			return server
 		}
 	}
-	return socketDaemon{daemon: daemon{name: name}}
+	return unixSocketDaemon{mailDaemon: mailDaemon{name: name}}
 }
 
-// socketData is the outcome of a connection to a daemon's Unix socket.
-type socketData struct {
+// unixSocketData is the outcome of a connection to a daemon's Unix socket.
+type unixSocketData struct {
 	// Path is the path of the Unix socket. It is empty if no socket is configured.
 	Path string `json:"path,omitempty"`
 	peer.Contact
@@ -60,35 +60,35 @@ type socketData struct {
 	PortAlsoDown bool `json:"away,omitempty"`
 }
 
-// socketTargets returns a target for each socket daemon that belongs to a component of the local node.
-func socketTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+// unixSocketTargets returns a target for each socket daemon that belongs to a component of the local node.
+func unixSocketTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
 	self := scope.Node(scope.Self().Node)
 
-	var targets []nodeTarget
-	for _, server := range socketDaemons {
+	var targets []targetWithoutParams
+	for _, server := range unixSocketDaemons {
 		if self.Has(server.component) {
-			targets = append(targets, nodeTarget{Name: server.name, Node: self.Name})
+			targets = append(targets, targetWithoutParams{Name: server.name, Node: self.Name})
 		}
 	}
 	return targets, nil
 }
 
-// observeSocket connects to the Unix socket that a daemon's configuration names, and returns the outcome.
-func observeSocket(ctx context.Context, host checks.Host, target nodeTarget) (socketData, error) {
-	server := findSocketDaemon(target.Name)
+// observeUnixSocket connects to the Unix socket that a daemon's configuration names, and returns the outcome.
+func observeUnixSocket(ctx context.Context, host checks.Host, target targetWithoutParams) (unixSocketData, error) {
+	server := findUnixSocketDaemon(target.Name)
 	config, err := host.ReadFile(server.configPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		return socketData{}, nil
+		return unixSocketData{}, nil
 	}
 	match := server.socketPattern.FindStringSubmatch(config)
 	if match == nil {
-		return socketData{}, err
+		return unixSocketData{}, err
 	}
 
-	data := socketData{Path: match[1]}
+	data := unixSocketData{Path: match[1]}
 	data.Contact, err = dialAndHandshake(ctx, host.Network, "unix", data.Path, server.handshake)
 	if err != nil {
-		return socketData{}, err
+		return unixSocketData{}, err
 	}
 	if data.State == peer.Open {
 		return data, nil
@@ -98,7 +98,7 @@ func observeSocket(ctx context.Context, host checks.Host, target nodeTarget) (so
 	if server.component == platform.ComponentMTA {
 		tcpContact, err := dialAndHandshake(ctx, host.Network, "tcp", clamdAddress, clamdHandshake)
 		if err != nil {
-			return socketData{}, err
+			return unixSocketData{}, err
 		}
 		data.PortAlsoDown = tcpContact.State != peer.Open
 	}
@@ -123,9 +123,9 @@ func mariaDBHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) 
 	return peer.ClassifyIOError(ctx, err)
 }
 
-// judgeSocket returns a finding on whether a daemon responds on its Unix socket.
-func judgeSocket(result checks.LocalResult[socketData]) checks.Finding {
-	server := findSocketDaemon(result.Target.Name)
+// judgeUnixSocket returns a finding on whether a daemon responds on its Unix socket.
+func judgeUnixSocket(result checks.LocalResult[unixSocketData]) checks.Finding {
+	server := findUnixSocketDaemon(result.Target.Name)
 	node := result.Target.Node
 	target := checks.ServiceTarget(server.name, node)
 	data, ok := result.Data()
@@ -133,21 +133,21 @@ func judgeSocket(result checks.LocalResult[socketData]) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case !ok:
-		finding = socketsCheck.UnknownFromProbe(result, target)
+		finding = unixSocketsCheck.UnknownFromProbe(result, target)
 	case data.Path == "":
-		finding = socketsCheck.Skip(result, target, "no socket of %s is configured", server.name)
+		finding = unixSocketsCheck.Skip(result, target, "no socket of %s is configured", server.name)
 	case data.State == peer.Open:
-		finding = socketsCheck.Pass(result, target, "%s answers on %s", server.name, data.Path)
+		finding = unixSocketsCheck.Pass(result, target, "%s answers on %s", server.name, data.Path)
 	case data.PortAlsoDown:
-		finding = socketsCheck.Skip(result, target,
+		finding = unixSocketsCheck.Skip(result, target,
 			"%s does not answer on its port either: see mail.antivirus", server.name)
 	case data.Starting:
-		finding = socketsCheck.Unknown(result, target, "%s is still starting", server.name)
+		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.name)
 	case data.State == peer.Refused:
-		finding = socketsCheck.Fail(result, target, "%s does not listen on %s", server.name, data.Path).
+		finding = unixSocketsCheck.Fail(result, target, "%s does not listen on %s", server.name, data.Path).
 			WithRemedy(server.restartRemedy())
 	default:
-		finding = socketsCheck.Fail(result, target, "%s on %s %s", server.name, data.Path, data.Contact)
+		finding = unixSocketsCheck.Fail(result, target, "%s on %s %s", server.name, data.Path, data.Contact)
 	}
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))

@@ -28,7 +28,7 @@ func TestClamdSocket(t *testing.T) {
 	}
 
 	for want, errs := range tests {
-		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, socketsCheck, checks.Host{
+		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, unixSocketsCheck, checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{
 				"opt/zextras/conf/clamd.conf": recorded.Output("conf/clamd.conf"),
 			}),

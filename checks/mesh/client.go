@@ -29,9 +29,9 @@ const (
 	// that has forwarded a request to a dead server returns an error, and uses the next server for the next request.
 	maxRequestAttempts = 3
 
-	leaderPath    = "/v1/status/leader"
-	healthPath    = "/v1/health/state/any"
-	autopilotPath = "/v1/operator/autopilot/health"
+	leaderAPIPath       = "/v1/status/leader"
+	healthChecksAPIPath = "/v1/health/state/any"
+	autopilotAPIPath    = "/v1/operator/autopilot/health"
 )
 
 // These error codes are specific to Consul.
@@ -42,8 +42,8 @@ const (
 	codeNoServer checks.ErrorCode = "no-server"
 	// codeForbidden means that the token is unknown or lacks a permission.
 	codeForbidden checks.ErrorCode = "forbidden"
-	// codeLeaderUntracked means that Raft has a leader, but that server is missing from Consul's gossip member list.
-	codeLeaderUntracked checks.ErrorCode = "untracked"
+	// codeLeaderNotInGossip means that Raft has a leader, but that server is missing from Consul's gossip member list.
+	codeLeaderNotInGossip checks.ErrorCode = "untracked"
 	// codeRateLimited means that the agent has too many connections or requests.
 	codeRateLimited checks.ErrorCode = "limited"
 )
@@ -75,7 +75,7 @@ func newAgentError(status int, body string) *agentError {
 	case strings.Contains(body, "No known Consul servers"), strings.Contains(body, "failed to get conn"):
 		code = codeNoServer
 	case strings.Contains(body, "Raft leader not found in server lookup mapping"):
-		code = codeLeaderUntracked
+		code = codeLeaderNotInGossip
 	case status == http.StatusTooManyRequests && (body == "" || strings.Contains(body, "rate limit")):
 		code = codeRateLimited
 	case status == http.StatusForbidden:
@@ -101,11 +101,11 @@ type consulClient struct {
 	token string
 }
 
-// getUnfiltered requests a list from which Consul omits the entries that the token may not read.
+// getACLFilteredList requests a list from which Consul omits the entries that the token may not read.
 // Agents before Consul 1.11 omit them silently, so the administration token is always tried first.
 // If that token is missing, is rejected or gets an empty list, the request is repeated with the agent's own token.
 // hasEntries must report whether the decoded list is non-empty.
-func (c consulClient) getUnfiltered(ctx context.Context, path string, into any, hasEntries func() bool) error {
+func (c consulClient) getACLFilteredList(ctx context.Context, path string, into any, hasEntries func() bool) error {
 	if c.token != "" {
 		err := c.getAsAdmin(ctx, path, into)
 		if err == nil && hasEntries() {
@@ -126,10 +126,10 @@ func (c consulClient) getUnfiltered(ctx context.Context, path string, into any, 
 }
 
 // isHealthFilteredForAdmin reports whether Consul hides some health checks from the administration token.
-// In that case the list that getUnfiltered returned may be incomplete, because an agent that has no token of its own
-// omits entries silently.
+// In that case the list that getACLFilteredList returned may be incomplete, because an agent that has no token of its
+// own omits entries silently.
 func (c consulClient) isHealthFilteredForAdmin(ctx context.Context) bool {
-	return c.token != "" && errors.Is(c.getAsAdmin(ctx, healthPath, new([]healthCheck)), errFilteredByACL)
+	return c.token != "" && errors.Is(c.getAsAdmin(ctx, healthChecksAPIPath, new([]healthCheck)), errFilteredByACL)
 }
 
 // getAsAdmin sends a request with the administration token. An agent's own token never has operator permissions.
@@ -173,7 +173,7 @@ func (c consulClient) getOnce(ctx context.Context, path, token string, into any)
 	}
 
 	switch {
-	case response.Status == http.StatusTooManyRequests && path == autopilotPath &&
+	case response.Status == http.StatusTooManyRequests && path == autopilotAPIPath &&
 		bytes.HasPrefix(response.Body, []byte("{")):
 		// This is no error. Consul's autopilot reports an unhealthy mesh with status 429 and a normal JSON body.
 	case response.Status != http.StatusOK:

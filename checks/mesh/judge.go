@@ -29,7 +29,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for result := range ldapProbe.Results(observations) {
-		findings = append(findings, judgeLDAP(result))
+		findings = append(findings, judgeLDAPServerEntry(result))
 	}
 	for result := range pendingSetupsProbe.Results(observations) {
 		findings = append(findings, judgePendingSetups(result))
@@ -50,28 +50,30 @@ func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []ch
 		s.judgeLeader(witnesses),
 		s.judgePeers(witnesses),
 		s.judgeAutopilot(),
-		s.judgeToken(),
-		s.judgeTolerance(servers),
+		s.judgeAdminToken(),
+		s.judgeFailureTolerance(servers),
 	}
 	return slices.Concat(findings, s.judgeMembers(witnesses), s.judgeServices())
 }
 
-// unknownFromRequest returns the unknown finding for a check whose request failed, usually because the agent could not
-// forward it to the leader. A zero requestErr means that the request was skipped because there is no leader.
-func (s meshState) unknownFromRequest(check *checks.Check, requestErr checks.ProbeError) checks.Finding {
+// unknownForFailedRequest returns the unknown finding for a check whose request failed, usually because the agent could
+// not forward it to the leader. A zero requestErr means that the request was skipped because there is no leader.
+func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr checks.ProbeError) checks.Finding {
 	if requestErr == (checks.ProbeError{}) {
-		return check.Unknown(s, meshTarget, "not asked: the mesh has no leader").CausedBy(leaderCheck.Ref(meshTarget))
+		return check.Unknown(s, wholeMeshTargetName,
+			"not asked: the mesh has no leader").CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	}
 
-	cause := leaderCheck.Ref(meshTarget)
+	cause := leaderCheck.Ref(wholeMeshTargetName)
 	if s.AgentTokenUnknown {
 		cause = agentCheck.Ref(s.Vantage)
 	}
-	return check.CouldNotCheck(s, meshTarget, "%s", requestErr).CausedBy(cause)
+	return check.CouldNotCheck(s, wholeMeshTargetName, "%s", requestErr).CausedBy(cause)
 }
 
-// adminRemedy returns a remedy that runs command with the administration token, on a server that holds the token.
-func (s meshState) adminRemedy(command string) checks.Remedy {
+// remedyWithAdminToken returns a remedy that runs command with the administration token, on a server that holds the
+// token.
+func (s meshState) remedyWithAdminToken(command string) checks.Remedy {
 	command = "export CONSUL_HTTP_TOKEN=$(gpg -qdo - " + credentialsPath + " | tar xOf - " + aclSecretFileName +
 		" | jq .SecretID -r)\n" + command
 	if len(s.servers) == 0 {
@@ -88,13 +90,13 @@ func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 	node := result.Vantage
 	scripts, ok := result.Data()
 	if !ok {
-		return pendingCheck.UnknownFromProbe(result, node)
+		return pendingSetupsCheck.UnknownFromProbe(result, node)
 	}
 
 	if len(scripts) > 0 {
-		return pendingCheck.Warn(result, node, "setup scripts waiting to be run on this node: %d", len(scripts)).
+		return pendingSetupsCheck.Warn(result, node, "setup scripts waiting to be run on this node: %d", len(scripts)).
 			Got("%s", strings.Join(scripts, ", ")).
 			Want("none")
 	}
-	return pendingCheck.Pass(result, node, "no setup script is waiting on this node")
+	return pendingSetupsCheck.Pass(result, node, "no setup script is waiting on this node")
 }

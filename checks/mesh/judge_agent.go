@@ -32,7 +32,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			"the mesh agent of this node is not running: nothing listens on %s", agentAddress).
 			Got("connection refused").
 			Want("a response").
-			CausedBy(ldapCheck.Ref(node))
+			CausedBy(ldapServerEntryCheck.Ref(node))
 		return finding, "the mesh agent of this node does not run"
 
 	case !ok:
@@ -86,7 +86,7 @@ func (s meshState) seesOnlyItself() bool {
 		return s.Peers.succeeded() && len(s.Peers.Value) == 0
 	}
 
-	alive := xslices.Filter(s.Members.Value, func(member gossipMember) bool { return member.Status == memberAlive })
+	alive := xslices.Filter(s.Members.Value, func(member gossipMember) bool { return member.Status == memberStatusAlive })
 	return len(alive) == 1
 }
 
@@ -121,7 +121,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node does not reach most of the mesh servers")
 	}
 
-	self := s.currentMember(s.Vantage)
+	self := s.preferredMemberOfNode(s.Vantage)
 	if problem := s.describeWrongAddress(s.scope.Node(s.Vantage), self); problem != "" {
 		finding = finding.WithEvidence("advertises", "%s, which is %s", self.Addr, problem)
 	}
@@ -138,14 +138,14 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 
 		finding = finding.CausedBy(
 			checks.PingRef(node), checks.PortRef(node, serverRPCPort, "tcp"), checks.PortRef(node, gossipPort, "tcp"))
-		if member := s.currentMember(node); member.Name != "" {
+		if member := s.preferredMemberOfNode(node); member.Name != "" {
 			lines = append(lines, node+": "+formatMemberStatus(member.Status))
 		}
 	}
 
 	remedy := checks.RunHere(
 		"journalctl -u service-discover -n 50     # it needs 8300/tcp, 8301/tcp and 8301/udp of the servers, and their gossip key\n" +
-			showAddressCommand).Repeatable()
+			showAdvertisedAddressCommand).Repeatable()
 	if !s.summary.someNodeSeesLeader {
 		remedy = remedy.Then(checks.Advise("or the mesh servers are down: run carbonio-check mesh on them"))
 	}
@@ -164,7 +164,7 @@ func (s meshState) judgeUnknownAgentToken() checks.Finding {
 	if s.Target.Ask.Server {
 		rolePrefix = "server-"
 	}
-	policy := cmp.Or(s.currentMember(s.Vantage).Name, rolePrefix+strings.ReplaceAll(s.Vantage, ".", "-"))
+	policy := cmp.Or(s.preferredMemberOfNode(s.Vantage).Name, rolePrefix+strings.ReplaceAll(s.Vantage, ".", "-"))
 
 	command := "token=$(consul acl token create -policy-name " + policy + " | awk '/^SecretID/ {print $2}')\n" +
 		`consul acl set-agent-token default "${token:?}"`
@@ -181,13 +181,21 @@ func (s meshState) judgeUnknownAgentToken() checks.Finding {
 // findingsWithoutAgent returns the findings of the checks that cannot be judged because the agent is unusable.
 func (s meshState) findingsWithoutAgent(reason string) []checks.Finding {
 	var findings []checks.Finding
-	dependents := []*checks.Check{leaderCheck, peersCheck, membersCheck, autopilotCheck, servicesCheck, toleranceCheck}
+	dependents := []*checks.Check{
+		leaderCheck,
+		raftPeersCheck,
+		membersCheck,
+		autopilotCheck,
+		serviceHealthCheck,
+		failureToleranceCheck,
+	}
 	for _, check := range dependents {
-		findings = append(findings, check.Unknown(s, meshTarget, "%s", reason).CausedBy(agentCheck.Ref(s.Vantage)))
+		findings = append(findings, check.Unknown(s, wholeMeshTargetName,
+			"%s", reason).CausedBy(agentCheck.Ref(s.Vantage)))
 	}
 
 	if _, ok := s.Data(); !ok {
-		return append(findings, tokenCheck.UnknownFromProbe(s, s.Vantage))
+		return append(findings, adminTokenCheck.UnknownFromProbe(s, s.Vantage))
 	}
-	return append(findings, tokenCheck.Skip(s, s.Vantage, "the token cannot be tried through this agent"))
+	return append(findings, adminTokenCheck.Skip(s, s.Vantage, "the token cannot be tried through this agent"))
 }

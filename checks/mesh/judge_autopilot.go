@@ -11,7 +11,7 @@ import (
 func (s meshState) judgeAutopilot() checks.Finding {
 	health := s.Autopilot.Value
 	if health == nil {
-		return s.judgeMissingAutopilot()
+		return s.judgeMissingAutopilotReport()
 	}
 
 	got := checks.Textf("Healthy: %t, FailureTolerance: %d", health.Healthy, health.FailureTolerance)
@@ -20,47 +20,48 @@ func (s meshState) judgeAutopilot() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case health.lacksHealthData():
-		finding = autopilotCheck.Warn(s, meshTarget, "autopilot knows no healthy server yet: its leader is new").
+		finding = autopilotCheck.Warn(s, wholeMeshTargetName, "autopilot knows no healthy server yet: its leader is new").
 			WithRemedy(s.electionLogRemedy())
 
 	case len(s.unhealthy) > 0:
-		finding = autopilotCheck.Fail(s, meshTarget, "autopilot reports %s as unhealthy", joinServerNames(s.unhealthy)).
+		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
+			"autopilot reports %s as unhealthy", joinServerNames(s.unhealthy)).
 			WithRemedy(s.unhealthyServersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.unhealthy)
 
 	case len(health.Servers) == 1 && len(s.servers) <= 1:
-		return autopilotCheck.Pass(s, meshTarget,
+		return autopilotCheck.Pass(s, wholeMeshTargetName,
 			"the mesh reports itself healthy; there is only one server: none can be lost").
 			Got("%s", got)
 
 	case len(s.awaitingVote) > 0 && health.Healthy:
-		finding = autopilotCheck.Warn(s, meshTarget,
+		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
 			"the mesh has %s and can lose none before %s has its vote", serverCount, joinServerNames(s.awaitingVote)).
-			WithRemedy(s.adminRemedy(listPeersLaterCommand).Repeatable())
+			WithRemedy(s.remedyWithAdminToken(recheckPeersCommand).Repeatable())
 
 	case !health.Healthy || health.FailureTolerance < 1:
-		finding = autopilotCheck.Fail(s, meshTarget, "the mesh has %s and can lose none", serverCount).
-			WithRemedy(s.adminRemedy(listPeersAndMembersCommand).Repeatable())
-		finding = cluster.CausedByMembers(finding, membersCheck, s.pollWorkingVoters().No).
-			CausedBy(peersCheck.Ref(meshTarget))
+		finding = autopilotCheck.Fail(s, wholeMeshTargetName, "the mesh has %s and can lose none", serverCount).
+			WithRemedy(s.remedyWithAdminToken(listPeersAndMembersCommand).Repeatable())
+		finding = cluster.CausedByMembers(finding, membersCheck, s.classifyVotersByHealth().No).
+			CausedBy(raftPeersCheck.Ref(wholeMeshTargetName))
 
 	default:
-		return autopilotCheck.Pass(s, meshTarget, "the mesh reports itself healthy").Got("%s", got)
+		return autopilotCheck.Pass(s, wholeMeshTargetName, "the mesh reports itself healthy").Got("%s", got)
 	}
 	return finding.Got("%s", got).Want("%s", "Healthy: true, FailureTolerance: 1 or more")
 }
 
-// judgeMissingAutopilot returns the finding for a node that could not read autopilot's report.
-func (s meshState) judgeMissingAutopilot() checks.Finding {
+// judgeMissingAutopilotReport returns the finding for a node that could not read autopilot's report.
+func (s meshState) judgeMissingAutopilotReport() checks.Finding {
 	if s.Token.OnlyOnServers {
-		return autopilotCheck.Skip(s, meshTarget,
+		return autopilotCheck.Skip(s, wholeMeshTargetName,
 			"reported only to holders of the administration token: the mesh servers")
 	}
 	if s.Token.Err != (checks.ProbeError{}) {
-		return autopilotCheck.Unknown(s, meshTarget,
+		return autopilotCheck.Unknown(s, wholeMeshTargetName,
 			"reported only to holders of the administration token: %s", s.Token.Err)
 	}
-	return s.unknownFromRequest(autopilotCheck, s.Autopilot.Err).CausedBy(tokenCheck.Ref(s.Vantage))
+	return s.unknownForFailedRequest(autopilotCheck, s.Autopilot.Err).CausedBy(adminTokenCheck.Ref(s.Vantage))
 }
 
 // unhealthyServersRemedy returns commands that restart the dead servers and inspect those that are alive but lag.
@@ -73,7 +74,7 @@ func (s meshState) unhealthyServersRemedy() checks.Remedy {
 		}
 
 		name := s.serverAtAddress(server.Address)
-		if server.SerfStatus == serfAlive || s.isAliveServer(name) {
+		if server.SerfStatus == serfStatusAlive || s.isAliveServer(name) {
 			lagging = append(lagging, name)
 		} else {
 			dead = append(dead, name)
@@ -84,27 +85,27 @@ func (s meshState) unhealthyServersRemedy() checks.Remedy {
 		Then(cluster.RunOnEach(lagging, inspectAgentCommand).Repeatable())
 }
 
-// judgeToken returns a finding on whether the administration token was found and Consul accepted it for reading the
-// autopilot report.
-func (s meshState) judgeToken() checks.Finding {
+// judgeAdminToken returns a finding on whether the administration token was found and Consul accepted it for reading
+// the autopilot report.
+func (s meshState) judgeAdminToken() checks.Finding {
 	const consequence = "votes and autopilot stay unknown"
 	source := s.Token.From
 	requestErr := s.Autopilot.Err
 
 	switch {
 	case s.Token.OnlyOnServers:
-		return tokenCheck.Skip(s, s.Vantage, "the mesh servers hold the token, and the configuration has none")
+		return adminTokenCheck.Skip(s, s.Vantage, "the mesh servers hold the token, and the configuration has none")
 	case s.Token.Err != checks.ProbeError{}:
-		return tokenCheck.Unknown(s, s.Vantage, "no token was found, so %s: %s", consequence, s.Token.Err)
+		return adminTokenCheck.Unknown(s, s.Vantage, "no token was found, so %s: %s", consequence, s.Token.Err)
 	case requestErr.Code == codeForbidden:
-		return tokenCheck.Fail(s, s.Vantage, "the mesh rejects the token from %s, so %s", source, consequence).
+		return adminTokenCheck.Fail(s, s.Vantage, "the mesh rejects the token from %s, so %s", source, consequence).
 			Got("%s", requestErr).
 			Want("a token of this mesh with operator:read")
 	case s.Autopilot.Value != nil:
-		return tokenCheck.Pass(s, s.Vantage, "the mesh accepts the token from %s", source)
+		return adminTokenCheck.Pass(s, s.Vantage, "the mesh accepts the token from %s", source)
 	}
 
 	reason := cmp.Or(requestErr.String(), "the mesh has no leader")
-	return tokenCheck.Unknown(s, s.Vantage, "the token from %s could not be tried: %s", source, reason).
-		CausedBy(leaderCheck.Ref(meshTarget))
+	return adminTokenCheck.Unknown(s, s.Vantage, "the token from %s could not be tried: %s", source, reason).
+		CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 }

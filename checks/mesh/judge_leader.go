@@ -19,7 +19,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 	case s.isLeaderless():
 		return s.judgeMissingLeader()
 	case !s.Leader.succeeded():
-		return leaderCheck.CouldNotCheck(s, meshTarget, "%s", s.Leader.Err)
+		return leaderCheck.CouldNotCheck(s, wholeMeshTargetName, "%s", s.Leader.Err)
 	case s.isLeaderUnresponsive():
 		return s.judgeUnresponsiveLeader()
 	}
@@ -34,7 +34,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		// Two nodes that report different leaders but the same Raft peers were probably probed before and after an
 		// election.
 		if !s.hasDifferentPeers(other) {
-			return leaderCheck.Warn(s, meshTarget,
+			return leaderCheck.Warn(s, wholeMeshTargetName,
 				"this node and %s report different leaders: the leader is changing", other.Vantage).
 				Got("%s", leaders).
 				Want("one leader").
@@ -47,7 +47,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 			// This node is in the larger part, and only the nodes of the smaller part report the split.
 			continue
 		}
-		return leaderCheck.Fail(s, meshTarget,
+		return leaderCheck.Fail(s, wholeMeshTargetName,
 			"there are two meshes: this node and %s report different leaders and different peers",
 			strings.Join(otherMesh, ", ")).
 			Got("%s", leaders).
@@ -55,26 +55,27 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 			WithRemedy(checks.RunHere("consul members\n" + diagnoseElectionCommand).Repeatable())
 	}
 
-	return leaderCheck.Pass(s, meshTarget, "the mesh has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
+	return leaderCheck.Pass(s, wholeMeshTargetName,
+		"the mesh has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
 }
 
 // judgeMissingLeader returns the failure for a node that sees no leader.
 // The failure counts as an outage unless another node sees a leader.
 func (s meshState) judgeMissingLeader() checks.Finding {
-	reply, _ := s.noLeaderReply()
+	reply, _ := s.findNoLeaderReply()
 	if s.summary.someNodeSeesLeader {
-		return leaderCheck.Fail(s, meshTarget, "this node sees no leader, although others do").
+		return leaderCheck.Fail(s, wholeMeshTargetName, "this node sees no leader, although others do").
 			Got("%s", reply).
 			Want(`"IP:8300"`).
 			WithRemedy(checks.RunHere(diagnoseElectionCommand).Repeatable())
 	}
 
-	finding := leaderCheck.Fail(s, meshTarget, "the mesh has no leader").
+	finding := leaderCheck.Fail(s, wholeMeshTargetName, "the mesh has no leader").
 		Got("%s", reply).
 		Want(`"IP:8300"`).
 		WithRemedy(cluster.RunOnEach(s.servers, diagnoseElectionCommand).Repeatable()).
 		AsOutage()
-	if working := s.pollWorkingVoters(); working.AtLeast(s.quorum()) != cluster.Yes {
+	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
 		finding = cluster.CausedByMembers(finding, agentCheck, working.Unseen)
 	}
@@ -86,9 +87,11 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 	leader := s.serverAtAddress(s.Leader.Value).Node()
 	requestErr := s.Services.Err
 
-	finding := leaderCheck.Unknown(s, meshTarget, "%s is named as the leader, but did not answer a request", leader)
-	if requestErr.Code == codeLeaderUntracked || requestErr.Code == codeNoServer {
-		finding = leaderCheck.Fail(s, meshTarget, "%s is named as the leader, but requests do not reach it", leader).
+	finding := leaderCheck.Unknown(s, wholeMeshTargetName,
+		"%s is named as the leader, but did not answer a request", leader)
+	if requestErr.Code == codeLeaderNotInGossip || requestErr.Code == codeNoServer {
+		finding = leaderCheck.Fail(s, wholeMeshTargetName,
+			"%s is named as the leader, but requests do not reach it", leader).
 			Want("a response of the leader").
 			WithRemedy(checks.RunOn(leader, diagnoseElectionCommand).Repeatable())
 	}
@@ -97,12 +100,12 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 
 // isLeaderless reports whether the agent responds, but knows no leader or reaches no server.
 func (s meshState) isLeaderless() bool {
-	_, leaderless := s.noLeaderReply()
+	_, leaderless := s.findNoLeaderReply()
 	return leaderless
 }
 
-// noLeaderReply returns the reply which shows that the agent has no leader, and whether there is such a reply.
-func (s meshState) noLeaderReply() (string, bool) {
+// findNoLeaderReply returns the reply which shows that the agent has no leader, and whether there is such a reply.
+func (s meshState) findNoLeaderReply() (string, bool) {
 	if _, ok := s.Data(); !ok || s.Contact != (peer.Contact{}) {
 		return "", false
 	}

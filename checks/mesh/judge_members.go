@@ -20,7 +20,7 @@ const minFlappingFailures = 2
 // belongs to no node.
 func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 	if !s.Members.succeeded() {
-		return []checks.Finding{s.unknownFromRequest(membersCheck, s.Members.Err)}
+		return []checks.Finding{s.unknownForFailedRequest(membersCheck, s.Members.Err)}
 	}
 
 	findings := s.judgeFlapping()
@@ -30,18 +30,18 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 
 	for _, member := range s.Members.Value {
 		_, isKnown := s.nodeByMemberName[strings.ToLower(member.Name)]
-		isReplaced := isKnown && member.Status == memberFailed &&
-			s.currentMember(s.nodeOfMember(member.Name)).Status == memberAlive
+		isReplaced := isKnown && member.Status == memberStatusFailed &&
+			s.preferredMemberOfNode(s.nodeOfMember(member.Name)).Status == memberStatusAlive
 
 		// A member that belongs to no inventory node is reported, unless it has left the mesh.
 		// Consul forgets such a member within three days.
-		isForeign := !isKnown && s.hasInventory() && member.Status != memberLeft
+		isForeign := !isKnown && s.hasInventory() && member.Status != memberStatusLeft
 
 		switch {
 		case isReplaced:
 			findings = append(findings, s.judgeStaleMember(member))
 		case isForeign:
-			findings = append(findings, s.judgeForeignMember(member))
+			findings = append(findings, s.judgeMemberOutsideInventory(member))
 		}
 	}
 	return findings
@@ -52,14 +52,14 @@ func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
 	return membersCheck.Warn(s, member.Name,
 		"%s is stale: its node is alive in the mesh under another name", member.Name).
 		Got("%s", formatMemberStatus(member.Status)).
-		Want("%s", formatMemberStatus(memberLeft)).
+		Want("%s", formatMemberStatus(memberStatusLeft)).
 		WithRemedy(s.forceLeaveRemedy(member.Name))
 }
 
-// judgeForeignMember returns the warning for a member that belongs to no node of the inventory.
-func (s meshState) judgeForeignMember(member gossipMember) checks.Finding {
+// judgeMemberOutsideInventory returns the warning for a member that belongs to no node of the inventory.
+func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Finding {
 	remedy := s.forceLeaveRemedy(member.Name)
-	if member.Status == memberAlive {
+	if member.Status == memberStatusAlive {
 		if _, err := netip.ParseAddr(member.Addr); err == nil {
 			remedy = checks.Advise("add its node to the inventory; or:").
 				Then(checks.RunOn(member.Addr, "systemctl disable --now service-discover"), remedy)
@@ -79,13 +79,13 @@ func (s meshState) judgeForeignMember(member gossipMember) checks.Finding {
 // address, and is a server or a client agent as expected.
 func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState) checks.Finding {
 	name := node.Name
-	member := s.currentMember(name)
+	member := s.preferredMemberOfNode(name)
 	if member.Name == "" {
 		return s.judgeAbsentNode(name)
 	}
 
 	failures, _ := s.journal.Data()
-	isAlive := member.Status == memberAlive
+	isAlive := member.Status == memberStatusAlive
 	addressProblem := s.describeWrongAddress(node, member)
 	addressIsHarmful := s.describeUnusableAddress(node, member) != "" ||
 		addressProblem != "" && s.isUnreachableFromLeader(member)
@@ -94,14 +94,14 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 	case !isAlive && addressProblem != "":
 		finding := membersCheck.Fail(s, name, "%s is %s in the mesh, at %s, which is %s",
 			name, formatMemberStatus(member.Status), member.Addr, addressProblem)
-		return withAddressRemedy(finding, member).
+		return withMemberAddressRemedy(finding, member).
 			CausedBy(unreachableNodeCauses(name)...).
 			CausedBy(checks.HostsSelfRef(name))
 	case !isAlive:
 		return s.judgeDeadMember(name, member, witnesses).CausedBy(unreachableNodeCauses(name)...)
 	case addressIsHarmful:
 		finding := membersCheck.Fail(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
-		return withAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
+		return withMemberAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
 
 	case failures[member.Name] >= minFlappingFailures:
 		command := grepRecentLogCommand + "E 'probe|refute'     # look for 8301/udp, load or address translation"
@@ -112,18 +112,18 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 			WithRemedy(checks.RunOn(name, command).Repeatable())
 
 	case s.hasInventory() && member.isServer() != node.Has(platform.ComponentMesh):
-		wantRole := formatMeshRole(node.Has(platform.ComponentMesh))
+		wantRole := formatServerOrAgent(node.Has(platform.ComponentMesh))
 		remedy := checks.Advise(
 			"correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on " + name + " as " + wantRole)
 		return membersCheck.Fail(s, name,
-			"%s runs as %s, but is %s in the inventory", name, formatMeshRole(member.isServer()), wantRole).
+			"%s runs as %s, but is %s in the inventory", name, formatServerOrAgent(member.isServer()), wantRole).
 			Got("%s", member.Name).
 			Want("%s", wantRole).
 			WithRemedy(remedy, name)
 
 	case s.hasUnexpectedAddress(node, member):
 		finding := membersCheck.Warn(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
-		return withAddressRemedy(finding, member)
+		return withMemberAddressRemedy(finding, member)
 	}
 	return membersCheck.Pass(s, name, "%s is alive in the mesh", name)
 }
@@ -150,7 +150,7 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	finding := membersCheck.Fail(s, node, "%s is %s in the mesh", node, status).Got("%s", status).Want("alive")
 
 	dissenters := xslices.Filter(witnesses, func(other meshState) bool {
-		return other.Vantage != node && other.currentMember(node).Status == memberAlive
+		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive
 	})
 	if len(dissenters) > 0 {
 		return finding.
@@ -160,13 +160,13 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 
 	// If the probing node sees no quorum, it may itself be cut off from a working mesh. Restarting a server that only
 	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
-	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.pollWorkingVoters().Yes) < s.quorum()
+	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.classifyVotersByHealth().Yes) < s.quorum()
 	if member.isServer() && lacksQuorum {
 		return finding.WithRemedy(checks.RunOn(node,
 			"systemctl start service-discover\njournalctl -u service-discover -n 50"+gossipPortsHint))
 	}
 	return finding.WithRemedy(checks.RunOn(node,
-		restartAgentCommand+gossipPortsHint+"\n"+showAddressCommand+"     # if it stays away: is this its address?"))
+		restartAgentCommand+gossipPortsHint+"\n"+showAdvertisedAddressCommand+"     # if it stays away: is this its address?"))
 }
 
 // unreachableNodeCauses returns the findings that would explain why a node is not alive in the mesh.
@@ -174,10 +174,11 @@ func unreachableNodeCauses(node string) []checks.FindingRef {
 	return []checks.FindingRef{checks.PingRef(node), checks.PortRef(node, gossipPort, "tcp"), agentCheck.Ref(node)}
 }
 
-// withAddressRemedy adds to the finding the member's address, and commands that show where that address is configured.
-func withAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
+// withMemberAddressRemedy adds to the finding the member's address, and commands that show where that address is
+// configured.
+func withMemberAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
 	command := "getent ahosts $(hostname -f)   # must show its own address and no other\n" +
-		showAddressCommand + "   # correct it there, and restart service-discover"
+		showAdvertisedAddressCommand + "   # correct it there, and restart service-discover"
 	return finding.
 		Got("%s %s", member.Name, member.Addr).
 		Want("the address of the node").
@@ -223,7 +224,7 @@ func (s meshState) describeUnusableAddress(node platform.Node, member gossipMemb
 	}
 
 	for _, other := range s.Members.Value {
-		if other.Addr == member.Addr && other.Status == memberAlive && s.nodeOfMember(other.Name) != node.Name {
+		if other.Addr == member.Addr && other.Status == memberStatusAlive && s.nodeOfMember(other.Name) != node.Name {
 			return "the address of " + s.nodeOfMember(other.Name) + " as well"
 		}
 	}
@@ -239,7 +240,7 @@ func (s meshState) judgeFlapping() []checks.Finding {
 
 	failures, ok := s.journal.Data()
 	if !ok {
-		return []checks.Finding{membersCheck.Unknown(s, meshTarget,
+		return []checks.Finding{membersCheck.Unknown(s, wholeMeshTargetName,
 			"could not check whether a node is flapping: %s", s.journal.ProbeError())}
 	}
 
@@ -248,33 +249,33 @@ func (s meshState) judgeFlapping() []checks.Finding {
 			return nil
 		}
 	}
-	return []checks.Finding{membersCheck.Pass(s.journal, meshTarget, "no node is flapping")}
+	return []checks.Finding{membersCheck.Pass(s.journal, wholeMeshTargetName, "no node is flapping")}
 }
 
 // forceLeaveRemedy returns the command that makes the mesh forget a member.
 func (s meshState) forceLeaveRemedy(memberName string) checks.Remedy {
 	if !checks.IsShellSafe(memberName) {
-		return s.adminRemedy("consul members     # this name has special characters: quote it for consul force-leave").
+		return s.remedyWithAdminToken("consul members     # this name has special characters: quote it for consul force-leave").
 			Repeatable()
 	}
-	return s.adminRemedy("consul force-leave " + memberName)
+	return s.remedyWithAdminToken("consul force-leave " + memberName)
 }
 
 func formatMemberStatus(status int) string {
 	switch status {
-	case memberAlive:
+	case memberStatusAlive:
 		return "alive"
-	case memberLeaving:
+	case memberStatusLeaving:
 		return "leaving"
-	case memberLeft:
+	case memberStatusLeft:
 		return "gone (left)"
-	case memberFailed:
+	case memberStatusFailed:
 		return "dead (failed)"
 	}
 	return fmt.Sprintf("in state %d", status)
 }
 
-func formatMeshRole(isServer bool) string {
+func formatServerOrAgent(isServer bool) string {
 	if isServer {
 		return "a mesh server"
 	}

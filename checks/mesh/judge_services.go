@@ -13,9 +13,10 @@ import (
 
 const (
 	sidecarSuffix = "-sidecar-proxy"
-	// patroniService is the Consul service that Patroni registers, named after Patroni's setting "scope". Its health
-	// check tests whether a PostgreSQL node still has the role (leader or replica) with which it last registered.
-	patroniService = "carbonio-psql-cluster"
+	// patroniServiceName is the Consul service that Patroni registers, named after Patroni's setting "scope". Its
+	// health check tests whether a PostgreSQL node still has the role (leader or replica) with which it last
+	// registered.
+	patroniServiceName = "carbonio-psql-cluster"
 )
 
 // serviceInstance is a Consul service on one node. If the service name is empty, it stands for the node itself.
@@ -33,7 +34,7 @@ func (i serviceInstance) String() string {
 func (s meshState) judgeServices() []checks.Finding {
 	health := s.Services.Value
 	if health.Count == 0 {
-		return []checks.Finding{s.unknownFromRequest(servicesCheck, s.Services.Err)}
+		return []checks.Finding{s.unknownForFailedRequest(serviceHealthCheck, s.Services.Err)}
 	}
 
 	failing := map[serviceInstance][]healthCheck{}
@@ -53,7 +54,7 @@ func (s meshState) judgeServices() []checks.Finding {
 	// (maskResultsFilteredByACLs in its agent/consul/rpc.go).
 	// Only a report from autopilot proves that the probe had a valid token.
 	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
-		hidden := servicesCheck.Unknown(s, meshTarget,
+		hidden := serviceHealthCheck.Unknown(s, wholeMeshTargetName,
 			"the agent shows no check of any service: it may not be allowed to read them").
 			Got("%s of nodes", formatCount(health.Count, "check"))
 		return append(findings, hidden)
@@ -63,7 +64,7 @@ func (s meshState) judgeServices() []checks.Finding {
 		return findings
 	}
 	return []checks.Finding{
-		servicesCheck.Pass(s, meshTarget, "no health check is critical").
+		serviceHealthCheck.Pass(s, wholeMeshTargetName, "no health check is critical").
 			Got("%s of %s are passing",
 				formatCount(health.Count, "check"), formatCount(len(health.NodesByService), "service")),
 	}
@@ -73,17 +74,17 @@ func (s meshState) judgeServices() []checks.Finding {
 func (s meshState) judgeFailingInstance(instance serviceInstance, failing []healthCheck) checks.Finding {
 	slices.SortStableFunc(failing, func(a, b healthCheck) int { return cmp.Compare(a.CheckID, b.CheckID) })
 	for _, check := range failing {
-		if serviceID, inMaintenance := check.maintenanceTarget(); inMaintenance {
-			return servicesCheck.Fail(s, instance.String(), "%s is in maintenance mode", instance).
+		if serviceID, inMaintenance := check.serviceInMaintenance(); inMaintenance {
+			return serviceHealthCheck.Fail(s, instance.String(), "%s is in maintenance mode", instance).
 				Got("%s", cmp.Or(check.Notes, check.Output, "without a reason")).
 				Want("passing").
 				WithRemedy(endMaintenanceRemedy(instance.node, serviceID))
 		}
 	}
 
-	newFinding, status := servicesCheck.Warn, failing[0].Status
+	newFinding, status := serviceHealthCheck.Warn, failing[0].Status
 	if slices.ContainsFunc(failing, func(check healthCheck) bool { return check.Status == "critical" }) {
-		newFinding, status = servicesCheck.Fail, "critical"
+		newFinding, status = serviceHealthCheck.Fail, "critical"
 	}
 
 	lines := xslices.Map(failing, func(check healthCheck) string {
@@ -96,10 +97,10 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
 		WithRemedy(checks.RunOn(instance.node, "systemctl list-units 'carbonio-*'").Repeatable())
 
-	if instance.service == patroniService {
+	if instance.service == patroniServiceName {
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
 		if strings.Contains(failing[0].Output, ": 503 ") {
-			finding = servicesCheck.Warn(s, instance.String(),
+			finding = serviceHealthCheck.Warn(s, instance.String(),
 				"PostgreSQL on %s does not have the role with which Patroni last registered it", instance.node).
 				Got("%s", lines[0]).
 				Want("passing")
@@ -109,7 +110,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 
 	service, isSidecar := strings.CutSuffix(instance.service, sidecarSuffix)
 	if isSidecar && xslices.All(failing, healthCheck.isSidecarAlias) {
-		finding = finding.CausedBy(servicesCheck.Ref(serviceInstance{service: service, node: instance.node}.String()))
+		finding = finding.CausedBy(serviceHealthCheck.Ref(serviceInstance{service: service, node: instance.node}.String()))
 	}
 
 	if unit := unitForService(instance.service); unit != "" {
@@ -136,13 +137,13 @@ func (c healthCheck) isSidecarAlias() bool {
 	return strings.HasPrefix(c.Name, "Connect Sidecar Aliasing")
 }
 
-// irregularUnitsByService maps a Consul service to its systemd unit, if the two names differ. On Ubuntu 22.04 and RHEL
+// unitOverridesByService maps a Consul service to its systemd unit, if the two names differ. On Ubuntu 22.04 and RHEL
 // 8, zmcontrol manages Carbonio's services instead, and systemctl prints a note to that effect.
-var irregularUnitsByService = map[string]string{
+var unitOverridesByService = map[string]string{
 	"carbonio-mailbox": "carbonio-appserver.target",
 	"carbonio-mta":     "carbonio-mta.target",
 	"carbonio-proxy":   "carbonio-proxy.target",
-	patroniService:     "patroni.service",
+	patroniServiceName: "patroni.service",
 }
 
 // unitForService returns the systemd unit of a Consul service, or "" if the service is not Carbonio's.
@@ -157,7 +158,7 @@ func unitForService(service string) string {
 	case isSidecar:
 		return name + "-sidecar.service"
 	}
-	return cmp.Or(irregularUnitsByService[name], name+".service")
+	return cmp.Or(unitOverridesByService[name], name+".service")
 }
 
 // judgeMissingSidecars returns a warning for each service instance that lacks a sidecar proxy although the same service
@@ -174,7 +175,7 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 			}
 
 			sidecar := serviceInstance{service: service + sidecarSuffix, node: s.nodeOfMember(memberName)}
-			finding := servicesCheck.Warn(s, sidecar.String(),
+			finding := serviceHealthCheck.Warn(s, sidecar.String(),
 				"%s has no sidecar on %s, but has one on other nodes", service, sidecar.node).
 				Got("no sidecar").
 				Want("%s%s", service, sidecarSuffix)

@@ -27,9 +27,9 @@ func (s meshState) possibleVoters() []serverName {
 	return voters
 }
 
-// pollWorkingVoters sorts the Consul servers that may vote into working, not working and unknown.
+// classifyVotersByHealth sorts the Consul servers that may vote into working, not working and unknown.
 // A working server is alive, has a vote and is healthy.
-func (s meshState) pollWorkingVoters() cluster.PollResult[serverName] {
+func (s meshState) classifyVotersByHealth() cluster.PollResult[serverName] {
 	isPeer := map[serverName]bool{}
 	for _, address := range s.Peers.Value {
 		isPeer[s.serverAtAddress(address)] = true
@@ -47,13 +47,13 @@ func (s meshState) pollWorkingVoters() cluster.PollResult[serverName] {
 	})
 }
 
-// serverCluster returns the mesh servers as a cluster, for judgeTolerance and for other modules.
+// serverCluster returns the mesh servers as a cluster, for judgeFailureTolerance and for other modules.
 // If there is no leader, no server counts as working, even if it is alive.
 func (s meshState) serverCluster() checks.Cluster {
 	servers := checks.Cluster{
-		Check:   toleranceCheck,
+		Check:   failureToleranceCheck,
 		Vantage: s.Vantage,
-		Service: meshTarget,
+		Service: wholeMeshTargetName,
 		Members: cluster.NodeNames(s.possibleVoters()),
 		Needs:   s.quorum(),
 	}
@@ -70,7 +70,7 @@ func (s meshState) serverCluster() checks.Cluster {
 		return servers
 	}
 
-	working := s.pollWorkingVoters()
+	working := s.classifyVotersByHealth()
 	servers.Able = cluster.NodeNames(working.Yes)
 	servers.Unseen = cluster.NodeNames(working.Unseen)
 
@@ -85,12 +85,12 @@ func (s meshState) serverCluster() checks.Cluster {
 	return servers
 }
 
-// judgeTolerance returns a finding on whether the mesh keeps its quorum if one more server is lost.
-func (s meshState) judgeTolerance(servers checks.Cluster) checks.Finding {
-	if reply, leaderless := s.noLeaderReply(); leaderless {
-		return toleranceCheck.Fail(s, meshTarget, "the mesh has stopped").
+// judgeFailureTolerance returns a finding on whether the mesh keeps its quorum if one more server is lost.
+func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding {
+	if reply, leaderless := s.findNoLeaderReply(); leaderless {
+		return failureToleranceCheck.Fail(s, wholeMeshTargetName, "the mesh has stopped").
 			Got("%s", reply).
-			CausedBy(leaderCheck.Ref(meshTarget)).
+			CausedBy(leaderCheck.Ref(wholeMeshTargetName)).
 			AsOutage()
 	}
 
@@ -102,36 +102,38 @@ func (s meshState) judgeTolerance(servers checks.Cluster) checks.Finding {
 
 	switch {
 	case s.isLeaderUnresponsive():
-		return toleranceCheck.Unknown(s, meshTarget,
+		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
 			"the leader did not answer: it is unknown how many servers can be lost").
-			CausedBy(leaderCheck.Ref(meshTarget))
+			CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	case !s.Members.succeeded():
-		return toleranceCheck.Unknown(s, meshTarget, "could not check which servers are alive: %s", s.Members.Err).
+		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
+			"could not check which servers are alive: %s", s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage))
 
 	case len(s.summary.unhealthy) > 0 && s.Autopilot.Value == nil:
-		return toleranceCheck.Skip(s, meshTarget,
+		return failureToleranceCheck.Skip(s, wholeMeshTargetName,
 			"judged on the mesh servers: only they see who is alive but not healthy")
 	case len(servers.Members) == 0:
-		return toleranceCheck.Skip(s, meshTarget, "no mesh server is known")
+		return failureToleranceCheck.Skip(s, wholeMeshTargetName, "no mesh server is known")
 	case len(servers.Members) == 1 && servers.Needs == 1:
-		return toleranceCheck.Skip(s, meshTarget, "there is only one mesh server: none can be lost").Got("%s", got)
+		return failureToleranceCheck.Skip(s, wholeMeshTargetName,
+			"there is only one mesh server: none can be lost").Got("%s", got)
 
 	case tolerance >= 1:
-		return toleranceCheck.Pass(s, meshTarget,
+		return failureToleranceCheck.Pass(s, wholeMeshTargetName,
 			"the mesh can lose %d more of its %d servers", tolerance, len(servers.Members)).
 			Got("%s", got)
 	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
-		return toleranceCheck.Warn(s, meshTarget,
+		return failureToleranceCheck.Warn(s, wholeMeshTargetName,
 			"the mesh can lose no server before %s has its vote", joinServerNames(s.awaitingVote)).
 			Got("%s", got).
-			WithRemedy(s.adminRemedy(listPeersLaterCommand).Repeatable())
+			WithRemedy(s.remedyWithAdminToken(recheckPeersCommand).Repeatable())
 	}
 
-	notWorking := s.pollWorkingVoters().No
-	finding := toleranceCheck.Fail(s, meshTarget, "the mesh will stop if one more server is lost").
+	notWorking := s.classifyVotersByHealth().No
+	finding := failureToleranceCheck.Fail(s, wholeMeshTargetName, "the mesh will stop if one more server is lost").
 		Got("%s", got).
 		WithRemedy(cluster.RunOnEach(notWorking, inspectAgentCommand).Repeatable())
 	return cluster.CausedByMembers(finding, membersCheck, notWorking).
-		CausedBy(peersCheck.Ref(meshTarget), autopilotCheck.Ref(meshTarget))
+		CausedBy(raftPeersCheck.Ref(wholeMeshTargetName), autopilotCheck.Ref(wholeMeshTargetName))
 }

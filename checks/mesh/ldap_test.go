@@ -13,7 +13,7 @@ import (
 
 // service-discover starts only if LDAP agrees with the role in its systemd unit.
 func TestLDAPMustMatchDaemonRole(t *testing.T) {
-	module := &checks.Module{Name: Module.Name, Checks: []*checks.Check{ldapCheck}, Judge: judge}
+	module := &checks.Module{Name: Module.Name, Checks: []*checks.Check{ldapServerEntryCheck}, Judge: judge}
 
 	tests := []struct {
 		component          platform.Component

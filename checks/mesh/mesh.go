@@ -26,12 +26,12 @@ var Module = &checks.Module{
 }
 
 var allChecks = []*checks.Check{
-	agentCheck, leaderCheck, peersCheck, membersCheck, autopilotCheck,
-	servicesCheck, toleranceCheck, tokenCheck, ldapCheck, pendingCheck,
+	agentCheck, leaderCheck, raftPeersCheck, membersCheck, autopilotCheck,
+	serviceHealthCheck, failureToleranceCheck, adminTokenCheck, ldapServerEntryCheck, pendingSetupsCheck,
 }
 
-// meshTarget is the name under which findings about the mesh as a whole are reported.
-const meshTarget = "mesh"
+// wholeMeshTargetName is the name under which findings about the mesh as a whole are reported.
+const wholeMeshTargetName = "mesh"
 
 const (
 	// agentAddress is where the HTTP API of Consul listens on every node.
@@ -56,8 +56,8 @@ const (
 	inspectAgentCommand = "systemctl status service-discover; journalctl -u service-discover -n 50"
 	// grepRecentLogCommand searches the last hour of the agent's log. The caller appends the pattern.
 	grepRecentLogCommand = "journalctl -u service-discover --since -1h | grep -i"
-	// showAddressCommand prints the address that a node advertises to the other members.
-	showAddressCommand = "grep -rE '(bind|advertise)_addr' /etc/zextras/service-discover"
+	// showAdvertisedAddressCommand prints the address that a node advertises to the other members.
+	showAdvertisedAddressCommand = "grep -rE '(bind|advertise)_addr' /etc/zextras/service-discover"
 	// diagnoseElectionCommand shows why the servers do not elect a leader.
 	diagnoseElectionCommand = "systemctl status service-discover\njournalctl -u service-discover -n 50     # most mesh servers must run and reach each other on ports 8300 and 8301"
 
@@ -69,7 +69,7 @@ var meshTokenSetting = checks.SecretSetting("logins.mesh_token",
 	"{file: /root/mesh.token}", platform.SourceManualTroubleshooting.WithDetail("mesh"))
 
 var (
-	healthPhase = []checks.Phase{checks.Health}
+	healthPhaseList = []checks.Phase{checks.Health}
 
 	agentProbe = &checks.Probe[agentParams, agentReport]{
 		Kind:    "agent",
@@ -78,13 +78,13 @@ var (
 		Targets: agentTargets,
 		Observe: observeAgent,
 	}
-	journalProbe = &checks.LocalProbe[memberFailureCounts]{
+	memberFailuresProbe = &checks.LocalProbe[memberFailureCounts]{
 		Kind:    "journal",
 		Root:    checks.RootForJournal,
-		Targets: namedLocalTarget("service-discover"),
-		Observe: observeJournal,
+		Targets: singleTargetFunc("service-discover"),
+		Observe: observeMemberFailures,
 	}
-	ldapProbe = &checks.Probe[daemonRole, []string]{
+	ldapProbe = &checks.Probe[consulDaemonMode, []string]{
 		Kind:    "ldap",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: ldapTimeout,
@@ -94,11 +94,11 @@ var (
 	}
 	pendingSetupsProbe = &checks.LocalProbe[[]string]{
 		Kind:    "setups",
-		Targets: namedLocalTarget(pendingSetupsDir),
+		Targets: singleTargetFunc(pendingSetupsDir),
 		Observe: observePendingSetups,
 	}
 
-	agentProbeOnly = []checks.AnyProbe{agentProbe}
+	agentProbeList = []checks.AnyProbe{agentProbe}
 )
 
 var agentCheck = &checks.Check{
@@ -110,8 +110,8 @@ var agentCheck = &checks.Check{
 	Remedy: checks.RunHere(`systemctl restart service-discover
 journalctl -u service-discover -n 50     # it does not start while LDAP is down`),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
-	Phases:  healthPhase,
-	Probes:  agentProbeOnly,
+	Phases:  healthPhaseList,
+	Probes:  agentProbeList,
 }
 
 var leaderCheck = &checks.Check{
@@ -125,11 +125,11 @@ var leaderCheck = &checks.Check{
 		platform.SourceManualHAStatus,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2"),
 	},
-	Phases: healthPhase,
-	Probes: agentProbeOnly,
+	Phases: healthPhaseList,
+	Probes: agentProbeList,
 }
 
-var peersCheck = &checks.Check{
+var raftPeersCheck = &checks.Check{
 	ID:    "mesh.peers",
 	Title: "Every mesh server is a peer with a vote, and no other node is",
 	Why: "The peers elect the leader. A server that is missing or has no vote does not count when another one " +
@@ -138,8 +138,8 @@ var peersCheck = &checks.Check{
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
 	Remedy:  checks.Run(restartAgentCommand + "     # on the server that is missing or has no vote"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("three for quorum"), platform.SourceInstallPlaybook.WithDetail("consul_checks")},
-	Phases:  healthPhase,
-	Probes:  agentProbeOnly,
+	Phases:  healthPhaseList,
+	Probes:  agentProbeList,
 }
 
 var membersCheck = &checks.Check{
@@ -150,8 +150,8 @@ var membersCheck = &checks.Check{
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
 	Remedy:  checks.Run(restartAgentCommand + gossipPortsHint),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{agentProbe, journalProbe},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
 }
 
 var autopilotCheck = &checks.Check{
@@ -164,11 +164,11 @@ var autopilotCheck = &checks.Check{
 		platform.SourceConsulDocs.WithDetail("operator/autopilot"),
 		platform.SourceManualScenarioHA,
 	},
-	Phases: healthPhase,
-	Probes: agentProbeOnly,
+	Phases: healthPhaseList,
+	Probes: agentProbeList,
 }
 
-var servicesCheck = &checks.Check{
+var serviceHealthCheck = &checks.Check{
 	ID:    "mesh.services",
 	Title: "No health check in the mesh is critical",
 	Why: "The mesh sends no traffic to a service whose check is critical, whatever systemctl says: the service " +
@@ -180,11 +180,11 @@ var servicesCheck = &checks.Check{
 		platform.SourceCoreRepo.WithDetail("the .hcl files of the services"),
 		platform.SourceReleaseNotes.WithDetail("CO-3821"),
 	},
-	Phases: healthPhase,
-	Probes: agentProbeOnly,
+	Phases: healthPhaseList,
+	Probes: agentProbeList,
 }
 
-var toleranceCheck = &checks.Check{
+var failureToleranceCheck = &checks.Check{
 	ID:    "mesh.tolerance",
 	Title: "The mesh can lose one more server",
 	Why: "The mesh works while more than half of its servers do. Without it PostgreSQL accepts no writes after " +
@@ -195,12 +195,12 @@ var toleranceCheck = &checks.Check{
 		platform.SourceManualScenarioHA,
 		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
 	},
-	Phases:   healthPhase,
-	Probes:   agentProbeOnly,
+	Phases:   healthPhaseList,
+	Probes:   agentProbeList,
 	Clusters: true,
 }
 
-var tokenCheck = &checks.Check{
+var adminTokenCheck = &checks.Check{
 	ID:    "mesh.token",
 	Title: "The mesh's administration token is found and accepted",
 	Why: "Only with this token does the mesh report which servers have a vote and what autopilot says about " +
@@ -211,11 +211,11 @@ var tokenCheck = &checks.Check{
 		platform.SourceManualTroubleshooting.WithDetail("mesh"),
 		platform.SourceServiceDiscoverRepo,
 	},
-	Phases: healthPhase,
-	Probes: agentProbeOnly,
+	Phases: healthPhaseList,
+	Probes: agentProbeList,
 }
 
-var ldapCheck = &checks.Check{
+var ldapServerEntryCheck = &checks.Check{
 	ID:    checks.MeshLDAPID,
 	Title: "The directory lists this node as a mesh server if it is one, and otherwise not",
 	Why: "service-discover asks the directory at every start, and does not start on a server that is not listed " +
@@ -228,11 +228,11 @@ var ldapCheck = &checks.Check{
 		platform.SourceServiceDiscoverRepo,
 		platform.SourceReleaseNotes.WithDetail("ZCT-1765"),
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{ldapProbe},
 }
 
-var pendingCheck = &checks.Check{
+var pendingSetupsCheck = &checks.Check{
 	ID:    "mesh.pending",
 	Title: "No setup script is waiting to be run",
 	Why: "A package that was installed or upgraded leaves its registration in the mesh to a script. Until that " +
@@ -243,6 +243,6 @@ var pendingCheck = &checks.Check{
 		platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"),
 		platform.SourceManualPendingSetups,
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{pendingSetupsProbe},
 }

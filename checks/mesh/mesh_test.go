@@ -22,7 +22,7 @@ func TestClusters(t *testing.T) {
 
 	meshCluster := func(able, unknown []string, needs int) checks.Cluster {
 		return checks.Cluster{
-			Check:   toleranceCheck,
+			Check:   failureToleranceCheck,
 			Service: "mesh",
 			Members: servers,
 			Able:    able,
@@ -37,14 +37,14 @@ func TestClusters(t *testing.T) {
 		"no-leader":   {meshCluster(nil, nil, 2)}, // Two servers are alive, but useless without a leader.
 		"one-vote":    {meshCluster(servers[:1], nil, 1)},
 		"single-server": {
-			{Check: toleranceCheck, Service: "mesh", Members: singleServer, Able: singleServer, Needs: 1},
+			{Check: failureToleranceCheck, Service: "mesh", Members: singleServer, Able: singleServer, Needs: 1},
 		},
 		"agent-refuses": {meshCluster(nil, servers, 2)},
 		"agent-silent":  {meshCluster(nil, servers, 2)},
 		// The last agent hides its members.
 		"tokens": {meshCluster(servers, nil, 2), meshCluster(servers, nil, 2), meshCluster(nil, servers, 2)},
 		"no-inventory": {{
-			Check:   toleranceCheck,
+			Check:   failureToleranceCheck,
 			Service: "mesh",
 			Needs:   3, // The mesh has four peers.
 			Members: []string{"server-svc1-example-com", "server-svc2-example-com", "server-svc3-example-com"},

@@ -22,13 +22,14 @@ const (
 	maxServers      = 100
 )
 
-// selfMonitoringService is the Consul service whose health check runs carbonio-check (packaging/monitoring/consul.hcl).
-// The probe ignores this service.
-// Otherwise one failed run would make the service critical, which would fail every later run.
-const selfMonitoringService = "carbonio-check"
+// carbonioCheckServiceName is the Consul service whose health check runs carbonio-check
+// (packaging/monitoring/consul.hcl). The probe ignores this service. Otherwise one failed run would make the service
+// critical, which would fail every later run.
+const carbonioCheckServiceName = "carbonio-check"
 
-// errAgentSilent means that the Consul agent itself hangs: it does not reply even to a request that it can serve alone.
-var errAgentSilent = errors.New("the agent does not respond")
+// errAgentUnresponsive means that the Consul agent itself hangs: it does not reply even to a request that it can serve
+// alone.
+var errAgentUnresponsive = errors.New("the agent does not respond")
 
 // agentParams tells the agent probe where to find the administration token.
 type agentParams struct {
@@ -71,7 +72,7 @@ func observeAgent(ctx context.Context, host checks.Host, target checks.Target[ag
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return agentReport{Contact: peer.Contact{State: peer.Refused}}, nil
-	case errors.Is(err, errAgentSilent):
+	case errors.Is(err, errAgentUnresponsive):
 		return agentReport{Contact: peer.Contact{State: peer.AcceptsButSilent}}, nil
 	case err != nil:
 		return agentReport{}, err
@@ -88,7 +89,7 @@ func observeAgent(ctx context.Context, host checks.Host, target checks.Target[ag
 
 	// A timeout may mean that the leader was lost in the meantime, so query the leader again.
 	if report.Services.Err.Code == checks.CodeTimeout {
-		if leader := fetchValue[string](ctx, client.getWithoutToken, leaderPath); leader.succeeded() {
+		if leader := fetchValue[string](ctx, client.getWithoutToken, leaderAPIPath); leader.succeeded() {
 			report.Leader = leader
 		}
 	}
@@ -102,7 +103,7 @@ func fetchLeader(ctx context.Context, client consulClient) (apiReply[string], er
 	request := func() error {
 		requestCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 		defer cancel()
-		return client.getWithoutToken(requestCtx, leaderPath, &leader.Value)
+		return client.getWithoutToken(requestCtx, leaderAPIPath, &leader.Value)
 	}
 	isHang := func(err error) bool { return errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil }
 
@@ -128,7 +129,7 @@ func fetchLeader(ctx context.Context, client consulClient) (apiReply[string], er
 	rootCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	if _, err = client.Get(rootCtx, "http://"+agentAddress+"/", nil); isHang(err) {
-		return leader, errAgentSilent
+		return leader, errAgentUnresponsive
 	}
 	return apiReply[string]{Err: checks.ProbeError{Code: checks.CodeTimeout}}, err
 }
@@ -156,7 +157,7 @@ func fetchAutopilot(ctx context.Context, client consulClient) apiReply[*autopilo
 	defer cancel()
 
 	for {
-		reply := fetchValue[*autopilotHealth](ctx, client.getAsAdmin, autopilotPath)
+		reply := fetchValue[*autopilotHealth](ctx, client.getAsAdmin, autopilotAPIPath)
 		health := reply.Value
 		if health == nil {
 			return reply
@@ -166,7 +167,7 @@ func fetchAutopilot(ctx context.Context, client consulClient) apiReply[*autopilo
 		}
 
 		for i, server := range health.Servers {
-			health.Servers[i].Joining = time.Since(server.StableSince).Abs() < maxVoteDelay
+			health.Servers[i].Joining = time.Since(server.StableSince).Abs() < maxVoterPromotionDelay
 		}
 		if !health.isSettling() || !checks.WaitBeforeRetry(retryCtx) {
 			return reply
@@ -182,7 +183,7 @@ func fetchServiceHealth(ctx context.Context, client consulClient) apiReply[servi
 	httpClient.Max = maxHealthReplyBytes
 	client.HTTPClient = &httpClient
 
-	reply := fetchList[healthCheck](ctx, client, healthPath, maxHealthChecks)
+	reply := fetchList[healthCheck](ctx, client, healthChecksAPIPath, maxHealthChecks)
 	if !reply.succeeded() {
 		return apiReply[serviceHealth]{Err: reply.Err}
 	}
@@ -202,13 +203,13 @@ func summarizeHealthChecks(healthChecks []healthCheck) serviceHealth {
 		if service != "" && !slices.Contains(health.NodesByService[service], check.Node) {
 			health.NodesByService[service] = append(health.NodesByService[service], check.Node)
 		}
-		if check.Status == "passing" || service == selfMonitoringService {
+		if check.Status == "passing" || service == carbonioCheckServiceName {
 			continue
 		}
 
 		check.Output = peer.HTTPResponse{Body: []byte(check.Output)}.ErrorText()
 		check.Notes = peer.HTTPResponse{Body: []byte(check.Notes)}.ErrorText()
-		if _, inMaintenance := check.maintenanceTarget(); !inMaintenance {
+		if _, inMaintenance := check.serviceInMaintenance(); !inMaintenance {
 			check.Notes = ""
 		}
 		health.Failing = append(health.Failing, check)
@@ -230,7 +231,7 @@ func fetchValue[T any](ctx context.Context, get func(context.Context, string, an
 // Consul silently returns an empty list if neither the probe nor the agent has a token.
 func fetchList[T any](ctx context.Context, client consulClient, path string, limit int) apiReply[[]T] {
 	var list []T
-	if err := client.getUnfiltered(ctx, path, &list, func() bool { return len(list) > 0 }); err != nil {
+	if err := client.getACLFilteredList(ctx, path, &list, func() bool { return len(list) > 0 }); err != nil {
 		return apiReply[[]T]{Err: classifyAgentError(err)}
 	}
 	if len(list) > limit {

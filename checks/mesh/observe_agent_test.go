@@ -30,8 +30,8 @@ func TestObserve(t *testing.T) {
 		Leader: apiReply[string]{Value: "172.16.0.12:8300"},
 		Peers:  apiReply[[]string]{Value: []string{"172.16.0.11:8300", "172.16.0.12:8300", "172.16.0.13:8300"}},
 		Members: apiReply[[]gossipMember]{Value: []gossipMember{
-			{"server-svc1-example-com", "172.16.0.11", memberAlive, memberTags{"consul"}},
-			{"agent-mbox1-example-com", "172.16.0.21", memberFailed, memberTags{"node"}},
+			{"server-svc1-example-com", "172.16.0.11", memberStatusAlive, memberTags{"consul"}},
+			{"agent-mbox1-example-com", "172.16.0.21", memberStatusFailed, memberTags{"node"}},
 		}},
 		Services: apiReply[serviceHealth]{Value: serviceHealth{
 			Count: 2,
@@ -46,7 +46,7 @@ func TestObserve(t *testing.T) {
 			NodesByService: map[string][]string{"carbonio-mailbox": {"agent-mbox1-example-com"}},
 		}},
 		Autopilot: apiReply[*autopilotHealth]{Value: &autopilotHealth{
-			Servers: []raftServer{{Address: "172.16.0.11:8300", SerfStatus: serfAlive, Voter: true, Healthy: true}},
+			Servers: []raftServer{{Address: "172.16.0.11:8300", SerfStatus: serfStatusAlive, Voter: true, Healthy: true}},
 		}},
 		Token: tokenSource{From: "$MESH_TOKEN"},
 	}, report)
@@ -132,8 +132,8 @@ func TestObserveRetriesWhileSettling(t *testing.T) {
 	for name, first := range tests {
 		t.Run(name, func(t *testing.T) {
 			consul := &fakeConsul{
-				bodies: healthyBodiesWith(map[string]string{autopilotPath: server(true, true, time.Hour)}),
-				first:  map[string]string{autopilotPath: first, "/v1/status/leader": `""`},
+				bodies: healthyBodiesWith(map[string]string{autopilotAPIPath: server(true, true, time.Hour)}),
+				first:  map[string]string{autopilotAPIPath: first, "/v1/status/leader": `""`},
 			}
 
 			report, requests := observeFakeConsul(t, consul, configuredToken)
@@ -143,7 +143,7 @@ func TestObserveRetriesWhileSettling(t *testing.T) {
 		})
 	}
 
-	settled := &autopilotHealth{Servers: []raftServer{{SerfStatus: "failed"}, {SerfStatus: serfAlive, Healthy: true}}}
+	settled := &autopilotHealth{Servers: []raftServer{{SerfStatus: "failed"}, {SerfStatus: serfStatusAlive, Healthy: true}}}
 	require.False(t, settled.isSettling(), "the probe must not wait for a failed server or a long-standing non-voter")
 }
 
@@ -157,7 +157,7 @@ func TestObserveMaintenance(t *testing.T) {
 
 	var notes []string
 	for _, check := range report.Services.Value.Failing {
-		service, inMaintenance := check.maintenanceTarget()
+		service, inMaintenance := check.serviceInMaintenance()
 		if !inMaintenance {
 			service = "none"
 		}
@@ -243,7 +243,7 @@ func TestObserveReflected(t *testing.T) {
 		"/v1/agent/members": `[{"Name":"agent-` + escaped + `","Status":1}]`,
 		"/v1/health/state/any": `[{"Node":"` + testAdminToken +
 			`","CheckID":"a","Status":"critical","Output":"` + long + `"}]`,
-		autopilotPath: "500 " + long,
+		autopilotAPIPath: "500 " + long,
 	}
 
 	for path, body := range tests {
@@ -269,7 +269,7 @@ func TestSlowObserveMany(t *testing.T) {
 		bodies := healthyBodiesWith(map[string]string{
 			"/v1/agent/members":    many,
 			"/v1/health/state/any": many,
-			autopilotPath:          `{"Servers":` + many + `}`,
+			autopilotAPIPath:       `{"Servers":` + many + `}`,
 		})
 
 		var before, after runtime.MemStats

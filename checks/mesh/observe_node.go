@@ -12,13 +12,13 @@ import (
 	"carbonio-check/checks"
 )
 
-type nodeTarget = checks.Target[checks.NoParams]
+type targetWithoutParams = checks.Target[checks.NoParams]
 
-// namedLocalTarget returns a function that lists a probe's only target, which has the given name and is on the local
+// singleTargetFunc returns a function that lists a probe's only target, which has the given name and is on the local
 // node.
-func namedLocalTarget(name string) func(checks.Scope, checks.Host) ([]nodeTarget, error) {
-	return func(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
-		return []nodeTarget{{Name: name, Node: scope.Self().Node}}, nil
+func singleTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWithoutParams, error) {
+	return func(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
+		return []targetWithoutParams{{Name: name, Node: scope.Self().Node}}, nil
 	}
 }
 
@@ -29,8 +29,9 @@ const maxJournalLines = "3000"
 
 var memberFailedPattern = regexp.MustCompile(`serf\.lan: serf: EventMemberFailed: (\S+)`)
 
-// observeJournal returns how often each Consul member failed in the last hour, according to the local agent's log.
-func observeJournal(ctx context.Context, host checks.Host, _ nodeTarget) (memberFailureCounts, error) {
+// observeMemberFailures returns how often each Consul member failed in the last hour, according to the local agent's
+// log.
+func observeMemberFailures(ctx context.Context, host checks.Host, _ targetWithoutParams) (memberFailureCounts, error) {
 	if host.Machine.UID() != 0 {
 		return nil, fmt.Errorf("%w: only root can read the log of service-discover", fs.ErrPermission)
 	}
@@ -49,7 +50,7 @@ func observeJournal(ctx context.Context, host checks.Host, _ nodeTarget) (member
 }
 
 // observePendingSetups returns the names of the shell scripts in the target directory, which need not exist.
-func observePendingSetups(_ context.Context, host checks.Host, target nodeTarget) ([]string, error) {
+func observePendingSetups(_ context.Context, host checks.Host, target targetWithoutParams) ([]string, error) {
 	entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(target.Name, "/"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

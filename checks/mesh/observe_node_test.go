@@ -37,7 +37,7 @@ func TestObserveNode(t *testing.T) {
 
 	scope := checkstest.Scope(checkstest.Node("svc1.example.com", "", platform.ComponentMesh))
 
-	failures, err := observeOnlyTarget(t, journalProbe, scope, host)
+	failures, err := observeOnlyTarget(t, memberFailuresProbe, scope, host)
 	require.NoError(t, err)
 	require.Equal(t, memberFailureCounts{"agent-mbox1-example-com": 2}, failures)
 
@@ -52,7 +52,7 @@ func TestObserveNode(t *testing.T) {
 	host.Machine = checkstest.FakeMachine{User: 1000}
 	host.Files = checkstest.FakeFiles(nil)
 
-	_, err = observeOnlyTarget(t, journalProbe, scope, host)
+	_, err = observeOnlyTarget(t, memberFailuresProbe, scope, host)
 	require.ErrorIs(t, err, fs.ErrPermission)
 
 	_, err = observeOnlyTarget(t, ldapProbe, scope, host)

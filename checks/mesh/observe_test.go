@@ -82,14 +82,14 @@ func TestObserveAfterTimeout(t *testing.T) {
 		want  string
 	}{
 		"one server hangs":   {"", healthyBodies, "172.16.0.12:8300"},
-		"the leader is lost": {healthyBodies[leaderPath], map[string]string{leaderPath: `""`}, ""},
+		"the leader is lost": {healthyBodies[leaderAPIPath], map[string]string{leaderAPIPath: `""`}, ""},
 	}
 
 	for name, test := range tests {
 		var queried atomic.Bool
 
 		report := observeStallingAgent(t, func(path string) string {
-			if path == leaderPath && !queried.Swap(true) {
+			if path == leaderAPIPath && !queried.Swap(true) {
 				return httpResponse(test.first)
 			}
 			return httpResponse(test.later[path])
@@ -102,13 +102,13 @@ func TestObserveAfterTimeout(t *testing.T) {
 // The texts are those of Consul's agent/structs/errors.go, and of its go-connlimit.
 func TestObserveReasons(t *testing.T) {
 	tests := map[string]checks.ErrorCode{
-		"500 rpc error making call: Raft leader not found in server lookup mapping":            codeLeaderUntracked,
+		"500 rpc error making call: Raft leader not found in server lookup mapping":            codeLeaderNotInGossip,
 		"429 Your IP is issuing too many concurrent connections, please rate limit your calls": codeRateLimited,
 		"429 ": codeRateLimited,
 	}
 
 	for reply, want := range tests {
-		report, _ := observeFakeConsul(t, consulWith(map[string]string{autopilotPath: reply}), configuredToken)
+		report, _ := observeFakeConsul(t, consulWith(map[string]string{autopilotAPIPath: reply}), configuredToken)
 		require.Equal(t, want, report.Autopilot.Err.Code, reply)
 	}
 }

@@ -49,10 +49,10 @@ type memberTags struct {
 
 // These are the values of gossipMember.Status.
 const (
-	memberAlive   = 1
-	memberLeaving = 2
-	memberLeft    = 3
-	memberFailed  = 4
+	memberStatusAlive   = 1
+	memberStatusLeaving = 2
+	memberStatusLeft    = 3
+	memberStatusFailed  = 4
 )
 
 func (m gossipMember) isServer() bool { return m.Tags.Role == "consul" }
@@ -72,17 +72,17 @@ type raftServer struct {
 	Healthy    bool   `json:"Healthy"`
 	// StableSince is the time at which Healthy last changed.
 	StableSince time.Time `json:"StableSince,omitzero"`
-	// Joining is set if the server's health changed so recently (within maxVoteDelay) that it may still be waiting for
-	// its vote. The probe computes it; Consul does not send it.
+	// Joining is set if the server's health changed so recently (within maxVoterPromotionDelay) that it may still be
+	// waiting for its vote. The probe computes it; Consul does not send it.
 	Joining bool `json:"joining,omitempty"`
 }
 
-// serfAlive is the SerfStatus of a server that is alive in the gossip pool.
-const serfAlive = "alive"
+// serfStatusAlive is the SerfStatus of a server that is alive in the gossip pool.
+const serfStatusAlive = "alive"
 
-// maxVoteDelay is how long a server may be without a vote after it has rejoined. Autopilot grants the vote once the
-// server has been stable for ten seconds (ServerStabilizationTime), and checks this every two seconds.
-const maxVoteDelay = 30 * time.Second
+// maxVoterPromotionDelay is how long a server may be without a vote after it has rejoined. Autopilot grants the vote
+// once the server has been stable for ten seconds (ServerStabilizationTime), and checks this every two seconds.
+const maxVoterPromotionDelay = 30 * time.Second
 
 // isSettling reports whether autopilot's report is about to change. Autopilot has no health data for about two
 // seconds after an election, and a server that has just rejoined has no vote yet.
@@ -91,7 +91,7 @@ func (h *autopilotHealth) isSettling() bool {
 		return false
 	}
 	return len(h.Servers) == 0 || slices.ContainsFunc(h.Servers, func(server raftServer) bool {
-		return server.SerfStatus == serfAlive && !server.Healthy || server.Joining && !server.Voter
+		return server.SerfStatus == serfStatusAlive && !server.Healthy || server.Joining && !server.Voter
 	})
 }
 
@@ -123,9 +123,9 @@ type healthCheck struct {
 	Notes string `json:"Notes,omitempty"`
 }
 
-// maintenanceTarget reports whether this is the check that Consul adds in maintenance mode, and returns the ID of
+// serviceInMaintenance reports whether this is the check that Consul adds in maintenance mode, and returns the ID of
 // the affected service. The ID is empty if the whole node is in maintenance mode.
-func (c healthCheck) maintenanceTarget() (serviceID string, inMaintenance bool) {
+func (c healthCheck) serviceInMaintenance() (serviceID string, inMaintenance bool) {
 	if c.CheckID == "_node_maintenance" {
 		return "", true
 	}

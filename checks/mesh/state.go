@@ -20,7 +20,7 @@ type meshState struct {
 	// journal holds how often each Consul member failed, according to the log of the probing node's agent.
 	journal checks.LocalResult[memberFailureCounts]
 	// summary combines the reports of all nodes' agents. Every meshState points to the same summary.
-	summary *meshSummary
+	summary *allAgentsSummary
 
 	// nodeByMemberName maps each Consul member name that a node may have, in lower case, to the node's name.
 	nodeByMemberName map[string]string
@@ -41,9 +41,9 @@ type meshState struct {
 	unhealthy []serverName
 }
 
-// meshSummary combines the reports of all agents.
+// allAgentsSummary combines the reports of all agents.
 // An agent that sees no other member contributes only to the field idleServers.
-type meshSummary struct {
+type allAgentsSummary struct {
 	someNodeSeesLeader     bool
 	someServerSeesNoLeader bool
 	// idleServers lists the servers whose own agent is down or reports that it has no leader.
@@ -71,25 +71,25 @@ func (s meshState) Node() string { return s.Vantage }
 // buildMeshStates returns the state of the mesh as each node's agent reports it, ordered by node name.
 func buildMeshStates(scope checks.Scope, observations checks.Observations) []meshState {
 	journals := map[string]checks.LocalResult[memberFailureCounts]{}
-	for result := range journalProbe.Results(observations) {
+	for result := range memberFailuresProbe.Results(observations) {
 		journals[result.Vantage] = result
 	}
 
 	var states []meshState
-	summary := &meshSummary{failureTolerance: -1}
+	summary := &allAgentsSummary{failureTolerance: -1}
 	for result := range agentProbe.Results(observations) {
 		state := newMeshState(scope, result)
 		state.journal = journals[result.Vantage]
 		state.summary = summary
 
-		summary.include(state)
+		summary.addAgentReport(state)
 		states = append(states, state)
 	}
 	return states
 }
 
-// include adds the report of one agent to the summary.
-func (m *meshSummary) include(state meshState) {
+// addAgentReport adds the report of one agent to the summary.
+func (m *allAgentsSummary) addAgentReport(state meshState) {
 	leaderless := state.isLeaderless()
 	isServer := slices.Contains(state.servers, serverName(state.Vantage))
 	if isServer && (leaderless || state.Contact.State != "") {
@@ -151,7 +151,7 @@ func (s *meshState) indexMembers() {
 	}
 
 	for _, node := range s.scope.Topology.Nodes {
-		if s.currentMember(node.Name).Addr == node.Address.String() {
+		if s.preferredMemberOfNode(node.Name).Addr == node.Address.String() {
 			s.matchingAddressCount++
 		}
 	}
@@ -165,7 +165,7 @@ func (s *meshState) classifyServers(health *autopilotHealth) {
 		if !server.Voter {
 			s.nonVoters = append(s.nonVoters, name)
 		}
-		if !server.Voter && server.Joining && server.SerfStatus == serfAlive {
+		if !server.Voter && server.Joining && server.SerfStatus == serfStatusAlive {
 			s.awaitingVote = append(s.awaitingVote, name)
 		}
 		if !server.Healthy && !health.lacksHealthData() {
@@ -186,7 +186,7 @@ func (s meshState) findServers() []serverName {
 	}
 
 	for _, member := range s.Members.Value {
-		if member.isServer() && member.Status != memberLeft {
+		if member.isServer() && member.Status != memberStatusLeft {
 			servers = append(servers, serverName(s.nodeOfMember(member.Name)))
 		}
 	}
@@ -201,9 +201,9 @@ func (s meshState) nodeOfMember(memberName string) string {
 	return cmp.Or(s.nodeByMemberName[strings.ToLower(memberName)], memberName)
 }
 
-// currentMember returns the member that represents a node, or the zero value if the node is not in the mesh.
+// preferredMemberOfNode returns the member that represents a node, or the zero value if the node is not in the mesh.
 // If the node has several members, it prefers a live one to one that is left from an earlier setup.
-func (s meshState) currentMember(node string) gossipMember {
+func (s meshState) preferredMemberOfNode(node string) gossipMember {
 	members := s.membersByNode[node]
 	if len(members) == 0 {
 		return gossipMember{}
@@ -221,7 +221,7 @@ func (s meshState) serverAtAddress(address string) serverName {
 	}
 
 	for _, member := range s.Members.Value {
-		if member.Addr == host && member.Status != memberLeft {
+		if member.Addr == host && member.Status != memberStatusLeft {
 			return serverName(s.nodeOfMember(member.Name))
 		}
 	}
@@ -236,7 +236,7 @@ func (s meshState) serverAtAddress(address string) serverName {
 // isAliveServer reports whether the member list shows the node as a server that is alive.
 func (s meshState) isAliveServer(server serverName) bool {
 	return slices.ContainsFunc(s.membersByNode[server.Node()], func(member gossipMember) bool {
-		return member.isServer() && member.Status == memberAlive
+		return member.isServer() && member.Status == memberStatusAlive
 	})
 }
 

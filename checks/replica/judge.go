@@ -9,7 +9,7 @@ import (
 )
 
 // judge returns the findings of all replica checks.
-// The exception is the check replica.promotable, whose findings the function conclude adds later.
+// The exception is the check replica.promotable, whose findings the function concludePromotability adds later.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 
@@ -32,37 +32,41 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	for result := range licenceProbe.Results(observations) {
 		if !replicationOff[result.Vantage] {
-			findings = append(findings, softenIfIntentUnknown(judgeLicence(scope, result), result, intentUnknown))
+			findings = append(findings,
+				downgradeIfReplicationUncertain(judgeLicence(scope, result), result, intentUnknown))
 		}
 	}
-	for result := range serviceProbe.Results(observations) {
+	for result := range replicationServiceProbe.Results(observations) {
 		if !replicationOff[result.Vantage] {
-			findings = append(findings, softenIfIntentUnknown(judgeService(result), result, intentUnknown))
+			findings = append(findings,
+				downgradeIfReplicationUncertain(judgeReplicationService(result), result, intentUnknown))
 		}
 	}
 	for result := range accountsProbe.Results(observations) {
 		if !replicationOff[result.Vantage] {
-			findings = append(findings, judgeAccounts(result), judgeOrphans(result))
+			findings = append(findings, judgeAccounts(result), judgeOrphanedReplicas(result))
 		}
 	}
 	for result := range administratorsProbe.Results(observations) {
 		if !replicationOff[result.Vantage] {
-			findings = append(findings, judgeAdministrators(result))
+			findings = append(findings, judgeNotificationRecipients(result))
 		}
 	}
 
 	for result := range habeatProbe.Results(observations) {
 		findings = append(findings, judgeHabeat(scope, result)...)
 	}
-	for result := range activateProbe.Results(observations) {
-		findings = append(findings, judgeActivate(scope, result)...)
+	for result := range activateScriptProbe.Results(observations) {
+		findings = append(findings, judgeActivateScript(scope, result)...)
 	}
 	return findings, nil
 }
 
-// softenIfIntentUnknown turns a failure into an unknown finding if the probing node cannot tell whether the platform is
-// meant to replicate mailboxes. It returns any other finding unchanged.
-func softenIfIntentUnknown(finding checks.Finding, basis checks.Basis, intentUnknown map[string]bool) checks.Finding {
+// downgradeIfReplicationUncertain turns a failure into an unknown finding if the probing node cannot tell whether the
+// platform is meant to replicate mailboxes. It returns any other finding unchanged.
+func downgradeIfReplicationUncertain(
+	finding checks.Finding, basis checks.Basis, intentUnknown map[string]bool,
+) checks.Finding {
 	if finding.Status != checks.Fail || !intentUnknown[finding.Vantage] {
 		return finding
 	}
@@ -99,13 +103,13 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 		return licenceCheck.Fail(result, target, "the licence is not valid yet")
 	case licence.Included == nil || !*licence.Included:
 		return licenceCheck.Fail(result, target, "the licence does not include the replication of mailboxes").
-			Got("a licence of type %q without %s", licence.Type, licenceFeatureName).
-			Want("%s enabled", licenceFeatureName)
+			Got("a licence of type %q without %s", licence.Type, replicationFeatureName).
+			Want("%s enabled", replicationFeatureName)
 
 	case licence.Seats > 0 && licence.Accounts > licence.Seats:
 		return licenceCheck.Warn(result, target,
 			"there are %d accounts, and the licence is for %d", licence.Accounts, licence.Seats)
-	case hasEndDate && daysLeft < licenceDaysSetting.Value(scope):
+	case hasEndDate && daysLeft < licenceExpiryWarnSetting.Value(scope):
 		return licenceCheck.Warn(result, target, "the licence expires in %d days", daysLeft).
 			Got("%s", licence.formatEndDate())
 
@@ -125,18 +129,18 @@ func (l licenceData) formatEndDate() checks.Amount {
 	return checks.Amount("on " + l.Ends.Format(time.DateOnly))
 }
 
-// judgeService returns a failure if the replication service is not running on a mailstore.
-func judgeService(result checks.ProbeResult[serviceParams, serviceData]) checks.Finding {
+// judgeReplicationService returns a failure if the replication service is not running on a mailstore.
+func judgeReplicationService(result checks.ProbeResult[replicationServiceParams, replicationServiceData]) checks.Finding {
 	node := result.Target.Name
 	service, ok := result.Data()
 	if !ok {
-		return serviceCheck.UnknownFromProbe(result, node)
+		return replicationServiceCheck.UnknownFromProbe(result, node)
 	}
 	if service.Running {
-		return serviceCheck.Pass(result, node, "the service that replicates mailboxes is running")
+		return replicationServiceCheck.Pass(result, node, "the service that replicates mailboxes is running")
 	}
 
-	finding := serviceCheck.Fail(result, node, "the service that replicates mailboxes is not running").
+	finding := replicationServiceCheck.Fail(result, node, "the service that replicates mailboxes is not running").
 		CausedBy(licenceCheck.Ref("licence"), brokersCheck.Ref("brokers")).
 		WithRemedy(carbonio.CommandRemedy(node, result.Target.Ask.Command, "doStartService", "module"))
 	if service.StartError != "" {
@@ -145,8 +149,8 @@ func judgeService(result checks.ProbeResult[serviceParams, serviceData]) checks.
 	return finding
 }
 
-// judgeAdministrators returns a warning if no active global administrator would receive notifications.
-func judgeAdministrators(result checks.LocalResult[int]) checks.Finding {
+// judgeNotificationRecipients returns a warning if no active global administrator would receive notifications.
+func judgeNotificationRecipients(result checks.LocalResult[int]) checks.Finding {
 	target := result.Target.Name
 	count, ok := result.Data()
 	if !ok {

@@ -22,7 +22,7 @@ var problemDescriptions = map[replicaProblem]string{
 	problemStalled:            "behind, and receiving no changes",
 	problemUnknownDestination: "on a node that is not a mailstore",
 	problemAccountGone:        "of accounts that no longer exist there",
-	problemMissing:            "missing",
+	problemNoReplica:          "missing",
 	problemEqualPriority:      "of the same priority as another one",
 	problemCatchingUp:         "not complete, and receiving changes",
 }
@@ -34,42 +34,42 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	mailstore := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return accountsCheck.UnknownFromProbe(result, mailstore).CausedBy(serviceCheck.Ref(mailstore))
+		return accountReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore))
 	}
 
 	broken, brokenSummary := data.countProblems(
 		problemSameMailstore, problemUnavailable, problemNoKafka, problemPaused, problemStalled,
 		problemUnknownDestination)
-	degraded, degradedSummary := data.countProblems(problemMissing, problemEqualPriority, problemCatchingUp)
+	degraded, degradedSummary := data.countProblems(problemNoReplica, problemEqualPriority, problemCatchingUp)
 
 	var finding checks.Finding
 	switch {
 	case broken > 0:
-		finding = accountsCheck.Fail(result, mailstore,
+		finding = accountReplicasCheck.Fail(result, mailstore,
 			"accounts without a replica that could take over with all changes: %d of %d (%s)",
 			broken, data.Accounts, brokenSummary)
 		if broken == data.Problems[problemUnknownDestination] {
-			finding = finding.CausedBy(orphansCheck.Ref(mailstore))
+			finding = finding.CausedBy(orphanedReplicasCheck.Ref(mailstore))
 		}
 	case data.LDAPError != "":
-		return accountsCheck.Unknown(result, mailstore,
+		return accountReplicasCheck.Unknown(result, mailstore,
 			"could not check which accounts have no replica: the directory did not list them: %s", data.LDAPError)
 	case data.Accounts == 0:
-		return accountsCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
+		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
 	case data.Replicated == 0:
-		finding = accountsCheck.Fail(result, mailstore,
+		finding = accountReplicasCheck.Fail(result, mailstore,
 			"none of the %d accounts has a replica: if %s is lost, they have no mail", data.Accounts, mailstore)
 	case degraded > 0:
-		finding = accountsCheck.Warn(result, mailstore,
+		finding = accountReplicasCheck.Warn(result, mailstore,
 			"accounts whose replica needs attention: %d of %d (%s)", degraded, data.Accounts, degradedSummary)
 	default:
-		return accountsCheck.Pass(result, mailstore,
+		return accountReplicasCheck.Pass(result, mailstore,
 			"each of the %d accounts has a replica that is up to date", data.Accounts)
 	}
 
 	for _, account := range data.Worst {
 		if account.Problem == problemUnavailable || account.Problem == problemNoKafka {
-			finding = finding.CausedBy(serviceCheck.Ref(account.Destination))
+			finding = finding.CausedBy(replicationServiceCheck.Ref(account.Destination))
 		}
 	}
 
@@ -77,14 +77,14 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	return finding.
 		Got("%s", formatProblemAccounts(existing)).
 		Want("an available replica on another mailstore for each account").
-		CausedBy(serviceCheck.Ref(mailstore), brokersCheck.Ref("brokers")).
-		WithRemedy(worstAccountsRemedy(result))
+		CausedBy(replicationServiceCheck.Ref(mailstore), brokersCheck.Ref("brokers")).
+		WithRemedy(fixWorstAccountsRemedy(result))
 }
 
-// worstAccountsRemedy returns the command that fixes the account with the most severe replication problem.
+// fixWorstAccountsRemedy returns the command that fixes the account with the most severe replication problem.
 // The command also covers the other recorded accounts with the same problem and destination mailstore.
 // It returns nil if no command fixes that problem.
-func worstAccountsRemedy(result accountsResult) checks.Remedy {
+func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 	data, _ := result.Data()
 	if len(data.Worst) == 0 {
 		return nil
@@ -107,7 +107,7 @@ func worstAccountsRemedy(result accountsResult) checks.Remedy {
 	}
 
 	switch worst.Problem {
-	case problemSameMailstore, problemMissing:
+	case problemSameMailstore, problemNoReplica:
 		if i := slices.IndexFunc(params.Mailstores, func(name string) bool {
 			return name != result.Target.Name
 		}); i >= 0 {
@@ -127,29 +127,29 @@ func worstAccountsRemedy(result accountsResult) checks.Remedy {
 	return nil
 }
 
-// judgeOrphans returns a finding on replicas whose account or destination no longer exists.
-func judgeOrphans(result accountsResult) checks.Finding {
+// judgeOrphanedReplicas returns a finding on replicas whose account or destination no longer exists.
+func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	mailstore := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return orphansCheck.UnknownFromProbe(result, mailstore).CausedBy(serviceCheck.Ref(mailstore))
+		return orphanedReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore))
 	}
 
 	count, summary := data.countProblems(problemUnknownDestination, problemAccountGone)
 	if count == 0 {
 		if data.LDAPError != "" {
-			return orphansCheck.Unknown(result, mailstore,
+			return orphanedReplicasCheck.Unknown(result, mailstore,
 				"could not check which accounts exist: the directory did not list them: %s", data.LDAPError)
 		}
-		return orphansCheck.Pass(result, mailstore,
+		return orphanedReplicasCheck.Pass(result, mailstore,
 			"every replica belongs to an account on %s, and is on a mailstore", mailstore)
 	}
 
 	// An orphaned replica is normally a warning. It is a failure if its destination mailstore is unknown, because the
 	// account then has fewer replicas than intended.
-	newFinding := orphansCheck.Warn
+	newFinding := orphanedReplicasCheck.Warn
 	if data.Problems[problemUnknownDestination] > 0 {
-		newFinding = orphansCheck.Fail
+		newFinding = orphanedReplicasCheck.Fail
 	}
 
 	orphans := xslices.Filter(data.Worst, func(account problemAccount) bool {

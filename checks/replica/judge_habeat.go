@@ -17,9 +17,9 @@ type habeatResult = checks.LocalResult[habeatData]
 // It allows for a few missed runs, since habeat.timer starts habeat every five minutes.
 const maxHabeatRunInterval = 20 * time.Minute
 
-// grantNodeReadCommands give the Consul agent's default token permission to read the member list.
+// grantConsulNodeReadCommands give the Consul agent's default token permission to read the member list.
 // The failover tool habeat needs that, because its requests use this token.
-const grantNodeReadCommands = `consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
+const grantConsulNodeReadCommands = `consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
 token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
 token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
 consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
@@ -34,7 +34,7 @@ func judgeHabeat(scope checks.Scope, result habeatResult) []checks.Finding {
 	}
 
 	findings := []checks.Finding{judgeHabeatTimer(result, habeat), judgeLastHabeatRun(result, habeat)}
-	if habeat.Role != promotingRole {
+	if habeat.Role != habeatPromotingRole {
 		return append(findings,
 			habeatCheck.Pass(result, result.Target.Name, "habeat watches as %s, and promotes nothing", habeat.Role))
 	}
@@ -44,7 +44,7 @@ func judgeHabeat(scope checks.Scope, result habeatResult) []checks.Finding {
 			findings = append(findings, finding)
 		}
 	}
-	return append(findings, judgeWatchedMailstore(scope, result, habeat))
+	return append(findings, judgeHabeatWatchedMailstore(scope, result, habeat))
 }
 
 // judgeHabeatTimer returns a finding on whether habeat.timer is active and enabled.
@@ -131,18 +131,18 @@ func (l habeatLock) removalCommand() string {
 	return fmt.Sprintf("[ ! -e %s ] || find %[1]s ! -newermt @%d -delete", l.Path, l.Since.Unix()+1)
 }
 
-// judgeWatchedMailstore returns a finding on whether the failover tool habeat watches a real mailstore, and whether a
-// single lost ping would make habeat promote the replicas of that mailstore's accounts.
-func judgeWatchedMailstore(scope checks.Scope, result habeatResult, habeat habeatData) checks.Finding {
+// judgeHabeatWatchedMailstore returns a finding on whether the failover tool habeat watches a real mailstore, and
+// whether a single lost ping would make habeat promote the replicas of that mailstore's accounts.
+func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat habeatData) checks.Finding {
 	configPath, watched := result.Target.Name, habeat.Watched
 
 	switch {
 	case !isFullMailstoreName(scope, watched):
-		return judgeInvalidWatchedName(scope, result, watched)
+		return judgeInvalidWatchedHostname(scope, result, watched)
 	case habeat.Side == "primary":
 		return habeatCheck.Pass(result, configPath,
 			"habeat watches %s from the primary side, and promotes nothing", watched)
-	case habeat.Provider != consulProvider:
+	case habeat.Provider != habeatConsulProvider:
 		return habeatCheck.Skip(result, configPath,
 			"after a lost ping habeat asks %s, which is not checked", habeat.Provider)
 
@@ -160,7 +160,7 @@ func judgeWatchedMailstore(scope checks.Scope, result habeatResult, habeat habea
 	case !*habeat.AnswersPing:
 		return habeatCheck.Skip(result, configPath, "%s does not respond: habeat promotes its accounts", watched)
 	}
-	return judgeHiddenMailstore(result, habeat)
+	return judgeMailstoreMissingInConsul(result, habeat)
 }
 
 // isFullMailstoreName reports whether name is fully qualified and, if there is an inventory, one of its mailstores.
@@ -172,9 +172,9 @@ func isFullMailstoreName(scope checks.Scope, name string) bool {
 	return platform.IsValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
 }
 
-// judgeInvalidWatchedName returns the failure for a habeat configuration whose watched host is not a mailstore's full
-// name. If the host is a mailstore's short name, the remedy replaces it with the full name.
-func judgeInvalidWatchedName(scope checks.Scope, result habeatResult, watched string) checks.Finding {
+// judgeInvalidWatchedHostname returns the failure for a habeat configuration whose watched host is not a mailstore's
+// full name. If the host is a mailstore's short name, the remedy replaces it with the full name.
+func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watched string) checks.Finding {
 	configPath := result.Target.Name
 	finding := habeatCheck.Fail(result, configPath,
 		"habeat watches %q, which is not the full name of a mailstore: it finds neither the node in the mesh nor accounts to promote",
@@ -194,9 +194,9 @@ func judgeInvalidWatchedName(scope checks.Scope, result habeatResult, watched st
 		WithRemedy(checks.RunHere(command), watched, fullName, configPath)
 }
 
-// judgeHiddenMailstore returns the failure for a mailstore that is running but is not listed as alive in the Consul
-// reply that the failover tool habeat gets. One lost ping would then trigger a promotion.
-func judgeHiddenMailstore(result habeatResult, habeat habeatData) checks.Finding {
+// judgeMailstoreMissingInConsul returns the failure for a mailstore that is running but is not listed as alive in the
+// Consul reply that the failover tool habeat gets. One lost ping would then trigger a promotion.
+func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) checks.Finding {
 	reply := checks.Textf("%d members without %s", habeat.Member.Listed, habeat.Watched)
 	if habeat.Member.Status != 0 {
 		reply = checks.Textf("status %s", strconv.Itoa(habeat.Member.Status))
@@ -207,7 +207,7 @@ func judgeHiddenMailstore(result habeatResult, habeat habeatData) checks.Finding
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).
-		WithRemedy(checks.RunHere(grantNodeReadCommands))
+		WithRemedy(checks.RunHere(grantConsulNodeReadCommands))
 	if habeat.HasSampleToken {
 		finding = finding.WithEvidence("token", "the one that habeat is shipped with")
 	}

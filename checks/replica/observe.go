@@ -18,9 +18,9 @@ import (
 // These are the three names under which a licence may list mailbox replication: as an add-on (new licences), as a
 // feature, or as a module (old licences).
 const (
-	licenceAddonName   = "replica_addon"
-	licenceFeatureName = "ha_basic"
-	licenceModuleName  = "ZxHA"
+	replicationAddonName   = "replica_addon"
+	replicationFeatureName = "ha_basic"
+	replicationModuleName  = "ZxHA"
 )
 
 const (
@@ -44,7 +44,7 @@ type licenceData struct {
 }
 
 // observeLicence returns the licence, and registers its token as a secret so that it appears in no output.
-func observeLicence(ctx context.Context, host checks.Host, _ plainTarget) (licenceData, error) {
+func observeLicence(ctx context.Context, host checks.Host, _ targetWithoutParams) (licenceData, error) {
 	var reply struct {
 		Type, AuthenticationToken   string
 		Expired, NotYetValid        bool
@@ -81,30 +81,32 @@ func observeLicence(ctx context.Context, host checks.Host, _ plainTarget) (licen
 
 	for _, edition := range reply.Editions {
 		// Carbonio's admin panel treats an add-on as active if its quantity is positive.
-		if edition.Name == licenceAddonName && edition.Quantity > 0 {
+		if edition.Name == replicationAddonName && edition.Quantity > 0 {
 			licence.Included, licence.Quantity = new(true), int(edition.Quantity)
 		}
 	}
-	if module, ok := reply.Modules[licenceModuleName]; ok {
+	if module, ok := reply.Modules[replicationModuleName]; ok {
 		licence.Included, licence.Quantity = &module.Licensed, int(module.Quantity)
 	}
 	for _, feature := range reply.Features {
-		if feature.Name == licenceFeatureName {
+		if feature.Name == replicationFeatureName {
 			licence.Included, licence.Quantity = &feature.Enabled, int(feature.Quantity)
 		}
 	}
 	return licence, nil
 }
 
-// serviceData is the state of the replication service on one mailstore.
-type serviceData struct {
+// replicationServiceData is the state of the replication service on one mailstore.
+type replicationServiceData struct {
 	Running bool `json:"running"`
 	// StartError is Carbonio's explanation of why the service cannot start.
 	StartError string `json:"because,omitempty"`
 }
 
-// observeService returns the state of the local replication service.
-func observeService(ctx context.Context, host checks.Host, target checks.Target[serviceParams]) (serviceData, error) {
+// observeReplicationService returns the state of the local replication service.
+func observeReplicationService(
+	ctx context.Context, host checks.Host, target checks.Target[replicationServiceParams],
+) (replicationServiceData, error) {
 	var reply struct {
 		Services map[string]struct {
 			Running    *bool  `json:"running"`
@@ -112,14 +114,14 @@ func observeService(ctx context.Context, host checks.Host, target checks.Target[
 		} `json:"services"`
 	}
 	if err := carbonio.RunJSON(ctx, host, &reply, target.Ask.Command, "getServices"); err != nil {
-		return serviceData{}, err
+		return replicationServiceData{}, err
 	}
 
 	module := reply.Services["module"]
 	if module.Running == nil {
-		return serviceData{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", target.Ask.Command)
+		return replicationServiceData{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", target.Ask.Command)
 	}
-	return serviceData{Running: *module.Running, StartError: checks.TruncateDetail(module.StartError)}, nil
+	return replicationServiceData{Running: *module.Running, StartError: checks.TruncateDetail(module.StartError)}, nil
 }
 
 // brokersData lists the Kafka brokers in Carbonio's configuration.
@@ -137,7 +139,7 @@ type configuredBroker struct {
 }
 
 // observeBrokers connects to each Kafka broker in Carbonio's configuration, and returns the outcomes.
-func observeBrokers(ctx context.Context, host checks.Host, _ plainTarget) (brokersData, error) {
+func observeBrokers(ctx context.Context, host checks.Host, _ targetWithoutParams) (brokersData, error) {
 	setting, err := carbonio.ReadAttribute(ctx, host, "brokers", "global")
 	if err != nil {
 		return brokersData{}, err
@@ -188,8 +190,8 @@ func parseBrokers(setting string) ([]string, error) {
 	return addresses, nil
 }
 
-// observeAdministrators returns the number of active global administrators, who receive Carbonio's notifications.
-func observeAdministrators(ctx context.Context, host checks.Host, _ plainTarget) (int, error) {
+// countGlobalAdministrators returns the number of active global administrators, who receive Carbonio's notifications.
+func countGlobalAdministrators(ctx context.Context, host checks.Host, _ targetWithoutParams) (int, error) {
 	names, err := searchLDAPAccounts(ctx, host, "(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))")
 	return len(names), err
 }

@@ -35,8 +35,8 @@ const (
 	problemUnknownDestination replicaProblem = "astray"
 	// problemAccountGone means that LDAP has no such account on this mailstore.
 	problemAccountGone replicaProblem = "gone"
-	// problemMissing means that the account has no replica.
-	problemMissing replicaProblem = "missing"
+	// problemNoReplica means that the account has no replica.
+	problemNoReplica replicaProblem = "missing"
 	// problemEqualPriority means that two replicas of the account have the same priority.
 	problemEqualPriority replicaProblem = "tied"
 	// problemCatchingUp means that the replica is incomplete, but is receiving changes.
@@ -46,14 +46,14 @@ const (
 // problemsBySeverity lists every replicaProblem, starting with the most severe.
 var problemsBySeverity = []replicaProblem{
 	problemSameMailstore, problemUnavailable, problemNoKafka, problemPaused, problemStalled,
-	problemUnknownDestination, problemAccountGone, problemMissing, problemEqualPriority, problemCatchingUp,
+	problemUnknownDestination, problemAccountGone, problemNoReplica, problemEqualPriority, problemCatchingUp,
 }
 
 // severityRank returns the problem's position in problemsBySeverity, so a lower rank is more severe.
 func (p replicaProblem) severityRank() int { return slices.Index(problemsBySeverity, p) }
 
-// maxWorstAccounts limits how many accounts an observation names, because account names are personal data.
-const maxWorstAccounts = 10
+// maxListedProblemAccounts limits how many accounts an observation names, because account names are personal data.
+const maxListedProblemAccounts = 10
 
 // accountsData summarizes the replication of the accounts on one mailstore.
 type accountsData struct {
@@ -137,7 +137,7 @@ func observeAccounts(ctx context.Context, host checks.Host, target checks.Target
 	// The accounts that remain are in LDAP, but Carbonio lists no replica for them.
 	for name := range inLDAP {
 		if !exempt[name] {
-			data.countAccount(problemAccount{Name: name, Problem: problemMissing})
+			data.countAccount(problemAccount{Name: name, Problem: problemNoReplica})
 		}
 	}
 
@@ -191,7 +191,7 @@ func (p accountsParams) classifyAccount(mailstore string, status accountStatus, 
 	case inLDAP != nil && !inLDAP[strings.ToLower(status.Name)]:
 		account.Problem = problemAccountGone
 	case len(status.Replicas) == 0:
-		account.Problem = problemMissing
+		account.Problem = problemNoReplica
 	case len(remote) == 0:
 		account.Problem = problemSameMailstore
 	}
@@ -204,7 +204,7 @@ func (p accountsParams) classifyAccount(mailstore string, status accountStatus, 
 		if problem != "" && (account.Problem == "" || problem.severityRank() < account.Problem.severityRank()) {
 			account.Problem = problem
 			account.Destination = replica.Destination
-			account.Lag = status.lagOf(replica)
+			account.Lag = status.replicaLag(replica)
 			account.position = replica.position()
 		}
 	}
@@ -220,7 +220,7 @@ func (p accountsParams) classifyReplica(
 	isAvailable := bool(*replica.Available)
 
 	switch {
-	case !isAvailable && !p.mayBeMailstore(replica.Destination):
+	case !isAvailable && !p.isPossibleMailstore(replica.Destination):
 		return problemUnknownDestination
 	case !isAvailable:
 		return problemUnavailable
@@ -228,7 +228,7 @@ func (p accountsParams) classifyReplica(
 		return problemNoKafka
 	case bool(account.Paused):
 		return problemPaused
-	case account.lagOf(replica) > int64(p.MaxLag):
+	case account.replicaLag(replica) > int64(p.MaxLag):
 		return problemStalled
 	case slices.ContainsFunc(earlier, func(other replicaStatus) bool { return other.Priority == replica.Priority }):
 		return problemEqualPriority
@@ -236,17 +236,17 @@ func (p accountsParams) classifyReplica(
 	return ""
 }
 
-// lagOf returns the number of changes that a replica is behind the account. It returns 0 while the account's or the
-// replica's mailstore is down, because Carbonio then reports that mailstore's sequence number as 0.
-func (a accountStatus) lagOf(replica replicaStatus) int64 {
+// replicaLag returns the number of changes that a replica is behind the account. It returns 0 while the account's or
+// the replica's mailstore is down, because Carbonio then reports that mailstore's sequence number as 0.
+func (a accountStatus) replicaLag(replica replicaStatus) int64 {
 	if replica.Sequence <= 0 {
 		return 0
 	}
 	return int64(max(a.Sequence-replica.Sequence, 0))
 }
 
-// mayBeMailstore reports whether the inventory lists the destination as a mailstore, or there is no inventory.
-func (p accountsParams) mayBeMailstore(destination string) bool {
+// isPossibleMailstore reports whether the inventory lists the destination as a mailstore, or there is no inventory.
+func (p accountsParams) isPossibleMailstore(destination string) bool {
 	return len(p.Mailstores) == 0 ||
 		slices.ContainsFunc(p.Mailstores, func(mailstore string) bool {
 			return strings.EqualFold(mailstore, destination)
@@ -257,7 +257,7 @@ func (p accountsParams) mayBeMailstore(destination string) bool {
 func (d *accountsData) countAccount(account problemAccount) {
 	if account.Problem != problemAccountGone {
 		d.Accounts++
-		if account.Problem != problemMissing {
+		if account.Problem != problemNoReplica {
 			d.Replicated++
 		}
 	}
@@ -272,9 +272,9 @@ func (d *accountsData) recordProblem(account problemAccount) {
 	}
 	d.Problems[account.Problem]++
 
-	if i, _ := slices.BinarySearchFunc(d.Worst, account, compareWorstFirst); i < maxWorstAccounts {
+	if i, _ := slices.BinarySearchFunc(d.Worst, account, compareWorstFirst); i < maxListedProblemAccounts {
 		d.Worst = slices.Insert(d.Worst, i, account)
-		d.Worst = d.Worst[:min(len(d.Worst), maxWorstAccounts)]
+		d.Worst = d.Worst[:min(len(d.Worst), maxListedProblemAccounts)]
 	}
 }
 
@@ -313,7 +313,7 @@ func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, s
 			return err
 		}
 		for _, status := range statuses {
-			if stuckByID[status.ID].hasAdvancedIn(status) {
+			if stuckByID[status.ID].hasReplicaAdvanced(status) {
 				delete(stuckByID, status.ID)
 			}
 		}
@@ -331,9 +331,9 @@ func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, s
 	return nil
 }
 
-// hasAdvancedIn reports whether the replica that has the problem has made progress, according to a later status of the
-// account.
-func (a problemAccount) hasAdvancedIn(later accountStatus) bool {
+// hasReplicaAdvanced reports whether the replica that has the problem has made progress, according to a later status of
+// the account.
+func (a problemAccount) hasReplicaAdvanced(later accountStatus) bool {
 	return slices.ContainsFunc(later.Replicas, func(replica replicaStatus) bool {
 		return replica.Destination == a.Destination && replica.position() != a.position
 	})

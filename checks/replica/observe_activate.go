@@ -24,17 +24,17 @@ var scheduledJobGlobs = []string{
 	"var/spool/cron/*", "var/spool/cron/crontabs/*", "etc/systemd/system/*.service",
 }
 
-// activateJobPattern matches a line that runs activateReplica, and captures the path of its configuration file.
-var activateJobPattern = regexp.MustCompile(`(?m)^[^#\n]*activateReplica\.pl[ \t]+["']?(/[^\s"';&|]+)`)
+// activateScriptJobPattern matches a line that runs activateReplica, and captures the path of its configuration file.
+var activateScriptJobPattern = regexp.MustCompile(`(?m)^[^#\n]*activateReplica\.pl[ \t]+["']?(/[^\s"';&|]+)`)
 
-// activateData describes the setup of activateReplica, the script that gives new accounts a replica.
-type activateData struct {
-	Scheduled bool             `json:"scheduled,omitempty"`
-	Files     []activateConfig `json:"files,omitempty"`
+// activateScriptData describes the setup of activateReplica, the script that gives new accounts a replica.
+type activateScriptData struct {
+	Scheduled bool                   `json:"scheduled,omitempty"`
+	Files     []activateScriptConfig `json:"files,omitempty"`
 }
 
-// activateConfig summarizes one configuration file of activateReplica.
-type activateConfig struct {
+// activateScriptConfig summarizes one configuration file of activateReplica.
+type activateScriptConfig struct {
 	Path string `json:"path"`
 	// Destination is the mailstore on which the script creates replicas.
 	Destination string `json:"destination,omitempty"`
@@ -48,10 +48,10 @@ type activateConfig struct {
 	Denied bool `json:"denied,omitempty"`
 }
 
-// observeActivate returns whether a job runs activateReplica, and the configuration files that the jobs name.
+// observeActivateScript returns whether a job runs activateReplica, and the configuration files that the jobs name.
 // If there is no such job, it reads the default configuration file.
-func observeActivate(_ context.Context, host checks.Host, _ plainTarget) (activateData, error) {
-	var data activateData
+func observeActivateScript(_ context.Context, host checks.Host, _ targetWithoutParams) (activateScriptData, error) {
+	var data activateScriptData
 	alreadyRead := map[string]bool{}
 
 	for _, glob := range scheduledJobGlobs {
@@ -69,14 +69,14 @@ func observeActivate(_ context.Context, host checks.Host, _ plainTarget) (activa
 				data.Scheduled = true
 				if !alreadyRead[path] {
 					alreadyRead[path] = true
-					data.Files = append(data.Files, readActivateConfig(host, path))
+					data.Files = append(data.Files, readActivateScriptConfig(host, path))
 				}
 			}
 		}
 	}
 
 	if exists, _ := host.Exists(defaultActivateConfigPath); exists && !data.Scheduled {
-		data.Files = append(data.Files, readActivateConfig(host, defaultActivateConfigPath))
+		data.Files = append(data.Files, readActivateScriptConfig(host, defaultActivateConfigPath))
 	}
 	return data, nil
 }
@@ -93,17 +93,17 @@ func findActivateConfigPaths(host checks.Host, jobFile string) ([]string, error)
 	}
 
 	var paths []string
-	for _, match := range activateJobPattern.FindAllStringSubmatch(jobs, -1) {
+	for _, match := range activateScriptJobPattern.FindAllStringSubmatch(jobs, -1) {
 		paths = append(paths, match[1])
 	}
 	return paths, nil
 }
 
-// readActivateConfig returns the summary of a configuration file, and registers its passwords as secrets.
-func readActivateConfig(host checks.Host, path string) activateConfig {
+// readActivateScriptConfig returns the summary of a configuration file, and registers its passwords as secrets.
+func readActivateScriptConfig(host checks.Host, path string) activateScriptConfig {
 	content, err := host.ReadFile(path)
 	if err != nil {
-		return activateConfig{Path: path, ReadError: err.Error(), Denied: errors.Is(err, fs.ErrPermission)}
+		return activateScriptConfig{Path: path, ReadError: err.Error(), Denied: errors.Is(err, fs.ErrPermission)}
 	}
 
 	var settings map[string]any
@@ -113,7 +113,7 @@ func readActivateConfig(host checks.Host, path string) activateConfig {
 	}
 	if err != nil {
 		// The parser's error is dropped, because it may quote a password from the file.
-		return activateConfig{Path: path, ReadError: "it is no YAML"}
+		return activateScriptConfig{Path: path, ReadError: "it is no YAML"}
 	}
 
 	setting := func(key string) string {
@@ -125,7 +125,7 @@ func readActivateConfig(host checks.Host, path string) activateConfig {
 	}
 
 	password := setting("pg_password")
-	config := activateConfig{
+	config := activateScriptConfig{
 		Path:              path,
 		Destination:       setting("dst_hostname"),
 		HasSamplePassword: strings.Trim(password, "*") == "" || password == "secure!password",

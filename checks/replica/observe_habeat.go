@@ -25,10 +25,10 @@ const (
 	habeatLogPath   = "/var/log/habeat.log"
 	// habeatSampleToken is the Consul token in config/habeat.yml, the sample file that habeat ships with.
 	habeatSampleToken = "4546546-7725-ff01-07e1-b55a4b90620a" //nolint:gosec // The sample token is public.
-	// promotingRole is the only value of habeat's role setting with which habeat promotes replicas.
-	promotingRole = "appserver"
-	// consulProvider is the provider name that makes the failover tool habeat consult Consul when a ping is lost.
-	consulProvider = "consul"
+	// habeatPromotingRole is the only value of habeat's role setting with which habeat promotes replicas.
+	habeatPromotingRole = "appserver"
+	// habeatConsulProvider is the provider name that makes the failover tool habeat consult Consul when a ping is lost.
+	habeatConsulProvider = "consul"
 
 	// maxLogTailBytes limits how much of the end of habeat's log is read. It covers a few hundred runs.
 	maxLogTailBytes    = 64 << 10
@@ -55,8 +55,8 @@ type habeatData struct {
 	LogError string       `json:"log,omitempty"`
 	Locks    []habeatLock `json:"locks,omitempty"`
 	// AnswersPing is whether the watched mailstore responds to ping, or nil if that is unknown.
-	AnswersPing *bool          `json:"alive,omitempty"`
-	Member      meshMembership `json:"member,omitzero"`
+	AnswersPing *bool                 `json:"alive,omitempty"`
+	Member      mailstoreConsulStatus `json:"member,omitzero"`
 }
 
 // habeatLock is a file in which the failover tool habeat records a failover step that it has already taken.
@@ -65,8 +65,8 @@ type habeatLock struct {
 	Since time.Time `json:"since"`
 }
 
-// meshMembership is the state of the watched mailstore in the member list that Consul shows to habeat.
-type meshMembership struct {
+// mailstoreConsulStatus is the state of the watched mailstore in the member list that Consul shows to habeat.
+type mailstoreConsulStatus struct {
 	// Listed is the total number of members in the list.
 	Listed int  `json:"listed"`
 	Alive  bool `json:"alive,omitempty"`
@@ -88,7 +88,7 @@ func (c habeatConfig) value(section, key string) string {
 
 // observeHabeat returns habeat's configuration, timer, last run and lock files. If habeat promotes replicas on this
 // node, the probe also repeats habeat's own tests of the watched mailstore.
-func observeHabeat(ctx context.Context, host checks.Host, target plainTarget) (habeatData, error) {
+func observeHabeat(ctx context.Context, host checks.Host, target targetWithoutParams) (habeatData, error) {
 	config, err := readHabeatConfig(host, target.Name)
 	if err != nil {
 		return habeatData{}, err
@@ -118,7 +118,7 @@ func observeHabeat(ctx context.Context, host checks.Host, target plainTarget) (h
 	if data.LastRun, err = findLastHabeatRun(host); err != nil {
 		data.LogError = err.Error()
 	}
-	if data.Locks, err = findHabeatLocks(host, config); err != nil || data.Role != promotingRole {
+	if data.Locks, err = findHabeatLocks(host, config); err != nil || data.Role != habeatPromotingRole {
 		return data, err
 	}
 
@@ -127,9 +127,9 @@ func observeHabeat(ctx context.Context, host checks.Host, target plainTarget) (h
 			data.AnswersPing = new(ping.Received > 0)
 		}
 	}
-	if data.Provider == consulProvider {
+	if data.Provider == habeatConsulProvider {
 		agentAddress := net.JoinHostPort(config.value("consul", "hostname"), config.value("consul", "port"))
-		data.Member = queryMeshMembership(ctx, host, agentAddress, data.Watched)
+		data.Member = queryMailstoreConsulStatus(ctx, host, agentAddress, data.Watched)
 	}
 	return data, ctx.Err()
 }
@@ -225,19 +225,21 @@ func readLogTail(host checks.Host, path string) (string, time.Time, error) {
 	return string(tail), info.ModTime().UTC(), err
 }
 
-// queryMeshMembership looks up the watched mailstore in Consul's member list, exactly as habeat does after a lost ping
-// (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. habeat never sends the Consul
-// token from its configuration file, so a placeholder there is not a fault by itself.
-func queryMeshMembership(ctx context.Context, host checks.Host, agentAddress, watched string) meshMembership {
+// queryMailstoreConsulStatus looks up the watched mailstore in Consul's member list, exactly as habeat does after a
+// lost ping (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. habeat never sends the
+// Consul token from its configuration file, so a placeholder there is not a fault by itself.
+func queryMailstoreConsulStatus(
+	ctx context.Context, host checks.Host, agentAddress, watched string,
+) mailstoreConsulStatus {
 	client := peer.NewHTTPClient(host.Network, maxMemberListBytes, 0)
 	defer client.Close()
 
 	response, err := client.Get(ctx, "http://"+agentAddress+"/v1/agent/members", nil)
 	if err != nil {
-		return meshMembership{QueryError: checks.ClassifyError(err).String()}
+		return mailstoreConsulStatus{QueryError: checks.ClassifyError(err).String()}
 	}
 	if response.Status != http.StatusOK {
-		return meshMembership{Status: response.Status}
+		return mailstoreConsulStatus{Status: response.Status}
 	}
 
 	var members []struct {
@@ -245,15 +247,15 @@ func queryMeshMembership(ctx context.Context, host checks.Host, agentAddress, wa
 		Status int
 	}
 	if err := response.DecodeJSON(&members); err != nil {
-		return meshMembership{QueryError: err.Error()}
+		return mailstoreConsulStatus{QueryError: err.Error()}
 	}
 
 	const statusAlive = 1
 	for _, member := range members {
 		name := strings.ReplaceAll(strings.ReplaceAll(member.Name, "agent-", ""), "server-", "")
 		if name == strings.ReplaceAll(watched, ".", "-") {
-			return meshMembership{Listed: len(members), Alive: member.Status == statusAlive}
+			return mailstoreConsulStatus{Listed: len(members), Alive: member.Status == statusAlive}
 		}
 	}
-	return meshMembership{Listed: len(members)}
+	return mailstoreConsulStatus{Listed: len(members)}
 }

@@ -92,7 +92,7 @@ func TestObserveModule(t *testing.T) {
 	for text, want := range tests {
 		host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{"carbonio --json ha getServices": text})}
 		require.Equal(t, want,
-			observeAsJSON(t, serviceProbe, host, checks.Target[serviceParams]{Ask: serviceParams{"ha"}}))
+			observeAsJSON(t, replicationServiceProbe, host, checks.Target[replicationServiceParams]{Ask: replicationServiceParams{"ha"}}))
 	}
 }
 
@@ -291,10 +291,10 @@ func TestOnlyTheWorstAreKept(t *testing.T) {
 			})
 		}
 
-		require.Len(t, data.Worst, maxWorstAccounts)
+		require.Len(t, data.Worst, maxListedProblemAccounts)
 		require.Equal(t, "a00", data.Worst[0].Name)
 		require.Equal(t, "a90", data.Worst[9].Name)
-		require.Equal(t, 10, data.Problems[problemMissing])
+		require.Equal(t, 10, data.Problems[problemNoReplica])
 	}
 }
 
@@ -387,11 +387,11 @@ func TestObserveActivate(t *testing.T) {
 		"opt/zextras/one.yml": {Data: []byte(file), Mode: 0o640},
 	}
 
-	targets, err := activateTargets(checks.Scope{}, checks.Host{Files: files})
+	targets, err := activateScriptTargets(checks.Scope{}, checks.Host{Files: files})
 	require.NoError(t, err)
 	require.Equal(t,
 		`{"files":[{"path":"/usr/local/sbin/activateReplica.yml","destination":"replicaServer","sample":true,"public":true}]}`,
-		observeAsJSON(t, activateProbe, checks.Host{Files: files}, targets[0]))
+		observeAsJSON(t, activateScriptProbe, checks.Host{Files: files}, targets[0]))
 
 	files["etc/cron.d/replica"] = &fstest.MapFile{
 		Data: []byte("#0 * * * * root activateReplica.pl /old.yml\n" +
@@ -402,7 +402,7 @@ func TestObserveActivate(t *testing.T) {
 	require.Equal(t,
 		`{"scheduled":true,"files":[{"path":"/opt/zextras/one.yml","destination":"mbox2.example.com"},`+
 			`{"path":"/missing.yml","unread":"open missing.yml: file does not exist"}]}`,
-		observeAsJSON(t, activateProbe, checks.Host{Files: files}, targets[0]))
+		observeAsJSON(t, activateScriptProbe, checks.Host{Files: files}, targets[0]))
 }
 
 // The accounts of the local mailstore are probed, unless --of names another one.
@@ -418,7 +418,7 @@ func TestAccountTargets(t *testing.T) {
 
 	for requested, want := range tests {
 		scope.Settings = checks.Settings{}
-		mailstoreSetting.Set(scope.Settings, requested)
+		targetMailstoreSetting.Set(scope.Settings, requested)
 		got, err := accountTargets(scope, checks.Host{})
 		if err != nil {
 			require.EqualError(t, err, want)
@@ -430,12 +430,12 @@ func TestAccountTargets(t *testing.T) {
 	}
 
 	scope.Vantages[0].Release = platform.Release25_6
-	got, err := serviceTargets(scope, checks.Host{})
+	got, err := replicationServiceTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, "ha", got[0].Ask.Command)
 
 	scope.Topology.Nodes = scope.Topology.Nodes[:4] // Only one mailstore is left.
-	got, err = serviceTargets(scope, checks.Host{})
+	got, err = replicationServiceTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Empty(t, got)
 }

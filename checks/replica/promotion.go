@@ -12,12 +12,13 @@ import (
 // clustersNeededForPromotion names the clustered services without which no replica can be promoted.
 var clustersNeededForPromotion = []string{"Kafka", "PostgreSQL", "directory", "directory writes", "mesh"}
 
-// conclude returns a finding for each probed mailstore on whether the replicas of its accounts could be promoted now.
-// It derives that from the findings and cluster states that all modules reported from the same probing node.
-func conclude(_ checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
+// concludePromotability returns a finding for each probed mailstore on whether the replicas of its accounts could be
+// promoted now. It derives that from the findings and cluster states that all modules reported from the same probing
+// node.
+func concludePromotability(_ checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	var conclusions []checks.Finding
 	for _, finding := range findings {
-		if finding.Check == accountsCheck && finding.Status != checks.Skip {
+		if finding.Check == accountReplicasCheck && finding.Status != checks.Skip {
 			conclusions = append(conclusions, judgePromotion(finding, findings, clusters))
 		}
 	}
@@ -44,7 +45,7 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 	case accounts.Status == checks.Fail:
 		return promotableCheck.Fail(basis, mailstore,
 			"the accounts of %s cannot all be promoted now: %s", mailstore, accounts.Message).
-			CausedBy(accountsCheck.Ref(mailstore))
+			CausedBy(accountReplicasCheck.Ref(mailstore))
 	case containsStatus(prerequisites, checks.Fail):
 		return promotableCheck.Fail(basis, mailstore,
 			"no account of %s can be promoted now: a prerequisite has failed", mailstore).
@@ -87,9 +88,9 @@ func classifyNeededClusters(clusters []checks.Cluster, vantage string) (working,
 // The services of other mailstores need no finding here, because their replicas are unavailable if they are down.
 func promotionPrerequisites(accounts checks.Finding, findings []checks.Finding) []checks.Finding {
 	return xslices.Filter(findings, func(finding checks.Finding) bool {
-		isSurvivingService := finding.Check == serviceCheck && finding.Target != accounts.Target
+		isSurvivingService := finding.Check == replicationServiceCheck && finding.Target != accounts.Target
 		isPrerequisite := finding.Check == licenceCheck || finding.Check.ID == checks.S3CarbonioID ||
-			finding.Check == accountsCheck || isSurvivingService
+			finding.Check == accountReplicasCheck || isSurvivingService
 		return isPrerequisite && finding.Vantage == accounts.Vantage
 	})
 }

@@ -29,7 +29,7 @@ func TestPromotable(t *testing.T) {
 		}
 	}
 
-	accountsPass := accountsCheck.Pass(here, mbox1, "each has a replica")
+	accountsPass := accountReplicasCheck.Pass(here, mbox1, "each has a replica")
 
 	tests := map[string]struct {
 		cluster checks.Cluster
@@ -42,7 +42,7 @@ func TestPromotable(t *testing.T) {
 				accountsPass,
 				licenceCheck.Pass(here, "licence", ""),
 				storageCheck.Pass(here, "b", ""),
-				serviceCheck.Fail(here, mbox1, "it is down"),
+				replicationServiceCheck.Fail(here, mbox1, "it is down"),
 				licenceCheck.Fail(elsewhere, "licence", ""),
 			},
 			want: "pass replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
@@ -65,27 +65,27 @@ func TestPromotable(t *testing.T) {
 		},
 		"the service here is stopped": {
 			cluster: kafkaWith(3),
-			others:  []checks.Finding{accountsPass, serviceCheck.Fail(here, mbox2, "stopped")},
+			others:  []checks.Finding{accountsPass, replicationServiceCheck.Fail(here, mbox2, "stopped")},
 			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
 				"  no account of mbox1.example.com can be promoted now: a prerequisite has failed\n" +
 				"  needs: replica.service mbox2.example.com\n",
 		},
 		"an account is cut off": {
 			cluster: kafkaWith(3),
-			others:  []checks.Finding{accountsCheck.Fail(here, mbox1, "1 of 9")},
+			others:  []checks.Finding{accountReplicasCheck.Fail(here, mbox1, "1 of 9")},
 			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
 				"  the accounts of mbox1.example.com cannot all be promoted now: 1 of 9\n" +
 				"  needs: replica.accounts mbox1.example.com\n",
 		},
 		"not replicated": {
 			cluster: kafkaWith(3),
-			others:  []checks.Finding{accountsCheck.Skip(here, "", "no brokers")},
+			others:  []checks.Finding{accountReplicasCheck.Skip(here, "", "no brokers")},
 			want:    "",
 		},
 	}
 
 	for name, test := range tests {
-		got := conclude(checks.Scope{}, test.others,
+		got := concludePromotability(checks.Scope{}, test.others,
 			[]checks.Cluster{test.cluster, {Service: "ZooKeeper", Members: members, Needs: 2}})
 		require.Equal(t, test.want, checkstest.RenderFindings(got), name)
 	}
@@ -94,7 +94,7 @@ func TestPromotable(t *testing.T) {
 func TestPromotionPrerequisites(t *testing.T) {
 	here := checks.Inferred(mbox2)
 	storageCheck := &checks.Check{ID: checks.S3CarbonioID}
-	accountsPass := accountsCheck.Pass(here, mbox1, "each has a replica")
+	accountsPass := accountReplicasCheck.Pass(here, mbox1, "each has a replica")
 
 	stoppedKafka := func(vantage string, members ...string) []checks.Cluster {
 		return []checks.Cluster{{Vantage: vantage, Service: "Kafka", Members: members, Needs: 1}}
@@ -114,7 +114,7 @@ func TestPromotionPrerequisites(t *testing.T) {
 			want:     checks.Fail,
 		},
 		"the accounts are unknown": {
-			findings: []checks.Finding{accountsCheck.Unknown(here, mbox1, "")},
+			findings: []checks.Finding{accountReplicasCheck.Unknown(here, mbox1, "")},
 			want:     checks.Unknown,
 		},
 		"Kafka is down for the platform": {
@@ -135,7 +135,7 @@ func TestPromotionPrerequisites(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		got := conclude(checks.Scope{}, test.findings, test.clusters)
+		got := concludePromotability(checks.Scope{}, test.findings, test.clusters)
 		require.Len(t, got, 1, name)
 		require.Equal(t, test.want, got[0].Status, name)
 	}

@@ -3,8 +3,8 @@
 //
 // Each mailstore runs the carbonio command to probe the licence, the Kafka brokers, the replication service and its
 // own accounts (observe.go, observe_accounts.go). Any node that has the optional tools habeat or activateReplica
-// probes those too. After all modules have been judged, conclude (promotion.go) combines their findings into
-// whether the replicas could be promoted now.
+// probes those too. After all modules have been judged, concludePromotability (promotion.go) combines their findings
+// into whether the replicas could be promoted now.
 //
 // This file declares the checks, probes and settings. Start reading at judge in judge.go.
 package replica
@@ -18,18 +18,18 @@ import (
 var Module = &checks.Module{
 	Name:        "replica",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{mailstoreSetting, maxLagSetting, licenceDaysSetting},
+	Settings:    []checks.AnySetting{targetMailstoreSetting, maxLagSetting, licenceExpiryWarnSetting},
 	Judge:       judge,
-	Conclude:    conclude,
+	Conclude:    concludePromotability,
 	RemedyScope: checks.RemedyInCluster,
 }
 
 var allChecks = []*checks.Check{
-	licenceCheck, brokersCheck, serviceCheck, accountsCheck, orphansCheck,
-	promotableCheck, notificationsCheck, habeatCheck, activateCheck,
+	licenceCheck, brokersCheck, replicationServiceCheck, accountReplicasCheck, orphanedReplicasCheck,
+	promotableCheck, notificationsCheck, habeatCheck, activateScriptCheck,
 }
 
-var mailstoreSetting = &checks.Setting[string]{
+var targetMailstoreSetting = &checks.Setting[string]{
 	Flag: "of",
 	Doc: "The `MAILSTORE` whose accounts replica looks at: the one that would be promoted, even if it is down. " +
 		"Without it, each mailstore looks at its own.",
@@ -45,7 +45,7 @@ var maxLagSetting = &checks.Setting[int]{
 	Within:  checks.Between(0, 1_000_000_000),
 }
 
-var licenceDaysSetting = &checks.Setting[int]{
+var licenceExpiryWarnSetting = &checks.Setting[int]{
 	Key:     "policy.licence_days",
 	Default: 30,
 	Unit:    "days",
@@ -59,7 +59,7 @@ var (
 		Kind:    "licence",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: platformWideTarget("licence"),
+		Targets: platformWideTargetFunc("licence"),
 		Observe: observeLicence,
 		Certain: checks.AlwaysConclusive[licenceData],
 	}
@@ -67,24 +67,24 @@ var (
 		Kind:    "brokers",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: platformWideTarget("brokers"),
+		Targets: platformWideTargetFunc("brokers"),
 		Observe: observeBrokers,
 	}
 	administratorsProbe = &checks.LocalProbe[int]{
 		Kind:    "administrators",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: platformWideTarget("administrators"),
-		Observe: observeAdministrators,
+		Targets: platformWideTargetFunc("administrators"),
+		Observe: countGlobalAdministrators,
 		Certain: checks.AlwaysConclusive[int],
 	}
-	serviceProbe = &checks.Probe[serviceParams, serviceData]{
+	replicationServiceProbe = &checks.Probe[replicationServiceParams, replicationServiceData]{
 		Kind:    "service",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: serviceTargets,
-		Observe: observeService,
-		Certain: checks.AlwaysConclusive[serviceData],
+		Targets: replicationServiceTargets,
+		Observe: observeReplicationService,
+		Certain: checks.AlwaysConclusive[replicationServiceData],
 	}
 	accountsProbe = &checks.Probe[accountsParams, accountsData]{
 		Kind:    "accounts",
@@ -99,15 +99,15 @@ var (
 		Targets: habeatTargets,
 		Observe: observeHabeat,
 	}
-	activateProbe = &checks.LocalProbe[activateData]{
+	activateScriptProbe = &checks.LocalProbe[activateScriptData]{
 		Kind:    "activate",
 		Root:    "the timetables of all users are read",
-		Targets: activateTargets,
-		Observe: observeActivate,
+		Targets: activateScriptTargets,
+		Observe: observeActivateScript,
 	}
 
-	healthPhase        = []checks.Phase{checks.Health}
-	mailstoreComponent = []platform.Component{platform.ComponentMailstore}
+	healthPhaseList        = []checks.Phase{checks.Health}
+	mailstoreComponentList = []platform.Component{platform.ComponentMailstore}
 )
 
 var licenceCheck = &checks.Check{
@@ -120,8 +120,8 @@ var licenceCheck = &checks.Check{
 		platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"),
 		platform.SourceManualLicense,
 	},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{licenceProbe, brokersProbe},
 }
 
@@ -137,12 +137,12 @@ var brokersCheck = &checks.Check{
 		platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"),
 		platform.SourceManualHAStatus,
 	},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{brokersProbe},
 }
 
-var serviceCheck = &checks.Check{
+var replicationServiceCheck = &checks.Check{
 	ID:    "replica.service",
 	Title: "The service that replicates mailboxes runs on this mailstore",
 	Why: "While it is stopped, the changes of this mailstore's accounts reach no replica, and none of the " +
@@ -153,12 +153,12 @@ var serviceCheck = &checks.Check{
 		platform.SourceManualHAStatus.WithDetail("running true"),
 		platform.SourceManualUserMailReplica,
 	},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
-	Probes:     []checks.AnyProbe{serviceProbe, brokersProbe},
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
+	Probes:     []checks.AnyProbe{replicationServiceProbe, brokersProbe},
 }
 
-var accountsCheck = &checks.Check{
+var accountReplicasCheck = &checks.Check{
 	ID:    "replica.accounts",
 	Title: "Each account of this mailstore has a replica that is up to date",
 	Why: "When the mailstore is lost, an account without a replica has no mail until it is back; one whose " +
@@ -166,12 +166,12 @@ var accountsCheck = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
 	Remedy:     checks.Advise("give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("monitoring"), platform.SourceManualUserMailReplica.WithDetail("monitoring"), platform.SourcePolicy.WithDetail("how far behind")},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
 }
 
-var orphansCheck = &checks.Check{
+var orphanedReplicasCheck = &checks.Check{
 	ID:    "replica.orphans",
 	Title: "Each replica is of an account that exists, on a mailstore that exists",
 	Why: "A replica on a mailstore that was removed can never be promoted; one of a deleted account only takes " +
@@ -182,8 +182,8 @@ var orphansCheck = &checks.Check{
 		platform.SourceManualActiveReplica.WithDetail("deletion"),
 		platform.SourceHAUtilsRepo.WithDetail("purgedb.sh"),
 	},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
 }
 
@@ -196,11 +196,11 @@ var promotableCheck = &checks.Check{
 	Manual:     "carbonio-check replica.promotable --of mbox1.example.com",
 	Remedy:     checks.RunHere("carbonio-check replica kafka directory postgres mesh s3     # what is missing, and how to fix it").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("promotion"), platform.SourceHabeatRepo},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},
 	From: []string{
-		licenceCheck.ID, serviceCheck.ID, accountsCheck.ID,
+		licenceCheck.ID, replicationServiceCheck.ID, accountReplicasCheck.ID,
 		"kafka.tolerance", "directory.tolerance", "postgres.tolerance", "mesh.tolerance", checks.S3CarbonioID,
 	},
 }
@@ -217,8 +217,8 @@ var notificationsCheck = &checks.Check{
 		platform.SourceManualActiveReplica.WithDetail("the Global Administrator is notified"),
 		platform.SourceMailboxRepo.WithDetail("SearchAccountsCommandHandler"),
 	},
-	Phases:     healthPhase,
-	Components: mailstoreComponent,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{administratorsProbe, brokersProbe},
 }
 
@@ -234,11 +234,11 @@ var habeatCheck = &checks.Check{
 		"curl -s http://127.0.0.1:8500/v1/agent/members     # without a token, as habeat asks",
 	Remedy:  checks.Advise("enable habeat.timer; in /etc/habeat/habeat.yml, set appserver_vmname to the full name of the mailstore, as carbonio prov gas prints it"),
 	Sources: []platform.Source{platform.SourceHabeatRepo, platform.SourceManualHAPromotion},
-	Phases:  healthPhase,
+	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{habeatProbe},
 }
 
-var activateCheck = &checks.Check{
+var activateScriptCheck = &checks.Check{
 	ID:    "replica.activate",
 	Title: "activateReplica gives each new account a replica",
 	Why: "A new account has no replica until somebody sets its destination. The script does that, if it is " +
@@ -249,6 +249,6 @@ var activateCheck = &checks.Check{
 		platform.SourceManualHAActivation,
 		platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl"),
 	},
-	Phases: healthPhase,
-	Probes: []checks.AnyProbe{activateProbe},
+	Phases: healthPhaseList,
+	Probes: []checks.AnyProbe{activateScriptProbe},
 }

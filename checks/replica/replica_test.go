@@ -74,12 +74,12 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // The number of paused replicas changes every night, so it must not change the finding's fingerprint.
 func TestCountsAreAmounts(t *testing.T) {
-	_, one := accountsData{Problems: map[replicaProblem]int{problemPaused: 1, problemMissing: 3}}.countProblems(
-		problemPaused, problemMissing,
+	_, one := accountsData{Problems: map[replicaProblem]int{problemPaused: 1, problemNoReplica: 3}}.countProblems(
+		problemPaused, problemNoReplica,
 	)
 
-	_, two := accountsData{Problems: map[replicaProblem]int{problemPaused: 2, problemMissing: 4}}.countProblems(
-		problemPaused, problemMissing,
+	_, two := accountsData{Problems: map[replicaProblem]int{problemPaused: 2, problemNoReplica: 4}}.countProblems(
+		problemPaused, problemNoReplica,
 	)
 
 	require.Equal(t, "1 paused, 3 missing", one.String())

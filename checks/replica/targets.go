@@ -10,24 +10,24 @@ import (
 	"carbonio-check/platform"
 )
 
-type plainTarget = checks.Target[checks.NoParams]
+type targetWithoutParams = checks.Target[checks.NoParams]
 
-// mayReplicate reports whether the platform has Kafka and at least two mailstores.
+// platformMayReplicate reports whether the platform has Kafka and at least two mailstores.
 // Without an inventory it returns true, and Carbonio's own configuration later shows whether replication is set up.
-func mayReplicate(scope checks.Scope) bool {
+func platformMayReplicate(scope checks.Scope) bool {
 	topology := scope.Topology
 	return topology.Inventory == nil ||
 		len(topology.NodesWith(platform.ComponentMailstore)) > 1 && len(topology.NodesWith(platform.ComponentKafka)) > 0
 }
 
-// platformWideTarget returns a function that lists a probe's only target, for something that all mailstores share, such
-// as the licence.
-func platformWideTarget(name string) func(checks.Scope, checks.Host) ([]plainTarget, error) {
-	return func(scope checks.Scope, _ checks.Host) ([]plainTarget, error) {
-		if !mayReplicate(scope) {
+// platformWideTargetFunc returns a function that lists a probe's only target, for something that all mailstores share,
+// such as the licence.
+func platformWideTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWithoutParams, error) {
+	return func(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
+		if !platformMayReplicate(scope) {
 			return nil, nil
 		}
-		return []plainTarget{{Name: name}}, nil
+		return []targetWithoutParams{{Name: name}}, nil
 	}
 }
 
@@ -39,20 +39,20 @@ func replicaSubcommand(scope checks.Scope) string {
 	return "MailReplica"
 }
 
-// serviceParams tells the service probe which subcommand of the carbonio tool to run.
-type serviceParams struct {
+// replicationServiceParams tells the service probe which subcommand of the carbonio tool to run.
+type replicationServiceParams struct {
 	Command string `json:"command"`
 }
 
-// serviceTargets returns the local node as the only target if the platform may replicate mailboxes.
-func serviceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serviceParams], error) {
-	if !mayReplicate(scope) {
+// replicationServiceTargets returns the local node as the only target if the platform may replicate mailboxes.
+func replicationServiceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[replicationServiceParams], error) {
+	if !platformMayReplicate(scope) {
 		return nil, nil
 	}
 
 	self := scope.Self().Node
-	params := serviceParams{Command: replicaSubcommand(scope)}
-	return []checks.Target[serviceParams]{{Name: self, Node: self, Ask: params}}, nil
+	params := replicationServiceParams{Command: replicaSubcommand(scope)}
+	return []checks.Target[replicationServiceParams]{{Name: self, Node: self, Ask: params}}, nil
 }
 
 // accountsParams holds the limits by which the accounts probe classifies each account.
@@ -71,7 +71,7 @@ type accountsParams struct {
 // Each mailstore probes only its own accounts. Carbonio's command getAccountStatus could list those of the whole
 // platform, but every mailstore would then start a JVM that loads all accounts.
 func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accountsParams], error) {
-	if !mayReplicate(scope) {
+	if !platformMayReplicate(scope) {
 		return nil, nil
 	}
 
@@ -84,7 +84,7 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 	}
 
 	mailstore := scope.Self().Node
-	if requested := mailstoreSetting.Value(scope); requested != "" {
+	if requested := targetMailstoreSetting.Value(scope); requested != "" {
 		candidates := params.Mailstores
 		if len(candidates) == 0 && platform.IsValidFQDN(requested) {
 			candidates = []string{requested}
@@ -108,19 +108,19 @@ func matchesNodeName(name, node string) bool {
 
 // habeatTargets returns habeat's configuration file, if there is one. It tries habeat's default path first, and then
 // the path in the Carbonio manual.
-func habeatTargets(_ checks.Scope, host checks.Host) ([]plainTarget, error) {
+func habeatTargets(_ checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	for _, path := range []string{"/etc/habeat/habeat.yml", "/etc/hamon/habeat.yml"} {
 		if exists, err := host.Exists(path); err != nil || exists {
-			return []plainTarget{{Name: path}}, err
+			return []targetWithoutParams{{Name: path}}, err
 		}
 	}
 	return nil, nil
 }
 
-// activateTargets returns the script activateReplica, if it is installed.
-func activateTargets(_ checks.Scope, host checks.Host) ([]plainTarget, error) {
+// activateScriptTargets returns the script activateReplica, if it is installed.
+func activateScriptTargets(_ checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	if exists, err := host.Exists(activateScriptPath); !exists {
 		return nil, err
 	}
-	return []plainTarget{{Name: activateScriptPath}}, nil
+	return []targetWithoutParams{{Name: activateScriptPath}}, nil
 }

@@ -96,7 +96,7 @@ func differingSettings(a, b configDigests) []string {
 
 	results := slices.Collect(configurationProbe.Results(checks.NewObservations(observations)))
 	var names []string
-	for _, difference := range findDifferences(results) {
+	for _, difference := range findSettingDifferences(results) {
 		names = append(names, difference.name)
 	}
 
@@ -182,7 +182,7 @@ nat: { nat_1_1_mapping = "1.2.3.4" }
 `
 
 func TestConfigurationOfJanus(t *testing.T) {
-	require.Equal(t, settingCounts{"event_loops": {"32": 1}, "stun_server": {"10.0.0.51": 1}},
+	require.Equal(t, settingValueCounts{"event_loops": {"32": 1}, "stun_server": {"10.0.0.51": 1}},
 		parseJanusConfig(sampleJanusConfig))
 
 	observe := func(text, address string) configDigests {
@@ -249,7 +249,7 @@ func FuzzParseConfiguration(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		parsed := settingCounts{}
+		parsed := settingValueCounts{}
 		for name, value := range parsePostfixConfig(text) {
 			require.NotContains(t, value, "\n")
 			parsed.add(name, 1, value)

@@ -275,7 +275,7 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		_, got := runCheck(t, bootCheck, ubuntu2204Scope(test.component),
+		_, got := runCheck(t, startAtBootCheck, ubuntu2204Scope(test.component),
 			hostWithUnits(test.files, meshAgentUnitState, unitInState("init-script", "carbonio.service", test.change)))
 		assert.Regexp(t, test.want, got, test)
 	}
@@ -316,7 +316,7 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 	}
 
 	for name, want := range tests {
-		hits := findSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: meshAgentJournal},
+		hits := findLogSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: meshAgentJournal},
 			time.Time{})
 		if !assert.Len(t, hits, 1, name) {
 			continue

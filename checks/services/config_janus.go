@@ -16,7 +16,7 @@ var janusSettingPattern = regexp.MustCompile(`(?m)^[\t ]*(\w+)[\t ]*[=:][\t ]*(?
 var janusPerNodeSettings = []string{"nat_1_1_mapping", "rtp_port_range", "server_name", "interface", "ice_enforce_list"}
 
 // readJanusSettings returns the settings in the main configuration file of the video server.
-func readJanusSettings(_ context.Context, host checks.Host) (settingCounts, error) {
+func readJanusSettings(_ context.Context, host checks.Host) (settingValueCounts, error) {
 	config, err := host.ReadFile(janusConfigPath)
 	if err != nil {
 		return nil, err
@@ -25,8 +25,8 @@ func readJanusSettings(_ context.Context, host checks.Host) (settingCounts, erro
 }
 
 // parseJanusConfig returns the settings in janus.jcfg that should be the same on all video servers.
-func parseJanusConfig(config string) settingCounts {
-	settings := settingCounts{}
+func parseJanusConfig(config string) settingValueCounts {
+	settings := settingValueCounts{}
 	for _, match := range janusSettingPattern.FindAllStringSubmatch(config, -1) {
 		name, quotedValue, bareValue := match[1], match[2], match[3]
 		if !slices.Contains(janusPerNodeSettings, name) {

@@ -28,8 +28,8 @@ const (
 
 // readNginxSettings returns the directives in nginx.conf and in the files that it includes, each named
 // "FILE DIRECTIVE". It follows the includes as nginx does, so files left over from earlier releases are ignored.
-func readNginxSettings(ctx context.Context, host checks.Host) (settingCounts, error) {
-	settings := settingCounts{}
+func readNginxSettings(ctx context.Context, host checks.Host) (settingValueCounts, error) {
+	settings := settingValueCounts{}
 	files := []string{nginxConfigPath}
 
 	for i := 0; i < len(files); i++ {

@@ -19,7 +19,7 @@ var postfixPerNodeSettings = []string{
 
 // readPostfixSettings returns the settings in main.cf that differ from Postfix's defaults. A default value that is
 // written out counts as not set.
-func readPostfixSettings(ctx context.Context, host checks.Host) (settingCounts, error) {
+func readPostfixSettings(ctx context.Context, host checks.Host) (settingValueCounts, error) {
 	mainConfig, err := host.ReadFile(postfixConfigPath)
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func readPostfixSettings(ctx context.Context, host checks.Host) (settingCounts, 
 		return nil, errors.New("postconf -d printed no setting")
 	}
 
-	settings := settingCounts{}
+	settings := settingValueCounts{}
 	for name, value := range parsePostfixConfig(mainConfig) {
 		defaultValue, hasDefault := defaults[name]
 		if slices.Contains(postfixPerNodeSettings, name) || hasDefault && value == defaultValue {

@@ -14,7 +14,7 @@ import (
 )
 
 func TestReadPostfixSettings(t *testing.T) {
-	tests := map[string]settingCounts{
+	tests := map[string]settingValueCounts{
 		"relayhost =\n":                       {"relayhost": {"": 1}},
 		"mynetworks = 10.0.0.0/8 ::1\n":       {"mynetworks": {"10.0.0.0/8": 1, "::1": 1}},
 		"mynetworks = !10.0.0.1 10.0.0.0/8\n": {"mynetworks": {"!10.0.0.1 10.0.0.0/8": 1}},

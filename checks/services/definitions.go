@@ -14,9 +14,9 @@ import (
 const (
 	// meshDefinitionsDir is where Carbonio's packages install the definitions of their Consul services.
 	meshDefinitionsDir = "etc/zextras/service-discover"
-	// maxDefinitionFiles limits how many Consul service definition files are read.
+	// maxMeshDefinitionFiles limits how many Consul service definition files are read.
 	// A single-server installation has about thirty.
-	maxDefinitionFiles = 200
+	maxMeshDefinitionFiles = 200
 	// maxHCLDepth limits the nesting depth that the HCL parser considers, so that deep nesting costs no time.
 	maxHCLDepth = 8
 )
@@ -43,7 +43,7 @@ func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
 	}
 
 	var definitions []meshServiceDefinition
-	for _, entry := range entries[:min(len(entries), maxDefinitionFiles)] {
+	for _, entry := range entries[:min(len(entries), maxMeshDefinitionFiles)] {
 		name, isHCL := strings.CutSuffix(entry.Name(), ".hcl")
 		if !isHCL {
 			continue
@@ -57,7 +57,7 @@ func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
 		if strings.TrimSpace(content) == "" && checks.IsShellSafe(name) {
 			definitions = append(definitions, meshServiceDefinition{Name: name})
 		} else {
-			definitions = append(definitions, parseDefinitions(content)...)
+			definitions = append(definitions, parseMeshDefinitions(content)...)
 		}
 	}
 
@@ -68,9 +68,9 @@ func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
 // hclTokenPattern matches the HCL tokens that service definitions use: strings, comments, names, brackets and "=".
 var hclTokenPattern = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|#[^\n]*|//[^\n]*|(?s:/\*.*?\*/)|[\w.-]+|[{}\[\]=]`)
 
-// parseDefinitions returns the services in the "service" and "services" blocks of an HCL file.
+// parseMeshDefinitions returns the services in the "service" and "services" blocks of an HCL file.
 // It drops any service whose name is not safe in a shell command.
-func parseDefinitions(content string) []meshServiceDefinition {
+func parseMeshDefinitions(content string) []meshServiceDefinition {
 	var (
 		definitions []meshServiceDefinition
 		nesting     hclNesting

@@ -15,9 +15,9 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// descriptorWarnPercent is the percentage of its open-file limit at which a daemon gets a warning, because the next
+// fileDescriptorWarnPercent is the percentage of its open-file limit at which a daemon gets a warning, because the next
 // burst of clients may exhaust its file descriptors.
-const descriptorWarnPercent = 80
+const fileDescriptorWarnPercent = 80
 
 // daemonProcessNames are the kernel's names for the Carbonio processes that hold a connection for each client.
 var daemonProcessNames = []string{
@@ -27,16 +27,16 @@ var daemonProcessNames = []string{
 
 var openFilesLimitPattern = regexp.MustCompile(`(?m)^Max open files +(\d+)`)
 
-// descriptorUsage is the number of file descriptors that a process has open, and its soft limit.
-type descriptorUsage struct {
+// fileDescriptorUsage is the number of file descriptors that a process has open, and its soft limit.
+type fileDescriptorUsage struct {
 	Process string `json:"process"`
 	PID     int    `json:"pid"`
 	Open    int    `json:"open"`
 	Limit   int    `json:"most"`
 }
 
-// observeDescriptors returns the descriptor usage of each daemon, from proc_pid_fd(5) and proc_pid_limits(5).
-func observeDescriptors(ctx context.Context, host checks.Host, _ nodeTarget) ([]descriptorUsage, error) {
+// observeFileDescriptors returns the descriptor usage of each daemon, from proc_pid_fd(5) and proc_pid_limits(5).
+func observeFileDescriptors(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]fileDescriptorUsage, error) {
 	if host.Machine.UID() != 0 {
 		return nil, fmt.Errorf("%w: only root sees the files that others have open", fs.ErrPermission)
 	}
@@ -45,7 +45,7 @@ func observeDescriptors(ctx context.Context, host checks.Host, _ nodeTarget) ([]
 		return nil, err
 	}
 
-	usages := []descriptorUsage{}
+	usages := []fileDescriptorUsage{}
 	for _, process := range processes {
 		if !slices.Contains(daemonProcessNames, process.Name) || ctx.Err() != nil {
 			continue
@@ -64,7 +64,7 @@ func observeDescriptors(ctx context.Context, host checks.Host, _ nodeTarget) ([]
 			continue // The process has exited in the meantime.
 		}
 		limit, _ := strconv.Atoi(match[1])
-		usages = append(usages, descriptorUsage{
+		usages = append(usages, fileDescriptorUsage{
 			Process: process.Name,
 			PID:     process.PID,
 			Open:    len(descriptors),
@@ -74,21 +74,21 @@ func observeDescriptors(ctx context.Context, host checks.Host, _ nodeTarget) ([]
 	return usages, ctx.Err()
 }
 
-// judgeDescriptors returns a warning if any daemon is close to its limit of open files.
-func judgeDescriptors(result checks.LocalResult[[]descriptorUsage]) checks.Finding {
+// judgeFileDescriptors returns a warning if any daemon is close to its limit of open files.
+func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) checks.Finding {
 	node := result.Vantage
 	if !result.Proof().IsComplete() {
-		return limitsCheck.UnknownFromProbe(result, node)
+		return fileDescriptorsCheck.UnknownFromProbe(result, node)
 	}
 	usages, _ := result.Data()
 	if len(usages) == 0 {
-		return limitsCheck.Skip(result, node, "no such service runs on %s", node)
+		return fileDescriptorsCheck.Skip(result, node, "no such service runs on %s", node)
 	}
 
 	var nearLimit []string
 	var gotLines checks.TextLines
 	for _, usage := range usages {
-		if usage.Limit > 0 && usage.Open*100 >= usage.Limit*descriptorWarnPercent {
+		if usage.Limit > 0 && usage.Open*100 >= usage.Limit*fileDescriptorWarnPercent {
 			nearLimit = append(nearLimit, usage.Process)
 			gotLines = append(gotLines,
 				checks.Textf("%s (pid %d): %d of %d open", usage.Process, usage.PID, usage.Open, usage.Limit))
@@ -96,10 +96,10 @@ func judgeDescriptors(result checks.LocalResult[[]descriptorUsage]) checks.Findi
 	}
 
 	if len(nearLimit) == 0 {
-		return limitsCheck.Pass(result, node, "the services of %s have file descriptors left", node)
+		return fileDescriptorsCheck.Pass(result, node, "the services of %s have file descriptors left", node)
 	}
-	return limitsCheck.Warn(result, node,
+	return fileDescriptorsCheck.Warn(result, node,
 		"running out of file descriptors on %s: %s", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
 		Got("%s", gotLines).
-		Want("less than %d %% of the limit", descriptorWarnPercent)
+		Want("less than %d %% of the limit", fileDescriptorWarnPercent)
 }

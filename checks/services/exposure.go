@@ -21,8 +21,8 @@ var carrierNATNetwork = netip.MustParsePrefix("100.64.0.0/10")
 // "Requirements".
 var clientFacingPorts = []int{22, 25, 80, 110, 143, 443, 465, 587, 993, 995, 5222, 8636}
 
-// exposureData holds the public addresses of a node, and the ports that listen on them.
-type exposureData struct {
+// publicPortsData holds the public addresses of a node, and the ports that listen on them.
+type publicPortsData struct {
 	Public []netip.Addr  `json:"public,omitempty"`
 	Ports  []exposedPort `json:"ports,omitempty"`
 }
@@ -34,14 +34,15 @@ type exposedPort struct {
 	Process  string `json:"process,omitempty"`
 }
 
-// observeExposure returns the public addresses of the node, and the ports that are bound to them or to all addresses.
-func observeExposure(ctx context.Context, host checks.Host, _ nodeTarget) (exposureData, error) {
+// observePublicPorts returns the public addresses of the node, and the ports that are bound to them or to all
+// addresses.
+func observePublicPorts(ctx context.Context, host checks.Host, _ targetWithoutParams) (publicPortsData, error) {
 	interfaces, err := host.Machine.Interfaces()
 	if err != nil {
-		return exposureData{}, err
+		return publicPortsData{}, err
 	}
 
-	var data exposureData
+	var data publicPortsData
 	for _, link := range interfaces {
 		for _, prefix := range link.Addresses {
 			if isPublicAddress(prefix.Addr()) {
@@ -79,15 +80,15 @@ func isPublicAddress(address netip.Addr) bool {
 	return address.IsGlobalUnicast() && !address.IsPrivate() && !carrierNATNetwork.Contains(address)
 }
 
-// judgeExposure returns a warning if any of Carbonio's internal ports listens on a public address.
-func judgeExposure(scope checks.Scope, result checks.LocalResult[exposureData]) checks.Finding {
+// judgeExposedPorts returns a warning if any of Carbonio's internal ports listens on a public address.
+func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPortsData]) checks.Finding {
 	node := result.Vantage
 	if !result.Proof().IsComplete() {
-		return exposedCheck.UnknownFromProbe(result, node)
+		return exposedPortsCheck.UnknownFromProbe(result, node)
 	}
 	data, _ := result.Data()
 	if len(data.Public) == 0 {
-		return exposedCheck.Pass(result, node, "%s has no public address", node)
+		return exposedPortsCheck.Pass(result, node, "%s has no public address", node)
 	}
 
 	system := scope.Vantage(node).OS
@@ -108,13 +109,13 @@ func judgeExposure(scope checks.Scope, result checks.LocalResult[exposureData]) 
 
 	addresses := strings.Join(xslices.Map(data.Public, netip.Addr.String), ", ")
 	if len(ports) == 0 {
-		return exposedCheck.Pass(result, node, "only ports for clients are open on the public address of %s", node).
+		return exposedPortsCheck.Pass(result, node, "only ports for clients are open on the public address of %s", node).
 			Got("%s", addresses)
 	}
 
 	remedy := checks.Advise("unless a firewall in front of the node does it:").
 		Then(checks.RunHere(strings.Join(commands, "\n")))
-	return exposedCheck.Warn(result, node,
+	return exposedPortsCheck.Warn(result, node,
 		"internal ports of %s are open on its public address %s, unless a firewall closes them: %s",
 		node, addresses, strings.Join(ports, ", ")).
 		Got("%s", strings.Join(gotLines, "\n")).

@@ -27,7 +27,7 @@ type configurationResult = checks.ProbeResult[platform.Component, configDigests]
 // those nodes are configured alike.
 func judgeConfigurations(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
-	for _, role := range redundantRoles {
+	for _, role := range redundantComponents {
 		var results []configurationResult
 		for result := range configurationProbe.Results(observations) {
 			if result.Target.Ask == role.component {
@@ -36,50 +36,52 @@ func judgeConfigurations(scope checks.Scope, observations checks.Observations) [
 		}
 
 		if len(results) > 0 {
-			findings = append(findings, role.judgeNodes(scope, results))
+			findings = append(findings, role.judgeConfigConsistency(scope, results))
 		}
 	}
 	return findings
 }
 
-func (r redundantRole) findingTarget() string { return "all " + r.pluralName }
+func (r redundantComponent) findingTarget() string { return "all " + r.pluralName }
 
-// judgeNodes returns the finding on whether the nodes that run this component are configured alike.
-func (r redundantRole) judgeNodes(scope checks.Scope, results []configurationResult) checks.Finding {
+// judgeConfigConsistency returns the finding on whether the nodes that run this component are configured alike.
+func (r redundantComponent) judgeConfigConsistency(scope checks.Scope, results []configurationResult) checks.Finding {
 	target := r.findingTarget()
 	basis := checks.Combine(results...).PlatformWide()
 	complete := xslices.Filter(results, func(result configurationResult) bool { return result.Proof().IsComplete() })
 	if len(complete) == 0 {
-		return alikeCheck.UnknownFromProbe(basis, target)
+		return configConsistencyCheck.UnknownFromProbe(basis, target)
 	}
 
-	if differences := findDifferences(complete); len(differences) > 0 {
+	if differences := findSettingDifferences(complete); len(differences) > 0 {
 		releases := map[platform.Release]bool{}
 		for _, result := range complete {
 			releases[scope.Vantage(result.Vantage).Release] = true
 		}
 		if len(releases) > 1 {
-			return alikeCheck.Skip(basis, target,
+			return configConsistencyCheck.Skip(basis, target,
 				"the %s have different releases of Carbonio, which configure them differently", r.pluralName)
 		}
-		return r.judgeDifferences(complete, differences)
+		return r.judgeSettingDifferences(complete, differences)
 	}
 
 	if len(scope.Vantages) < 2 {
-		return alikeCheck.Skip(checks.Unobserved(""), target, "checked from one node only")
+		return configConsistencyCheck.Skip(checks.Unobserved(""), target, "checked from one node only")
 	}
 	if finding, ok := r.judgeUnprobedNodes(scope, results); ok {
 		return finding
 	}
 	if len(complete) == 1 {
-		return alikeCheck.Skip(basis, target, "%s is the only one of the %s", complete[0].Vantage, r.pluralName)
+		return configConsistencyCheck.Skip(basis, target,
+			"%s is the only one of the %s", complete[0].Vantage, r.pluralName)
 	}
-	return alikeCheck.Pass(basis, target, "the %d %s have the same configuration", len(complete), r.pluralName)
+	return configConsistencyCheck.Pass(basis, target,
+		"the %d %s have the same configuration", len(complete), r.pluralName)
 }
 
 // judgeUnprobedNodes returns an unknown finding and true if the configuration of any of the component's nodes is
 // missing. It ignores nodes that are still joining the platform, because they have no configuration yet.
-func (r redundantRole) judgeUnprobedNodes(scope checks.Scope, results []configurationResult) (checks.Finding, bool) {
+func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []configurationResult) (checks.Finding, bool) {
 	var names, reasons []string
 	var causes []checks.FindingRef
 	for _, node := range scope.Topology.NodesWith(r.component) {
@@ -97,7 +99,7 @@ func (r redundantRole) judgeUnprobedNodes(scope checks.Scope, results []configur
 		causes = append(causes, checks.PingRef(node.Name))
 	}
 
-	finding := alikeCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),
+	finding := configConsistencyCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),
 		"whether the %s are configured alike is unknown: the configuration of %s was not seen",
 		r.pluralName, strings.Join(names, " and ")).
 		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).
@@ -105,9 +107,11 @@ func (r redundantRole) judgeUnprobedNodes(scope checks.Scope, results []configur
 	return finding, len(names) > 0
 }
 
-// judgeDifferences returns the warning for settings that differ. If a majority of the nodes agrees on every setting,
-// the warning names the nodes that deviate.
-func (r redundantRole) judgeDifferences(results []configurationResult, differences []settingDifference) checks.Finding {
+// judgeSettingDifferences returns the warning for settings that differ. If a majority of the nodes agrees on every
+// setting, the warning names the nodes that deviate.
+func (r redundantComponent) judgeSettingDifferences(
+	results []configurationResult, differences []settingDifference,
+) checks.Finding {
 	var names, gotLines, wantLines, outliers []string
 	hasMajority := true
 	for _, difference := range differences {
@@ -133,7 +137,7 @@ func (r redundantRole) judgeDifferences(results []configurationResult, differenc
 			verb = "differ"
 		}
 		last := len(nodes) - 1
-		return alikeCheck.Warn(basis, r.findingTarget(),
+		return configConsistencyCheck.Warn(basis, r.findingTarget(),
 			"%s %s between %s and %s", settings, verb, strings.Join(nodes[:last], ", "), nodes[last]).
 			Got("%s", got).
 			Want("the same on all of them").
@@ -141,7 +145,7 @@ func (r redundantRole) judgeDifferences(results []configurationResult, differenc
 	}
 
 	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
-	return alikeCheck.Warn(basis, r.findingTarget(),
+	return configConsistencyCheck.Warn(basis, r.findingTarget(),
 		"%s is not configured like the other %s: %s", strings.Join(outliers, " and "), r.pluralName, settings).
 		Got("%s", got).
 		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
@@ -150,7 +154,7 @@ func (r redundantRole) judgeDifferences(results []configurationResult, differenc
 
 // reconfigureRemedy returns commands that show how the node outlier differs from the node reference, and then fix the
 // configuration on nodesToFix.
-func (r redundantRole) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
+func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
 	var remedy checks.Remedy
 	for i, node := range nodesToFix {
 		commands := r.fixCommands
@@ -166,19 +170,19 @@ func (r redundantRole) reconfigureRemedy(reference, outlier string, nodesToFix [
 type settingDifference struct {
 	name string
 	// groups holds the nodes that share each value of the setting, with the most common value first.
-	groups []valueGroup
+	groups []nodesWithValue
 }
 
-// valueGroup is the set of nodes on which a setting has one particular value.
-type valueGroup struct {
+// nodesWithValue is the set of nodes on which a setting has one particular value.
+type nodesWithValue struct {
 	digest string
 	// value is the setting's value on these nodes. It is empty if the value may not be displayed.
 	value string
 	nodes []string
 }
 
-// findDifferences returns the settings that differ between the nodes, sorted by name.
-func findDifferences(results []configurationResult) []settingDifference {
+// findSettingDifferences returns the settings that differ between the nodes, sorted by name.
+func findSettingDifferences(results []configurationResult) []settingDifference {
 	names := map[string]bool{}
 	for _, result := range results {
 		config, _ := result.Data()
@@ -206,8 +210,8 @@ func findDifferences(results []configurationResult) []settingDifference {
 }
 
 // groupNodesByValue returns the nodes grouped by the digest of one setting, with the largest group first.
-func groupNodesByValue(results []configurationResult, name string, digestOf func(settingDigest) string) []valueGroup {
-	var groups []valueGroup
+func groupNodesByValue(results []configurationResult, name string, digestOf func(settingDigest) string) []nodesWithValue {
+	var groups []nodesWithValue
 	for _, result := range results {
 		config, _ := result.Data()
 		setting, isSet := config[name]
@@ -216,15 +220,15 @@ func groupNodesByValue(results []configurationResult, name string, digestOf func
 		}
 
 		digest := digestOf(setting)
-		i := slices.IndexFunc(groups, func(group valueGroup) bool { return group.digest == digest })
+		i := slices.IndexFunc(groups, func(group nodesWithValue) bool { return group.digest == digest })
 		if i < 0 {
 			i = len(groups)
-			groups = append(groups, valueGroup{digest: digest, value: setting.Value})
+			groups = append(groups, nodesWithValue{digest: digest, value: setting.Value})
 		}
 		groups[i].nodes = append(groups[i].nodes, result.Vantage)
 	}
 
-	slices.SortStableFunc(groups, func(a, b valueGroup) int { return len(b.nodes) - len(a.nodes) })
+	slices.SortStableFunc(groups, func(a, b nodesWithValue) int { return len(b.nodes) - len(a.nodes) })
 	return groups
 }
 
@@ -250,7 +254,7 @@ func (d settingDifference) formatMajorityValue() string {
 // or would print the same as another value, as happens if nodes differ only in how often they set it.
 func (d settingDifference) formatValue(i int) string {
 	value := d.groups[i].value
-	lookalikes := xslices.Filter(d.groups, func(group valueGroup) bool { return group.value == value })
+	lookalikes := xslices.Filter(d.groups, func(group nodesWithValue) bool { return group.value == value })
 
 	switch {
 	case value != "" && len(lookalikes) == 1:

@@ -9,12 +9,12 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeBoot returns a failure if anything that runs now would not start after a reboot.
+// judgeStartAtBoot returns a failure if anything that runs now would not start after a reboot.
 // If usesInitScript is set, the mail services start only if the init script runs.
-func (n *nodeState) judgeBoot(usesInitScript bool) checks.Finding {
+func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 	data, ok := n.units.Data()
 	if !ok {
-		return bootCheck.UnknownFromProbe(n.units, n.Node)
+		return startAtBootCheck.UnknownFromProbe(n.units, n.Node)
 	}
 
 	active := xslices.Filter(data.Units, n.isActiveUnderSystemd)
@@ -43,23 +43,23 @@ func (n *nodeState) judgeBoot(usesInitScript bool) checks.Finding {
 	case len(affected) > 0:
 		remedy := enableUnitsRemedy(n.Node, unitsToEnable).
 			Then(checks.RunOn(n.Node, strings.Join(initScriptCommands, "\n")))
-		return bootCheck.Fail(n.units, n.Node,
+		return startAtBootCheck.Fail(n.units, n.Node,
 			"would not run after a reboot of %s: %s", n.Node, strings.Join(affected, ", ")).
 			Got("%s", strings.Join(gotLines, "\n")).
 			Want("started at boot").
 			WithRemedy(remedy, unitsToEnable...)
 	case len(active) == 0:
-		return bootCheck.Skip(n.units, n.Node, "systemd runs nothing of Carbonio on %s", n.Node)
+		return startAtBootCheck.Skip(n.units, n.Node, "systemd runs nothing of Carbonio on %s", n.Node)
 	case usesInitScript && data.Init == "":
-		return bootCheck.Pass(n.units, n.Node,
+		return startAtBootCheck.Pass(n.units, n.Node,
 			"the units of Carbonio that run on %s are started at boot; the init script was not checked", n.Node)
 	}
-	return bootCheck.Pass(n.units, n.Node,
+	return startAtBootCheck.Pass(n.units, n.Node,
 		"everything of Carbonio that runs on %s is started at boot: %d units", n.Node, len(active))
 }
 
 // isActiveUnderSystemd reports whether a long-running unit is active, and systemd is responsible for starting it.
-func (n *nodeState) isActiveUnderSystemd(unit systemd.UnitDetails) bool {
+func (n *nodeServices) isActiveUnderSystemd(unit systemd.UnitDetails) bool {
 	isStartedByZmcontrol := n.OS.UsesZmcontrol() && serviceForUnit(unit.Name).isMailService()
 	return unit.Active == "active" && unit.Type != "oneshot" && unit.Name != initScriptUnit && !isStartedByZmcontrol
 }

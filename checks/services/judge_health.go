@@ -40,7 +40,7 @@ var optionalComponentsByDependency = map[string]platform.Component{
 }
 
 // judgeHealth returns a finding on the health that a service reports for itself and for its dependencies.
-func (nodes nodeStates) judgeHealth(scope checks.Scope, result healthResult) checks.Finding {
+func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult) checks.Finding {
 	service, node := result.Target.Name, result.Vantage
 	target := checks.ServiceTarget(service, node)
 	if !result.Proof().IsComplete() {
@@ -74,7 +74,7 @@ func (nodes nodeStates) judgeHealth(scope checks.Scope, result healthResult) che
 			service, node, strings.Join(requiredDown, " and ")).
 			Got("%s: down", strings.Join(requiredDown, ", ")).
 			Want("all that it requires").
-			CausedBy(nodes.dependencyCauses(requiredDown)...).
+			CausedBy(nodes.dependencyFailureCauses(requiredDown)...).
 			WithRemedy(inspectDependencies, url)
 
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
@@ -160,9 +160,9 @@ func (r healthReply) downDependencies(topology platform.Topology) (required, opt
 	return required, optional
 }
 
-// dependencyCauses returns the findings that would explain why the dependencies are down: the PostgreSQL leader for
-// a database, and otherwise the dependency's unit on every node that has it.
-func (nodes nodeStates) dependencyCauses(dependencies []string) []checks.FindingRef {
+// dependencyFailureCauses returns the findings that would explain why the dependencies are down: the PostgreSQL leader
+// for a database, and otherwise the dependency's unit on every node that has it.
+func (nodes servicesByNode) dependencyFailureCauses(dependencies []string) []checks.FindingRef {
 	var causes []checks.FindingRef
 	for _, dependency := range dependencies {
 		if strings.Contains(strings.ToLower(dependency), "database") {

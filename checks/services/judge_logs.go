@@ -8,7 +8,7 @@ import (
 )
 
 // judgeLog returns a warning for each known fault message that was found in a log, or a pass if there is none.
-func judgeLog(result checks.ProbeResult[logSource, []signatureMatch]) []checks.Finding {
+func judgeLog(result checks.ProbeResult[logSource, []logSignatureMatch]) []checks.Finding {
 	logName, node := result.Target.Name, result.Vantage
 	target := checks.ServiceTarget(logName, node)
 	if !result.Proof().IsComplete() {
@@ -18,7 +18,7 @@ func judgeLog(result checks.ProbeResult[logSource, []signatureMatch]) []checks.F
 	matches, _ := result.Data()
 	var findings []checks.Finding
 	for _, signature := range logSignatures {
-		i := slices.IndexFunc(matches, func(match signatureMatch) bool { return match.Pattern == signature.pattern })
+		i := slices.IndexFunc(matches, func(match logSignatureMatch) bool { return match.Pattern == signature.pattern })
 		if i < 0 || signature.log != result.Target.Ask {
 			continue
 		}

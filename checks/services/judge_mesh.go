@@ -7,20 +7,20 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// judgeRegistration returns a finding for each defined service that is not registered in Consul or lacks its
+// judgeMeshRegistration returns a finding for each defined service that is not registered in Consul or lacks its
 // sidecar. If there is none, it returns one finding for the node.
-func judgeRegistration(result checks.ProbeResult[[]meshServiceDefinition, registrationData]) []checks.Finding {
+func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, meshRegistrationData]) []checks.Finding {
 	node := result.Vantage
 	data, _ := result.Data()
 
 	switch {
 	case !result.Proof().IsComplete():
-		return []checks.Finding{registeredCheck.UnknownFromProbe(result, node).CausedBy(checks.MeshAgentRef(node))}
+		return []checks.Finding{meshRegistrationCheck.UnknownFromProbe(result, node).CausedBy(checks.MeshAgentRef(node))}
 	case data.State == peer.Refused:
-		finding := registeredCheck.Unknown(result, node, "the mesh agent of %s is not running", node)
+		finding := meshRegistrationCheck.Unknown(result, node, "the mesh agent of %s is not running", node)
 		return []checks.Finding{finding.CausedBy(checks.MeshAgentRef(node))}
 	case data.Hidden:
-		return []checks.Finding{registeredCheck.Unknown(result, node,
+		return []checks.Finding{meshRegistrationCheck.Unknown(result, node,
 			"the mesh agent of %s does not show every service: its token may not read them", node)}
 	}
 
@@ -30,7 +30,7 @@ func judgeRegistration(result checks.ProbeResult[[]meshServiceDefinition, regist
 		case !slices.Contains(data.Services, service.Name):
 			findings = append(findings, judgeUnregisteredService(result, node, service))
 		case service.Sidecar && !slices.Contains(data.Sidecars, service.Name):
-			finding := registeredCheck.Fail(result, checks.ServiceTarget(service.Name, node),
+			finding := meshRegistrationCheck.Fail(result, checks.ServiceTarget(service.Name, node),
 				"%s on %s is registered in the mesh without its sidecar: no other service can connect to it",
 				service.Name, node).
 				Got("no sidecar").
@@ -42,16 +42,16 @@ func judgeRegistration(result checks.ProbeResult[[]meshServiceDefinition, regist
 	if len(findings) > 0 {
 		return findings
 	}
-	return []checks.Finding{registeredCheck.Pass(result, node,
+	return []checks.Finding{meshRegistrationCheck.Pass(result, node,
 		"all %d services that the packages of %s bring are registered in the mesh", len(result.Target.Ask), node)}
 }
 
 // judgeUnregisteredService returns the finding for a service that Consul does not know. A service without a sidecar
 // is a Prometheus exporter, and gets only a warning.
 func judgeUnregisteredService(basis checks.Basis, node string, service meshServiceDefinition) checks.Finding {
-	newFinding, consequence := registeredCheck.Fail, "no other service finds it"
+	newFinding, consequence := meshRegistrationCheck.Fail, "no other service finds it"
 	if !service.Sidecar {
-		newFinding, consequence = registeredCheck.Warn, "Prometheus does not find it"
+		newFinding, consequence = meshRegistrationCheck.Warn, "Prometheus does not find it"
 	}
 
 	return newFinding(basis, checks.ServiceTarget(service.Name, node),

@@ -9,9 +9,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeNewPackages returns a warning for each package that a release introduced and a node lacks, as happens after an
-// upgrade with apt or dnf alone. Only the commercial edition is known to have these packages.
-func judgeNewPackages(scope checks.Scope, results []packagesResult) []checks.Finding {
+// judgeMissingNewPackages returns a warning for each package that a release introduced and a node lacks, as happens
+// after an upgrade with apt or dnf alone. Only the commercial edition is known to have these packages.
+func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []checks.Finding {
 	if scope.Topology.Inventory == nil || !anyNodeHasPackage(results, "carbonio-advanced") {
 		return nil
 	}

@@ -115,7 +115,7 @@ func TestWhichNodeShouldGetANewPackage(t *testing.T) {
 		var got []string
 		results := slices.Collect(packagesProbe.Results(checks.NewObservations(observations)))
 
-		for _, finding := range judgeNewPackages(scope, results) {
+		for _, finding := range judgeMissingNewPackages(scope, results) {
 			got = append(got, string(finding.Status)+" "+finding.Target)
 		}
 

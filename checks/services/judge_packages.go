@@ -14,9 +14,9 @@ import (
 
 type packagesResult = checks.LocalResult[packagesData]
 
-// relocatedComponents are the components whose packages the Ansible playbooks do not install on the nodes that the
-// inventory lists for the component, but on other nodes.
-var relocatedComponents = []platform.Component{
+// componentsInstalledElsewhere are the components whose packages the Ansible playbooks do not install on the nodes that
+// the inventory lists for the component, but on other nodes.
+var componentsInstalledElsewhere = []platform.Component{
 	platform.ComponentDatabase,
 	platform.ComponentDBConnector,
 	platform.ComponentSyslog,
@@ -33,7 +33,7 @@ func judgePackages(scope checks.Scope, observations checks.Observations) []check
 
 	if len(results) > 0 {
 		findings = append(findings, judgeSingletons(scope, results)...)
-		findings = append(findings, judgeNewPackages(scope, results)...)
+		findings = append(findings, judgeMissingNewPackages(scope, results)...)
 	}
 	if len(results) > 1 {
 		findings = append(findings, judgePackageVersions(scope, results))
@@ -71,7 +71,7 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 	for _, info := range platform.Components {
 		component, title := info.Component, info.Name
 		if len(info.Packages) == 0 || component == platform.ComponentDirectoryReplica ||
-			slices.Contains(relocatedComponents, component) {
+			slices.Contains(componentsInstalledElsewhere, component) {
 			continue
 		}
 
@@ -130,7 +130,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		return len(p.versions) > 1
 	})
 	if len(mixed) == 0 {
-		return packagesCheck.Pass(basis, allNodesTarget, "each package of Carbonio has the same version on all nodes")
+		return packagesCheck.Pass(basis, allNodesTargetName, "each package of Carbonio has the same version on all nodes")
 	}
 
 	// Use as the example the package whose most common version is on the most nodes, because that package shows best
@@ -138,7 +138,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 	example := slices.MaxFunc(mixed, func(a, b packageVersions) int {
 		return cmp.Compare(len(a.versions[0].nodes), len(b.versions[0].nodes))
 	})
-	outliers := xslices.Map(example.versions[1:], func(group versionGroup) string {
+	outliers := xslices.Map(example.versions[1:], func(group nodesWithVersion) string {
 		return fmt.Sprintf("%s (%s)", strings.Join(group.nodes, ", "), group.version)
 	})
 
@@ -154,7 +154,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 
 	remedy := checks.Advise("on the nodes that are behind, in the order of the release notes:").
 		Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"))
-	finding := packagesCheck.Warn(basis, allNodesTarget,
+	finding := packagesCheck.Warn(basis, allNodesTargetName,
 		"not all nodes have %s %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(gotLines, "\n")).
 		Want("one version of each").
@@ -170,21 +170,21 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 type packageVersions struct {
 	name, system string
 	// versions holds the nodes that have each version, with the most common version first.
-	versions []versionGroup
+	versions []nodesWithVersion
 }
 
-// versionGroup is the set of nodes that have one particular version of a package.
-type versionGroup struct {
+// nodesWithVersion is the set of nodes that have one particular version of a package.
+type nodesWithVersion struct {
 	version string
 	nodes   []string
 }
 
 // addNode records that a node has the given version of the package.
 func (p *packageVersions) addNode(node, version string) {
-	i := slices.IndexFunc(p.versions, func(group versionGroup) bool { return group.version == version })
+	i := slices.IndexFunc(p.versions, func(group nodesWithVersion) bool { return group.version == version })
 	if i < 0 {
 		i = len(p.versions)
-		p.versions = append(p.versions, versionGroup{version: version})
+		p.versions = append(p.versions, nodesWithVersion{version: version})
 	}
 	p.versions[i].nodes = append(p.versions[i].nodes, node)
 }
@@ -210,7 +210,7 @@ func collectPackageVersions(scope checks.Scope, results []packagesResult) []pack
 	}
 
 	for _, pkg := range collected {
-		slices.SortStableFunc(pkg.versions, func(a, b versionGroup) int {
+		slices.SortStableFunc(pkg.versions, func(a, b nodesWithVersion) int {
 			return cmp.Or(cmp.Compare(len(b.nodes), len(a.nodes)), cmp.Compare(b.version, a.version))
 		})
 	}

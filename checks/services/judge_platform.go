@@ -8,13 +8,13 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgePlatform returns a finding on whether the mail services are managed by the right tool, systemd or zmcontrol.
-// Carbonio's scripts leave the services to systemd as soon as one of the mail services' systemd targets is enabled (see
-// Carbonio's Systemd.pm).
-func (n *nodeState) judgePlatform() checks.Finding {
+// judgeServiceManager returns a finding on whether the mail services are managed by the right tool, systemd or
+// zmcontrol. Carbonio's scripts leave the services to systemd as soon as one of the mail services' systemd targets is
+// enabled (see Carbonio's Systemd.pm).
+func (n *nodeServices) judgeServiceManager() checks.Finding {
 	data, ok := n.units.Data()
 	if !ok {
-		return platformCheck.UnknownFromProbe(n.units, n.Node)
+		return serviceManagerCheck.UnknownFromProbe(n.units, n.Node)
 	}
 
 	var targets, enabledTargets, activeServices []string
@@ -32,30 +32,30 @@ func (n *nodeState) judgePlatform() checks.Finding {
 
 	switch {
 	case n.OS.UsesZmcontrol():
-		return n.judgeZmcontrolPlatform(enabledTargets, activeServices)
+		return n.judgeZmcontrolNode(enabledTargets, activeServices)
 	case n.OS.ID == "":
-		return platformCheck.Unknown(n.units, n.Node,
+		return serviceManagerCheck.Unknown(n.units, n.Node,
 			"the system of %s is unknown, and with it what should start its mail services", n.Node)
 	case len(targets) == 0:
-		return platformCheck.Skip(n.units, n.Node, "no mail services on %s", n.Node)
+		return serviceManagerCheck.Skip(n.units, n.Node, "no mail services on %s", n.Node)
 	case len(enabledTargets) == 0:
-		return platformCheck.Fail(n.units, n.Node,
+		return serviceManagerCheck.Fail(n.units, n.Node,
 			"no target of Carbonio is enabled on %s: zmcontrol would start services beside those of systemd", n.Node).
 			Got("%s disabled", strings.Join(targets, " ")).
 			Want("enabled").
 			WithRemedy(checks.RunOn(n.Node, "systemctl enable "+strings.Join(targets, " "))).
-			CausedBy(bootCheck.Ref(n.Node))
+			CausedBy(startAtBootCheck.Ref(n.Node))
 	}
-	return platformCheck.Pass(n.units, n.Node, "systemd starts the mail services of %s", n.Node)
+	return serviceManagerCheck.Pass(n.units, n.Node, "systemd starts the mail services of %s", n.Node)
 }
 
-// judgeZmcontrolPlatform returns a failure if systemd manages any mail service on a system that uses zmcontrol.
-func (n *nodeState) judgeZmcontrolPlatform(enabledTargets, activeServices []string) checks.Finding {
+// judgeZmcontrolNode returns a failure if systemd manages any mail service on a system that uses zmcontrol.
+func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []string) checks.Finding {
 	system := cmp.Or(n.OS.Pretty, strings.TrimSpace(n.OS.ID+" "+n.OS.Version), "this system")
 
 	if len(enabledTargets) > 0 {
 		targets := strings.Join(enabledTargets, " ")
-		return platformCheck.Fail(n.units, n.Node,
+		return serviceManagerCheck.Fail(n.units, n.Node,
 			"systemd's targets for Carbonio are enabled on %s, where zmcontrol starts the services: %s", n.Node, targets).
 			Got("%s: %s enabled", system, targets).
 			Want("zmcontrol alone").
@@ -65,13 +65,13 @@ func (n *nodeState) judgeZmcontrolPlatform(enabledTargets, activeServices []stri
 	if len(activeServices) > 0 {
 		services := strings.Join(activeServices, ", ")
 		command := "systemctl stop " + strings.Join(activeServices, " ") + " && su - zextras -c 'zmcontrol start'"
-		return platformCheck.Fail(n.units, n.Node,
+		return serviceManagerCheck.Fail(n.units, n.Node,
 			"services on %s were started with systemctl, though zmcontrol starts them there: %s", n.Node, services).
 			Got("%s: %s active", system, services).
 			Want("zmcontrol alone").
 			WithRemedy(checks.RunOn(n.Node, command), activeServices...)
 	}
 
-	return platformCheck.Pass(n.units, n.Node,
+	return serviceManagerCheck.Pass(n.units, n.Node,
 		"zmcontrol starts the mail services of %s, and systemd starts none of them", n.Node)
 }

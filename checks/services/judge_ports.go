@@ -15,7 +15,7 @@ type (
 )
 
 // judgePorts returns a finding for each probed port of each node.
-func (nodes nodeStates) judgePorts(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	disabledByNode := map[string]disabledPortsResult{}
 	for result := range disabledPortsProbe.Results(observations) {
 		disabledByNode[result.Vantage] = result
@@ -24,7 +24,7 @@ func (nodes nodeStates) judgePorts(scope checks.Scope, observations checks.Obser
 	var findings []checks.Finding
 	for result := range portProbe.Results(observations) {
 		finding := nodes.judgePort(scope, result)
-		findings = append(findings, excuseDisabledPort(finding, result, disabledByNode[result.Vantage]))
+		findings = append(findings, skipIfPortDisabled(finding, result, disabledByNode[result.Vantage]))
 	}
 	for result := range meshPortProbe.Results(observations) {
 		findings = append(findings, nodes.judgePort(scope, result))
@@ -32,9 +32,9 @@ func (nodes nodeStates) judgePorts(scope checks.Scope, observations checks.Obser
 	return findings
 }
 
-// excuseDisabledPort turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a
+// skipIfPortDisabled turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a
 // setting may exist but LDAP was not read, the finding becomes unknown. Any other finding is returned unchanged.
-func excuseDisabledPort(finding checks.Finding, result portResult, ldapResult disabledPortsResult) checks.Finding {
+func skipIfPortDisabled(finding checks.Finding, result portResult, ldapResult disabledPortsResult) checks.Finding {
 	contact, _ := result.Data()
 	if finding.Status != checks.Fail || contact.State != peer.Refused {
 		return finding
@@ -54,7 +54,7 @@ func excuseDisabledPort(finding checks.Finding, result portResult, ldapResult di
 }
 
 // judgePort returns a finding on whether a port responds in the expected protocol.
-func (nodes nodeStates) judgePort(scope checks.Scope, result portResult) checks.Finding {
+func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult) checks.Finding {
 	target := result.Target.Name
 	if !result.Proof().IsComplete() {
 		return portsCheck.UnknownFromProbe(result, target)
@@ -66,7 +66,7 @@ func (nodes nodeStates) judgePort(scope checks.Scope, result portResult) checks.
 		return portsCheck.Pass(result, target, "%s answers (%s)", target, protocol.Name)
 	}
 
-	causes := portCauses(scope, result.Vantage, protocol)
+	causes := portFailureCauses(scope, result.Vantage, protocol)
 	if slices.ContainsFunc(causes, nodes.isInTransition) {
 		return portsCheck.Skip(result, target, "what listens there is starting")
 	}
@@ -96,8 +96,8 @@ func (nodes nodeStates) judgePort(scope checks.Scope, result portResult) checks.
 	return finding.Want("%s", protocol.Name).WithRemedy(checks.RunHere(command).Repeatable())
 }
 
-// portCauses returns the findings, mostly about systemd units, that would explain why a port does not respond.
-func portCauses(scope checks.Scope, node string, protocol portProtocol) []checks.FindingRef {
+// portFailureCauses returns the findings, mostly about systemd units, that would explain why a port does not respond.
+func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) []checks.FindingRef {
 	if protocol.Service != "" {
 		return []checks.FindingRef{checks.UnitRef(checks.UnitOfMeshService(protocol.Service), node)}
 	}

@@ -68,10 +68,10 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 	case len(findings) > 0:
 		return findings
 	case !basis.IsComplete():
-		return []checks.Finding{singletonCheck.UnknownFromProbe(basis, allNodesTarget)}
+		return []checks.Finding{singletonCheck.UnknownFromProbe(basis, allNodesTargetName)}
 	}
 	return []checks.Finding{
-		singletonCheck.Skip(basis, allNodesTarget, "nothing that runs only once was seen on these nodes"),
+		singletonCheck.Skip(basis, allNodesTargetName, "nothing that runs only once was seen on these nodes"),
 	}
 }
 

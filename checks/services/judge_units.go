@@ -12,16 +12,16 @@ import (
 )
 
 // judgeUnits returns a finding for each service that is down or in transition. If there is none, it returns a pass.
-func (n *nodeState) judgeUnits() []checks.Finding {
+func (n *nodeServices) judgeUnits() []checks.Finding {
 	if _, ok := n.units.Data(); !ok {
 		return []checks.Finding{unitsCheck.UnknownFromProbe(n.units, n.Node)}
 	}
 
-	down := n.servicesInState(stateDown)
-	running := n.servicesInState(stateRunning)
+	down := n.servicesInState(runStateDown)
+	running := n.servicesInState(runStateRunning)
 
 	var findings []checks.Finding
-	downTogether := n.servicesDownTogether(down, running)
+	downTogether := n.servicesInNodeWideStop(down, running)
 	if len(downTogether) > 0 {
 		findings = append(findings, n.judgeNodeWideStop(downTogether, running))
 	}
@@ -33,10 +33,10 @@ func (n *nodeState) judgeUnits() []checks.Finding {
 		findings = append(findings, finding)
 	}
 
-	for _, service := range n.servicesInState(stateTransition) {
+	for _, service := range n.servicesInState(runStateInTransition) {
 		finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
 			"%s on %s %s: check again in a few minutes", service.unit, n.Node, service.problem).
-			CausedBy(n.blockingServices(service)...)
+			CausedBy(n.blockingServiceRefs(service)...)
 		findings = append(findings, finding)
 	}
 
@@ -49,9 +49,9 @@ func (n *nodeState) judgeUnits() []checks.Finding {
 	return findings
 }
 
-// servicesDownTogether returns the services that are reported with one common cause, because either all services of
+// servicesInNodeWideStop returns the services that are reported with one common cause, because either all services of
 // the node or all of its essential mail services are down. Otherwise it returns nil.
-func (n *nodeState) servicesDownTogether(down, running []serviceStatus) []serviceStatus {
+func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []serviceStatus {
 	if !n.provenance().IsComplete() {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (n *nodeState) servicesDownTogether(down, running []serviceStatus) []servic
 	}
 
 	essential := xslices.Filter(n.services, serviceStatus.isEssential)
-	allEssentialDown := xslices.All(essential, func(service serviceStatus) bool { return service.state == stateDown })
+	allEssentialDown := xslices.All(essential, func(service serviceStatus) bool { return service.state == runStateDown })
 	if len(essential) < 2 || !allEssentialDown {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (n *nodeState) servicesDownTogether(down, running []serviceStatus) []servic
 }
 
 // judgeNodeWideStop returns the one failure that explains all the services that are down together.
-func (n *nodeState) judgeNodeWideStop(down, running []serviceStatus) checks.Finding {
+func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.Finding {
 	format := "no mail service runs on %s: %d are down"
 	if len(running) == 0 {
 		format = "nothing of Carbonio runs on %s: %d units are down"
@@ -88,9 +88,9 @@ func (n *nodeState) judgeNodeWideStop(down, running []serviceStatus) checks.Find
 		WithRemedy(checks.RunHere(command))
 }
 
-// blockingServices returns references to the findings on the services that may keep the waiting unit from starting,
+// blockingServiceRefs returns references to the findings on the services that may keep the waiting unit from starting,
 // because they are in a restart loop.
-func (n *nodeState) blockingServices(waiting serviceStatus) []checks.FindingRef {
+func (n *nodeServices) blockingServiceRefs(waiting serviceStatus) []checks.FindingRef {
 	if waiting.problem != problemWaiting {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (n *nodeState) blockingServices(waiting serviceStatus) []checks.FindingRef 
 }
 
 // judgeDownService returns the failure or warning for one service that should run but does not.
-func (n *nodeState) judgeDownService(service serviceStatus) checks.Finding {
+func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	newFinding := unitsCheck.Fail
 	if service.onlyWarns {
 		newFinding = unitsCheck.Warn
@@ -137,7 +137,7 @@ func (n *nodeState) judgeDownService(service serviceStatus) checks.Finding {
 }
 
 // startRemedy returns the commands that start a service, with zmcontrol or systemd as the node requires.
-func (n *nodeState) startRemedy(service serviceStatus) checks.Remedy {
+func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	unit := service.unit
 	if n.zmcontrol != nil && service.zmcontrolNames != "" && unit != meshAgentUnit {
 		return checks.RunHere(
@@ -151,9 +151,9 @@ func (n *nodeState) startRemedy(service serviceStatus) checks.Remedy {
 	case problemNoMeshToken:
 		return checks.RunHere(pendingSetupsCommand + "\nsystemctl start " + unit)
 	case problemDisabled:
-		return service.startRemedyVia("enable --now", service.unitToEnable)
+		return service.startViaUnitRemedy("enable --now", service.unitToEnable)
 	case problemStopped:
-		return service.startRemedyVia("start", unit).Then(checks.RunHere(showLog).Repeatable())
+		return service.startViaUnitRemedy("start", unit).Then(checks.RunHere(showLog).Repeatable())
 	}
 	return checks.RunHere(
 		"systemctl status " + unit + "\n" + showLog + "     # says why; then systemctl restart " + unit,
@@ -166,10 +166,10 @@ func (n *nodeState) startRemedy(service serviceStatus) checks.Remedy {
 var clusteredUnitPattern = regexp.MustCompile(
 	`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|memcached|^carbonio\.target`)
 
-// startRemedyVia returns the systemctl command that starts the service through the given unit, which is either the
+// startViaUnitRemedy returns the systemctl command that starts the service through the given unit, which is either the
 // service's own unit or a unit that wants it.
 // The remedy is marked as safe to automate unless one of the two units matches clusteredUnitPattern.
-func (s serviceStatus) startRemedyVia(verb, unit string) checks.Remedy {
+func (s serviceStatus) startViaUnitRemedy(verb, unit string) checks.Remedy {
 	if !checks.IsShellSafe(unit) {
 		return nil
 	}

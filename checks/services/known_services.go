@@ -17,9 +17,9 @@ var mailTargetUnits = []string{
 	"carbonio-mta.target",
 }
 
-// serviceInfo holds the fixed facts about a Carbonio service.
+// serviceDescription holds the fixed facts about a Carbonio service.
 // For a service that is not listed in this file, only the unit is set.
-type serviceInfo struct {
+type serviceDescription struct {
 	unit string
 	// zmcontrolNames lists the names that zmcontrol and configd use for the service, separated by commas.
 	zmcontrolNames string
@@ -34,9 +34,9 @@ type serviceInfo struct {
 	optional bool
 }
 
-// knownServices lists the Consul agent and the services in Carbonio's four systemd targets for mail. The sources are
-// targets.rst in the Carbonio manual, control.pl in carbonio-core-utils, and the units in carbonio-thirds.
-var knownServices = []serviceInfo{
+// serviceDescriptions lists the Consul agent and the services in Carbonio's four systemd targets for mail. The sources
+// are targets.rst in the Carbonio manual, control.pl in carbonio-core-utils, and the units in carbonio-thirds.
+var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-openldap",
 		zmcontrolNames: "directory-server,directory server",
@@ -113,37 +113,37 @@ var knownServices = []serviceInfo{
 
 // serviceForUnit returns the description of the Carbonio service behind a systemd unit.
 // For an unlisted unit it returns a default description, which marks a Prometheus exporter as a minor service.
-func serviceForUnit(unit string) serviceInfo {
+func serviceForUnit(unit string) serviceDescription {
 	unit = strings.TrimSuffix(unit, ".service")
-	for _, service := range knownServices {
+	for _, service := range serviceDescriptions {
 		if service.unit == unit {
 			return service
 		}
 	}
-	return serviceInfo{unit: unit, minor: strings.Contains(unit, "-exporter")}
+	return serviceDescription{unit: unit, minor: strings.Contains(unit, "-exporter")}
 }
 
 // serviceForZmcontrolName returns the service that zmcontrol lists under the given name.
-func serviceForZmcontrolName(name string) serviceInfo {
-	for _, service := range knownServices {
+func serviceForZmcontrolName(name string) serviceDescription {
+	for _, service := range serviceDescriptions {
 		if strings.Contains(","+service.zmcontrolNames+",", ","+name+",") {
 			return service
 		}
 	}
-	return serviceInfo{unit: name}
+	return serviceDescription{unit: name}
 }
 
 // isMailService reports whether zmcontrol starts the service on older systems.
 // That excludes the mesh agent, which systemd starts everywhere.
-func (s serviceInfo) isMailService() bool {
+func (s serviceDescription) isMailService() bool {
 	return s.unit != meshAgentUnit &&
-		slices.ContainsFunc(knownServices, func(known serviceInfo) bool { return known.unit == s.unit })
+		slices.ContainsFunc(serviceDescriptions, func(known serviceDescription) bool { return known.unit == s.unit })
 }
 
 // isEssential reports whether this is a mail service whose loss users notice at once.
-func (s serviceInfo) isEssential() bool { return s.isMailService() && !s.minor && !s.optional }
+func (s serviceDescription) isEssential() bool { return s.isMailService() && !s.minor && !s.optional }
 
 // dependsOn reports whether the service requires the unit, directly or through other services.
-func (s serviceInfo) dependsOn(unit string) bool {
+func (s serviceDescription) dependsOn(unit string) bool {
 	return s.requires != "" && (s.requires == unit || serviceForUnit(s.requires).dependsOn(unit))
 }

@@ -13,14 +13,14 @@ import (
 	"carbonio-check/platform"
 )
 
-// runState classifies a service by whether it runs and whether it should.
-type runState int
+// serviceRunState classifies a service by whether it runs and whether it should.
+type serviceRunState int
 
 const (
-	stateIdle       runState = iota // The service is not running and is not expected to run.
-	stateRunning                    // The service is active.
-	stateTransition                 // The service is starting, stopping or waiting to start.
-	stateDown                       // The service should run, but does not.
+	runStateNotNeeded    serviceRunState = iota // The service is not running and is not expected to run.
+	runStateRunning                             // The service is active.
+	runStateInTransition                        // The service is starting, stopping or waiting to start.
+	runStateDown                                // The service should run, but does not.
 )
 
 // These phrases describe in messages why a service does not run.
@@ -34,17 +34,17 @@ const (
 	problemWaiting     = "is waiting to start"
 )
 
-// A unit is in a restart loop if systemd has restarted it at least minLoopRestarts times, most recently less than
-// maxLoopUptime ago. Most Carbonio units wait 3 to 15 seconds before a restart.
+// A unit is in a restart loop if systemd has restarted it at least restartLoopThreshold times, most recently less than
+// maxRestartLoopUptime ago. Most Carbonio units wait 3 to 15 seconds before a restart.
 const (
-	minLoopRestarts = 3
-	maxLoopUptime   = 10 * time.Minute
+	restartLoopThreshold = 3
+	maxRestartLoopUptime = 10 * time.Minute
 )
 
 // serviceStatus is the state of one service on a node, whether systemd or zmcontrol manages it.
 type serviceStatus struct {
-	serviceInfo
-	state runState
+	serviceDescription
+	state serviceRunState
 	// problem completes the sentence "UNIT on NODE …" for a service that is down or in transition.
 	problem string
 	// restartHistory describes the restarts of a service in a restart loop.
@@ -66,8 +66,8 @@ func indexOfUnit(services []serviceStatus, unit string) int {
 
 type zmcontrolResult = checks.LocalResult[[]zmcontrolService]
 
-// nodeState holds the services of one node, merged from systemd and zmcontrol.
-type nodeState struct {
+// nodeServices holds the services of one node, merged from systemd and zmcontrol.
+type nodeServices struct {
 	checks.Vantage
 	units checks.LocalResult[unitsData]
 	// zmcontrol is the result of "zmcontrol status". It is nil on a node where systemd starts every service.
@@ -75,29 +75,29 @@ type nodeState struct {
 	services  []serviceStatus
 }
 
-// nodeStates maps the name of each probed node to its state.
-type nodeStates map[string]*nodeState
+// servicesByNode maps the name of each probed node to its state.
+type servicesByNode map[string]*nodeServices
 
-// buildNodeStates returns the state of each node whose units were probed.
-func buildNodeStates(scope checks.Scope, observations checks.Observations) nodeStates {
+// buildServicesByNode returns the state of each node whose units were probed.
+func buildServicesByNode(scope checks.Scope, observations checks.Observations) servicesByNode {
 	zmcontrolByNode := map[string]*zmcontrolResult{}
 	for result := range zmcontrolProbe.Results(observations) {
 		zmcontrolByNode[result.Vantage] = &result
 	}
 
-	nodes := nodeStates{}
+	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
-		nodes[result.Vantage] = newNodeState(scope, result, zmcontrolByNode[result.Vantage])
+		nodes[result.Vantage] = newNodeServices(scope, result, zmcontrolByNode[result.Vantage])
 	}
 	return nodes
 }
 
 // isInTransition reports whether ref refers to the finding on a unit that is starting or stopping.
 // A failed request to such a service does not prove a fault.
-func (nodes nodeStates) isInTransition(ref checks.FindingRef) bool {
+func (nodes servicesByNode) isInTransition(ref checks.FindingRef) bool {
 	for name, node := range nodes {
 		for _, service := range node.services {
-			if service.state == stateTransition && checks.UnitRef(service.unit, name) == ref {
+			if service.state == runStateInTransition && checks.UnitRef(service.unit, name) == ref {
 				return true
 			}
 		}
@@ -105,9 +105,9 @@ func (nodes nodeStates) isInTransition(ref checks.FindingRef) bool {
 	return false
 }
 
-// newNodeState returns the state of a node from its systemd units and, if it is not nil, the result of zmcontrol.
-func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcontrol *zmcontrolResult) *nodeState {
-	node := &nodeState{Vantage: scope.Vantage(units.Vantage), units: units, zmcontrol: zmcontrol}
+// newNodeServices returns the state of a node from its systemd units and, if it is not nil, the result of zmcontrol.
+func newNodeServices(scope checks.Scope, units checks.LocalResult[unitsData], zmcontrol *zmcontrolResult) *nodeServices {
+	node := &nodeServices{Vantage: scope.Vantage(units.Vantage), units: units, zmcontrol: zmcontrol}
 	data, _ := units.Data()
 
 	// Without a monitoring node, the Prometheus exporters need not run. On such a single server, the installer of
@@ -142,25 +142,25 @@ func newNodeState(scope checks.Scope, units checks.LocalResult[unitsData], zmcon
 // mergeZmcontrolServices adds the services that zmcontrol lists.
 // If systemd lists a service too, systemd's status is kept unless zmcontrol reports the service as down.
 // For the Consul agent systemd's status is always kept, because it has more details.
-func (n *nodeState) mergeZmcontrolServices(listed []zmcontrolService, isBooting bool) {
+func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, isBooting bool) {
 	for _, entry := range listed {
 		service := n.statusFromZmcontrol(entry)
-		if service.state == stateDown && isBooting {
-			service.state, service.problem = stateTransition, problemWaiting
+		if service.state == runStateDown && isBooting {
+			service.state, service.problem = runStateInTransition, problemWaiting
 		}
 
 		i := indexOfUnit(n.services, service.unit)
 		switch {
 		case i < 0:
 			n.services = append(n.services, service)
-		case service.state == stateDown && service.unit != meshAgentUnit:
+		case service.state == runStateDown && service.unit != meshAgentUnit:
 			n.services[i] = service
 		}
 	}
 }
 
 // statusFromZmcontrol returns the status of a service that zmcontrol lists.
-func (n *nodeState) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
+func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
 	info := serviceForZmcontrolName(entry.Name)
 
 	// From 26.3 until 26.6, zmcontrol reports a running memcached as stopped (Carbonio issue CO-3808).
@@ -168,22 +168,22 @@ func (n *nodeState) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
 		n.Release.Before(platform.Release26_6)
 	switch {
 	case entry.Running, isMisreported:
-		return serviceStatus{serviceInfo: info, state: stateRunning}
+		return serviceStatus{serviceDescription: info, state: runStateRunning}
 	case info.optional:
-		return serviceStatus{serviceInfo: info, state: stateIdle}
+		return serviceStatus{serviceDescription: info, state: runStateNotNeeded}
 	}
 
 	return serviceStatus{
-		serviceInfo:   info,
-		state:         stateDown,
-		problem:       problemStopped,
-		reportedState: strings.TrimSpace(entry.Name + ": Stopped\n" + entry.Detail),
-		onlyWarns:     info.minor,
+		serviceDescription: info,
+		state:              runStateDown,
+		problem:            problemStopped,
+		reportedState:      strings.TrimSpace(entry.Name + ": Stopped\n" + entry.Detail),
+		onlyWarns:          info.minor,
 	}
 }
 
 // provenance returns a record of the probe results on which a finding about all of the node's services rests.
-func (n *nodeState) provenance() checks.Provenance {
+func (n *nodeServices) provenance() checks.Provenance {
 	if n.zmcontrol == nil {
 		return n.units.Proof()
 	}
@@ -191,16 +191,16 @@ func (n *nodeState) provenance() checks.Provenance {
 }
 
 // servicesInState returns the node's services that are in the given state.
-func (n *nodeState) servicesInState(state runState) []serviceStatus {
+func (n *nodeServices) servicesInState(state serviceRunState) []serviceStatus {
 	return xslices.Filter(n.services, func(service serviceStatus) bool { return service.state == state })
 }
 
 // statusOfUnit returns the status of the service behind a systemd unit.
 func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 	service := serviceStatus{
-		serviceInfo:   serviceForUnit(unit.Name),
-		reportedState: fmt.Sprintf("%s (%s)", unit.Active, unit.Sub),
-		unitToEnable:  d.findUnitToEnable(unit.Name),
+		serviceDescription: serviceForUnit(unit.Name),
+		reportedState:      fmt.Sprintf("%s (%s)", unit.Active, unit.Sub),
+		unitToEnable:       d.findUnitToEnable(unit.Name),
 	}
 	if unit.Result != "" && unit.Result != "success" {
 		service.reportedState += ", result " + unit.Result
@@ -213,52 +213,53 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 	if service.problem == problemRestartLoop {
 		service.restartHistory = formatRestartHistory(unit)
 	}
-	if service.state == stateDown {
+	if service.state == runStateDown {
 		service.stoppedTarget = d.findStoppedTarget(unit)
 	}
 	return service
 }
 
 // classifyUnit returns the state of a unit's service, and its problem if it has one. The order of the cases matters.
-func (d unitsData) classifyUnit(unit systemd.UnitDetails) (runState, string) {
+func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, string) {
 	info := serviceForUnit(unit.Name)
 
 	switch {
-	case unit.Load == systemd.LoadNotFound, unit.Load == "masked" && !d.isRequired(info):
-		return stateIdle, ""
+	case unit.Load == systemd.LoadNotFound, unit.Load == "masked" && !d.isServiceRequired(info):
+		return runStateNotNeeded, ""
 	case unit.Load == "masked":
-		return stateDown, problemMasked
+		return runStateDown, problemMasked
 	case isInRestartLoop(unit):
-		return stateDown, problemRestartLoop
+		return runStateDown, problemRestartLoop
 	case unit.Active == "failed" && !unit.Queued, strings.HasPrefix(unit.Sub, "auto-restart"):
-		return stateDown, "has failed"
+		return runStateDown, "has failed"
 
 	case unit.Type == "oneshot" && unit.Triggered && unit.Active != "active":
-		return stateIdle, "" // A service that a timer starts is "activating" for as long as it runs, which is normal.
+		// A service that a timer starts is "activating" for as long as it runs, which is normal.
+		return runStateNotNeeded, ""
 	case isWaitingToStart(unit):
-		return stateTransition, problemWaiting
+		return runStateInTransition, problemWaiting
 	case unit.Active == "activating":
-		return stateTransition, "is still starting"
+		return runStateInTransition, "is still starting"
 	case unit.Active == "deactivating":
-		return stateTransition, "is stopping"
+		return runStateInTransition, "is stopping"
 	case unit.Active != "inactive":
-		return stateRunning, ""
+		return runStateRunning, ""
 
 	case info.optional, unit.Type == "oneshot", unit.Triggered:
-		return stateIdle, "" // The unit is not meant to run on every node, or not all the time.
+		return runStateNotNeeded, "" // The unit is not meant to run on every node, or not all the time.
 	case unit.Skipped && strings.HasSuffix(info.unit, "-sidecar"):
-		return stateDown, problemNoMeshToken
+		return runStateDown, problemNoMeshToken
 	case d.startsAtBoot(unit.Name):
-		return stateDown, problemStopped
-	case d.isRequired(info):
-		return stateDown, problemDisabled
+		return runStateDown, problemStopped
+	case d.isServiceRequired(info):
+		return runStateDown, problemDisabled
 	}
-	return stateIdle, ""
+	return runStateNotNeeded, ""
 }
 
-// isRequired reports whether the node needs a service even if its unit is disabled. The node needs the mail services,
-// the Consul agent, and each Consul service that its packages define, together with that service's sidecar.
-func (d unitsData) isRequired(service serviceInfo) bool {
+// isServiceRequired reports whether the node needs a service even if its unit is disabled. The node needs the mail
+// services, the Consul agent, and each Consul service that its packages define, together with that service's sidecar.
+func (d unitsData) isServiceRequired(service serviceDescription) bool {
 	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
 		return service.unit == name || service.unit == name+"-sidecar"
 	})
@@ -275,8 +276,8 @@ func isWaitingToStart(unit systemd.UnitDetails) bool {
 func isInRestartLoop(unit systemd.UnitDetails) bool {
 	isStarting := unit.Active == "activating"
 	isDying := unit.Active == "deactivating" && unit.Result != "success"
-	startedRecently := unit.Active == "active" && unit.For > 0 && unit.For < maxLoopUptime
-	return unit.Restarts >= minLoopRestarts && (isStarting || isDying || startedRecently)
+	startedRecently := unit.Active == "active" && unit.For > 0 && unit.For < maxRestartLoopUptime
+	return unit.Restarts >= restartLoopThreshold && (isStarting || isDying || startedRecently)
 }
 
 // formatRestartHistory returns the end of the message for a unit in a restart loop: how often and when it restarted.

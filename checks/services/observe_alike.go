@@ -35,24 +35,24 @@ type settingDigest struct {
 func observeConfiguration(
 	ctx context.Context, host checks.Host, target checks.Target[platform.Component],
 ) (configDigests, error) {
-	i := slices.IndexFunc(redundantRoles, func(role redundantRole) bool { return role.component == target.Ask })
+	i := slices.IndexFunc(redundantComponents, func(role redundantComponent) bool { return role.component == target.Ask })
 	if i < 0 {
 		return nil, fmt.Errorf("nothing is known of the configuration of %s", target.Ask)
 	}
 
-	selfPattern, err := compileSelfPattern(host, target.Node)
+	selfPattern, err := compileNodeIdentityPattern(host, target.Node)
 	if err != nil {
 		return nil, err
 	}
-	settings, err := redundantRoles[i].readSettings(ctx, host)
+	settings, err := redundantComponents[i].readSettings(ctx, host)
 	if err != nil {
 		return nil, err
 	}
 	return settings.digest(selfPattern), nil
 }
 
-// compileSelfPattern returns a pattern that matches the local node's name and its non-loopback addresses.
-func compileSelfPattern(host checks.Host, nodeName string) (*regexp.Regexp, error) {
+// compileNodeIdentityPattern returns a pattern that matches the local node's name and its non-loopback addresses.
+func compileNodeIdentityPattern(host checks.Host, nodeName string) (*regexp.Regexp, error) {
 	interfaces, err := host.Machine.Interfaces()
 
 	alternatives := []string{regexp.QuoteMeta(nodeName)}
@@ -66,9 +66,9 @@ func compileSelfPattern(host checks.Host, nodeName string) (*regexp.Regexp, erro
 	return regexp.MustCompile(`(?i)\b(?:` + strings.Join(alternatives, "|") + `)\b`), err
 }
 
-// settingCounts maps the name of each setting to its values, and each value to the number of times that it occurs.
+// settingValueCounts maps the name of each setting to its values, and each value to the number of times that it occurs.
 // It ignores order, because LDAP returns the servers in any order and nginx's files follow that order.
-type settingCounts map[string]map[string]int
+type settingValueCounts map[string]map[string]int
 
 var (
 	// credentialPattern matches a setting that may hold a credential.
@@ -76,15 +76,15 @@ var (
 		`(?i)pass(w|phrase)|pwd|_pw\b|secret|token|credential|authoriz|cookie|api.?key|://[^/\s]*@`)
 	// fileReferencePattern matches a setting that only names a file or a lookup table.
 	fileReferencePattern = regexp.MustCompile(`_(file|maps) ([a-z]+:)*/(opt|etc|usr|var)/[\w./-]*$`)
-	// harmlessWordPattern matches words that are safe to display because they do not look like a credential: numbers
+	// nonSecretWordPattern matches words that are safe to display because they do not look like a credential: numbers
 	// with a unit, addresses, paths, host names, and words without digits or capitals.
-	harmlessWordPattern = regexp.MustCompile(
+	nonSecretWordPattern = regexp.MustCompile(
 		`^(\d+[a-zA-Z%]{0,2}|\[?[0-9a-f]*[.:][0-9a-f.:]*\]?(/\d+)?|([a-z]+:)*/(opt|etc|usr|var)/[\w./*-]*|[a-z][a-z0-9-]*(\.[a-z0-9-]+)+(:\d+)?|\$?[a-z][a-z_-]*)$`)
 )
 
 // add records count occurrences of a setting's values.
 // It omits a setting that may hold a credential, because a weak password can be guessed from its hash.
-func (s settingCounts) add(name string, count int, values ...string) {
+func (s settingValueCounts) add(name string, count int, values ...string) {
 	for _, value := range values {
 		line := name + " " + value
 		if credentialPattern.MatchString(line) && !fileReferencePattern.MatchString(line) {
@@ -101,7 +101,7 @@ func (s settingCounts) add(name string, count int, values ...string) {
 }
 
 // digest returns the digests of all settings. selfPattern matches the local node's name and addresses.
-func (s settingCounts) digest(selfPattern *regexp.Regexp) configDigests {
+func (s settingValueCounts) digest(selfPattern *regexp.Regexp) configDigests {
 	digests := configDigests{}
 	for name, values := range s {
 		neutralValues := map[string]int{}
@@ -109,8 +109,8 @@ func (s settingCounts) digest(selfPattern *regexp.Regexp) configDigests {
 			neutralValues[selfPattern.ReplaceAllLiteralString(value, "(this node)")] += count
 		}
 
-		setting := settingDigest{Digest: hashValues(values), Value: displayableValue(values)}
-		if neutral := hashValues(neutralValues); neutral != setting.Digest {
+		setting := settingDigest{Digest: hashSettingValues(values), Value: displayableValue(values)}
+		if neutral := hashSettingValues(neutralValues); neutral != setting.Digest {
 			setting.Neutral = neutral
 		}
 		digests[name] = setting
@@ -118,8 +118,8 @@ func (s settingCounts) digest(selfPattern *regexp.Regexp) configDigests {
 	return digests
 }
 
-// hashValues returns a short hash of the values and their counts.
-func hashValues(values map[string]int) string {
+// hashSettingValues returns a short hash of the values and their counts.
+func hashSettingValues(values map[string]int) string {
 	hash := sha256.New()
 	for _, value := range slices.Sorted(maps.Keys(values)) {
 		fmt.Fprintf(hash, "%d %q\n", values[value], value)
@@ -130,7 +130,7 @@ func hashValues(values map[string]int) string {
 // displayableValue returns the values as one text, or "" if they are too long or any word might be a secret.
 func displayableValue(values map[string]int) string {
 	text := strings.Join(slices.Sorted(maps.Keys(values)), " ")
-	if len(text) > maxDisplayedValueBytes || !xslices.All(strings.Fields(text), harmlessWordPattern.MatchString) {
+	if len(text) > maxDisplayedValueBytes || !xslices.All(strings.Fields(text), nonSecretWordPattern.MatchString) {
 		return ""
 	}
 	return text

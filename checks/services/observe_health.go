@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	maxHealthReplyBytes = 64 << 10
-	maxDependencies     = 50
+	maxHealthReplyBytes   = 64 << 10
+	maxHealthDependencies = 50
 )
 
 // These are the health paths of Carbonio's Auth module. Consul requests authLivePath, which passes as soon as the port
@@ -181,7 +181,7 @@ func parseCarbonioDependencies(response peer.HTTPResponse) []serviceDependency {
 	}
 
 	var dependencies []serviceDependency
-	for _, entry := range report.Dependencies[:min(len(report.Dependencies), maxDependencies)] {
+	for _, entry := range report.Dependencies[:min(len(report.Dependencies), maxHealthDependencies)] {
 		isUp := cmp.Or(entry.Ready, entry.Healthy)
 		if entry.Name == "" || isUp == nil {
 			continue

@@ -30,8 +30,8 @@ type logSource struct {
 	File string `json:"file,omitempty"`
 }
 
-// signatureMatch records how often the pattern of a known fault occurs in a log.
-type signatureMatch struct {
+// logSignatureMatch records how often the pattern of a known fault occurs in a log.
+type logSignatureMatch struct {
 	Pattern  string `json:"pattern"`
 	Count    int    `json:"count"`
 	LastLine string `json:"last"`
@@ -70,7 +70,7 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 }
 
 // observeLog returns the known fault messages that occur in the last hour of a journal, or in the end of a log file.
-func observeLog(ctx context.Context, host checks.Host, target checks.Target[logSource]) ([]signatureMatch, error) {
+func observeLog(ctx context.Context, host checks.Host, target checks.Target[logSource]) ([]logSignatureMatch, error) {
 	source := target.Ask
 
 	var text string
@@ -83,7 +83,7 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 	if err != nil {
 		return nil, err
 	}
-	return findSignatures(text, source, time.Now().Add(-time.Hour)), nil
+	return findLogSignatures(text, source, time.Now().Add(-time.Hour)), nil
 }
 
 // readRecentJournal returns the last hour of a unit's journal, up to maxJournalLines.
@@ -135,21 +135,21 @@ func readLogTail(host checks.Host, name string) (string, error) {
 	return string(tail), err
 }
 
-// findSignatures returns the known fault messages of the given log that occur in text.
+// findLogSignatures returns the known fault messages of the given log that occur in text.
 // In mailbox.log it ignores the lines that were logged before the time since.
-func findSignatures(text string, source logSource, since time.Time) []signatureMatch {
+func findLogSignatures(text string, source logSource, since time.Time) []logSignatureMatch {
 	if source.File == mailboxLogPath {
 		text = dropLinesBefore(text, since)
 	}
 	lines := strings.SplitAfter(text, "\n")
 
-	matches := []signatureMatch{}
+	matches := []logSignatureMatch{}
 	for _, signature := range logSignatures {
 		if signature.log != source {
 			continue
 		}
 
-		match := signatureMatch{Pattern: signature.pattern}
+		match := logSignatureMatch{Pattern: signature.pattern}
 		for i, line := range lines {
 			if strings.Contains(line, signature.pattern) {
 				match.Count++

@@ -16,8 +16,8 @@ const (
 	maxAgentReplyBytes = 4 << 20
 )
 
-// registrationData lists the services that are registered with the local Consul agent.
-type registrationData struct {
+// meshRegistrationData lists the services that are registered with the local Consul agent.
+type meshRegistrationData struct {
 	peer.Contact
 	Services []string `json:"services,omitempty"`
 	// Sidecars names the services that have a registered sidecar proxy.
@@ -27,13 +27,13 @@ type registrationData struct {
 }
 
 // isRegistered reports whether the service is registered, together with its sidecar if it should have one.
-func (d registrationData) isRegistered(service meshServiceDefinition) bool {
+func (d meshRegistrationData) isRegistered(service meshServiceDefinition) bool {
 	return slices.Contains(d.Services, service.Name) && (!service.Sidecar || slices.Contains(d.Sidecars, service.Name))
 }
 
-// registrationTargets returns the local Consul agent, with the services that it should have registered.
+// meshRegistrationTargets returns the local Consul agent, with the services that it should have registered.
 // It returns no target if the node defines no service.
-func registrationTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]meshServiceDefinition], error) {
+func meshRegistrationTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]meshServiceDefinition], error) {
 	definitions, err := readMeshDefinitions(host)
 	if len(definitions) == 0 || err != nil {
 		return nil, err
@@ -45,11 +45,11 @@ func registrationTargets(scope checks.Scope, host checks.Host) ([]checks.Target[
 	}, nil
 }
 
-// observeRegistration returns the services that the local Consul agent has registered. The agent's own token usually
-// has permission to read all of them. Otherwise the agent marks the reply as filtered.
-func observeRegistration(
+// observeMeshRegistration returns the services that the local Consul agent has registered. The agent's own token
+// usually has permission to read all of them. Otherwise the agent marks the reply as filtered.
+func observeMeshRegistration(
 	ctx context.Context, host checks.Host, target checks.Target[[]meshServiceDefinition],
-) (registrationData, error) {
+) (meshRegistrationData, error) {
 	client := peer.NewHTTPClient(host.Network, maxAgentReplyBytes, 0)
 	defer client.Close()
 
@@ -60,12 +60,12 @@ func observeRegistration(
 	filtered, err := queryMeshAgent(ctx, client, "/v1/agent/services", &registered)
 	if err != nil {
 		if contact, probeErr := peer.ClassifyDialError(ctx, err); probeErr == nil && contact.State == peer.Refused {
-			return registrationData{Contact: contact}, nil
+			return meshRegistrationData{Contact: contact}, nil
 		}
-		return registrationData{}, err
+		return meshRegistrationData{}, err
 	}
 
-	data := registrationData{Contact: peer.Contact{State: peer.Open}}
+	data := meshRegistrationData{Contact: peer.Contact{State: peer.Open}}
 	for _, entry := range registered {
 		if entry.Proxy.DestinationServiceName != "" {
 			data.Sidecars = append(data.Sidecars, entry.Proxy.DestinationServiceName)

@@ -20,7 +20,7 @@ func TestObserveFilteredCatalog(t *testing.T) {
 	defer server.Close()
 
 	for name, hidden := range map[string]bool{"carbonio-files": false, "carbonio-tasks": true} {
-		got, err := observeRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()),
+		got, err := observeMeshRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()),
 			checks.Target[[]meshServiceDefinition]{Ask: []meshServiceDefinition{{Name: name}}})
 		require.NoError(t, err)
 		require.Equal(t, hidden, got.Hidden, name)

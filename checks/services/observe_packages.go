@@ -14,7 +14,7 @@ type packagesData struct {
 }
 
 // observePackages returns the Carbonio packages of the local node.
-func observePackages(ctx context.Context, host checks.Host, _ nodeTarget) (packagesData, error) {
+func observePackages(ctx context.Context, host checks.Host, _ targetWithoutParams) (packagesData, error) {
 	installed, err := packages.List(ctx, host)
 	installed = slices.DeleteFunc(installed, func(p packages.Package) bool { return !packages.IsCarbonioName(p.Name) })
 	return packagesData{Packages: installed}, err

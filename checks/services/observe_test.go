@@ -46,13 +46,13 @@ services = [{ name = "b", checks = [{ name = "nor this", tcp = "b:1" }] }, { nam
 func TestParseDefinitions(t *testing.T) {
 	require.Equal(t, []meshServiceDefinition{
 		{Name: "carbonio-files", Sidecar: true, HTTP: "http://127.78.0.2:10000/health/ready/"},
-	}, parseDefinitions(filesHCL))
+	}, parseMeshDefinitions(filesHCL))
 	require.Equal(t, []meshServiceDefinition{{Name: "a"}, {Name: "b", TCP: "b:1"}, {Name: "c"}},
-		parseDefinitions(unusualHCL))
+		parseMeshDefinitions(unusualHCL))
 	require.Equal(t, []meshServiceDefinition{{Name: "carbonio-memcached", Sidecar: true, TCP: "127.0.0.1:11211"}},
-		parseDefinitions(memcachedHCL))
-	require.Empty(t, parseDefinitions("datacenter = \"dc1\"\nacl { name = \"x\" }"))
-	require.Empty(t, parseDefinitions("service { name = \"x; reboot\" }"))
+		parseMeshDefinitions(memcachedHCL))
+	require.Empty(t, parseMeshDefinitions("datacenter = \"dc1\"\nacl { name = \"x\" }"))
+	require.Empty(t, parseMeshDefinitions("service { name = \"x; reboot\" }"))
 }
 
 func FuzzParseDefinitions(f *testing.F) {
@@ -69,7 +69,7 @@ func FuzzParseDefinitions(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, definition := range parseDefinitions(text) {
+		for _, definition := range parseMeshDefinitions(text) {
 			require.True(t, checks.IsShellSafe(definition.Name))
 		}
 	})
@@ -242,23 +242,23 @@ func TestHealthTargets(t *testing.T) {
 func TestObserveCatalog(t *testing.T) {
 	tests := map[string]struct {
 		agentServices, catalogServices string
-		want                           registrationData
+		want                           meshRegistrationData
 		wantErr                        string
 	}{
 		"registered": {
 			agentServices: `{"carbonio-files": {"ID": "x", "Service": "carbonio-files"},` +
 				` "p": {"Service": "carbonio-files-sidecar-proxy", "Proxy": {"DestinationServiceName": "carbonio-files"}}}`,
-			want: registrationData{Services: []string{"carbonio-files"}, Sidecars: []string{"carbonio-files"}},
+			want: meshRegistrationData{Services: []string{"carbonio-files"}, Sidecars: []string{"carbonio-files"}},
 		},
 		"nothing registered": {
 			agentServices:   `{}`,
 			catalogServices: `{"consul": [], "carbonio-mta": []}`,
-			want:            registrationData{},
+			want:            meshRegistrationData{},
 		},
-		"hidden": {agentServices: `{}`, catalogServices: `{"consul": []}`, want: registrationData{Hidden: true}},
+		"hidden": {agentServices: `{}`, catalogServices: `{"consul": []}`, want: meshRegistrationData{Hidden: true}},
 		"not a Consul agent": {
 			agentServices: `<html>`,
-			want:          registrationData{},
+			want:          meshRegistrationData{},
 			wantErr:       "/v1/agent/services: it is not the expected JSON",
 		},
 	}
@@ -273,7 +273,7 @@ func TestObserveCatalog(t *testing.T) {
 		})
 
 		server := httptest.NewServer(mux)
-		got, err := observeRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()),
+		got, err := observeMeshRegistration(t.Context(), hostDialingOnly(server.Listener.Addr().String()),
 			checks.Target[[]meshServiceDefinition]{})
 		server.Close()
 
@@ -522,7 +522,7 @@ func TestObserveExposure(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		got, err := observeExposure(t.Context(),
+		got, err := observePublicPorts(t.Context(),
 			checks.Host{Machine: checkstest.FakeMachine{Links: test.links, Sockets: sockets}},
 			checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
@@ -551,12 +551,12 @@ func TestObserveDescriptors(t *testing.T) {
 		},
 	}
 
-	got, err := observeDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
+	got, err := observeFileDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
-	require.Equal(t, []descriptorUsage{{"nginx", 12, 2, 1024}}, got)
+	require.Equal(t, []fileDescriptorUsage{{"nginx", 12, 2, 1024}}, got)
 
 	host.Machine = checkstest.FakeMachine{User: 1000}
-	_, err = observeDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
+	_, err = observeFileDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.ErrorIs(t, err, fs.ErrPermission)
 }
 

@@ -41,7 +41,7 @@ func (d unitsData) findUnit(name string) (systemd.UnitDetails, bool) {
 
 // observeUnits returns the state of every Carbonio unit that has a file. It queries the units by name, because a
 // pattern matches only loaded units, and would miss those that are disabled and stopped.
-func observeUnits(ctx context.Context, host checks.Host, _ nodeTarget) (unitsData, error) {
+func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) (unitsData, error) {
 	names, err := listCarbonioUnitFiles(host)
 	if err != nil {
 		return unitsData{}, err

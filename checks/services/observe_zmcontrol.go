@@ -20,7 +20,7 @@ type zmcontrolService struct {
 }
 
 // zmcontrolTargets returns the local node if zmcontrol starts its services, and no target otherwise.
-func zmcontrolTargets(scope checks.Scope, host checks.Host) ([]nodeTarget, error) {
+func zmcontrolTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	exists, err := host.Exists(zmcontrolPath)
 	if !exists || !scope.Self().OS.UsesZmcontrol() || err != nil {
 		return nil, err
@@ -28,14 +28,14 @@ func zmcontrolTargets(scope checks.Scope, host checks.Host) ([]nodeTarget, error
 	return checks.ThisNode(scope, host)
 }
 
-// areAllRunning reports whether zmcontrol lists every service as running. Any other result is doubtful on an
+// areAllServicesRunning reports whether zmcontrol lists every service as running. Any other result is doubtful on an
 // overloaded host, because zmcontrol also reports a service as stopped if it responds too slowly.
-func areAllRunning(services []zmcontrolService) bool {
+func areAllServicesRunning(services []zmcontrolService) bool {
 	return xslices.All(services, func(service zmcontrolService) bool { return service.Running })
 }
 
 // observeZmcontrol runs "zmcontrol status" and returns the services that it lists.
-func observeZmcontrol(ctx context.Context, host checks.Host, _ nodeTarget) ([]zmcontrolService, error) {
+func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]zmcontrolService, error) {
 	output, err := host.Zextras(ctx, "zmcontrol", "status")
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	if err != nil && !exited {

@@ -18,10 +18,10 @@ func TestNoPlaybookStartsWhatAnotherNodeMayHaveTakenOver(t *testing.T) {
 	}
 
 	for unit, wantAutomated := range tests {
-		status := serviceStatus{serviceInfo: serviceForUnit(unit)}
-		assert.Equal(t, wantAutomated, status.startRemedyVia("start", unit)[0].State != "", unit)
-		assert.Equal(t, wantAutomated, status.startRemedyVia("enable --now", "carbonio-other.target")[0].State != "",
+		status := serviceStatus{serviceDescription: serviceForUnit(unit)}
+		assert.Equal(t, wantAutomated, status.startViaUnitRemedy("start", unit)[0].State != "", unit)
+		assert.Equal(t, wantAutomated, status.startViaUnitRemedy("enable --now", "carbonio-other.target")[0].State != "",
 			unit)
-		assert.Empty(t, status.startRemedyVia("enable --now", "carbonio.target")[0].State)
+		assert.Empty(t, status.startViaUnitRemedy("enable --now", "carbonio.target")[0].State)
 	}
 }

@@ -12,17 +12,17 @@ const (
 	nginxConfigPath   = "/opt/zextras/conf/nginx.conf"
 	janusConfigPath   = "/etc/janus/janus.jcfg"
 
-	diffServersFormat = "diff <(su - zextras -c 'carbonio prov -l gs %s') <(su - zextras -c 'carbonio prov -l gs %s')     # correct first what differs here without need\n"
+	diffServersCommandFormat = "diff <(su - zextras -c 'carbonio prov -l gs %s') <(su - zextras -c 'carbonio prov -l gs %s')     # correct first what differs here without need\n"
 )
 
-// redundantRole is a component whose nodes take over from each other, and so should be configured alike.
-type redundantRole struct {
+// redundantComponent is a component whose nodes take over from each other, and so should be configured alike.
+type redundantComponent struct {
 	component platform.Component
 	// pluralName names the role's nodes in messages, as in "MTAs".
 	pluralName string
 	// configPath is the main configuration file, which may include others.
 	configPath   string
-	readSettings func(context.Context, checks.Host) (settingCounts, error)
+	readSettings func(context.Context, checks.Host) (settingValueCounts, error)
 	// diffFormat is the format string of a shell command that shows why two nodes differ, with a %s for each node.
 	// It may be empty.
 	diffFormat string
@@ -30,13 +30,13 @@ type redundantRole struct {
 	fixCommands string
 }
 
-var redundantRoles = []redundantRole{
+var redundantComponents = []redundantComponent{
 	{
 		component:    platform.ComponentMTA,
 		pluralName:   "MTAs",
 		configPath:   postfixConfigPath,
 		readSettings: readPostfixSettings,
-		diffFormat:   diffServersFormat,
+		diffFormat:   diffServersCommandFormat,
 		fixCommands:  "su - zextras -c '/opt/zextras/libexec/configrewrite mta'\n/opt/zextras/common/sbin/postfix reload",
 	},
 	{
@@ -44,7 +44,7 @@ var redundantRoles = []redundantRole{
 		pluralName:   "proxies",
 		configPath:   nginxConfigPath,
 		readSettings: readNginxSettings,
-		diffFormat:   diffServersFormat,
+		diffFormat:   diffServersCommandFormat,
 		fixCommands: "su - zextras -c '/opt/zextras/libexec/configrewrite proxy'\nsu - zextras -c '/opt/zextras/common/sbin/nginx -c " +
 			nginxConfigPath + " -s reload'",
 	},
@@ -64,7 +64,7 @@ func configurationTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[pl
 	self := scope.Node(scope.Self().Node)
 
 	var targets []checks.Target[platform.Component]
-	for _, role := range redundantRoles {
+	for _, role := range redundantComponents {
 		isOnlyNode := scope.Topology.Inventory != nil && len(scope.Topology.NodesWith(role.component)) < 2
 		if self.Has(role.component) && !isOnlyNode {
 			targets = append(targets, checks.Target[platform.Component]{

@@ -24,14 +24,14 @@ var Module = &checks.Module{
 }
 
 var allChecks = []*checks.Check{
-	unitsCheck, platformCheck, bootCheck, healthCheck, registeredCheck, portsCheck,
-	packagesCheck, singletonCheck, alikeCheck, exposedCheck, limitsCheck, logsCheck,
+	unitsCheck, serviceManagerCheck, startAtBootCheck, healthCheck, meshRegistrationCheck, portsCheck,
+	packagesCheck, singletonCheck, configConsistencyCheck, exposedPortsCheck, fileDescriptorsCheck, logsCheck,
 }
 
-type nodeTarget = checks.Target[checks.NoParams]
+type targetWithoutParams = checks.Target[checks.NoParams]
 
 var (
-	healthPhase = []checks.Phase{checks.Health}
+	healthPhaseList = []checks.Phase{checks.Health}
 
 	unitsProbe = &checks.LocalProbe[unitsData]{
 		Kind:    "units",
@@ -44,17 +44,17 @@ var (
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: zmcontrolTargets,
 		Observe: observeZmcontrol,
-		Certain: areAllRunning,
+		Certain: areAllServicesRunning,
 	}
 	healthProbe = &checks.Probe[healthEndpoint, healthReply]{
 		Kind:    "health",
 		Targets: healthTargets,
 		Observe: observeHealth,
 	}
-	registrationProbe = &checks.Probe[[]meshServiceDefinition, registrationData]{
+	meshRegistrationProbe = &checks.Probe[[]meshServiceDefinition, meshRegistrationData]{
 		Kind:    "catalog",
-		Targets: registrationTargets,
-		Observe: observeRegistration,
+		Targets: meshRegistrationTargets,
+		Observe: observeMeshRegistration,
 	}
 	disabledPortsProbe = &checks.Probe[[]int, disabledPorts]{
 		Kind:     "switches",
@@ -89,18 +89,18 @@ var (
 		Observe: observeConfiguration,
 		Certain: checks.AlwaysConclusive[configDigests],
 	}
-	exposureProbe = &checks.LocalProbe[exposureData]{
+	publicPortsProbe = &checks.LocalProbe[publicPortsData]{
 		Kind:    "exposure",
 		Targets: checks.ThisNode,
-		Observe: observeExposure,
+		Observe: observePublicPorts,
 	}
-	descriptorsProbe = &checks.LocalProbe[[]descriptorUsage]{
+	fileDescriptorsProbe = &checks.LocalProbe[[]fileDescriptorUsage]{
 		Kind:    "descriptors",
 		Root:    "the limits of other users' processes are read",
 		Targets: checks.ThisNode,
-		Observe: observeDescriptors,
+		Observe: observeFileDescriptors,
 	}
-	logProbe = &checks.Probe[logSource, []signatureMatch]{
+	logProbe = &checks.Probe[logSource, []logSignatureMatch]{
 		Kind:    "log",
 		Root:    checks.RootForJournal,
 		Targets: logTargets,
@@ -128,11 +128,11 @@ var unitsCheck = &checks.Check{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"),
 		platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service"),
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: serviceStateProbes,
 }
 
-var platformCheck = &checks.Check{
+var serviceManagerCheck = &checks.Check{
 	ID:    "services.platform",
 	Title: "Services are controlled either by systemd or by zmcontrol, as the system of the node wants it",
 	Why: "On Ubuntu 22.04 and RHEL 8 zmcontrol starts the services of mail, on newer systems the targets of " +
@@ -143,11 +143,11 @@ var platformCheck = &checks.Check{
 		platform.SourceManualSystemdTargets,
 		platform.SourceCoreUtilsRepo.WithDetail("Systemd.pm"),
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{unitsProbe},
 }
 
-var bootCheck = &checks.Check{
+var startAtBootCheck = &checks.Check{
 	ID:    "services.boot",
 	Title: "Everything that runs would start again after a reboot",
 	Why: "A service that somebody started by hand is missing after the next reboot, which may be a power " +
@@ -160,7 +160,7 @@ var bootCheck = &checks.Check{
 		platform.SourceReleaseNotes.WithDetail("CO-3709, CO-3531"),
 		platform.SourceCoreRepo.WithDetail("PKGBUILD"),
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{unitsProbe},
 }
 
@@ -178,11 +178,11 @@ var healthCheck = &checks.Check{
 		platform.SourceFilesRepo.WithDetail("health"),
 		platform.SourceChatsRepo.WithDetail("health"),
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{healthProbe},
 }
 
-var registeredCheck = &checks.Check{
+var meshRegistrationCheck = &checks.Check{
 	ID:    "services.registered",
 	Title: "Every service that the packages of the node bring is registered in the mesh, with its sidecar",
 	Why: "Other services find only what is registered. What never was has no health check, so no list of " +
@@ -190,8 +190,8 @@ var registeredCheck = &checks.Check{
 	Manual:  "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
 	Remedy:  checks.RunHere(pendingSetupsCommand),
 	Sources: []platform.Source{platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"), platform.SourceManualPendingSetups, platform.SourceConsulDocs.WithDetail("agent/services")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{registrationProbe},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{meshRegistrationProbe},
 }
 
 var portsCheck = &checks.Check{
@@ -202,7 +202,7 @@ var portsCheck = &checks.Check{
 	Manual:  "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
 	Remedy:  checks.RunHere("ss -ltnp").Repeatable(),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceMTARepo.WithDetail("postfix_master.cf.in"), platform.SourceProxyRepo.WithDetail("the templates of nginx"), platform.SourceMessageBrokerRepo.WithDetail("rabbitmq.conf"), platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml")},
-	Phases:  healthPhase,
+	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe},
 }
 
@@ -214,7 +214,7 @@ var packagesCheck = &checks.Check{
 	Manual:  "dpkg -l 'carbonio*' 'service-discover*'     # on each node",
 	Remedy:  checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"),
 	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("vars")},
-	Phases:  healthPhase,
+	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
 }
 
@@ -229,11 +229,11 @@ var singletonCheck = &checks.Check{
 		platform.SourceManualScenarioRedundant,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3"),
 	},
-	Phases: healthPhase,
+	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{packagesProbe},
 }
 
-var alikeCheck = &checks.Check{
+var configConsistencyCheck = &checks.Check{
 	ID:    "services.alike",
 	Title: "The nodes of one role are configured alike",
 	Why: "An MTA, a proxy or a video server takes over when another one fails. A limit, a network or a time-out " +
@@ -242,12 +242,12 @@ var alikeCheck = &checks.Check{
 	Manual:     "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
 	Remedy:     checks.Run("su - zextras -c '/opt/zextras/libexec/configrewrite mta proxy'     # writes both again from what the directory has for the server"),
 	Sources:    []platform.Source{platform.SourceManualScenarioHA, platform.SourceCoreUtilsRepo.WithDetail("configd.cf, configrewrite"), platform.SourceProxyRepo.WithDetail("the templates of nginx"), platform.SourceVideoServerRepo.WithDetail("janus.jcfg.patch")},
-	Phases:     healthPhase,
+	Phases:     healthPhaseList,
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy, platform.ComponentVideo},
 	Probes:     []checks.AnyProbe{configurationProbe},
 }
 
-var exposedCheck = &checks.Check{
+var exposedPortsCheck = &checks.Check{
 	ID:    "services.exposed",
 	Title: "No internal port is open on a public address",
 	Why: "The directory, the databases, Kafka and the mesh trust whoever reaches them, or can be tried without " +
@@ -256,11 +256,11 @@ var exposedCheck = &checks.Check{
 	Manual:  "ip -br addr\nss -ltnup",
 	Remedy:  checks.RunHere("ufw status     # close the internal ports for the public address").Repeatable(),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
-	Phases:  healthPhase,
-	Probes:  []checks.AnyProbe{exposureProbe},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{publicPortsProbe},
 }
 
-var limitsCheck = &checks.Check{
+var fileDescriptorsCheck = &checks.Check{
 	ID:    "services.limits",
 	Title: "The services have file descriptors left",
 	Why: "Each client takes a file descriptor, a mailbox several for each. A service without any left accepts " +
@@ -271,8 +271,8 @@ var limitsCheck = &checks.Check{
 		platform.SourceCoreRepo.WithDetail("10-carbonio.conf"),
 		platform.SourceManPages.WithDetail("proc_pid_limits(5)"),
 	},
-	Phases: healthPhase,
-	Probes: []checks.AnyProbe{descriptorsProbe},
+	Phases: healthPhaseList,
+	Probes: []checks.AnyProbe{fileDescriptorsProbe},
 }
 
 var logsCheck = &checks.Check{
@@ -283,6 +283,6 @@ var logsCheck = &checks.Check{
 	Manual:  "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy:  checks.RunHere("journalctl -u service-discover --since -1h").Repeatable(),
 	Sources: []platform.Source{platform.SourceManualTroubleshooting, platform.SourceServiceDiscoverRepo},
-	Phases:  healthPhase,
+	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{logProbe},
 }

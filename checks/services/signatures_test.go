@@ -41,10 +41,10 @@ func TestWhyAClusterMemberDoesNotStart(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		require.Len(t, findSignatures(test.line, logSource{Unit: test.unit}, time.Time{}), 1, test.line)
+		require.Len(t, findLogSignatures(test.line, logSource{Unit: test.unit}, time.Time{}), 1, test.line)
 	}
 
 	require.Empty(t,
-		findSignatures("WARN No meta.properties file under dir /var/lib/queue/meta.properties",
+		findLogSignatures("WARN No meta.properties file under dir /var/lib/queue/meta.properties",
 			logSource{Unit: "carbonio-kafka"}, time.Time{}), "the file is expected to be missing at the first start")
 }

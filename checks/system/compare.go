@@ -10,8 +10,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// allNodesTarget is the target of a finding about all nodes together.
-const allNodesTarget = "all nodes"
+// allNodesTargetName is the target of a finding about all nodes together.
+const allNodesTargetName = "all nodes"
 
 // A nodeComparison tests whether all nodes have the same value of a property, such as the operating system.
 type nodeComparison struct {
@@ -44,45 +44,46 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 	switch {
 	case len(groups) < 2 && len(unknown) > 0:
 		names := strings.Join(nodeNames(unknown), ", ")
-		return []checks.Finding{c.check.Unknown(basis, allNodesTarget, "could not check the %s of %s", c.property, names)}
+		return []checks.Finding{c.check.Unknown(basis, allNodesTargetName,
+			"could not check the %s of %s", c.property, names)}
 	case len(groups) == 1:
-		return []checks.Finding{c.check.Pass(basis, allNodesTarget, "all observed nodes run %s", groups[0].value)}
+		return []checks.Finding{c.check.Pass(basis, allNodesTargetName, "all observed nodes run %s", groups[0].value)}
 	}
 
-	evidence := xslices.Map(groups, func(g nodeGroup) string { return g.value + ": " + g.joinNames() })
-	outliers := xslices.Map(groups[1:], func(g nodeGroup) string {
+	evidence := xslices.Map(groups, func(g nodesWithValue) string { return g.value + ": " + g.joinNames() })
+	outliers := xslices.Map(groups[1:], func(g nodesWithValue) string {
 		return fmt.Sprintf("%s (%s)", g.joinNames(), g.value)
 	})
 
-	finding := c.mismatch(basis, allNodesTarget, "not all nodes run %s: %s", groups[0].value,
+	finding := c.mismatch(basis, allNodesTargetName, "not all nodes run %s: %s", groups[0].value,
 		strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("one %s on every node", c.property)
 	return []checks.Finding{finding}
 }
 
-// A nodeGroup is a set of nodes that share a value, such as "ubuntu 24.04".
-type nodeGroup struct {
+// nodesWithValue is a set of nodes that share a value, such as "ubuntu 24.04".
+type nodesWithValue struct {
 	value string
 	nodes []string
 }
 
-func (g nodeGroup) joinNames() string { return strings.Join(g.nodes, ", ") }
+func (g nodesWithValue) joinNames() string { return strings.Join(g.nodes, ", ") }
 
 // groupNodesByValue returns one group for each distinct value, the largest group first.
-func groupNodesByValue(nodes []checks.Vantage, valueOf func(checks.Vantage) string) []nodeGroup {
-	var groups []nodeGroup
+func groupNodesByValue(nodes []checks.Vantage, valueOf func(checks.Vantage) string) []nodesWithValue {
+	var groups []nodesWithValue
 	for _, node := range nodes {
 		value := valueOf(node)
-		i := slices.IndexFunc(groups, func(g nodeGroup) bool { return g.value == value })
+		i := slices.IndexFunc(groups, func(g nodesWithValue) bool { return g.value == value })
 		if i < 0 {
 			i = len(groups)
-			groups = append(groups, nodeGroup{value: value})
+			groups = append(groups, nodesWithValue{value: value})
 		}
 		groups[i].nodes = append(groups[i].nodes, node.Node)
 	}
 
-	slices.SortStableFunc(groups, func(a, b nodeGroup) int {
+	slices.SortStableFunc(groups, func(a, b nodesWithValue) int {
 		return cmp.Or(cmp.Compare(len(b.nodes), len(a.nodes)), cmp.Compare(a.value, b.value))
 	})
 	return groups

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/platform"
 )
 
-var conflictsCheck = &checks.Check{
+var conflictingSoftwareCheck = &checks.Check{
 	ID:    "system.conflicts",
 	Title: "No software is installed that conflicts with Carbonio",
 	Why: "Carbonio brings its own mail, web and database servers and needs the node for itself; other software " +
@@ -108,9 +108,9 @@ func observeConflictingProcesses(ctx context.Context, host checks.Host) ([]strin
 	return xslices.SortedUnique(names), err
 }
 
-// judgeConflicts returns the findings on each node's packages and processes. It ignores the processes of a node where
-// Carbonio is installed, because Carbonio runs its own Postfix and nginx from /opt/zextras.
-func judgeConflicts(input judgeInput) []checks.Finding {
+// judgeConflictingSoftware returns the findings on each node's packages and processes. It ignores the processes of a
+// node where Carbonio is installed, because Carbonio runs its own Postfix and nginx from /opt/zextras.
+func judgeConflictingSoftware(input judgeInput) []checks.Finding {
 	processResults := map[string]checks.LocalResult[[]string]{}
 	for result := range conflictingProcessesProbe.Results(input.observations) {
 		processResults[result.Vantage] = result
@@ -123,7 +123,7 @@ func judgeConflicts(input judgeInput) []checks.Finding {
 		processResult, hasProcessResult := processResults[packageResult.Vantage]
 
 		switch {
-		case isInstalled(node):
+		case isCarbonioInstalled(node):
 			findings = append(findings, judgeNodeConflicts(packageResult.Proof(), node, installed, nil)...)
 		case hasProcessResult:
 			running, _ := processResult.Data()
@@ -131,7 +131,7 @@ func judgeConflicts(input judgeInput) []checks.Finding {
 			findings = append(findings, judgeNodeConflicts(basis, node, installed, running)...)
 		default:
 			findings = append(findings,
-				conflictsCheck.Unknown(packageResult, packageResult.Vantage, "the processes were not checked"))
+				conflictingSoftwareCheck.Unknown(packageResult, packageResult.Vantage, "the processes were not checked"))
 		}
 	}
 	return findings
@@ -149,13 +149,13 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, installed,
 		}
 
 		var evidence []string
-		finding := conflictsCheck.Warn(basis, program.name, "%s is installed", program.name)
+		finding := conflictingSoftwareCheck.Warn(basis, program.name, "%s is installed", program.name)
 		if len(packageNames) > 0 {
 			evidence = append(evidence, "packages "+strings.Join(packageNames, ", "))
 		}
 		if len(processNames) > 0 {
 			evidence = append(evidence, "processes "+strings.Join(processNames, ", "))
-			finding = conflictsCheck.Fail(basis, program.name, "%s is running on this node", program.name)
+			finding = conflictingSoftwareCheck.Fail(basis, program.name, "%s is running on this node", program.name)
 		}
 
 		findings = append(findings, finding.
@@ -166,21 +166,23 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, installed,
 
 	switch {
 	case !basis.IsComplete():
-		findings = append(findings, conflictsCheck.UnknownFromProbe(basis, node.Node))
+		findings = append(findings, conflictingSoftwareCheck.UnknownFromProbe(basis, node.Node))
 	case len(findings) == 0:
-		findings = append(findings, conflictsCheck.Pass(basis, node.Node, "no conflicting software is installed"))
+		findings = append(findings, conflictingSoftwareCheck.Pass(basis, node.Node,
+			"no conflicting software is installed"))
 	}
 	return findings
 }
 
-// pipeToDisableUnits ends a shell pipeline that prints unit names. It disables and stops those units, if there are any.
-const pipeToDisableUnits = " | xargs -r systemctl disable --now"
+// disableUnitsPipeSuffix ends a shell pipeline that prints unit names. It disables and stops those units, if there are
+// any.
+const disableUnitsPipeSuffix = " | xargs -r systemctl disable --now"
 
 // removeProgramRemedy returns a remedy that removes a program's packages.
 // If the program has no packages, the remedy disables the units of its processes.
 func removeProgramRemedy(os checks.OS, packageNames, processNames []string) checks.Remedy {
 	if len(packageNames) > 0 {
-		return checks.RunHere(ubuntuOrRHEL(os, "apt-get purge ", "dnf remove ") + strings.Join(packageNames, " "))
+		return checks.RunHere(chooseByDistribution(os, "apt-get purge ", "dnf remove ") + strings.Join(packageNames, " "))
 	}
-	return runUnlessInstalled(os, "ps -o unit= -C "+strings.Join(processNames, ",")+pipeToDisableUnits)
+	return preinstallOnlyRemedy(os, "ps -o unit= -C "+strings.Join(processNames, ",")+disableUnitsPipeSuffix)
 }

@@ -11,8 +11,8 @@ func isUbuntu(os checks.OS) bool { return os.ID == "ubuntu" }
 // isRHEL reports whether os is RHEL or a rebuild of RHEL, such as Rocky Linux.
 func isRHEL(os checks.OS) bool { return os.Family() == "rhel" }
 
-// ubuntuOrRHEL returns the argument rhel on the RHEL family, and the argument ubuntu on any other system.
-func ubuntuOrRHEL(os checks.OS, ubuntu, rhel string) string {
+// chooseByDistribution returns the argument rhel on the RHEL family, and the argument ubuntu on any other system.
+func chooseByDistribution(os checks.OS, ubuntu, rhel string) string {
 	if isRHEL(os) {
 		return rhel
 	}
@@ -25,10 +25,10 @@ func majorVersion(os checks.OS) string {
 	return major
 }
 
-// runUnlessInstalled returns a remedy that runs command only if no Carbonio package is installed.
+// preinstallOnlyRemedy returns a remedy that runs command only if no Carbonio package is installed.
 // After the installation, the user, directories or processes that the command removes belong to Carbonio.
-func runUnlessInstalled(os checks.OS, command string) checks.Remedy {
-	grepPackages := ubuntuOrRHEL(os, `dpkg -l | grep -P '^[ih]\S+ +`, `rpm -qa | grep -P '^`)
+func preinstallOnlyRemedy(os checks.OS, command string) checks.Remedy {
+	grepPackages := chooseByDistribution(os, `dpkg -l | grep -P '^[ih]\S+ +`, `rpm -qa | grep -P '^`)
 	guard := grepPackages + "(carbonio-(?!check)|service-discover)' ||     # unless Carbonio is installed by now\n  "
 	return checks.RunHere(guard + command)
 }

@@ -103,7 +103,7 @@ func reachableAddresses(host checks.Host) []netip.Addr {
 func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	setHostname := checks.SetHostnameRemedy(result.node, data.Kernel)
-	editHosts := hostsLineRemedy(result)
+	editHosts := etcHostsLineRemedy(result)
 
 	lowerName := strings.ToLower(node)
 	needsExactName := result.node.Phase == checks.Preinstall && result.node.Release.Requires(platform.GateExactHostname)
@@ -177,9 +177,9 @@ func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.
 		WithRemedy(setHostname)
 }
 
-// hostsLineRemedy returns a remedy that makes the node's line the first one in /etc/hosts.
+// etcHostsLineRemedy returns a remedy that makes the node's line the first one in /etc/hosts.
 // The order matters because "hostname -f" prints the first name on the first line that has the hostname.
-func hostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
+func etcHostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
 	node := result.Vantage
 	isUsable := func(address netip.Addr) bool { return address.IsValid() && !address.IsLoopback() }
 

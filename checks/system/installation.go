@@ -30,7 +30,7 @@ var installationCheck = &checks.Check{
 		platform.SourceCoreRepo.WithDetail("postinst"),
 		platform.SourceManualPendingSetups,
 	},
-	Phases: installedOnly,
+	Phases: postInstallPhases,
 	Probes: []checks.AnyProbe{installationProbe},
 }
 
@@ -152,7 +152,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 			Want("installed")
 
 	case data.HasCore && !data.HasVersionFile:
-		reinstall := ubuntuOrRHEL(result.node.OS, "apt-get install --reinstall carbonio-core",
+		reinstall := chooseByDistribution(result.node.OS, "apt-get install --reinstall carbonio-core",
 			"dnf reinstall carbonio-core")
 		return stoppedHalfWay("/opt/zextras/.version is missing, which comes with carbonio-core", reinstall)
 
@@ -166,9 +166,9 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 	return installationCheck.Pass(result, node, "the installation on %s was completed", node)
 }
 
-// compareEditions returns the finding on whether all mailstores have the same edition.
+// compareCarbonioEditions returns the finding on whether all mailstores have the same edition.
 // The package carbonio-advanced must be on every mailstore or, in the Community Edition, on none.
-func compareEditions(input judgeInput) []checks.Finding {
+func compareCarbonioEditions(input judgeInput) []checks.Finding {
 	const target = "edition"
 
 	var results []checks.LocalResult[installationData]
@@ -198,7 +198,7 @@ func compareEditions(input judgeInput) []checks.Finding {
 	var remedy checks.Remedy
 	for _, node := range withoutAdvanced {
 		os := input.scope.Vantage(node).OS
-		install := ubuntuOrRHEL(os, "apt-get install carbonio-advanced", "dnf install carbonio-advanced")
+		install := chooseByDistribution(os, "apt-get install carbonio-advanced", "dnf install carbonio-advanced")
 		remedy = remedy.Then(checks.RunOn(node, install))
 	}
 

@@ -29,19 +29,19 @@ func judgeEachNode[Data any](
 	probe *checks.LocalProbe[Data],
 	judgeNode func(nodeResult[Data]) checks.Finding,
 ) []checks.Finding {
-	return judgeEachNodeMany(input, check, probe, func(result nodeResult[Data]) []checks.Finding {
+	return judgeEachNodeMultiFinding(input, check, probe, func(result nodeResult[Data]) []checks.Finding {
 		return []checks.Finding{judgeNode(result)}
 	})
 }
 
-// judgeEachNodeMany is like judgeEachNode, for a judge that returns any number of findings for a node.
-func judgeEachNodeMany[Data any](
+// judgeEachNodeMultiFinding is like judgeEachNode, for a judge that returns any number of findings for a node.
+func judgeEachNodeMultiFinding[Data any](
 	input judgeInput,
 	check *checks.Check,
 	probe *checks.LocalProbe[Data],
 	judgeNode func(nodeResult[Data]) []checks.Finding,
 ) []checks.Finding {
-	restriction, isRestricted := osRestrictions[check]
+	restriction, isRestricted := osRestrictionsByCheck[check]
 
 	var findings []checks.Finding
 	for result := range probe.Results(input.observations) {

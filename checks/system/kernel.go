@@ -10,7 +10,7 @@ import (
 	"carbonio-check/platform"
 )
 
-var kernelCheck = &checks.Check{
+var sysctlConsistencyCheck = &checks.Check{
 	ID:    "system.kernel",
 	Title: "Nodes with the same components run the same kernel, with the same settings",
 	Why: "One of them takes over when another fails. A limit that was raised on one alone, or a kernel that was " +
@@ -18,10 +18,10 @@ var kernelCheck = &checks.Check{
 	Manual:  "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
 	Remedy:  checks.Run("sysctl --system     # after the files in /etc/sysctl.d are the same on both; a new kernel needs a reboot"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA},
-	Probes:  []checks.AnyProbe{kernelProbe},
+	Probes:  []checks.AnyProbe{sysctlProbe},
 }
 
-var kernelProbe = checks.NewLocalProbe("kernel", observeKernel)
+var sysctlProbe = checks.NewLocalProbe("kernel", observeSysctls)
 
 // sysctlValues maps the names of kernel settings to their values.
 type sysctlValues = map[string]string
@@ -46,9 +46,9 @@ var comparedSysctls = []string{
 	"net.ipv6.conf.all.disable_ipv6",
 }
 
-// observeKernel returns the values of comparedSysctls, and omits any setting that this kernel lacks.
+// observeSysctls returns the values of comparedSysctls, and omits any setting that this kernel lacks.
 // Only a failure to read the kernel release is an error, because every kernel has that setting.
-func observeKernel(_ context.Context, host checks.Host) (sysctlValues, error) {
+func observeSysctls(_ context.Context, host checks.Host) (sysctlValues, error) {
 	values := sysctlValues{}
 	for _, name := range comparedSysctls {
 		content, err := host.ReadFile("proc/sys/" + strings.ReplaceAll(name, ".", "/"))
@@ -61,15 +61,15 @@ func observeKernel(_ context.Context, host checks.Host) (sysctlValues, error) {
 	return values, nil
 }
 
-// judgeKernels returns one finding for each set of nodes that have the same components.
-func judgeKernels(input judgeInput) []checks.Finding {
+// judgeSysctlConsistency returns one finding for each set of nodes that have the same components.
+func judgeSysctlConsistency(input judgeInput) []checks.Finding {
 	var findings []checks.Finding
 	var roles []string
 	resultsByRole := map[string][]checks.LocalResult[sysctlValues]{}
 
-	for result := range kernelProbe.Results(input.observations) {
+	for result := range sysctlProbe.Results(input.observations) {
 		if _, hasData := result.Data(); !hasData {
-			findings = append(findings, kernelCheck.UnknownFromProbe(result, result.Vantage))
+			findings = append(findings, sysctlConsistencyCheck.UnknownFromProbe(result, result.Vantage))
 			continue
 		}
 
@@ -87,15 +87,16 @@ func judgeKernels(input judgeInput) []checks.Finding {
 	}
 
 	for _, role := range roles {
-		findings = append(findings, compareKernels(resultsByRole[role]))
+		findings = append(findings, compareSysctls(resultsByRole[role]))
 	}
 	return findings
 }
 
-// compareKernels returns a warning that names the kernel settings in which the nodes differ, or a pass.
-func compareKernels(results []checks.LocalResult[sysctlValues]) checks.Finding {
+// compareSysctls returns a warning that names the kernel settings in which the nodes differ, or a pass.
+func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	if len(results) == 1 {
-		return kernelCheck.Skip(results[0], results[0].Vantage, "no other node with its components was checked")
+		return sysctlConsistencyCheck.Skip(results[0], results[0].Vantage,
+			"no other node with its components was checked")
 	}
 
 	var nodes []checks.Vantage
@@ -121,11 +122,12 @@ func compareKernels(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
 	target := strings.Join(nodeNames(nodes), ", ")
 	if len(differing) == 0 {
-		return kernelCheck.Pass(basis, target, "%s run the same kernel, with the same settings", target)
+		return sysctlConsistencyCheck.Pass(basis, target, "%s run the same kernel, with the same settings", target)
 	}
 
 	slices.Sort(differing)
-	return kernelCheck.Warn(basis, target, "the kernels of %s differ: %s", target, strings.Join(differing, ", ")).
+	return sysctlConsistencyCheck.Warn(basis, target,
+		"the kernels of %s differ: %s", target, strings.Join(differing, ", ")).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same on all of them")
 }

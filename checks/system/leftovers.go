@@ -12,7 +12,7 @@ import (
 	"carbonio-check/platform"
 )
 
-var leftoversCheck = &checks.Check{
+var installLeftoversCheck = &checks.Check{
 	ID:    "system.leftovers",
 	Title: "No configuration of an earlier installation is left",
 	Why: "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and " +
@@ -20,14 +20,15 @@ var leftoversCheck = &checks.Check{
 	Manual:  "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
 	Remedy:  checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
 	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"), platform.SourceServiceDiscoverRepo.WithDetail("setup")},
-	Phases:  preinstallOnly,
+	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{leftoversProbe},
 }
 
 var leftoversProbe = checks.NewLocalProbe("leftovers", observeLeftovers)
 
-// setupMarkers are the files that make the installer treat a step as done, each with its effect on a new installation.
-var setupMarkers = []struct{ path, effect string }{
+// setupMarkerFiles are the files that make the installer treat a step as done, each with its effect on a new
+// installation.
+var setupMarkerFiles = []struct{ path, effect string }{
 	{"/opt/zextras/conf/localconfig.xml", "the playbook skips carbonio-bootstrap"},
 	{"/etc/zextras/service-discover/cluster-credentials.tar.gpg", "the playbook skips the setup of the mesh"},
 	{"/etc/zextras/service-discover/main.json", "service-discover refuses its setup as already performed"},
@@ -54,7 +55,7 @@ func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, err
 	}
 
 	candidates := slices.Clone(carbonioDataDirs)
-	for _, marker := range setupMarkers {
+	for _, marker := range setupMarkerFiles {
 		candidates = append(candidates, marker.path)
 	}
 
@@ -74,27 +75,28 @@ func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, err
 // Leftover data directories alone do no harm.
 func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 	if result.data.Installed {
-		return leftoversCheck.Skip(result, result.Vantage, "packages of Carbonio are installed")
+		return installLeftoversCheck.Skip(result, result.Vantage, "packages of Carbonio are installed")
 	}
 	exists := func(path string) bool { return slices.Contains(result.data.Paths, path) }
 
 	var evidence []string
-	for _, marker := range setupMarkers {
+	for _, marker := range setupMarkerFiles {
 		if exists(marker.path) {
 			evidence = append(evidence, marker.path+": "+marker.effect)
 		}
 	}
 	if len(evidence) == 0 {
-		return leftoversCheck.Pass(result, result.Vantage, "no configuration of an earlier installation is left")
+		return installLeftoversCheck.Pass(result, result.Vantage, "no configuration of an earlier installation is left")
 	}
 
 	dirs := strings.Join(xslices.Filter(carbonioDataDirs, exists), " ")
 	moveAway := "for d in " + dirs + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
 	remedy := checks.Advise(
 		"unless this node should keep its old data; first unmount what is mounted on or below these folders").
-		Then(runUnlessInstalled(result.node.OS, moveAway))
+		Then(preinstallOnlyRemedy(result.node.OS, moveAway))
 
-	return leftoversCheck.Fail(result, result.Vantage, "an earlier installation of Carbonio has left its configuration").
+	return installLeftoversCheck.Fail(result, result.Vantage,
+		"an earlier installation of Carbonio has left its configuration").
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("none of these files").
 		WithRemedy(remedy)

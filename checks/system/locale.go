@@ -55,12 +55,12 @@ const (
 	rhelLocalePath   = "/etc/locale.conf"
 	// debianTmpfilesPath lists the links that Ubuntu and Debian create at boot.
 	debianTmpfilesPath = "/usr/lib/tmpfiles.d/debian.conf"
-	// environmentPath is the file that pam_env(8) reads at every login.
+	// etcEnvironmentPath is the file that pam_env(8) reads at every login.
 	// Its LC_ variables apply on top of the system locale.
-	environmentPath = "/etc/environment"
+	etcEnvironmentPath = "/etc/environment"
 )
 
-var localeFilePaths = []string{ubuntuLocalePath, rhelLocalePath, environmentPath}
+var localeFilePaths = []string{ubuntuLocalePath, rhelLocalePath, etcEnvironmentPath}
 
 func observeLocale(ctx context.Context, host checks.Host) (localeData, error) {
 	files, err := readLocaleFiles(host)
@@ -104,9 +104,9 @@ func readLocaleFiles(host checks.Host) ([]localeFile, error) {
 			return nil, err
 		}
 
-		vars := parseAssignments(content)
+		vars := parseShellAssignments(content)
 		maps.DeleteFunc(vars, func(key, _ string) bool { return !isLocaleVariable(key) })
-		if path != environmentPath || len(vars) > 0 {
+		if path != etcEnvironmentPath || len(vars) > 0 {
 			files = append(files, localeFile{path, vars})
 		}
 	}
@@ -126,7 +126,7 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 			WithRemedy(data.remedy(result.node.OS))
 	}
 
-	systemFiles := data.systemFiles(result.node.OS)
+	systemFiles := data.systemLocaleFiles(result.node.OS)
 	if len(systemFiles) == 0 {
 		return fail("no locale is set for the system").Got("neither %s nor %s", ubuntuLocalePath, rhelLocalePath)
 	}
@@ -146,10 +146,10 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 		}
 	}
 
-	loginFiles := slices.Concat(systemFiles, data.filesAt(environmentPath))
+	loginFiles := slices.Concat(systemFiles, data.filesWithPath(etcEnvironmentPath))
 	for _, file := range loginFiles {
 		for _, key := range slices.Sorted(maps.Keys(file.Vars)) {
-			if value := file.Vars[key]; strings.HasPrefix(key, "LC_") && isForeignLocale(key, value) {
+			if value := file.Vars[key]; strings.HasPrefix(key, "LC_") && isNonUSLocale(key, value) {
 				return fail("%s overrides the system locale", key).Got("%s=%s in %s", key, value, file.Path)
 			}
 		}
@@ -164,16 +164,16 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 	return judgeLoginLocale(result, loginFiles)
 }
 
-// filesAt returns a slice with the one locale file at that path, or nil if the file does not exist.
-func (d localeData) filesAt(path string) []localeFile {
+// filesWithPath returns a slice with the one locale file at that path, or nil if the file does not exist.
+func (d localeData) filesWithPath(path string) []localeFile {
 	return xslices.Filter(d.Files, func(file localeFile) bool { return file.Path == path })
 }
 
-// systemFiles returns the file that sets the system locale: /etc/locale.conf on RHEL and /etc/default/locale elsewhere,
-// or whichever of the two exists. It returns both if their variables differ and the next boot will replace
+// systemLocaleFiles returns the file that sets the system locale: /etc/locale.conf on RHEL and /etc/default/locale
+// elsewhere, or whichever of the two exists. It returns both if their variables differ and the next boot will replace
 // /etc/default/locale with a link to /etc/locale.conf.
-func (d localeData) systemFiles(os checks.OS) []localeFile {
-	ubuntu, rhel := d.filesAt(ubuntuLocalePath), d.filesAt(rhelLocalePath)
+func (d localeData) systemLocaleFiles(os checks.OS) []localeFile {
+	ubuntu, rhel := d.filesWithPath(ubuntuLocalePath), d.filesWithPath(rhelLocalePath)
 
 	switch {
 	case isRHEL(os) && len(rhel) > 0, len(ubuntu) == 0:
@@ -188,44 +188,45 @@ func (d localeData) systemFiles(os checks.OS) []localeFile {
 func (d localeData) remedy(os checks.OS) checks.Remedy {
 	var commands []string
 
-	files := d.systemFiles(os)
+	files := d.systemLocaleFiles(os)
 	if len(files) > 1 {
 		// Restore /etc/default/locale as a link to /etc/locale.conf.
 		// Somebody replaced the link with a file, and the next boot would restore the link anyway.
 		commands = append(commands, "ln -sf ../locale.conf "+ubuntuLocalePath)
 	}
-	commands = append(commands, removeOverridesCommands(slices.Concat(files, d.filesAt(environmentPath)))...)
+	commands = append(commands,
+		removeLocaleOverridesCommands(slices.Concat(files, d.filesWithPath(etcEnvironmentPath)))...)
 
 	if !slices.ContainsFunc(d.Generated, isUSEnglishUTF8) {
 		if d.NoGenerator && !isRHEL(os) {
 			commands = append(commands, "apt-get install -y locales")
 		}
-		generate := ubuntuOrRHEL(os, "locale-gen en_US.UTF-8", "dnf install -y glibc-langpack-en")
+		generate := chooseByDistribution(os, "locale-gen en_US.UTF-8", "dnf install -y glibc-langpack-en")
 		commands = append(commands, "locale -a | grep -qx en_US.utf8 || "+generate)
 	}
 
 	if len(files) != 1 || !isUSEnglishUTF8(files[0].Vars["LANG"]) {
-		setLang := ubuntuOrRHEL(os, "update-locale LANG=en_US.UTF-8", "localectl set-locale LANG=en_US.utf8")
+		setLang := chooseByDistribution(os, "update-locale LANG=en_US.UTF-8", "localectl set-locale LANG=en_US.utf8")
 		commands = append(commands, setLang)
 	}
-	return localeRemedy(commands)
+	return automatableLocaleRemedy(commands)
 }
 
-// localeRemedy returns a remedy that runs the commands, and marks the remedy as safe to automate.
-func localeRemedy(commands []string) checks.Remedy {
+// automatableLocaleRemedy returns a remedy that runs the commands, and marks the remedy as safe to automate.
+func automatableLocaleRemedy(commands []string) checks.Remedy {
 	showState := "locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFilePaths, " ")
 	return checks.RunHere(strings.Join(commands, "\n")).Automatable(showState)
 }
 
-// removeOverridesCommands returns commands that edit the given files to delete any variable that overrides the system
-// locale.
-func removeOverridesCommands(files []localeFile) []string {
+// removeLocaleOverridesCommands returns commands that edit the given files to delete any variable that overrides the
+// system locale.
+func removeLocaleOverridesCommands(files []localeFile) []string {
 	var commands []string
 	for _, file := range files {
 		keys := xslices.Filter(slices.Sorted(maps.Keys(file.Vars)), func(key string) bool {
-			isOverride := key != "LANG" || file.Path == environmentPath
+			isOverride := key != "LANG" || file.Path == etcEnvironmentPath
 			isSafeName := strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
-			return isForeignLocale(key, file.Vars[key]) && isOverride && isSafeName
+			return isNonUSLocale(key, file.Vars[key]) && isOverride && isSafeName
 		})
 
 		if len(keys) > 0 && slices.Contains(localeFilePaths, file.Path) {

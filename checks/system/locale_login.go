@@ -27,19 +27,19 @@ func readLoginLocale(host checks.Host) (map[string]string, error) {
 	return vars, nil
 }
 
-// firstForeignVariable returns the name of the first locale variable that is not US English, which Carbonio's installer
-// refuses, or "".
-func firstForeignVariable(vars map[string]string) string {
+// firstNonUSLocaleVariable returns the name of the first locale variable that is not US English, which Carbonio's
+// installer refuses, or "".
+func firstNonUSLocaleVariable(vars map[string]string) string {
 	for _, key := range slices.Sorted(maps.Keys(vars)) {
-		if isForeignLocale(key, vars[key]) {
+		if isNonUSLocale(key, vars[key]) {
 			return key
 		}
 	}
 	return ""
 }
 
-// isForeignLocale reports whether a locale variable selects anything other than US English.
-func isForeignLocale(key, value string) bool {
+// isNonUSLocale reports whether a locale variable selects anything other than US English.
+func isNonUSLocale(key, value string) bool {
 	if key != "LANGUAGE" {
 		return value != "" && !isUSEnglishUTF8(value)
 	}
@@ -63,16 +63,16 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 	}
 
 	for _, file := range files {
-		if key := firstForeignVariable(file.Vars); key != "" {
+		if key := firstNonUSLocaleVariable(file.Vars); key != "" {
 			return localeCheck.Warn(result, result.Vantage, "%s names another language"+refused, key).
 				Got("%s=%s in %s", key, file.Vars[key], file.Path).
 				Want("no %s, or one of en_US", key).
-				WithRemedy(localeRemedy(removeOverridesCommands(files))).
+				WithRemedy(automatableLocaleRemedy(removeLocaleOverridesCommands(files))).
 				WithSources(source)
 		}
 	}
 
-	key := firstForeignVariable(result.data.Login)
+	key := firstNonUSLocaleVariable(result.data.Login)
 	if key == "" {
 		return pass
 	}

@@ -15,8 +15,8 @@ func optionalProbeError(err error) checks.ProbeError {
 	return checks.ClassifyError(err)
 }
 
-// parseAssignments returns the variables that the lines NAME=value and NAME="value" of a file set.
-func parseAssignments(content string) map[string]string {
+// parseShellAssignments returns the variables that the lines NAME=value and NAME="value" of a file set.
+func parseShellAssignments(content string) map[string]string {
 	vars := map[string]string{}
 	for line := range strings.Lines(content) {
 		key, value, ok := strings.Cut(strings.TrimSpace(line), "=")

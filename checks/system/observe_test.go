@@ -131,7 +131,7 @@ func TestObserve(t *testing.T) {
 			want: localeData{
 				[]localeFile{
 					{ubuntuLocalePath, map[string]string{"LANG": "en_US.UTF-8", "LC_ALL": ""}},
-					{environmentPath, map[string]string{"LC_ALL": "C"}},
+					{etcEnvironmentPath, map[string]string{"LC_ALL": "C"}},
 				},
 				false,
 				[]string{"en_US.utf8"},
@@ -384,7 +384,7 @@ func FuzzParsers(f *testing.F) {
 		require.NotContains(t, parseRepolist("repo id  repo name\n"), "repo")
 
 		parseRepolist(text)
-		for key := range parseAssignments(text) {
+		for key := range parseShellAssignments(text) {
 			require.NotContains(t, key, "\n")
 		}
 

@@ -39,7 +39,7 @@ var archCheck = &checks.Check{
 	Probes: []checks.AnyProbe{osProbe},
 }
 
-var minimizedCheck = &checks.Check{
+var minimizedUbuntuCheck = &checks.Check{
 	ID:     "system.minimized",
 	Title:  "Ubuntu Server is not minimized",
 	Why:    "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
@@ -49,7 +49,7 @@ var minimizedCheck = &checks.Check{
 		platform.SourceManualRequirements,
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_ubuntu_installation"),
 	},
-	Phases: preinstallOnly,
+	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{osProbe},
 }
 
@@ -111,7 +111,7 @@ func compareOperatingSystems(input judgeInput) []checks.Finding {
 		property: "system",
 		mismatch: osCheck.Warn,
 		value: func(node checks.Vantage) string {
-			version := ubuntuOrRHEL(node.OS, node.OS.Version, majorVersion(node.OS))
+			version := chooseByDistribution(node.OS, node.OS.Version, majorVersion(node.OS))
 			return strings.TrimSpace(node.OS.ID + " " + version)
 		},
 	}
@@ -132,14 +132,14 @@ func judgeArchitecture(result nodeResult[osData]) checks.Finding {
 		Want("amd64")
 }
 
-func judgeMinimized(result nodeResult[osData]) checks.Finding {
+func judgeMinimizedUbuntu(result nodeResult[osData]) checks.Finding {
 	switch {
 	case result.data.MinimizedErr.Code != "":
-		return minimizedCheck.CouldNotCheck(result, result.Vantage, "%s", result.data.MinimizedErr)
+		return minimizedUbuntuCheck.CouldNotCheck(result, result.Vantage, "%s", result.data.MinimizedErr)
 	case result.data.Minimized:
-		return minimizedCheck.Fail(result, result.Vantage, "this is a minimized Ubuntu").
+		return minimizedUbuntuCheck.Fail(result, result.Vantage, "this is a minimized Ubuntu").
 			Got("/etc/update-motd.d/60-unminimize exists").
 			Want("Ubuntu Server")
 	}
-	return minimizedCheck.Pass(result, result.Vantage, "Ubuntu Server is not minimized")
+	return minimizedUbuntuCheck.Pass(result, result.Vantage, "Ubuntu Server is not minimized")
 }

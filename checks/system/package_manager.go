@@ -23,7 +23,7 @@ var packageManagerCheck = &checks.Check{
 		platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"),
 		platform.SourceManPages.WithDetail("dpkg(1)"),
 	},
-	Phases: preinstallOnly,
+	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{packageManagerProbe},
 }
 
@@ -69,7 +69,7 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
 	}
 
-	message := ubuntuOrRHEL(result.node.OS,
+	message := chooseByDistribution(result.node.OS,
 		"nothing is being installed, and no package is half installed", "nothing is being installed")
 	return packageManagerCheck.Pass(result, node, "%s", message)
 }

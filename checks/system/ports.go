@@ -14,7 +14,7 @@ import (
 	"carbonio-check/platform"
 )
 
-var portsCheck = &checks.Check{
+var occupiedPortsCheck = &checks.Check{
 	ID:    "system.ports",
 	Title: "Every port that the node's components need is free",
 	Why: "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict " +
@@ -22,7 +22,7 @@ var portsCheck = &checks.Check{
 	Manual:  "ss -Hlntup",
 	Remedy:  checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
 	Sources: []platform.Source{platform.SourceBootstrapScript.WithDetail("checkPortConflicts"), platform.SourceManualRequirements.WithDetail("network")},
-	Phases:  preinstallOnly,
+	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{socketsProbe},
 }
 
@@ -40,32 +40,32 @@ type occupiedPort struct {
 	listeners []checks.Listener
 }
 
-// judgePorts returns a failure for each occupied port.
-func judgePorts(result nodeResult[[]checks.Listener]) []checks.Finding {
+// judgeOccupiedPorts returns a failure for each occupied port.
+func judgeOccupiedPorts(result nodeResult[[]checks.Listener]) []checks.Finding {
 	required := result.scope.Node(result.Vantage).ListeningPorts(result.node.Release)
 
 	var findings []checks.Finding
 	for _, port := range findOccupiedPorts(required, result.data) {
-		holder, remedy := port.holderAndRemedy(result.node.OS)
-		findings = append(findings, portsCheck.Fail(result, port.label,
-			"%s (%s, %s) is in use by %s", port.label, port.required.Purpose, portComponentName(port.required), holder).
+		holder, remedy := port.describeProcessAndRemedy(result.node.OS)
+		findings = append(findings, occupiedPortsCheck.Fail(result, port.label,
+			"%s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
 			Got("%s", port.formatAddresses()).
 			Want("free").
 			WithRemedy(remedy).
-			CausedBy(port.conflictRefs()...))
+			CausedBy(port.conflictingProgramRefs()...))
 	}
 
 	// Add an overall finding if no port is occupied, or if the socket list is incomplete. In the second case the
 	// check's Pass method returns an unknown finding, which stands for the ports that could not be checked.
 	if len(findings) == 0 || !result.Proof().IsComplete() {
 		findings = append(findings,
-			portsCheck.Pass(result, result.Vantage, "every port that the node's components need is free"))
+			occupiedPortsCheck.Pass(result, result.Vantage, "every port that the node's components need is free"))
 	}
 	return findings
 }
 
-// portComponentName returns the name of the component that needs the port, or "every node".
-func portComponentName(port platform.Port) string {
+// componentNameForPort returns the name of the component that needs the port, or "every node".
+func componentNameForPort(port platform.Port) string {
 	if port.Component == platform.ComponentAny {
 		return "every node"
 	}
@@ -89,7 +89,7 @@ func findOccupiedPorts(required []platform.Port, listeners []checks.Listener) []
 
 	var occupied []occupiedPort
 	for _, listener := range listeners {
-		i := slices.IndexFunc(required, func(port platform.Port) bool { return blocksPort(listener, port) })
+		i := slices.IndexFunc(required, func(port platform.Port) bool { return listenerBlocksPort(listener, port) })
 		if i < 0 || listener.Process == selfProcessName {
 			continue
 		}
@@ -106,10 +106,10 @@ func findOccupiedPorts(required []platform.Port, listeners []checks.Listener) []
 
 var ipv4Loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// blocksPort reports whether the listener would keep Carbonio from binding the port.
+// listenerBlocksPort reports whether the listener would keep Carbonio from binding the port.
 // A port that Carbonio binds on all addresses is blocked by a listener on any address.
 // A port that it binds on 127.0.0.1 is not blocked by a listener on 127.0.0.53 or on the LAN.
-func blocksPort(listener checks.Listener, port platform.Port) bool {
+func listenerBlocksPort(listener checks.Listener, port platform.Port) bool {
 	// A listener on port 22 is no conflict, because an SSH server is expected to be running already.
 	isSSH := port.Number == 22
 
@@ -123,22 +123,22 @@ func blocksPort(listener checks.Listener, port platform.Port) bool {
 	return !port.Local || listener.Address.IsUnspecified() || listener.Address == ipv4Loopback
 }
 
-// conflictRefs returns a reference to the finding on the program that holds the port, if that program is known to
-// conflict with Carbonio, and nil otherwise.
-// That finding is the root cause, because the program has to be removed anyway.
-func (p occupiedPort) conflictRefs() []checks.FindingRef {
+// conflictingProgramRefs returns a reference to the finding on the program that holds the port, if that program is
+// known to conflict with Carbonio, and nil otherwise. That finding is the root cause, because the program has to be
+// removed anyway.
+func (p occupiedPort) conflictingProgramRefs() []checks.FindingRef {
 	process := p.listeners[0].Process
 	for _, program := range conflictingPrograms {
 		if process != "" && (program.ownsProcess(process) || program.listener == process) {
-			return []checks.FindingRef{conflictsCheck.Ref(program.name)}
+			return []checks.FindingRef{conflictingSoftwareCheck.Ref(program.name)}
 		}
 	}
 	return nil
 }
 
-// holderAndRemedy returns a description of the process that holds the port, and a remedy that stops that process.
-// The remedy looks the process up again, so it does nothing once the port is free.
-func (p occupiedPort) holderAndRemedy(os checks.OS) (checks.Text, checks.Remedy) {
+// describeProcessAndRemedy returns a description of the process that holds the port, and a remedy that stops that
+// process. The remedy looks the process up again, so it does nothing once the port is free.
+func (p occupiedPort) describeProcessAndRemedy(os checks.OS) (checks.Text, checks.Remedy) {
 	listener := p.listeners[0]
 	holder := checks.Textf("%s (pid %d)", cmp.Or(listener.Process, "a process"), listener.PID)
 
@@ -152,7 +152,7 @@ func (p occupiedPort) holderAndRemedy(os checks.OS) (checks.Text, checks.Remedy)
 		return holder, findByHand
 	case listener.Process == "systemd":
 		listUnits := fmt.Sprintf("systemctl list-sockets --full --no-legend | awk '$1 ~ /:%d$/ {print $2}'", listener.Port)
-		return checks.Textf("systemd, for a socket unit"), runUnlessInstalled(os, listUnits+pipeToDisableUnits)
+		return checks.Textf("systemd, for a socket unit"), preinstallOnlyRemedy(os, listUnits+disableUnitsPipeSuffix)
 	}
 
 	listUnits := listSockets + ` | grep -oP '"` + regexp.QuoteMeta(listener.Process) + `",pid=\K\d+' | xargs -r ps -o unit=`
@@ -160,7 +160,7 @@ func (p occupiedPort) holderAndRemedy(os checks.OS) (checks.Text, checks.Remedy)
 		// On Ubuntu, postgresql@16-main cannot be disabled. The remedy disables postgresql.service, which starts it.
 		listUnits += " | sed 's/@.*//'"
 	}
-	return holder, runUnlessInstalled(os, listUnits+pipeToDisableUnits)
+	return holder, preinstallOnlyRemedy(os, listUnits+disableUnitsPipeSuffix)
 }
 
 // formatAddresses returns the distinct addresses on which the port is in use, separated by commas.

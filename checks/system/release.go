@@ -8,9 +8,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// releaseCheck checks the installed Carbonio release, which [checks.Scope] already holds.
+// carbonioReleaseCheck checks the installed Carbonio release, which [checks.Scope] already holds.
 // It lists the operating system probe only as proof that the node was examined.
-var releaseCheck = &checks.Check{
+var carbonioReleaseCheck = &checks.Check{
 	ID:    "system.release",
 	Title: "All nodes run the same Carbonio release, and carbonio-check knows it",
 	Why: "The services of a platform are released and tested together: nodes of different releases may not " +
@@ -23,13 +23,13 @@ var releaseCheck = &checks.Check{
 		platform.SourceReleaseNotes,
 		platform.SourcePolicy.WithDetail("another patch release is a warning"),
 	},
-	Phases: installedOnly,
+	Phases: postInstallPhases,
 	Probes: []checks.AnyProbe{osProbe},
 }
 
-// judgeRelease returns the finding on whether the node's Carbonio release could be read.
+// judgeCarbonioRelease returns the finding on whether the node's Carbonio release could be read.
 // It returns nil for a node without Carbonio.
-func judgeRelease(result nodeResult[osData]) []checks.Finding {
+func judgeCarbonioRelease(result nodeResult[osData]) []checks.Finding {
 	node := result.node
 	if node.Phase != checks.Health {
 		return nil
@@ -38,22 +38,22 @@ func judgeRelease(result nodeResult[osData]) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case node.LacksVersionFile():
-		finding = releaseCheck.Skip(result, result.Vantage,
+		finding = carbonioReleaseCheck.Skip(result, result.Vantage,
 			"there is no /opt/zextras/.version on this node, so it is judged as Carbonio %s", node.Release)
 	case !node.HasKnownRelease():
-		finding = releaseCheck.Unknown(result, result.Vantage,
+		finding = carbonioReleaseCheck.Unknown(result, result.Vantage,
 			"the installed release could not be read, so the node is judged as Carbonio %s: %s",
 			node.Release, node.ReleaseFrom)
 	default:
-		finding = releaseCheck.Pass(result, result.Vantage,
+		finding = carbonioReleaseCheck.Pass(result, result.Vantage,
 			"Carbonio %s is installed (%s)", node.Release, node.ReleaseFrom)
 	}
 	return []checks.Finding{finding}
 }
 
-// warnOfNewerRelease returns one warning for the whole platform if a node has a Carbonio release that is newer than
-// any that carbonio-check knows. If an upgrade is planned, it leaves that warning to the check upgrade.path.
-func warnOfNewerRelease(input judgeInput) []checks.Finding {
+// warnOfNewerCarbonioRelease returns one warning for the whole platform if a node has a Carbonio release that is newer
+// than any that carbonio-check knows. If an upgrade is planned, it leaves that warning to the check upgrade.path.
+func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 	newest := platform.Newest
 	for result := range osProbe.Results(input.observations) {
 		if series := input.scope.Vantage(result.Vantage).Release.Series(); newest.Before(series) {
@@ -67,8 +67,8 @@ func warnOfNewerRelease(input judgeInput) []checks.Finding {
 	// Report the warning under the operating system check unless Carbonio is installed on some node, because the
 	// release check applies only to installed nodes.
 	check := osCheck
-	if slices.ContainsFunc(input.scope.Vantages, isInstalled) {
-		check = releaseCheck
+	if slices.ContainsFunc(input.scope.Vantages, isCarbonioInstalled) {
+		check = carbonioReleaseCheck
 	}
 
 	finding := check.Warn(checks.Inferred(""), "Carbonio "+newest.String(),
@@ -78,14 +78,14 @@ func warnOfNewerRelease(input judgeInput) []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// isInstalled reports whether Carbonio is installed on the node.
-func isInstalled(node checks.Vantage) bool { return node.Phase == checks.Health }
+// isCarbonioInstalled reports whether Carbonio is installed on the node.
+func isCarbonioInstalled(node checks.Vantage) bool { return node.Phase == checks.Health }
 
-// compareReleases returns the finding on whether all installed nodes run the same Carbonio release.
+// compareCarbonioReleases returns the finding on whether all installed nodes run the same Carbonio release.
 // A different patch number is a warning, and a different year or month (26.3 and 26.6) is a failure.
-func compareReleases(input judgeInput) []checks.Finding {
+func compareCarbonioReleases(input judgeInput) []checks.Finding {
 	nodes := xslices.Filter(input.scope.Vantages, func(node checks.Vantage) bool {
-		return isInstalled(node) && !node.LacksVersionFile()
+		return isCarbonioInstalled(node) && !node.LacksVersionFile()
 	})
 
 	var newest platform.Release
@@ -99,33 +99,33 @@ func compareReleases(input judgeInput) []checks.Finding {
 	})
 
 	comparison := nodeComparison{
-		check:    releaseCheck,
+		check:    carbonioReleaseCheck,
 		property: "release",
-		mismatch: releaseCheck.Warn,
-		value:    knownReleaseName,
+		mismatch: carbonioReleaseCheck.Warn,
+		value:    carbonioReleaseName,
 	}
 	if slices.ContainsFunc(outdated, func(node checks.Vantage) bool { return node.Release.Series() != newest.Series() }) {
-		comparison.mismatch = releaseCheck.Fail
+		comparison.mismatch = carbonioReleaseCheck.Fail
 	}
 
 	return xslices.Map(comparison.judge(input, nodes), func(finding checks.Finding) checks.Finding {
-		return finding.WithRemedy(upgradeRemedy(outdated), nodeNames(outdated)...)
+		return finding.WithRemedy(upgradeCarbonioRemedy(outdated), nodeNames(outdated)...)
 	})
 }
 
-// knownReleaseName returns a name such as "Carbonio 26.6.0", or "" if the node's release could not be read.
-func knownReleaseName(node checks.Vantage) string {
+// carbonioReleaseName returns a name such as "Carbonio 26.6.0", or "" if the node's release could not be read.
+func carbonioReleaseName(node checks.Vantage) string {
 	if !node.HasKnownRelease() {
 		return ""
 	}
 	return "Carbonio " + node.Release.String()
 }
 
-// upgradeRemedy returns the commands that upgrade each of the nodes to the newest release.
-func upgradeRemedy(nodes []checks.Vantage) checks.Remedy {
+// upgradeCarbonioRemedy returns the commands that upgrade each of the nodes to the newest release.
+func upgradeCarbonioRemedy(nodes []checks.Vantage) checks.Remedy {
 	var remedy checks.Remedy
 	for _, node := range nodes {
-		command := ubuntuOrRHEL(node.OS, "apt-get update && apt-get dist-upgrade", "dnf upgrade")
+		command := chooseByDistribution(node.OS, "apt-get update && apt-get dist-upgrade", "dnf upgrade")
 		remedy = remedy.Then(checks.RunOn(node.Node, command+"     # in the order of the release notes"))
 	}
 	return remedy

@@ -46,7 +46,7 @@ func observeSELinux(ctx context.Context, host checks.Host) (selinuxData, error) 
 		mode, err = readKernelSELinuxMode(host)
 	}
 	data := selinuxData{
-		Config:  strings.ToLower(parseAssignments(config)["SELINUX"]),
+		Config:  strings.ToLower(parseShellAssignments(config)["SELINUX"]),
 		Current: strings.ToLower(strings.TrimSpace(mode)),
 	}
 

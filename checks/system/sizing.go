@@ -14,7 +14,7 @@ var cpuCheck = &checks.Check{
 	Why:     "With fewer, the services of a node start so slowly that their first setup times out.",
 	Manual:  "nproc",
 	Remedy:  checks.Advise("give the machine more CPUs, or set policy.profiles to what was agreed with Zextras"),
-	Sources: sizingSources,
+	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{cpuProbe},
 }
 
@@ -25,11 +25,11 @@ var memoryCheck = &checks.Check{
 		"kernel keeps a part: 16 GB show as 15.6 GiB or less, so up to 10 % less still passes.",
 	Manual:  "free -h",
 	Remedy:  checks.Advise("give the machine more memory, or set policy.profiles to what was agreed with Zextras"),
-	Sources: sizingSources,
+	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{memoryProbe},
 }
 
-var sizingSources = []platform.Source{
+var sizingDocumentationSources = []platform.Source{
 	platform.SourceManualSingleServer.WithDetail("2024-2025"),
 	platform.SourceManualMultiServer.WithDetail("2023-11"),
 	platform.SourcePolicy.WithDetail("sizes are agreed with Zextras"),
@@ -53,8 +53,8 @@ const (
 	// RHEL 9 reserves up to 256 MiB for its crash kernel alone.
 	maxReservedMemoryFraction = 0.10
 
-	// minFilesMemoryGB is the least memory that a node with Carbonio Files needs.
-	minFilesMemoryGB = 6
+	// minCarbonioFilesMemoryGB is the least memory that a node with Carbonio Files needs.
+	minCarbonioFilesMemoryGB = 6
 
 	bytesPerGiB = 1 << 30
 )
@@ -88,18 +88,19 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 	memory := checks.Textf("%.1f GiB", float64(memoryBytes)/bytesPerGiB)
 
 	switch {
-	case result.scope.Node(node).Has(platform.ComponentFiles) && hasLessMemory(memoryBytes, minFilesMemoryGB):
-		advice := fmt.Sprintf("give %s %g GB of memory", node, max(profile.MemoryGB, minFilesMemoryGB))
-		return memoryCheck.Fail(result, node, "Files needs 4 GB to start, and its node at least %d GB", minFilesMemoryGB).
+	case result.scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
+		advice := fmt.Sprintf("give %s %g GB of memory", node, max(profile.MemoryGB, minCarbonioFilesMemoryGB))
+		return memoryCheck.Fail(result, node,
+			"Files needs 4 GB to start, and its node at least %d GB", minCarbonioFilesMemoryGB).
 			Got("%s", memory).
-			Want("at least %d GB", minFilesMemoryGB).
+			Want("at least %d GB", minCarbonioFilesMemoryGB).
 			WithSources(platform.SourceManualRequirements).
 			WithRemedy(checks.Advise(advice), node)
 
 	case profile.MemoryGB == 0:
 		return memoryCheck.Skip(result, node, "policy.profiles has no size for the components of this node")
 
-	case hasLessMemory(memoryBytes, profile.MemoryGB):
+	case isBelowNominalMemory(memoryBytes, profile.MemoryGB):
 		advice := fmt.Sprintf(
 			"give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras", node, profile.MemoryGB)
 		return memoryCheck.Warn(result, node, "the node has less memory than its components need").
@@ -110,7 +111,8 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 	return memoryCheck.Pass(result, node, "the node has %s of memory", memory)
 }
 
-// hasLessMemory reports whether memoryBytes is less than the kernel reports on a machine that is sold with nominalGB.
-func hasLessMemory(memoryBytes uint64, nominalGB float64) bool {
+// isBelowNominalMemory reports whether memoryBytes is less than the kernel reports on a machine that is sold with
+// nominalGB.
+func isBelowNominalMemory(memoryBytes uint64, nominalGB float64) bool {
 	return float64(memoryBytes) < nominalGB*bytesPerGiB*(1-maxReservedMemoryFraction)
 }

@@ -12,7 +12,7 @@
 //  1. Copy user.go and rewrite its five parts: the catalogue entry, the probe, the probe's data, the function that
 //     observes and the function that judges.
 //  2. In this file, add the check to catalogue and its judge to judge. If the check applies only to some operating
-//     systems, add it to osRestrictions too.
+//     systems, add it to osRestrictionsByCheck too.
 //  3. Copy testdata/user-exists.txtar and put your probe's data in it. "go test ./checks/system -update" writes the
 //     findings into its "want" section. Read them before you commit.
 //  4. Run "make generate" to update the reference pages.
@@ -36,24 +36,24 @@ var Module = &checks.Module{
 // catalogue lists the checks in the order in which a report shows them.
 var catalogue = []*checks.Check{
 	osCheck,
-	releaseCheck,
+	carbonioReleaseCheck,
 	installationCheck,
 	archCheck,
-	minimizedCheck,
+	minimizedUbuntuCheck,
 	userCheck,
-	leftoversCheck,
+	installLeftoversCheck,
 	umaskCheck,
-	toolsCheck,
+	requiredToolsCheck,
 	localeCheck,
 	hostnameCheck,
 	selinuxCheck,
 	packageManagerCheck,
-	updatesCheck,
-	conflictsCheck,
-	portsCheck,
+	autoUpdatesCheck,
+	conflictingSoftwareCheck,
+	occupiedPortsCheck,
 	cpuCheck,
 	memoryCheck,
-	kernelCheck,
+	sysctlConsistencyCheck,
 	rhelRepositoriesCheck,
 }
 
@@ -64,46 +64,46 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return slices.Concat(
 		judgeEachNode(input, osCheck, osProbe, judgeOS),
 		compareOperatingSystems(input),
-		judgeEachNodeMany(input, releaseCheck, osProbe, judgeRelease),
-		compareReleases(input),
-		warnOfNewerRelease(input),
+		judgeEachNodeMultiFinding(input, carbonioReleaseCheck, osProbe, judgeCarbonioRelease),
+		compareCarbonioReleases(input),
+		warnOfNewerCarbonioRelease(input),
 		judgeEachNode(input, installationCheck, installationProbe, judgeInstallation),
-		compareEditions(input),
+		compareCarbonioEditions(input),
 		judgeEachNode(input, archCheck, osProbe, judgeArchitecture),
-		judgeEachNode(input, minimizedCheck, osProbe, judgeMinimized),
+		judgeEachNode(input, minimizedUbuntuCheck, osProbe, judgeMinimizedUbuntu),
 		judgeEachNode(input, userCheck, userProbe, judgeUser),
-		judgeEachNode(input, leftoversCheck, leftoversProbe, judgeLeftovers),
+		judgeEachNode(input, installLeftoversCheck, leftoversProbe, judgeLeftovers),
 		judgeEachNode(input, umaskCheck, umaskProbe, judgeUmask),
-		judgeEachNodeMany(input, toolsCheck, toolsProbe, judgeTools),
+		judgeEachNodeMultiFinding(input, requiredToolsCheck, toolsProbe, judgeTools),
 		judgeEachNode(input, localeCheck, localeProbe, judgeLocale),
 		judgeEachNode(input, hostnameCheck, hostnameProbe, judgeHostname),
 		judgeEachNode(input, selinuxCheck, selinuxProbe, judgeSELinux),
 		judgeEachNode(input, packageManagerCheck, packageManagerProbe, judgePackageManager),
-		judgeEachNodeMany(input, updatesCheck, updatesProbe, judgeUpdates),
-		judgeConflicts(input),
-		judgeEachNodeMany(input, portsCheck, socketsProbe, judgePorts),
+		judgeEachNodeMultiFinding(input, autoUpdatesCheck, autoUpdatesProbe, judgeAutoUpdates),
+		judgeConflictingSoftware(input),
+		judgeEachNodeMultiFinding(input, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts),
 		judgeEachNode(input, cpuCheck, cpuProbe, judgeCPU),
 		judgeEachNode(input, memoryCheck, memoryProbe, judgeMemory),
-		judgeKernels(input),
+		judgeSysctlConsistency(input),
 		judgeEachNode(input, rhelRepositoriesCheck, rhelRepositoriesProbe, judgeRHELRepositories),
 	), nil
 }
 
-// An osRestriction limits a check to some operating systems.
-type osRestriction struct {
+// A checkOSRestriction limits a check to some operating systems.
+type checkOSRestriction struct {
 	appliesTo  func(checks.OS) bool
 	skipReason string
 }
 
-// osRestrictions lists the checks that are skipped on some operating systems.
-var osRestrictions = map[*checks.Check]osRestriction{
-	minimizedCheck:        {isUbuntu, "only Ubuntu comes minimized"},
+// osRestrictionsByCheck lists the checks that are skipped on some operating systems.
+var osRestrictionsByCheck = map[*checks.Check]checkOSRestriction{
+	minimizedUbuntuCheck:  {isUbuntu, "only Ubuntu comes minimized"},
 	selinuxCheck:          {isRHEL, "SELinux is checked on RHEL only"},
 	rhelRepositoriesCheck: {isRHEL, "only RHEL has these repositories"},
 }
 
 // These are the values of Check.Phases for checks that run only before, or only after, Carbonio is installed.
 var (
-	preinstallOnly = []checks.Phase{checks.Preinstall}
-	installedOnly  = []checks.Phase{checks.Health}
+	preinstallPhases  = []checks.Phase{checks.Preinstall}
+	postInstallPhases = []checks.Phase{checks.Health}
 )

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/platform"
 )
 
-var toolsCheck = &checks.Check{
+var requiredToolsCheck = &checks.Check{
 	ID:    "system.tools",
 	Title: "Python 3 and Perl are installed, and Ansible can use that Python",
 	Why: "Ansible runs Python on every node, and Carbonio's own tools are Perl. ansible-core 2.17 and newer " +
@@ -89,7 +89,7 @@ func parseMissingLibraries(lddOutput string) []string {
 // judgeTools returns one finding for each program. It judges netcat only on a RHEL node with Carbonio installed,
 // because service-discover calls netcat there and netcat may lack a shared library.
 func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
-	needsNetcat := isInstalled(result.node) && isRHEL(result.node.OS)
+	needsNetcat := isCarbonioInstalled(result.node) && isRHEL(result.node.OS)
 
 	var findings []checks.Finding
 	for _, tool := range result.data {
@@ -103,43 +103,45 @@ func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
 func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 	switch {
 	case len(tool.MissingLibraries) > 0:
-		return toolsCheck.Fail(result, tool.Name,
+		return requiredToolsCheck.Fail(result, tool.Name,
 			"%s does not start: %s is missing", tool.Path, strings.Join(tool.MissingLibraries, ", ")).
 			WithRemedy(checks.RunHere("dnf install -y libbsd"))
 
 	case tool.Name == "netcat" && tool.Err.Code != "":
-		return toolsCheck.Unknown(result, tool.Name, "could not check whether %s starts: %s", tool.Path, tool.Err)
+		return requiredToolsCheck.Unknown(result, tool.Name, "could not check whether %s starts: %s", tool.Path, tool.Err)
 
 	case tool.Name == "netcat":
-		return toolsCheck.Pass(result, tool.Name, "netcat has the libraries it needs")
+		return requiredToolsCheck.Pass(result, tool.Name, "netcat has the libraries it needs")
 
 	case tool.Path == "" && tool.Err.Code != "":
-		return toolsCheck.Unknown(result, tool.Name, "could not check whether %s is installed: %s", tool.Name, tool.Err)
+		return requiredToolsCheck.Unknown(result, tool.Name,
+			"could not check whether %s is installed: %s", tool.Name, tool.Err)
 
 	case tool.Path == "":
-		install := ubuntuOrRHEL(result.node.OS, "apt-get", "dnf") + " install -y " + tool.Name
-		return toolsCheck.Fail(result, tool.Name, "%s is not installed", tool.Name).
+		install := chooseByDistribution(result.node.OS, "apt-get", "dnf") + " install -y " + tool.Name
+		return requiredToolsCheck.Fail(result, tool.Name, "%s is not installed", tool.Name).
 			WithRemedy(checks.RunHere(install), tool.Name)
 
 	case tool.Name == "python3":
 		return judgePythonVersion(result, tool)
 	}
-	return toolsCheck.Pass(result, tool.Name, "%s is installed", tool.Name)
+	return requiredToolsCheck.Pass(result, tool.Name, "%s is installed", tool.Name)
 }
 
 func judgePythonVersion(basis checks.Basis, python toolData) checks.Finding {
 	switch {
 	case python.Version == "":
-		return toolsCheck.Unknown(basis, python.Name,
+		return requiredToolsCheck.Unknown(basis, python.Name,
 			"could not read the version of %s: %s", python.Path, cmp.Or(python.Err.String(), "it prints none"))
 
 	case isBeforePython37(python.Version):
-		return toolsCheck.Warn(basis, python.Name, "Python %s is too old for ansible-core 2.17 and newer", python.Version).
+		return requiredToolsCheck.Warn(basis, python.Name,
+			"Python %s is too old for ansible-core 2.17 and newer", python.Version).
 			Got("%s %s", python.Path, python.Version).
 			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
 			WithRemedy(checks.Advise("on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
 	}
-	return toolsCheck.Pass(basis, python.Name, "Python %s is installed", python.Version)
+	return requiredToolsCheck.Pass(basis, python.Name, "Python %s is installed", python.Version)
 }
 
 // isBeforePython37 reports whether version is Python 3.0 to 3.6.

@@ -27,7 +27,7 @@ var umaskCheck = &checks.Check{
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
 		platform.SourceManPages.WithDetail("pam_umask(8)"),
 	},
-	Phases: preinstallOnly,
+	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{umaskProbe},
 }
 
@@ -46,8 +46,8 @@ type umaskData struct {
 	BashrcDenied bool `json:"unread,omitempty"`
 }
 
-// deniesOthers reports whether the umask keeps other users from reading new files or entering new directories.
-func (d umaskData) deniesOthers() bool { return d.Bits&0o005 != 0 }
+// deniesAccessToOthers reports whether the umask keeps other users from reading new files or entering new directories.
+func (d umaskData) deniesAccessToOthers() bool { return d.Bits&0o005 != 0 }
 
 const (
 	rootBashrcPath = "/root/.bashrc"
@@ -65,8 +65,9 @@ var (
 	loginDefsUmaskPattern   = regexp.MustCompile(`(?m)^[ \t]*UMASK[ \t]+([0-7]{1,4})\b`)
 	shellUmaskPattern       = regexp.MustCompile(`(?m)^[ \t]*umask[ \t]+([0-7]{1,4})\b`)
 
-	// interactiveOnlyPattern matches the last part of a startup script, which only an interactive shell reaches.
-	interactiveOnlyPattern = regexp.MustCompile(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
+	// interactiveShellSectionPattern matches the last part of a startup script, which only an interactive shell
+	// reaches.
+	interactiveShellSectionPattern = regexp.MustCompile(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
 )
 
 // observeUmask returns the umask of a command that root runs over SSH, as Ansible does.
@@ -113,7 +114,7 @@ func observeUmask(_ context.Context, host checks.Host) (umaskData, error) {
 
 // findLastUmask returns the last umask that pattern captures in content. It ignores the part for interactive shells.
 func findLastUmask(content string, pattern *regexp.Regexp) (bits uint64, ok bool) {
-	matches := pattern.FindAllStringSubmatch(interactiveOnlyPattern.ReplaceAllString(content, ""), -1)
+	matches := pattern.FindAllStringSubmatch(interactiveShellSectionPattern.ReplaceAllString(content, ""), -1)
 	if matches == nil {
 		return 0, false
 	}
@@ -142,12 +143,12 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	octal := fmt.Sprintf("%03o", data.Bits)
 
 	switch {
-	case data.BashrcDenied && !data.deniesOthers():
+	case data.BashrcDenied && !data.deniesAccessToOthers():
 		return umaskCheck.Skip(result, node,
 			"the system's umask is right; only root can tell whether its .bashrc sets another")
 	case data.File == "":
 		return umaskCheck.Pass(result, node, "neither PAM nor the shell's startup files change root's umask")
-	case !data.deniesOthers():
+	case !data.deniesAccessToOthers():
 		return umaskCheck.Pass(result, node, "root's umask is %s", octal)
 	}
 

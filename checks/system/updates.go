@@ -11,10 +11,10 @@ import (
 	"carbonio-check/platform"
 )
 
-// updatesCheck warns about automatic updates that would disturb Carbonio. That includes Ubuntu 24.04's default, which
-// restarts every service that uses an updated library. The default deserves a warning because all nodes restart their
-// services within the same hour, and one line in needrestart's configuration prevents it.
-var updatesCheck = &checks.Check{
+// autoUpdatesCheck warns about automatic updates that would disturb Carbonio. That includes Ubuntu 24.04's default,
+// which restarts every service that uses an updated library. The default deserves a warning because all nodes restart
+// their services within the same hour, and one line in needrestart's configuration prevents it.
+var autoUpdatesCheck = &checks.Check{
 	ID:    "system.updates",
 	Title: "No node upgrades Carbonio, or restarts it, by itself",
 	Why: "A platform is upgraded node after node, in an order, after backups. Automatic updates do it at night, " +
@@ -31,10 +31,10 @@ var updatesCheck = &checks.Check{
 		platform.SourceDNFAutomaticDocs,
 		platform.SourceManualUpgrade,
 	},
-	Probes: []checks.AnyProbe{updatesProbe},
+	Probes: []checks.AnyProbe{autoUpdatesProbe},
 }
 
-var updatesProbe = checks.NewLocalProbe("updates", observeUpdates)
+var autoUpdatesProbe = checks.NewLocalProbe("updates", observeAutoUpdates)
 
 // carbonioCorePackage is the package that every Carbonio node has.
 const carbonioCorePackage = "carbonio-core"
@@ -49,7 +49,7 @@ type autoUpdateData struct {
 	RestartSetting string `json:"services,omitempty"`
 }
 
-func observeUpdates(ctx context.Context, host checks.Host) (autoUpdateData, error) {
+func observeAutoUpdates(ctx context.Context, host checks.Host) (autoUpdateData, error) {
 	hasUnattendedUpgrades, aptErr := host.Exists("usr/bin/unattended-upgrade")
 	hasDNFAutomatic, dnfErr := host.Exists(dnfAutomaticPath)
 	err := cmp.Or(aptErr, dnfErr)
@@ -111,34 +111,35 @@ const (
 	dnfNoRebootCommand        = `sed -i 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /` + dnfAutomaticPath
 )
 
-// judgeUpdates returns a warning for each unwanted effect of automatic updates, or one pass.
-func judgeUpdates(result nodeResult[autoUpdateData]) []checks.Finding {
+// judgeAutoUpdates returns a warning for each unwanted effect of automatic updates, or one pass.
+func judgeAutoUpdates(result nodeResult[autoUpdateData]) []checks.Finding {
 	node, os, data := result.Vantage, result.node.OS, result.data
 	var findings []checks.Finding
 
 	if data.UpgradeSetting != "" {
-		findings = append(findings, updatesCheck.Warn(result, "upgrade of "+node,
+		findings = append(findings, autoUpdatesCheck.Warn(result, "upgrade of "+node,
 			"%s upgrades Carbonio by itself, as soon as there is a newer release", node).
 			Got("%s", data.UpgradeSetting).
-			WithRemedy(checks.RunHere(ubuntuOrRHEL(os, aptExcludeCarbonioCommand, dnfSecurityOnlyCommand)).Repeatable()))
+			WithRemedy(checks.RunHere(chooseByDistribution(os, aptExcludeCarbonioCommand, dnfSecurityOnlyCommand)).Repeatable()))
 	}
 
 	if data.RebootTime != "" {
-		findings = append(findings, updatesCheck.Warn(result, "restart of "+node,
+		findings = append(findings, autoUpdatesCheck.Warn(result, "restart of "+node,
 			"%s reboots automatically after updates, possibly at the same time as other nodes", node).
 			Got("at: %s", data.RebootTime).
-			WithRemedy(checks.RunHere(ubuntuOrRHEL(os, aptNoRebootCommand, dnfNoRebootCommand)).Repeatable()))
+			WithRemedy(checks.RunHere(chooseByDistribution(os, aptNoRebootCommand, dnfNoRebootCommand)).Repeatable()))
 	}
 
 	if data.RestartSetting != "" {
-		findings = append(findings, updatesCheck.Warn(result, "services of "+node,
+		findings = append(findings, autoUpdatesCheck.Warn(result, "services of "+node,
 			"%s restarts Carbonio's services automatically after updates, possibly at the same time as other nodes", node).
 			Got("needrestart: %s", data.RestartSetting).
 			WithRemedy(checks.RunHere(needrestartExcludeCommand).Repeatable()))
 	}
 
 	if len(findings) == 0 {
-		return []checks.Finding{updatesCheck.Pass(result, node, "nothing upgrades Carbonio or restarts the node by itself")}
+		return []checks.Finding{autoUpdatesCheck.Pass(result, node,
+			"nothing upgrades Carbonio or restarts the node by itself")}
 	}
 	return findings
 }

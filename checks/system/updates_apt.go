@@ -29,11 +29,11 @@ func observeUnattendedUpgrades(ctx context.Context, host checks.Host) (autoUpdat
 	}
 
 	var data autoUpdateData
-	if isTrueSetting(config.valueOr("Unattended-Upgrade::Automatic-Reboot", "")) {
+	if isTruthyConfigValue(config.valueOr("Unattended-Upgrade::Automatic-Reboot", "")) {
 		data.RebootTime = config.valueOr("Unattended-Upgrade::Automatic-Reboot-Time", "now")
 	}
 
-	repository, err := readCarbonioReleaseFile(host)
+	repository, err := readCarbonioAptRelease(host)
 	if err != nil {
 		return data, err
 	}
@@ -58,8 +58,8 @@ func observeUnattendedUpgrades(ctx context.Context, host checks.Host) (autoUpdat
 	return data, err
 }
 
-// isTrueSetting reports whether apt and dnf read value as true.
-func isTrueSetting(value string) bool {
+// isTruthyConfigValue reports whether apt and dnf read value as true.
+func isTruthyConfigValue(value string) bool {
 	return slices.Contains([]string{"true", "1", "yes", "on"}, strings.ToLower(value))
 }
 
@@ -177,18 +177,18 @@ func (c aptConfig) originPatterns() []string {
 	return append(patterns, c["unattended-upgrade::origins-pattern"]...)
 }
 
-// releaseFileFields holds the fields of the Release file of Carbonio's apt repository, keyed by the names that
+// aptReleaseFields holds the fields of the Release file of Carbonio's apt repository, keyed by the names that
 // unattended-upgrades uses in its origin patterns.
 // Before the first "apt update", only the fields "site" and "component" are known.
-type releaseFileFields map[string]string
+type aptReleaseFields map[string]string
 
-// maxReleaseHeaderLines is how many lines of an apt Release file are read.
+// maxAptReleaseHeaderLines is how many lines of an apt Release file are read.
 // The rest of the file holds only the checksums of the package lists.
-const maxReleaseHeaderLines = 30
+const maxAptReleaseHeaderLines = 30
 
-// readCarbonioReleaseFile returns the fields of the Release file that apt has cached for Carbonio's repository.
-func readCarbonioReleaseFile(host checks.Host) (releaseFileFields, error) {
-	fields := releaseFileFields{"site": "repo.zextras.io", "component": "main"}
+// readCarbonioAptRelease returns the fields of the Release file that apt has cached for Carbonio's repository.
+func readCarbonioAptRelease(host checks.Host) (aptReleaseFields, error) {
+	fields := aptReleaseFields{"site": "repo.zextras.io", "component": "main"}
 
 	paths, err := host.Glob("var/lib/apt/lists/repo.zextras.io_*Release")
 	if err != nil || len(paths) == 0 {
@@ -206,7 +206,7 @@ func readCarbonioReleaseFile(host checks.Host) (releaseFileFields, error) {
 	defer file.Close()
 
 	lines := bufio.NewScanner(file)
-	for range maxReleaseHeaderLines {
+	for range maxAptReleaseHeaderLines {
 		if !lines.Scan() {
 			break
 		}
@@ -226,7 +226,7 @@ var originFieldAbbreviations = map[string]string{
 
 // matchesOrigin reports whether the repository matches every part of an origin pattern.
 // It assumes that the repository has the codename of this Ubuntu release, which the check repository.suite verifies.
-func (f releaseFileFields) matchesOrigin(pattern string) bool {
+func (f aptReleaseFields) matchesOrigin(pattern string) bool {
 	variables := strings.NewReplacer("${distro_id}", "Ubuntu", "${distro_codename}", cmp.Or(f["codename"], "unknown"))
 
 	// Replace the slashes before matching, because "*" matches a slash in the origin patterns of unattended-upgrades

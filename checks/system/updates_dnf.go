@@ -31,7 +31,7 @@ func observeDNFAutomatic(host checks.Host) (autoUpdateData, error) {
 
 	// dnf-automatic-install.timer installs updates regardless of apply_updates.
 	hasInstallTimer, err := host.Exists("etc/systemd/system/timers.target.wants/dnf-automatic-install.timer")
-	if err != nil || !hasInstallTimer && !isTrueSetting(settings["apply_updates"]) {
+	if err != nil || !hasInstallTimer && !isTruthyConfigValue(settings["apply_updates"]) {
 		return autoUpdateData{}, err
 	}
 

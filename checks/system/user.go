@@ -18,7 +18,7 @@ var userCheck = &checks.Check{
 	Manual:  "grep ^zextras: /etc/passwd",
 	Remedy:  checks.Advise("remove the user zextras, or rename it if somebody uses it"),
 	Sources: []platform.Source{platform.SourceManualRequirements},
-	Phases:  preinstallOnly,
+	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{userProbe},
 }
 
@@ -67,5 +67,5 @@ func judgeUser(result nodeResult[passwdEntry]) checks.Finding {
 	return userCheck.Fail(result, result.Vantage, "the user zextras already exists").
 		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
 		Want("no such user in /etc/passwd").
-		WithRemedy(runUnlessInstalled(result.node.OS, removeUser))
+		WithRemedy(preinstallOnlyRemedy(result.node.OS, removeUser))
 }

@@ -116,7 +116,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 
 	basis := checks.Combine(masters...).PlatformWide()
 	remedy := dumpLDAPRemedy.OnNode(masters[0].Vantage)
-	maxAge := time.Duration(dumpAgeSetting.Value(scope))
+	maxAge := time.Duration(maxLDAPDumpAgeSetting.Value(scope))
 	age := newestResult.At.Sub(newest.DumpedAt).Round(time.Hour)
 
 	var finding checks.Finding

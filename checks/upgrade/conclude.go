@@ -11,9 +11,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// conclude returns the findings on whether the platform can bear the upgrade's restarts.
+// concludeRestartReadiness returns the findings on whether the platform can bear the upgrade's restarts.
 // It derives them from the findings of other modules, and returns nil if no upgrade is planned.
-func conclude(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster) []checks.Finding {
+func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster) []checks.Finding {
 	if scope.Upgrade.IsZero() {
 		return nil
 	}
@@ -24,10 +24,10 @@ func conclude(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster)
 	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.TransientCheckIDs...))
 	for _, loss := range nodeLosses {
 		if _, isNode := scope.Topology.Node(loss.Target); isNode {
-			conclusions = append(conclusions, judgeRestart(loss, conclusions))
+			conclusions = append(conclusions, judgeNodeRestart(loss, conclusions))
 		}
 	}
-	return append(conclusions, judgeWindow(scope, nodeLosses))
+	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses))
 }
 
 func findingsOfChecks(findings []checks.Finding, checkIDs ...string) []checks.Finding {
@@ -52,18 +52,18 @@ func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(inProgress) > 0:
-		finding = settledCheck.Fail(basis, target, "work is still in progress or pending").
+		finding = clustersSettledCheck.Fail(basis, target, "work is still in progress or pending").
 			Got("%s", distinctMessages(inProgress))
 	case len(failed) > 0:
-		finding = settledCheck.Fail(basis, target, "a cluster is degraded").
+		finding = clustersSettledCheck.Fail(basis, target, "a cluster is degraded").
 			Got("%s", distinctMessages(failed)).
 			CausedBy(findingRefs(failed)...)
 	case len(unknown) > 0:
-		finding = settledCheck.Unknown(basis, target, "could not check whether the clusters have settled").
+		finding = clustersSettledCheck.Unknown(basis, target, "could not check whether the clusters have settled").
 			Got("%s", distinctMessages(unknown)).
 			CausedBy(findingRefs(unknown)...)
 	case len(findingsWithStatus(transient, checks.Pass)) > 0:
-		finding = settledCheck.Pass(basis, target, "no work is in progress or pending")
+		finding = clustersSettledCheck.Pass(basis, target, "no work is in progress or pending")
 	default:
 		return nil
 	}
@@ -86,20 +86,20 @@ func distinctMessages(findings []checks.Finding) checks.TextLines {
 	return lines
 }
 
-// judgeRestart returns the finding on whether a node can be restarted now.
+// judgeNodeRestart returns the finding on whether a node can be restarted now.
 // The argument loss is the finding on which services would stop without that node.
 // If a restart is unsafe, the failures in the argument earlier are named as possible causes.
-func judgeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
+func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
 	basis, node := checks.Inferred(loss.Vantage), loss.Target
 
 	switch loss.Status {
 	case checks.Pass:
-		return settledCheck.Pass(basis, node, "%s can be restarted: %s", node, loss.Message)
+		return clustersSettledCheck.Pass(basis, node, "%s can be restarted: %s", node, loss.Message)
 	case checks.Unknown:
-		return settledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
+		return clustersSettledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
 
-	finding := settledCheck.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).
+	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).
 		WithRemedy(loss.Remedy)
 	for _, other := range earlier {
 		if other.Status == checks.Fail && other.Target != node {
@@ -109,17 +109,17 @@ func judgeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding 
 	return finding
 }
 
-// An upgradePlay is an Ansible play in the upgrade playbook. It upgrades and restarts the nodes that have one of its
-// components, unless an earlier play has handled them.
-type upgradePlay struct {
+// An ansibleUpgradePlay is an Ansible play in the upgrade playbook. It upgrades and restarts the nodes that have one of
+// its components, unless an earlier play has handled them.
+type ansibleUpgradePlay struct {
 	components []platform.Component
 	// allAtOnce is set if the play restarts all of its nodes together, and clear if it takes them one at a time.
 	allAtOnce bool
 }
 
-// upgradePlays lists the plays in the order of the vendor's playbook. It restarts some groups, such as all proxies or
-// all MTAs, at the same time, regardless of what the manual says about redundancy.
-var upgradePlays = []upgradePlay{
+// ansibleUpgradePlays lists the plays in the order of the vendor's playbook. It restarts some groups, such as all
+// proxies or all MTAs, at the same time, regardless of what the manual says about redundancy.
+var ansibleUpgradePlays = []ansibleUpgradePlay{
 	{
 		components: []platform.Component{
 			platform.ComponentDatabase,
@@ -137,12 +137,12 @@ var upgradePlays = []upgradePlay{
 	{components: []platform.Component{platform.ComponentAny}, allAtOnce: true},
 }
 
-// restartBatches returns the nodes in the order in which the playbook restarts them. A batch restarts together.
-func restartBatches(nodes []platform.Node) [][]platform.Node {
+// planRestartBatches returns the nodes in the order in which the playbook restarts them. A batch restarts together.
+func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 	var batches [][]platform.Node
 	isHandled := map[string]bool{}
 
-	for _, play := range upgradePlays {
+	for _, play := range ansibleUpgradePlays {
 		var playNodes []platform.Node
 		for _, node := range nodes {
 			if !isHandled[node.Name] && node.Has(play.components...) {
@@ -160,8 +160,9 @@ func restartBatches(nodes []platform.Node) [][]platform.Node {
 	return batches
 }
 
-// judgeWindow returns a finding whose evidence lists the order of the restarts, and the services that stop with each.
-func judgeWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
+// judgeMaintenanceWindow returns a finding whose evidence lists the order of the restarts, and the services that stop
+// with each.
+func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
 	nonRedundantServices := func(node string) string {
 		for _, loss := range nodeLosses {
 			if loss.Target == node {
@@ -172,15 +173,16 @@ func judgeWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding
 	}
 
 	var lines []string
-	for i, batch := range restartBatches(scope.Topology.Nodes) {
+	for i, batch := range planRestartBatches(scope.Topology.Nodes) {
 		impact := cluster.DescribeRestartImpact(scope.Topology.Nodes, batch, nonRedundantServices)
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(nodeNames(batch), " and "), impact))
 	}
 
 	basis := checks.Inferred("")
-	finding := windowCheck.Pass(basis, allNodesTarget, "the order of the playbook, and what stops with each node")
+	finding := maintenanceWindowCheck.Pass(basis, allNodesTargetName,
+		"the order of the playbook, and what stops with each node")
 	if unknown := findingsWithStatus(nodeLosses, checks.Unknown); len(unknown) > 0 || len(nodeLosses) == 0 {
-		finding = windowCheck.Unknown(basis, allNodesTarget,
+		finding = maintenanceWindowCheck.Unknown(basis, allNodesTargetName,
 			"could not determine what stops with each node: some clusters were not checked").
 			CausedBy(findingRefs(unknown)...)
 	}

@@ -8,7 +8,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// These stand in for the checks of other modules, whose findings conclude reads.
+// These stand in for the checks of other modules, whose findings concludeRestartReadiness reads.
 var (
 	toleranceStub   = &checks.Check{ID: checks.ResilienceToleranceID}
 	meshPendingStub = &checks.Check{ID: "mesh.pending"}
@@ -58,7 +58,7 @@ func TestConclude(t *testing.T) {
 	for name, findings := range tests {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Upgrade: platform.Newest, Topology: platform.Topology{Nodes: nodes}}
-			got := conclude(scope, findings, nil)
+			got := concludeRestartReadiness(scope, findings, nil)
 			checkstest.RequireValidFindings(t, Module, got, nil)
 			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
 		})

@@ -62,15 +62,15 @@ func observeDiskSpace(ctx context.Context, host checks.Host) (diskSpaceData, err
 	}
 
 	var smallErr, dumpErr, sizeErr error
-	data.Small, smallErr = findSmallFilesystems(ctx, host)
+	data.Small, smallErr = findBootAndLogFilesystems(ctx, host)
 	data.DumpPath, data.DumpedAt, dumpErr = findNewestLDAPDump(host)
 	data.BackupBytes, sizeErr = estimateBackupSize(host)
 	return data, cmp.Or(smallErr, dumpErr, sizeErr)
 }
 
-// findSmallFilesystems returns the free space of /boot and /var/log, if they are separate file systems.
+// findBootAndLogFilesystems returns the free space of /boot and /var/log, if they are separate file systems.
 // A directory counts as separate if its file system has another total size than that of its parent.
-func findSmallFilesystems(ctx context.Context, host checks.Host) ([]freeDiskSpace, error) {
+func findBootAndLogFilesystems(ctx context.Context, host checks.Host) ([]freeDiskSpace, error) {
 	var separate []freeDiskSpace
 	for _, dir := range []string{"/boot", "/var/log"} {
 		usage, err := host.Machine.Usage(ctx, dir)
@@ -92,22 +92,22 @@ func findSmallFilesystems(ctx context.Context, host checks.Host) ([]freeDiskSpac
 const (
 	bytesPerGB = 1e9
 
-	// minSmallFilesystemFreeBytes is enough for a kernel with its initramfs in /boot, or for an upgrade's logs.
-	minSmallFilesystemFreeBytes = 200e6
+	// minBootAndLogFreeBytes is enough for a kernel with its initramfs in /boot, or for an upgrade's logs.
+	minBootAndLogFreeBytes = 200e6
 )
 
-// judgePackageSpace returns a failure for each file system that is too full for the new packages, or one pass.
-func judgePackageSpace(scope checks.Scope, result diskSpaceResult) []checks.Finding {
+// judgeSpaceForPackages returns a failure for each file system that is too full for the new packages, or one pass.
+func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.Finding {
 	node := result.Vantage
 
 	data, hasData := result.Data()
 	if !hasData {
-		return []checks.Finding{spaceCheck.UnknownFromProbe(result, node)}
+		return []checks.Finding{diskSpaceCheck.UnknownFromProbe(result, node)}
 	}
 
 	minFree := uint64(freeSpaceSetting.Value(scope) * bytesPerGB)
 	tooFull := func(disk freeDiskSpace, wantFree uint64) checks.Finding {
-		return spaceCheck.Fail(result, disk.Path, "%s: %s has only %s free", node, disk.Path, formatGB(disk.Free)).
+		return diskSpaceCheck.Fail(result, disk.Path, "%s: %s has only %s free", node, disk.Path, formatGB(disk.Free)).
 			Got("%s", formatGB(disk.Free)).
 			Want("%s", formatGB(wantFree))
 	}
@@ -120,7 +120,7 @@ func judgePackageSpace(scope checks.Scope, result diskSpaceResult) []checks.Find
 	}
 
 	for _, disk := range data.Small {
-		if disk.Free >= min(minFree, minSmallFilesystemFreeBytes) {
+		if disk.Free >= min(minFree, minBootAndLogFreeBytes) {
 			continue
 		}
 
@@ -129,11 +129,11 @@ func judgePackageSpace(scope checks.Scope, result diskSpaceResult) []checks.Find
 			remedy = packages.RemoveOldKernelsRemedy(scope.Vantage(node).OS)
 		}
 		findings = append(findings,
-			tooFull(disk, minSmallFilesystemFreeBytes).WithRemedy(remedy).CausedBy(checks.FreeSpaceRef(disk.Path)))
+			tooFull(disk, minBootAndLogFreeBytes).WithRemedy(remedy).CausedBy(checks.FreeSpaceRef(disk.Path)))
 	}
 
 	if len(findings) == 0 {
-		return []checks.Finding{spaceCheck.Pass(result, node,
+		return []checks.Finding{diskSpaceCheck.Pass(result, node,
 			"the file systems of /, /opt/zextras and /var have %s free or more", formatGB(minFree))}
 	}
 	return findings

@@ -69,8 +69,8 @@ func TestStores(t *testing.T) {
 		outputs := map[string]string{
 			"carbonio --json core listBuckets all": carbonio.Output("carbonio/buckets", changes...),
 		}
-		assert.Regexp(t, want, renderOnMailstore(t, storesCheck, platform.Release26_9, nil, outputs))
-		assert.Regexp(t, `^skip`, renderOnMailstore(t, storesCheck, platform.Release26_6, nil, outputs))
+		assert.Regexp(t, want, renderOnMailstore(t, s3ConnectorsCheck, platform.Release26_9, nil, outputs))
+		assert.Regexp(t, `^skip`, renderOnMailstore(t, s3ConnectorsCheck, platform.Release26_6, nil, outputs))
 	}
 }
 
@@ -78,7 +78,7 @@ func TestKnownIssues(t *testing.T) {
 	const file = "etc/carbonio/carbonio-prometheus/prometheus.yml"
 
 	renderWith := func(pkg, text string) string {
-		return renderOnMailstore(t, stepsCheck, platform.Release26_6,
+		return renderOnMailstore(t, manualStepsCheck, platform.Release26_6,
 			map[string]string{
 				"var/lib/dpkg/status": fmt.Sprintf("Package: %s\nStatus: install ok installed\n", pkg),
 				file:                  text,
@@ -96,10 +96,10 @@ func TestKnownIssues(t *testing.T) {
 func TestNewerRelease(t *testing.T) {
 	files := map[string]string{"var/lib/dpkg/status": "Package: carbonio-advanced\nStatus: install ok installed\n"}
 	later := platform.Release{Year: 99, Month: 3}
-	assert.Equal(t, renderOnMailstore(t, stepsCheck, platform.Newest, files, nil),
-		renderOnMailstore(t, stepsCheck, later, files, nil))
-	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, pathCheck, later, files, nil), "is judged as"))
-	assert.Contains(t, renderOnMailstore(t, pathCheck, later, nil, nil), "is judged as",
+	assert.Equal(t, renderOnMailstore(t, manualStepsCheck, platform.Newest, files, nil),
+		renderOnMailstore(t, manualStepsCheck, later, files, nil))
+	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, upgradePathCheck, later, files, nil), "is judged as"))
+	assert.Contains(t, renderOnMailstore(t, upgradePathCheck, later, nil, nil), "is judged as",
 		"the note appears even if no node was observed")
 }
 
@@ -131,6 +131,6 @@ func TestLicenceLimits(t *testing.T) {
 }
 
 func TestNewerReleaseOnlyWarns(t *testing.T) {
-	findings := renderOnMailstore(t, pathCheck, platform.Release{Year: 99, Month: 3}, nil, nil)
+	findings := renderOnMailstore(t, upgradePathCheck, platform.Release{Year: 99, Month: 3}, nil, nil)
 	assert.Contains(t, findings, "warn upgrade.path [Carbonio 99.3]")
 }

@@ -14,8 +14,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// knownIssuesSource is the section of the upgrade manual that lists the problems that interrupt the package manager.
-var knownIssuesSource = platform.SourceManualUpgrade.WithDetail("known issues")
+// knownIssuesManualSection is the section of the upgrade manual that lists the problems that interrupt the package
+// manager.
+var knownIssuesManualSection = platform.SourceManualUpgrade.WithDetail("known issues")
 
 // configGeneratorPackage is an obsolete package.
 // It conflicts with service-discover-template, which replaced it in Carbonio 24.5.
@@ -48,7 +49,7 @@ func findModifiedConffiles(ctx context.Context, host checks.Host, installed []st
 		}
 
 		// If the file or dpkg is absent (ErrNotExist), the upgrade will not prompt about the file. rpm never prompts.
-		differs, err := differsFromPackage(ctx, host, installed[i], prompt.file)
+		differs, err := isConffileModified(ctx, host, installed[i], prompt.file)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return modified, err
 		}
@@ -59,8 +60,8 @@ func findModifiedConffiles(ctx context.Context, host checks.Host, installed []st
 	return modified, nil
 }
 
-// differsFromPackage reports whether a configuration file differs from the MD5 sum that dpkg has recorded for it.
-func differsFromPackage(ctx context.Context, host checks.Host, packageName, file string) (bool, error) {
+// isConffileModified reports whether a configuration file differs from the MD5 sum that dpkg has recorded for it.
+func isConffileModified(ctx context.Context, host checks.Host, packageName, file string) (bool, error) {
 	content, err := host.ReadFile(file)
 	if err != nil {
 		return false, err
@@ -86,24 +87,25 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 		if scope.Vantage(node).OS.Family() == "rhel" {
 			command = "rpm -e --nodeps " + configGeneratorPackage
 		}
-		findings = append(findings, stepsCheck.Fail(result, configGeneratorPackage,
+		findings = append(findings, manualStepsCheck.Fail(result, configGeneratorPackage,
 			"%s has the package %s, which conflicts with its successor and stops the upgrade", node, configGeneratorPackage).
 			WithRemedy(checks.RunHere(command+"     # right before the upgrade")).
-			WithSources(knownIssuesSource))
+			WithSources(knownIssuesManualSection))
 	}
 
 	for _, prompt := range conffilePrompts {
 		if slices.Contains(data.ModifiedConffiles, prompt.file) {
-			findings = append(findings, stepsCheck.Warn(result, path.Base(prompt.file),
+			findings = append(findings, manualStepsCheck.Warn(result, path.Base(prompt.file),
 				"%s: %s was modified: if the new package changes it too, an upgrade by hand waits for an answer",
 				node, prompt.file).
 				WithRemedy(checks.Advise(prompt.answer)).
-				WithSources(knownIssuesSource))
+				WithSources(knownIssuesManualSection))
 		}
 	}
 
 	if data.ConffilesErr.Code != "" {
-		findings = append(findings, stepsCheck.CouldNotCheck(result, "configuration files", "%s", data.ConffilesErr))
+		findings = append(findings, manualStepsCheck.CouldNotCheck(result,
+			"configuration files", "%s", data.ConffilesErr))
 	}
 	return findings
 }

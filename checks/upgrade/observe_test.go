@@ -54,7 +54,7 @@ func TestPackages(t *testing.T) {
 	files["var/lib/dpkg/lock-frontend"] = &fstest.MapFile{Sys: &syscall.Stat_t{Ino: 398608}}
 	got, err := observePackages(t.Context(), checks.Host{Files: files})
 	require.NoError(t, err)
-	require.Equal(t, packagesData{
+	require.Equal(t, packageObstaclesData{
 		HeldOrIncomplete: []packages.Package{{Name: "carbonio-mta", Want: "hold", State: "installed"}},
 		LockHolders:      []packages.LockHolder{{PID: 4711, Name: "unattended-upgr"}},
 		UnmergedConfigs:  []string{"/etc/janus/janus.jcfg.dpkg-dist"},
@@ -123,13 +123,13 @@ func TestRepositories(t *testing.T) {
 
 func TestOperations(t *testing.T) {
 	const command = "carbonio --json core getAllOperations"
-	observeWith := func(outputs map[string]string) (operationsData, error) {
-		return observeOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(outputs)})
+	observeWith := func(outputs map[string]string) (runningOperationsData, error) {
+		return observeRunningOperations(t.Context(), checks.Host{Zextras: checkstest.FakeCommands(outputs)})
 	}
 
 	got, err := observeWith(map[string]string{command: carbonio.Output("carbonio/operations", "[]", "[{},{}]")})
 	require.NoError(t, err)
-	require.Equal(t, operationsData{Count: 2}, got)
+	require.Equal(t, runningOperationsData{Count: 2}, got)
 
 	invalidOutputs := []string{
 		carbonio.Output("carbonio/empty"),
@@ -154,7 +154,7 @@ func TestFindSmallFilesystems(t *testing.T) {
 		},
 	}
 
-	got, err := findSmallFilesystems(t.Context(), checks.Host{Machine: machine})
+	got, err := findBootAndLogFilesystems(t.Context(), checks.Host{Machine: machine})
 	require.NoError(t, err)
 	require.Equal(t, []freeDiskSpace{{"/boot", 1}}, got)
 }

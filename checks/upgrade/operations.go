@@ -9,33 +9,34 @@ import (
 	"carbonio-check/checks/carbonio"
 )
 
-// operationsData counts the long-running Carbonio operations on a mailstore, such as backups and mailbox moves.
-type operationsData struct {
+// runningOperationsData counts the long-running Carbonio operations on a mailstore, such as backups and mailbox moves.
+type runningOperationsData struct {
 	Count int `json:"count"`
 }
 
-func observeOperations(ctx context.Context, host checks.Host) (operationsData, error) {
+func observeRunningOperations(ctx context.Context, host checks.Host) (runningOperationsData, error) {
 	// OperationList is a pointer, so that a missing list is not mistaken for an empty one.
 	var reply struct{ OperationList *[]json.RawMessage }
 	if err := carbonio.RunJSON(ctx, host, &reply, "core", "getAllOperations"); err != nil {
-		return operationsData{}, err
+		return runningOperationsData{}, err
 	}
 
 	if reply.OperationList == nil {
-		return operationsData{}, errors.New("carbonio core getAllOperations lists no operations, not even none")
+		return runningOperationsData{}, errors.New("carbonio core getAllOperations lists no operations, not even none")
 	}
-	return operationsData{Count: len(*reply.OperationList)}, nil
+	return runningOperationsData{Count: len(*reply.OperationList)}, nil
 }
 
-func judgeOperations(result checks.LocalResult[operationsData]) checks.Finding {
+func judgeRunningOperations(result checks.LocalResult[runningOperationsData]) checks.Finding {
 	node := result.Vantage
 	data, hasData := result.Data()
 
 	switch {
 	case !hasData:
-		return operationsCheck.UnknownFromProbe(result, node)
+		return runningOperationsCheck.UnknownFromProbe(result, node)
 	case data.Count > 0:
-		return operationsCheck.Fail(result, node, "%s: the upgrade would interrupt running operations (%d)", node, data.Count)
+		return runningOperationsCheck.Fail(result, node,
+			"%s: the upgrade would interrupt running operations (%d)", node, data.Count)
 	}
-	return operationsCheck.Pass(result, node, "no operation is running")
+	return runningOperationsCheck.Pass(result, node, "no operation is running")
 }

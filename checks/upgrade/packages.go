@@ -14,8 +14,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// packagesData describes anything that may stop the package manager or that is left from an earlier upgrade.
-type packagesData struct {
+// packageObstaclesData describes anything that may stop the package manager or that is left from an earlier upgrade.
+type packageObstaclesData struct {
 	HeldOrIncomplete []packages.Package `json:"unusual,omitempty"`
 	// LockHolders lists the processes that are installing packages now.
 	LockHolders []packages.LockHolder `json:"locked,omitempty"`
@@ -26,13 +26,13 @@ type packagesData struct {
 	RebootErr checks.ProbeError `json:"reboot_unseen,omitzero"`
 }
 
-func observePackages(ctx context.Context, host checks.Host) (packagesData, error) {
+func observePackages(ctx context.Context, host checks.Host) (packageObstaclesData, error) {
 	heldOrIncomplete, listErr := packages.HeldOrIncomplete(host)
 	lockHolders, lockErr := packages.LockHolders(host)
 	unmerged, configErr := findUnmergedConfigs(host)
 	rebootPending, rebootErr := isRebootPending(ctx, host)
 
-	return packagesData{
+	return packageObstaclesData{
 		HeldOrIncomplete: heldOrIncomplete[:min(len(heldOrIncomplete), maxListedItems)],
 		LockHolders:      lockHolders,
 		UnmergedConfigs:  unmerged,
@@ -60,8 +60,8 @@ func findUnmergedConfigs(host checks.Host) ([]string, error) {
 	return unmerged, err
 }
 
-// maxWalkedEntries limits the files and directories that walkFiles visits. A real node has a few thousand.
-const maxWalkedEntries = 50_000
+// maxWalkedFiles limits the files and directories that walkFiles visits. A real node has a few thousand.
+const maxWalkedFiles = 50_000
 
 // walkFiles calls visit for every file below dirs. It skips a file or directory that does not exist or has just vanished.
 func walkFiles(host checks.Host, dirs []string, visit func(name string, entry fs.DirEntry)) error {
@@ -75,8 +75,8 @@ func walkFiles(host checks.Host, dirs []string, visit func(name string, entry fs
 				return nil
 			case err != nil:
 				return err
-			case walked > maxWalkedEntries:
-				return fmt.Errorf("%s and the others hold more than %d files", dir, maxWalkedEntries)
+			case walked > maxWalkedFiles:
+				return fmt.Errorf("%s and the others hold more than %d files", dir, maxWalkedFiles)
 			case !entry.IsDir():
 				visit(name, entry)
 			}
@@ -108,7 +108,7 @@ func isRebootPending(ctx context.Context, host checks.Host) (bool, error) {
 }
 
 // judgePackages returns a finding for each kind of obstacle to the package manager on a node, or one pass.
-func judgePackages(result checks.LocalResult[packagesData]) []checks.Finding {
+func judgePackages(result checks.LocalResult[packageObstaclesData]) []checks.Finding {
 	node := result.Vantage
 
 	data, hasData := result.Data()
@@ -126,7 +126,7 @@ func judgePackages(result checks.LocalResult[packagesData]) []checks.Finding {
 	}
 
 	held := xslices.Filter(data.HeldOrIncomplete, func(p packages.Package) bool {
-		return p.IsFullyInstalled() && isPlatformPackage(p.Name)
+		return p.IsFullyInstalled() && isCarbonioOrDatabasePackage(p.Name)
 	})
 	if len(held) > 0 {
 		names := packages.JoinNames(held)
@@ -167,8 +167,9 @@ func judgePackages(result checks.LocalResult[packagesData]) []checks.Finding {
 	return findings
 }
 
-// isPlatformPackage reports whether a package belongs to Carbonio or its database, so that the upgrade must include it.
-func isPlatformPackage(name string) bool {
+// isCarbonioOrDatabasePackage reports whether a package belongs to Carbonio or its database, so that the upgrade must
+// include it.
+func isCarbonioOrDatabasePackage(name string) bool {
 	return hasAnyPrefix(name, "carbonio-", "service-discover", "postgresql-", "patroni")
 }
 

@@ -9,19 +9,21 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgePath returns a finding for each node on whether it can be upgraded to the new release. It adds a finding if some
-// nodes were not checked, and another if the new release is newer than any that carbonio-check knows.
-func judgePath(scope checks.Scope, results []softwareResult) []checks.Finding {
+// judgeUpgradePath returns a finding for each node on whether it can be upgraded to the new release. It adds a finding
+// if some nodes were not checked, and another if the new release is newer than any that carbonio-check knows.
+func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Finding {
 	if len(results) == 0 {
 		return nil
 	}
-	findings := xslices.Map(results, func(result softwareResult) checks.Finding { return judgeNodePath(scope, result) })
+	findings := xslices.Map(results, func(result softwareResult) checks.Finding {
+		return judgeNodeUpgradePath(scope, result)
+	})
 
 	unchecked := xslices.Filter(nodeNames(scope.Topology.Nodes), func(name string) bool {
 		return !slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == name })
 	})
 	if len(unchecked) > 0 {
-		findings = append(findings, pathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTarget,
+		findings = append(findings, upgradePathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTargetName,
 			"%d of %d nodes were not checked: run carbonio-check observe on each, and judge the files together",
 			len(unchecked), len(scope.Topology.Nodes)).
 			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")))
@@ -29,7 +31,7 @@ func judgePath(scope checks.Scope, results []softwareResult) []checks.Finding {
 
 	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {
 		advice := "on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "
-		findings = append(findings, pathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
+		findings = append(findings, upgradePathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
 			"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes",
 			newRelease, platform.Newest).
 			WithRemedy(checks.Advise(advice+newRelease.String())))
@@ -41,12 +43,12 @@ func nodeNames(nodes []platform.Node) []string {
 	return xslices.Map(nodes, func(node platform.Node) string { return node.Name })
 }
 
-// judgeNodePath returns a failure if the upgrade would be a downgrade, or if the new release does not support the
-// node's operating system.
-func judgeNodePath(scope checks.Scope, result softwareResult) checks.Finding {
+// judgeNodeUpgradePath returns a failure if the upgrade would be a downgrade, or if the new release does not support
+// the node's operating system.
+func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Finding {
 	name := result.Vantage
 	if _, hasData := result.Data(); !hasData {
-		return pathCheck.UnknownFromProbe(result, name)
+		return upgradePathCheck.UnknownFromProbe(result, name)
 	}
 
 	node, newRelease := scope.Vantage(name), scope.Upgrade
@@ -54,20 +56,21 @@ func judgeNodePath(scope checks.Scope, result softwareResult) checks.Finding {
 
 	switch {
 	case node.OS.ID == "":
-		return pathCheck.Unknown(result, name, "the operating system of %s is not known", name)
+		return upgradePathCheck.Unknown(result, name, "the operating system of %s is not known", name)
 
 	case !node.HasKnownRelease() && !node.LacksVersionFile():
-		return pathCheck.Unknown(result, name,
+		return upgradePathCheck.Unknown(result, name,
 			"the release that is installed on %s could not be read: %s", name, node.ReleaseFrom)
 
 	case node.HasKnownRelease() && newRelease.Before(node.Release):
-		return pathCheck.Fail(result, name,
+		return upgradePathCheck.Fail(result, name,
 			"%s already runs Carbonio %s: it cannot be downgraded to %s", name, node.Release, newRelease).
 			WithRemedy(checks.Run("carbonio-check all --phase upgrade --to " + node.Release.String()))
 
 	case !supportsOS(newRelease, node.OS):
 		ubuntuVersions, rhelVersions := newRelease.SupportedSystems()
-		return pathCheck.Fail(result, name, "%s runs %s, which Carbonio %s does not support", name, osName, newRelease).
+		return upgradePathCheck.Fail(result, name,
+			"%s runs %s, which Carbonio %s does not support", name, osName, newRelease).
 			Got("%s", osName).
 			Want("Ubuntu %s, or RHEL %s", strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or ")).
 			WithRemedy(upgradeOSRemedy(node.OS))
@@ -77,7 +80,7 @@ func judgeNodePath(scope checks.Scope, result softwareResult) checks.Finding {
 	if node.HasKnownRelease() {
 		installed += " " + node.Release.String()
 	}
-	return pathCheck.Pass(result, name, "%s on %s can be upgraded to %s", installed, osName, newRelease)
+	return upgradePathCheck.Pass(result, name, "%s on %s can be upgraded to %s", installed, osName, newRelease)
 }
 
 // supportsOS reports whether a Carbonio release has packages for the operating system.

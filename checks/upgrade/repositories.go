@@ -73,7 +73,7 @@ func parseDNFRepolist(output string) []enabledRepository {
 // These lists identify the expected repositories, those of the operating system, Carbonio and PostgreSQL: for apt by
 // host, for dnf by ID.
 var (
-	expectedHostSuffixes = []string{".ubuntu.com", ".debian.org", ".postgresql.org", ".zextras.io", ".zextras.com"}
+	expectedRepoHostSuffixes = []string{".ubuntu.com", ".debian.org", ".postgresql.org", ".zextras.io", ".zextras.com"}
 
 	expectedRepoIDPrefixes = []string{
 		"rhel-", "rhui-", "codeready-", "baseos", "appstream", "crb", "powertools", "extras", "epel",
@@ -93,7 +93,7 @@ func (r enabledRepository) isThirdParty() bool {
 
 	isOSMirror := strings.HasPrefix(r.Origin, "Ubuntu") || r.Origin == "Debian" || r.Origin == "Canonical"
 	isCarbonioMirror := strings.Contains(name, "zextras") || strings.Contains(name, "carbonio")
-	hasExpectedHost := slices.ContainsFunc(expectedHostSuffixes, func(suffix string) bool {
+	hasExpectedHost := slices.ContainsFunc(expectedRepoHostSuffixes, func(suffix string) bool {
 		return strings.HasSuffix(parsed.Hostname(), suffix)
 	})
 	return !isOSMirror && !isCarbonioMirror && !hasExpectedHost

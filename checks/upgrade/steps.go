@@ -10,9 +10,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeSteps returns a finding for each manual step of the upgrade, or one pass if there is none.
+// judgeManualSteps returns a finding for each manual step of the upgrade, or one pass if there is none.
 // It considers every release from the oldest installed one to the new one.
-func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
+func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 	if len(results) == 0 {
 		return nil
 	}
@@ -25,7 +25,7 @@ func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 
 	oldest := oldestInstalledRelease(scope, results)
 	if oldest.IsZero() {
-		return append(findings, stepsCheck.Unknown(basis, allNodesTarget,
+		return append(findings, manualStepsCheck.Unknown(basis, allNodesTargetName,
 			"could not list the steps to %s: no node reports which release is installed", scope.Upgrade))
 	}
 
@@ -33,10 +33,10 @@ func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 	// incomplete.
 	for _, change := range scope.Upgrade.ChangesSince(oldest) {
 		for _, step := range change.Steps {
-			if stepApplies(step, scope, results) {
+			if manualStepApplies(step, scope, results) {
 				findings = append(findings,
-					stepsCheck.Warn(checks.Inferred(""), step.Name, "%s: %s", change.Release, step.Says).
-						WithRemedy(stepRemedy(step, scope)).
+					manualStepsCheck.Warn(checks.Inferred(""), step.Name, "%s: %s", change.Release, step.Says).
+						WithRemedy(manualStepRemedy(step, scope)).
 						WithSources(step.Source))
 			}
 		}
@@ -44,7 +44,8 @@ func judgeSteps(scope checks.Scope, results []softwareResult) []checks.Finding {
 
 	if len(findings) == 0 {
 		return []checks.Finding{
-			stepsCheck.Pass(basis, allNodesTarget, "between %s and %s there is nothing to do by hand", oldest, scope.Upgrade),
+			manualStepsCheck.Pass(basis, allNodesTargetName,
+				"between %s and %s there is nothing to do by hand", oldest, scope.Upgrade),
 		}
 	}
 	return findings
@@ -62,9 +63,9 @@ func oldestInstalledRelease(scope checks.Scope, results []softwareResult) platfo
 	return oldest
 }
 
-// stepApplies reports whether the platform has the component and the edition that a manual step concerns.
+// manualStepApplies reports whether the platform has the component and the edition that a manual step concerns.
 // If no mailstore was observed, the edition is unknown, and a step for the commercial edition applies.
-func stepApplies(step platform.UpgradeStep, scope checks.Scope, results []softwareResult) bool {
+func manualStepApplies(step platform.UpgradeStep, scope checks.Scope, results []softwareResult) bool {
 	lacksAdvanced := cluster.Poll(results, func(result softwareResult) cluster.Tristate {
 		data, hasData := result.Data()
 		if !hasData || !scope.Node(result.Vantage).Has(platform.ComponentMailstore) {
@@ -80,8 +81,8 @@ func stepApplies(step platform.UpgradeStep, scope checks.Scope, results []softwa
 	return step.With == "" || len(scope.Topology.NodesWith(step.With)) > 0
 }
 
-// stepRemedy returns the step's command for each node that it concerns, or its advice if it has no command.
-func stepRemedy(step platform.UpgradeStep, scope checks.Scope) checks.Remedy {
+// manualStepRemedy returns the step's command for each node that it concerns, or its advice if it has no command.
+func manualStepRemedy(step platform.UpgradeStep, scope checks.Scope) checks.Remedy {
 	if step.Run == "" {
 		return checks.Advise(step.Advice)
 	}
@@ -100,13 +101,13 @@ const minPostgresVersion = 16
 func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.Finding {
 	data, hasData := result.Data()
 	if !hasData {
-		return []checks.Finding{stepsCheck.UnknownFromProbe(result, result.Vantage)}
+		return []checks.Finding{manualStepsCheck.UnknownFromProbe(result, result.Vantage)}
 	}
 	findings := judgeKnownIssues(scope, result, data)
 
 	if len(data.PostgresVersions) > 0 && slices.Max(data.PostgresVersions) < minPostgresVersion {
 		running, needed := strconv.Itoa(slices.Max(data.PostgresVersions)), strconv.Itoa(minPostgresVersion)
-		findings = append(findings, stepsCheck.Fail(result, "PostgreSQL",
+		findings = append(findings, manualStepsCheck.Fail(result, "PostgreSQL",
 			"%s runs PostgreSQL %s, and Carbonio needs %s before it is upgraded", result.Vantage, running, needed).
 			Got("PostgreSQL %s", running).
 			Want("PostgreSQL %s", needed).
@@ -116,7 +117,7 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 
 	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {
 		const advice = "before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage"
-		findings = append(findings, stepsCheck.Warn(result, "Kafka",
+		findings = append(findings, manualStepsCheck.Warn(result, "Kafka",
 			"25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
 			WithRemedy(checks.Advise(advice)).
 			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft")))

@@ -17,7 +17,7 @@ type s3Connector struct {
 	Type   string `json:"type"`
 }
 
-func observeStores(ctx context.Context, host checks.Host) ([]s3Connector, error) {
+func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, error) {
 	var reply struct {
 		Values []struct{ BucketName, StoreType string }
 	}
@@ -45,18 +45,20 @@ func (c s3Connector) hasType(storeType string) bool {
 	return strings.EqualFold(strings.ReplaceAll(c.Type, "_", ""), storeType)
 }
 
-// judgeStores returns a warning for the S3 connectors whose type the upgrade drops. All mailstores share the connectors.
-func judgeStores(scope checks.Scope, result checks.LocalResult[[]s3Connector]) checks.Finding {
+// judgeS3Connectors returns a warning for the S3 connectors whose type the upgrade drops. All mailstores share the
+// connectors.
+func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connector]) checks.Finding {
 	const target = "S3 connectors"
 
-	droppedTypes := droppedStoreTypes(scope, scope.Vantage(result.Vantage))
+	droppedTypes := droppedConnectorTypes(scope, scope.Vantage(result.Vantage))
 	if len(droppedTypes) == 0 {
-		return storesCheck.Skip(result, target, "no release on the way to %s drops a type of connector", scope.Upgrade)
+		return s3ConnectorsCheck.Skip(result, target,
+			"no release on the way to %s drops a type of connector", scope.Upgrade)
 	}
 
 	connectors, hasData := result.Data()
 	if !hasData {
-		return storesCheck.UnknownFromProbe(result, target).CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
+		return s3ConnectorsCheck.UnknownFromProbe(result, target).CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
 	}
 
 	var affected []string
@@ -67,15 +69,15 @@ func judgeStores(scope checks.Scope, result checks.LocalResult[[]s3Connector]) c
 	}
 
 	if len(affected) > 0 {
-		return storesCheck.Warn(result, target,
+		return s3ConnectorsCheck.Warn(result, target,
 			"for Carbonio %s, %s must be migrated to Standard S3", scope.Upgrade, strings.Join(affected, ", "))
 	}
-	return storesCheck.Pass(result, target, "no connector is of a type that must be migrated")
+	return s3ConnectorsCheck.Pass(result, target, "no connector is of a type that must be migrated")
 }
 
-// droppedStoreTypes returns the S3 connector types that lose support between the node's installed release and the new
-// release. If the installed release is unknown, every release up to the new one counts.
-func droppedStoreTypes(scope checks.Scope, node checks.Vantage) []string {
+// droppedConnectorTypes returns the S3 connector types that lose support between the node's installed release and the
+// new release. If the installed release is unknown, every release up to the new one counts.
+func droppedConnectorTypes(scope checks.Scope, node checks.Vantage) []string {
 	var installed platform.Release
 	if node.HasKnownRelease() {
 		installed = node.Release

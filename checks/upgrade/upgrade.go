@@ -24,12 +24,18 @@ import (
 var Module = &checks.Module{
 	Name: "upgrade",
 	Checks: []*checks.Check{
-		pathCheck, stepsCheck, licenceCheck, storesCheck, packagesCheck, repositoriesCheck, operationsCheck,
-		settledCheck, backupCheck, spaceCheck, windowCheck,
+		upgradePathCheck,
+		manualStepsCheck,
+		licenceCheck,
+		s3ConnectorsCheck,
+		packagesCheck,
+		repositoriesCheck,
+		runningOperationsCheck,
+		clustersSettledCheck, backupCheck, diskSpaceCheck, maintenanceWindowCheck,
 	},
-	Settings: []checks.AnySetting{dumpAgeSetting, freeSpaceSetting},
+	Settings: []checks.AnySetting{maxLDAPDumpAgeSetting, freeSpaceSetting},
 	Judge:    judge,
-	Conclude: conclude,
+	Conclude: concludeRestartReadiness,
 	Local:    true,
 }
 
@@ -42,8 +48,8 @@ var Unexamined = []string{
 }
 
 const (
-	// allNodesTarget is the target of a finding about all nodes together.
-	allNodesTarget = "all nodes"
+	// allNodesTargetName is the target of a finding about all nodes together.
+	allNodesTargetName = "all nodes"
 
 	// maxListedItems limits the packages, files, repositories or connectors that are named for one node.
 	maxListedItems = 50
@@ -52,13 +58,13 @@ const (
 // judge returns the findings of every check that has a probe. It returns no cluster states.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	software := slices.Collect(softwareProbe.Results(observations))
-	findings := slices.Concat(judgePath(scope, software), judgeSteps(scope, software))
+	findings := slices.Concat(judgeUpgradePath(scope, software), judgeManualSteps(scope, software))
 
 	for result := range licenceProbe.Results(observations) {
 		findings = append(findings, judgeLicence(scope, result))
 	}
-	for result := range storesProbe.Results(observations) {
-		findings = append(findings, judgeStores(scope, result))
+	for result := range s3ConnectorsProbe.Results(observations) {
+		findings = append(findings, judgeS3Connectors(scope, result))
 	}
 	for result := range packagesProbe.Results(observations) {
 		findings = append(findings, judgePackages(result)...)
@@ -66,19 +72,19 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range repositoriesProbe.Results(observations) {
 		findings = append(findings, judgeRepositories(result))
 	}
-	for result := range operationsProbe.Results(observations) {
-		findings = append(findings, judgeOperations(result))
+	for result := range runningOperationsProbe.Results(observations) {
+		findings = append(findings, judgeRunningOperations(result))
 	}
 
 	diskSpace := slices.Collect(diskSpaceProbe.Results(observations))
 	for _, result := range diskSpace {
-		findings = append(findings, judgePackageSpace(scope, result)...)
+		findings = append(findings, judgeSpaceForPackages(scope, result)...)
 		findings = append(findings, judgeBackupSpace(result))
 	}
 	return append(findings, judgeLDAPDump(scope, diskSpace)...), nil
 }
 
-var dumpAgeSetting = &checks.Setting[platform.Duration]{
+var maxLDAPDumpAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.dump_age",
 	Default: platform.Duration(24 * time.Hour),
 	Doc:     "How old the newest dump of the directory may be before an upgrade.",
@@ -97,12 +103,12 @@ var freeSpaceSetting = &checks.Setting[float64]{
 }
 
 var (
-	softwareProbe   = checks.NewLocalProbe("server", observeSoftware)
-	packagesProbe   = checks.NewLocalProbe("packages", observePackages)
-	diskSpaceProbe  = checks.NewLocalProbe("room", observeDiskSpace)
-	operationsProbe = newCarbonioCommandProbe("operations", observeOperations)
-	licenceProbe    = newCarbonioCommandProbe("licence", observeLicence)
-	storesProbe     = newCarbonioCommandProbe("stores", observeStores)
+	softwareProbe          = checks.NewLocalProbe("server", observeSoftware)
+	packagesProbe          = checks.NewLocalProbe("packages", observePackages)
+	diskSpaceProbe         = checks.NewLocalProbe("room", observeDiskSpace)
+	runningOperationsProbe = newCarbonioCommandProbe("operations", observeRunningOperations)
+	licenceProbe           = newCarbonioCommandProbe("licence", observeLicence)
+	s3ConnectorsProbe      = newCarbonioCommandProbe("stores", observeS3Connectors)
 )
 
 // repositoriesProbe has a long timeout, because dnf is slow to start.
@@ -123,10 +129,10 @@ func newCarbonioCommandProbe[Data any](
 	return probe
 }
 
-// upgradeOnly is the value of Check.Phases for checks that run only when an upgrade is planned.
-var upgradeOnly = []checks.Phase{checks.Upgrade}
+// upgradePhaseList is the value of Check.Phases for checks that run only when an upgrade is planned.
+var upgradePhaseList = []checks.Phase{checks.Upgrade}
 
-var pathCheck = &checks.Check{
+var upgradePathCheck = &checks.Check{
 	ID:    "upgrade.path",
 	Title: "Every node can be upgraded to the release, and its operating system supports it",
 	Why: "The packages of a release exist only for the systems that it supports, and one node that is left " +
@@ -138,11 +144,11 @@ var pathCheck = &checks.Check{
 		platform.SourceManualOSUpgrade,
 		platform.SourceReleaseNotes.WithDetail("25.6.0 drops Ubuntu 20.04"),
 	},
-	Phases: upgradeOnly,
+	Phases: upgradePhaseList,
 	Probes: []checks.AnyProbe{softwareProbe},
 }
 
-var stepsCheck = &checks.Check{
+var manualStepsCheck = &checks.Check{
 	ID:    "upgrade.steps",
 	Title: "The releases on the way require nothing to be done by hand",
 	Why: "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or " +
@@ -157,7 +163,7 @@ var stepsCheck = &checks.Check{
 		platform.SourceManualUpgrade,
 		platform.SourceUpgradePlaybookGates,
 	},
-	Phases: upgradeOnly,
+	Phases: upgradePhaseList,
 	Probes: []checks.AnyProbe{softwareProbe},
 }
 
@@ -173,12 +179,12 @@ var licenceCheck = &checks.Check{
 		platform.SourceUpgradePlaybookGates.WithDetail("confirm_carbonio_license"),
 		platform.SourceManualLicense,
 	},
-	Phases:     upgradeOnly,
+	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{licenceProbe},
 }
 
-var storesCheck = &checks.Check{
+var s3ConnectorsCheck = &checks.Check{
 	ID:    "upgrade.stores",
 	Title: "No S3 connector is of a type that the new release drops",
 	Why: "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that " +
@@ -187,9 +193,9 @@ var storesCheck = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
 	Remedy:     checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("26.9: Storage types and S3 connectors")},
-	Phases:     upgradeOnly,
+	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
-	Probes:     []checks.AnyProbe{storesProbe},
+	Probes:     []checks.AnyProbe{s3ConnectorsProbe},
 }
 
 var packagesCheck = &checks.Check{
@@ -201,7 +207,7 @@ var packagesCheck = &checks.Check{
 		"find /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
 	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
 	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8)")},
-	Phases:  upgradeOnly,
+	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
 }
 
@@ -213,11 +219,11 @@ var repositoriesCheck = &checks.Check{
 	Manual:  "apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u     # RHEL: dnf repolist --enabled",
 	Remedy:  checks.Advise("disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
 	Sources: []platform.Source{platform.SourceManualUpgrade},
-	Phases:  upgradeOnly,
+	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{repositoriesProbe},
 }
 
-var operationsCheck = &checks.Check{
+var runningOperationsCheck = &checks.Check{
 	ID:    "upgrade.operations",
 	Title: "No operation of Carbonio is running",
 	Why: "The upgrade restarts every mailstore. A move of mailboxes or volumes, a backup or a restore that runs " +
@@ -225,12 +231,12 @@ var operationsCheck = &checks.Check{
 	Manual:     "su - zextras -c 'carbonio core getAllOperations'",
 	Remedy:     checks.RunHere("su - zextras -c 'carbonio core getAllOperations'     # wait until it lists none").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualCoreModule},
-	Phases:     upgradeOnly,
+	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
-	Probes:     []checks.AnyProbe{operationsProbe},
+	Probes:     []checks.AnyProbe{runningOperationsProbe},
 }
 
-var settledCheck = &checks.Check{
+var clustersSettledCheck = &checks.Check{
 	ID:    "upgrade.settled",
 	Title: "The clusters have settled, and each node can be restarted without stopping more than usual",
 	Why: "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, " +
@@ -241,7 +247,7 @@ var settledCheck = &checks.Check{
 		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),
 		platform.SourcePolicy,
 	},
-	Phases: upgradeOnly,
+	Phases: upgradePhaseList,
 }
 
 var backupCheck = &checks.Check{
@@ -257,11 +263,11 @@ var backupCheck = &checks.Check{
 		platform.SourceManualUpgrade.WithDetail("make a backup"),
 		platform.SourceUpgradePlaybook.WithDetail("pre-upgrade-cmds.yml"),
 	},
-	Phases: upgradeOnly,
+	Phases: upgradePhaseList,
 	Probes: []checks.AnyProbe{diskSpaceProbe},
 }
 
-var spaceCheck = &checks.Check{
+var diskSpaceCheck = &checks.Check{
 	ID:    "upgrade.space",
 	Title: "The file systems have room for the new packages",
 	Why: "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A " +
@@ -271,11 +277,11 @@ var spaceCheck = &checks.Check{
 	Remedy: checks.RunHere(`apt-get clean     # RHEL: dnf clean packages
 journalctl --vacuum-size=500M`),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("upgrade_space_gb")},
-	Phases:  upgradeOnly,
+	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{diskSpaceProbe},
 }
 
-var windowCheck = &checks.Check{
+var maintenanceWindowCheck = &checks.Check{
 	ID:    checks.UpgradeWindowID,
 	Title: "It is known in which order the nodes restart, and what stops meanwhile",
 	Why: "Users notice an upgrade when what they use restarts. The playbook restarts some nodes one after the " +
@@ -283,7 +289,7 @@ var windowCheck = &checks.Check{
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
 	Remedy:  checks.Run("carbonio-check resilience     # what each node carries"),
 	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
-	Phases:  upgradeOnly,
+	Phases:  upgradePhaseList,
 }
 
 // dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.

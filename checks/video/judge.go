@@ -16,8 +16,8 @@ import (
 
 // The Carbonio manual tells administrators to forward this range of UDP ports to the video servers.
 const (
-	firstForwardedPort = 20000
-	lastForwardedPort  = 40000
+	firstForwardedUDPPort = 20000
+	lastForwardedUDPPort  = 40000
 )
 
 // A videoServer is a node whose janus.jcfg was read.
@@ -49,8 +49,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 		switch {
 		case !ok:
-			findings = append(findings, natCheck.UnknownFromProbe(result, node),
-				rangeCheck.UnknownFromProbe(result, node))
+			findings = append(findings, publicAddressCheck.UnknownFromProbe(result, node),
+				udpPortRangeCheck.UnknownFromProbe(result, node))
 		case config.Missing:
 			findings = append(findings, judgeMissingConfig(result)...)
 		default:
@@ -85,10 +85,10 @@ func inventoryPublicAddresses(inventory *platform.Inventory) map[string]string {
 func judgeMissingConfig(result checks.LocalResult[janusConfig]) []checks.Finding {
 	node := result.Vantage
 	return []checks.Finding{
-		natCheck.Fail(result, node, "%s is missing", janusConfigPath).
+		publicAddressCheck.Fail(result, node, "%s is missing", janusConfigPath).
 			Want("made by the setup of the video server").
 			WithRemedy(checks.RunHere("pending-setups -a")),
-		rangeCheck.Skip(result, node, "%s is missing", janusConfigPath).CausedBy(natCheck.Ref(node)),
+		udpPortRangeCheck.Skip(result, node, "%s is missing", janusConfigPath).CausedBy(publicAddressCheck.Ref(node)),
 	}
 }
 
@@ -98,11 +98,11 @@ func judgeJanusResponse(result checks.LocalResult[janusStatus]) checks.Finding {
 
 	switch {
 	case !ok:
-		return portsCheck.UnknownFromProbe(result, node)
+		return janusRespondsCheck.UnknownFromProbe(result, node)
 	case status.State == peer.Open:
-		return portsCheck.Pass(result, node, "Janus responds on %s", node)
+		return janusRespondsCheck.Pass(result, node, "Janus responds on %s", node)
 	}
-	return portsCheck.Fail(result, node, "Janus on %s %s", node, status.Contact)
+	return janusRespondsCheck.Fail(result, node, "Janus on %s %s", node, status.Contact)
 }
 
 // judgePublicAddress checks the public address in janus.jcfg, and that the running Janus announces that address.
@@ -117,32 +117,34 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 
 	switch {
 	case mapping == "" && isPublicAddress(node.Address):
-		return natCheck.Pass(s, s.Vantage, "%s has a public address itself", s.Vantage)
+		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address itself", s.Vantage)
 	case mapping == "":
-		return s.failPublicAddress("%s announces no public address: calls will have no audio or video", s.Vantage)
+		return s.publicAddressFailure("%s announces no public address: calls will have no audio or video", s.Vantage)
 	case err != nil:
-		return s.failPublicAddress("the public address of %s is not an IP address", s.Vantage)
+		return s.publicAddressFailure("the public address of %s is not an IP address", s.Vantage)
 	case s.inventoryAddress != "" && !matchesInventory:
-		return s.failPublicAddress("%s announces an address that differs from the inventory", s.Vantage)
+		return s.publicAddressFailure("%s announces an address that differs from the inventory", s.Vantage)
 	case first.IsLoopback() || first.IsUnspecified() || first.IsMulticast() || first.IsLinkLocalUnicast():
-		return s.failPublicAddress("users cannot reach the public address of %s", s.Vantage)
+		return s.publicAddressFailure("users cannot reach the public address of %s", s.Vantage)
 	case running.State == peer.Open && !slices.Contains(running.PublicAddresses, first.String()):
-		return natCheck.Fail(s, s.Vantage, "%s still runs with the public address that it was started with", s.Vantage).
+		return publicAddressCheck.Fail(s, s.Vantage,
+			"%s still runs with the public address that it was started with", s.Vantage).
 			Got("%s", cmp.Or(strings.Join(running.PublicAddresses, ", "), "none")).
 			Want("%s", first).
 			WithRemedy(checks.RunHere(restartJanusCommand))
 	case !isPublicAddress(first) && s.inventoryAddress == "":
-		return natCheck.Warn(s, s.Vantage, "%s announces a private address: calls work only inside the network", s.Vantage).
+		return publicAddressCheck.Warn(s, s.Vantage,
+			"%s announces a private address: calls work only inside the network", s.Vantage).
 			Got("%s", first).
 			Want("a public address")
 	}
-	return natCheck.Pass(s, s.Vantage, "%s announces the address %s", s.Vantage, strings.Join(addresses, ","))
+	return publicAddressCheck.Pass(s, s.Vantage, "%s announces the address %s", s.Vantage, strings.Join(addresses, ","))
 }
 
-// failPublicAddress returns a failure of the check video.nat.
+// publicAddressFailure returns a failure of the check video.nat.
 // If the inventory has a public address for the server, the remedy writes that address to janus.jcfg.
-func (s videoServer) failPublicAddress(format string, args ...any) checks.Finding {
-	finding := natCheck.Fail(s, s.Vantage, format, args...).
+func (s videoServer) publicAddressFailure(format string, args ...any) checks.Finding {
+	finding := publicAddressCheck.Fail(s, s.Vantage, format, args...).
 		Got("nat_1_1_mapping = %s", quoteConfigValue(s.config.PublicAddress)).
 		Want("%s", cmp.Or(s.inventoryAddress, "the address at which users reach it"))
 	if s.inventoryAddress == "" {
@@ -158,7 +160,7 @@ func (s videoServer) failPublicAddress(format string, args ...any) checks.Findin
 func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAddresses map[string]string) checks.Finding {
 	const forwardedRange = "20000-40000"
 
-	sharing, position := s.serversSharingAddress(configs, inventoryAddresses)
+	sharing, position := s.serversSharingPublicAddress(configs, inventoryAddresses)
 	suggested := suggestPortRange(position, max(len(sharing), 1))
 	withFix := func(finding checks.Finding) checks.Finding {
 		return finding.Got("rtp_port_range = %s", quoteConfigValue(s.config.PortRange)).
@@ -169,28 +171,28 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 	first, last, valid := parsePortRange(valueOrEmpty(s.config.PortRange))
 	switch {
 	case s.config.PortRange == nil:
-		return withFix(rangeCheck.Fail(s, s.Vantage,
+		return withFix(udpPortRangeCheck.Fail(s, s.Vantage,
 			"%s uses any UDP port for calls, and only %s are forwarded", s.Vantage, forwardedRange))
 	case !valid:
-		return withFix(rangeCheck.Fail(s, s.Vantage, "the port range of %s is not valid", s.Vantage))
-	case first < firstForwardedPort || last > lastForwardedPort:
-		return withFix(rangeCheck.Warn(s, s.Vantage,
+		return withFix(udpPortRangeCheck.Fail(s, s.Vantage, "the port range of %s is not valid", s.Vantage))
+	case first < firstForwardedUDPPort || last > lastForwardedUDPPort:
+		return withFix(udpPortRangeCheck.Warn(s, s.Vantage,
 			"%s uses UDP ports outside the range that the manual says to forward", s.Vantage))
 	}
 
 	for _, other := range sharing {
 		if other != s.Vantage && configs[other].overlapsPorts(first, last) {
-			return withFix(rangeCheck.Fail(s, s.Vantage,
+			return withFix(udpPortRangeCheck.Fail(s, s.Vantage,
 				"%s and %s use the same UDP ports behind one public address: calls reach the wrong one", s.Vantage, other))
 		}
 	}
-	return rangeCheck.Pass(s, s.Vantage,
+	return udpPortRangeCheck.Pass(s, s.Vantage,
 		"%s uses the UDP ports %s-%s for calls", s.Vantage, strconv.Itoa(first), strconv.Itoa(last))
 }
 
-// serversSharingAddress returns the video servers that have the same public address as s, including s itself,
+// serversSharingPublicAddress returns the video servers that have the same public address as s, including s itself,
 // and the position of s in that list.
-func (s videoServer) serversSharingAddress(
+func (s videoServer) serversSharingPublicAddress(
 	configs map[string]janusConfig, inventoryAddresses map[string]string,
 ) (names []string, position int) {
 	address := cmp.Or(valueOrEmpty(s.config.PublicAddress), s.inventoryAddress)
@@ -212,7 +214,7 @@ func (s videoServer) serversSharingAddress(
 func (c janusConfig) overlapsPorts(first, last int) bool {
 	from, to, known := parsePortRange(valueOrEmpty(c.PortRange))
 	if !known {
-		return first == firstForwardedPort && last == lastForwardedPort
+		return first == firstForwardedUDPPort && last == lastForwardedUDPPort
 	}
 	return from <= last && first <= to
 }
@@ -220,13 +222,13 @@ func (c janusConfig) overlapsPorts(first, last int) bool {
 // suggestPortRange returns an equal share of the forwarded ports for the server at the given position.
 // Two servers get 20000-30000 and 30001-40000.
 func suggestPortRange(position, servers int) string {
-	const width = lastForwardedPort - firstForwardedPort
+	const width = lastForwardedUDPPort - firstForwardedUDPPort
 
-	first := firstForwardedPort + position*width/servers
+	first := firstForwardedUDPPort + position*width/servers
 	if position > 0 {
 		first++
 	}
-	return fmt.Sprintf("%d-%d", first, firstForwardedPort+(position+1)*width/servers)
+	return fmt.Sprintf("%d-%d", first, firstForwardedUDPPort+(position+1)*width/servers)
 }
 
 // parsePortRange parses a range such as "20000-40000". Like Janus, it swaps bounds that are in the wrong order.

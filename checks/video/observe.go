@@ -62,11 +62,11 @@ type janusStatus struct {
 	PublicAddresses []string `json:"public,omitempty"`
 }
 
-// maxInfoBytes limits the size of the reply to /janus/info, which lists every plugin.
-const maxInfoBytes = 64 << 10
+// maxJanusInfoReplyBytes limits the size of the reply to /janus/info, which lists every plugin.
+const maxJanusInfoReplyBytes = 64 << 10
 
 func observeJanus(ctx context.Context, host checks.Host) (janusStatus, error) {
-	client := peer.NewHTTPClient(host.Network, maxInfoBytes, 0)
+	client := peer.NewHTTPClient(host.Network, maxJanusInfoReplyBytes, 0)
 	defer client.Close()
 
 	response, err := client.Get(ctx, "http://127.0.0.1:8088/janus/info", nil)

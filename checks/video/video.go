@@ -13,7 +13,7 @@ import (
 // Module holds the video server checks and their judge.
 var Module = &checks.Module{Name: "video", Checks: catalogue, Judge: judge}
 
-var catalogue = []*checks.Check{natCheck, portsCheck, rangeCheck}
+var catalogue = []*checks.Check{publicAddressCheck, janusRespondsCheck, udpPortRangeCheck}
 
 var (
 	configProbe = checks.NewLocalProbe("configuration", observeJanusConfig)
@@ -27,10 +27,10 @@ const (
 
 var (
 	videoComponents = []platform.Component{platform.ComponentVideo}
-	healthPhaseOnly = []checks.Phase{checks.Health}
+	healthPhaseList = []checks.Phase{checks.Health}
 )
 
-var natCheck = &checks.Check{
+var publicAddressCheck = &checks.Check{
 	ID:    "video.nat",
 	Title: "The video server announces its public address",
 	Why: "The installation asks a service on the Internet for the address. Without Internet it stays empty, and " +
@@ -45,24 +45,24 @@ var natCheck = &checks.Check{
 		platform.SourceInstallPlaybookDevel.WithDetail("public_ip_address"),
 		platform.SourceJanusDocs.WithDetail("nat_1_1_mapping"),
 	},
-	Phases:     healthPhaseOnly,
+	Phases:     healthPhaseList,
 	Components: videoComponents,
 	Probes:     []checks.AnyProbe{configProbe, janusProbe},
 }
 
-var portsCheck = &checks.Check{
+var janusRespondsCheck = &checks.Check{
 	ID:         "video.ports",
 	Title:      "The video server responds to Carbonio",
 	Why:        "Chats asks Janus on its own node for each call. The mesh only sees that something listens there.",
 	Manual:     "curl -s http://127.0.0.1:8088/janus/info",
 	Remedy:     checks.RunHere("systemctl status carbonio-videoserver; journalctl -u carbonio-videoserver -n 50").Repeatable(),
 	Sources:    []platform.Source{platform.SourceVideoServerRepo.WithDetail("janus.transport.http.jcfg")},
-	Phases:     healthPhaseOnly,
+	Phases:     healthPhaseList,
 	Components: videoComponents,
 	Probes:     []checks.AnyProbe{janusProbe},
 }
 
-var rangeCheck = &checks.Check{
+var udpPortRangeCheck = &checks.Check{
 	ID:    "video.range",
 	Title: "Each video server has UDP ports of its own, and all of them are forwarded",
 	Why: "Sound and picture use ports from a range. Two servers behind one public address need a half each: a " +
@@ -71,7 +71,7 @@ var rangeCheck = &checks.Check{
 	Remedy: checks.Advise("in " + janusConfigPath + ": rtp_port_range = \"20000-40000\"").
 		Then(checks.RunHere(restartJanusCommand)),
 	Sources:    []platform.Source{platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"), platform.SourceManualRequirements.WithDetail("network")},
-	Phases:     healthPhaseOnly,
+	Phases:     healthPhaseList,
 	Components: videoComponents,
 	Probes:     []checks.AnyProbe{configProbe},
 }

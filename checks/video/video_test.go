@@ -142,7 +142,7 @@ func TestRemediesSetEachValueOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disk := checkstest.NewDisk(t, map[string]string{"etc/janus/janus.jcfg": config})
 			for _, finding := range observeWithoutJanus(t, disk) {
-				if finding.Check != portsCheck {
+				if finding.Check != janusRespondsCheck {
 					require.NotEqual(t, checks.Pass, finding.Status, finding.Message)
 					disk.RunRemedy(t, finding.Remedy.String())
 					disk.RunRemedy(t, finding.Remedy.String()) // Running the remedy again must change nothing.
@@ -150,7 +150,7 @@ func TestRemediesSetEachValueOnce(t *testing.T) {
 			}
 
 			for _, finding := range observeWithoutJanus(t, disk) {
-				require.True(t, finding.Check == portsCheck || finding.Status == checks.Pass,
+				require.True(t, finding.Check == janusRespondsCheck || finding.Status == checks.Pass,
 					checkstest.RenderFindings([]checks.Finding{finding}))
 			}
 
