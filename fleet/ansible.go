@@ -52,7 +52,7 @@ func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.
 		"ANSIBLE_KEEP_REMOTE_FILES=0",
 		"PYTHONDONTWRITEBYTECODE=1",
 	)
-	cmd.Stdin = os.Stdin // With --ask-pass, Ansible prompts for a password.
+	cmd.Stdin = os.Stdin // Ansible needs standard input, because it prompts for a password with --ask-pass.
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = interruptGrace
 
@@ -84,7 +84,7 @@ func (p Play) runPlaybook(ctx context.Context, cmd *exec.Cmd, handleEvent func(t
 }
 
 // readEvents passes each event in Ansible's standard output to handleEvent, until the output ends.
-// It returns the last of the lines that are not events.
+// It returns the end of the remaining output, which is not events.
 func readEvents(stdout io.Reader, handleEvent func(taskEvent)) string {
 	otherOutput := &tailBuffer{}
 	reader := bufio.NewReader(stdout)

@@ -30,8 +30,8 @@ func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, p
 		return
 	}
 
-	// The user is not asked for passwords again. In a new session Ansible has no terminal and reads them from
-	// standard input, so they pass through pipes and never through a file.
+	// The passwords that the user typed earlier are replayed, to avoid a second prompt.
+	// Ansible runs in a new session without a terminal, so it reads them from standard input. They never touch a file.
 	cmd.Stdin = strings.NewReader(strings.Join(passwords, "\n") + "\n")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 
@@ -49,15 +49,16 @@ func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, p
 // environmentMarker returns the environment entry that identifies every local process that the play starts.
 func (p Play) environmentMarker() string { return "CARBONIO_CHECK_RUN=" + p.ID }
 
-// terminateLeftoverProcesses ends the local processes that ansible-playbook has left running: when Ansible gives up
-// on a task, the task's ssh keeps waiting. The processes are found by their environment, because in a separate
-// process group they could not prompt on the terminal.
+// terminateLeftoverProcesses ends the local processes that ansible-playbook has left running: when Ansible gives up on
+// a task, the task's ssh keeps waiting. The processes are found by a marker in their environment. A separate process
+// group would be simpler, but would keep them from prompting on the terminal.
 func (p Play) terminateLeftoverProcesses() {
 	marker := []byte(p.environmentMarker() + "\x00")
 	environPaths, _ := filepath.Glob("/proc/[0-9]*/environ")
 
 	for _, environPath := range environPaths {
-		environment, _ := os.ReadFile(environPath) // The process may have ended, or belong to another user.
+		// The error is ignored because the process may have ended, or belong to another user.
+		environment, _ := os.ReadFile(environPath)
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(environPath)))
 		if err == nil && bytes.Contains(environment, marker) {
 			_ = syscall.Kill(pid, syscall.SIGTERM)

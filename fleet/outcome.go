@@ -33,7 +33,7 @@ type Failure struct {
 	Silent time.Duration
 }
 
-// These task names must match those in the collection's playbooks.
+// These task names must match those in the embedded Ansible playbooks.
 const (
 	// prepareTaskName is the task that creates the run's directory on a host.
 	prepareTaskName = "Find the program, and a place for this run"
@@ -59,7 +59,7 @@ func (e taskEvent) isFailure() bool { return e.State == "failed" || e.State == "
 
 // A hostState is the progress of one host through the playbook.
 type hostState struct {
-	// runningTask is the name of the task that has started and not ended. It is empty between tasks.
+	// runningTask is the name of the task that the host is running. It is empty between tasks.
 	runningTask string
 	taskStarted time.Time
 

@@ -20,7 +20,7 @@ import (
 var ErrNoAnsible = errors.New(
 	"ansible-playbook is not installed here: run this where the Carbonio playbooks are run, or look at each node by hand, as docs/fleet.md says")
 
-// These are the playbooks of the collection that a [Play] can run.
+// These are the embedded Ansible playbooks that a [Play] can run.
 const (
 	// PlaybookObserve runs the probes on every node.
 	PlaybookObserve = "all"
@@ -36,7 +36,7 @@ const (
 	SoloBenchmarkFileSuffix = " alone"
 )
 
-// A Play describes one run of a playbook of the collection.
+// A Play describes one run of a playbook from the embedded Ansible collection.
 type Play struct {
 	// Playbook is [PlaybookObserve] or [PlaybookBenchmark].
 	Playbook string
@@ -52,11 +52,11 @@ type Play struct {
 	Brief any
 	// Options are the flags with which the program runs on the nodes.
 	Options []string
-	// Subjects names the subjects and checks that the nodes run.
+	// Subjects names the modules (such as dns) and the single checks that the nodes run.
 	Subjects []string
 	// Time limits the whole run, or one measurement of a benchmark.
 	Time time.Duration
-	// Overtime is the time after the limit in which the nodes may still send their results and clean up.
+	// Overtime is the grace period after the time limit, in which the nodes may still send their results and clean up.
 	Overtime time.Duration
 	// Nodes is the number of nodes. Ansible runs one fork for each.
 	Nodes int
@@ -107,10 +107,10 @@ func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, er
 		switch {
 		case event.Host == "":
 			typedPasswords = event.TypedPasswords
+		// Tasks on the control node are ignored.
 		case event.Host == "localhost":
-			// The tasks on the control node are not tracked.
+		// Failures after cancellation are ignored, because Ctrl-C also ends ssh, which is not the host's fault.
 		case playCtx.Err() != nil && event.isFailure():
-			// Ctrl-C also ends ssh, and the resulting failure is not the host's fault.
 		default:
 			hosts.recordEvent(event, watcher)
 		}
@@ -135,7 +135,7 @@ func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, er
 // maxDuration returns the time after which ansible-playbook is stopped, in case the timeouts of its tasks fail.
 func (p Play) maxDuration() time.Duration {
 	if p.Playbook == PlaybookBenchmark {
-		// A benchmark consists of the preparation, a measurement for each node, and one for all nodes together.
+		// A benchmark needs p.Time for the preparation, for each node alone, and for all nodes together.
 		return time.Duration(p.Nodes+2)*p.Time + p.Overtime
 	}
 	return p.Time + p.Overtime

@@ -19,9 +19,9 @@ const (
 	collectionDir     = "collections/ansible_collections/carbonio/check"
 )
 
-// selfExtractorHeader is the shell script that precedes the compressed program. On its first run, it replaces itself
-// with the program and runs that, so no task of the playbook needs to know about the compression.
-// The collection's remove.sh recognises an interrupted copy by the run ID in the script's second line.
+// selfExtractorHeader is the shell script that precedes the compressed program. On its first run, the script replaces
+// itself with the unpacked program and starts it, so no task of the playbook needs to know about the compression. The
+// collection's remove.sh recognises an interrupted copy by the run ID in the script's second line.
 const selfExtractorHeader = `#!/bin/sh
 # run %s
 tail -n +5 "$0" | gzip -d > "$0.new" && chmod 0700 "$0.new" && mv "$0.new" "$0" && exec "$0" "$@"
@@ -52,15 +52,16 @@ func writeSelfExtractor(programPath, scriptPath, runID string) error {
 	}
 
 	_, headerErr := fmt.Fprintf(script, selfExtractorHeader, runID)
-	compressor, _ := gzip.NewWriterLevel(script, gzip.BestSpeed) // Only an invalid level is an error.
+	// NewWriterLevel fails only for an invalid compression level.
+	compressor, _ := gzip.NewWriterLevel(script, gzip.BestSpeed)
 	_, copyErr := io.Copy(compressor, program)
 	return errors.Join(headerErr, copyErr, compressor.Close(), script.Close())
 }
 
 // writeVariables writes the playbook's variables to dir.
 func (p Play) writeVariables(dir string) error {
-	// The hostname lets the nodes recognise the leftovers of this control node's earlier runs.
-	// Without it, such leftovers are removed only once they have expired.
+	// The hostname lets the nodes recognise files left by this control node's earlier runs.
+	// If it cannot be read, such files are removed only once they have expired.
 	controlHostname, _ := os.Hostname()
 
 	variables, err := json.Marshal(map[string]any{

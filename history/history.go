@@ -23,20 +23,23 @@ import (
 // Schema identifies the format in which runs are written. The code in read.go reads every released format.
 const Schema = "carbonio-check/history/v1"
 
-// A Run is the stored record of one run. Its summary fields must stay before Problems, where decodeSummary stops.
+// A Run is the stored record of one run.
+// The order of the fields matters: decodeSummary stops reading at Problems, so the summary fields must come before it.
 type Run struct {
 	Schema  string    `json:"schema"`
 	Started time.Time `json:"started"`
 	Tool    string    `json:"tool"`  // the version of carbonio-check
 	Nodes   []string  `json:"nodes"` // the nodes that ran probes
-	// Machine identifies the machine of a single-node run, so that it is recognised after its hostname changes.
+	// Machine identifies the computer on which a single-node run took place, so that it is recognised after a hostname
+	// change.
 	Machine string         `json:"machine,omitempty"`
 	Verdict runner.Verdict `json:"verdict"`
 	Summary report.Summary `json:"summary"`
 
-	// Told is the start of the last run whose changes were shown to the user.
+	// Told is the start time of the last run whose changes were shown to the user.
 	Told time.Time `json:"told"`
-	// Problems lists the problems as of Told, including recently fixed ones. A later problem still counts as new.
+	// Problems lists the problems as of the last run whose changes were shown to the user, including recently fixed
+	// ones. A problem that has appeared since is left out, so that the next run still reports it as new.
 	Problems []Problem     `json:"problems"`
 	Measured []Measurement `json:"measured"`
 }
@@ -49,11 +52,11 @@ type Measurement struct {
 	Value   float64 `json:"value"`
 }
 
-// seriesKey returns a string that is the same for the measurements of one metric, target and vantage in all runs.
+// seriesKey returns a string that is the same for the measurements of one metric, target and probing node in all runs.
 func (m Measurement) seriesKey() string { return m.Metric + "\x00" + m.Target + "\x00" + m.Vantage }
 
-// Advance returns the record of the run that follows r and produced the given report, and the changes to show.
-// A lasting problem is included again once remindAfter has passed since it was last shown.
+// Advance compares the current report with r, the previous run. It returns the new run to store, and the changes to
+// show. A lasting problem is shown again once remindAfter has passed since it was last shown.
 func (r Run) Advance(current report.Report, remindAfter time.Duration) (Run, []report.Change) {
 	next := Run{
 		Schema:   Schema,
@@ -86,8 +89,8 @@ type problemUpdate struct {
 	isPresent bool           // the current report has the problem
 }
 
-// matchProblems returns an update for each problem of r or of the report.
-// They are in the order of the report's findings, followed by the problems that the report no longer mentions.
+// matchProblems returns an update for each problem of the earlier run r or of the current report.
+// The updates are in the order of the report's findings, followed by the problems that the report no longer mentions.
 func (r Run) matchProblems(current report.Report) []*problemUpdate {
 	updates := map[string]*problemUpdate{}
 	var active []report.Known
@@ -133,7 +136,7 @@ func (r Run) WithChangesUnreported(previous Run) Run {
 	return r
 }
 
-// collectMeasurements returns all values that the report's checks measured, sorted by metric, target and vantage.
+// collectMeasurements returns all values that the report's checks measured, sorted by metric, target and probing node.
 func collectMeasurements(current report.Report) []Measurement {
 	var measurements []Measurement
 	for _, result := range current.Findings {

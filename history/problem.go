@@ -10,7 +10,7 @@ import (
 // A Problem is a finding that needs attention, as it was last reported, together with its recent history.
 type Problem struct {
 	report.Known
-	Since    time.Time `json:"since"`    // when the problem last appeared
+	Since    time.Time `json:"since"`    // when the problem began, or last came back
 	Reported time.Time `json:"reported"` // when the problem was last shown to the user
 	// Past has one character for each recent run that checked for the problem, the newest last.
 	// An "x" means that the problem was present, and a "." that it was absent.
@@ -20,7 +20,7 @@ type Problem struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 }
 
-// The characters of Problem.Past.
+// These characters record in Problem.Past whether a run found the problem.
 const (
 	presentMark = "x"
 	absentMark  = "."
@@ -30,36 +30,43 @@ const (
 	// flappingWindowRuns is how many runs decide whether a problem is flapping. Icinga uses 20
 	// (https://icinga.com/docs/icinga-2/latest/doc/08-advanced-topics/), which would be three weeks of nightly runs.
 	flappingWindowRuns = 10
-	// flappingStartThreshold is the weighted share of state changes above which a problem starts flapping.
+	// flappingStartThreshold is the share of recent runs in which a problem must have appeared or disappeared to count
+	// as flapping. Newer runs weigh more.
 	flappingStartThreshold = 0.30
-	// flappingStopThreshold is the weighted share of state changes below which a problem stops flapping.
+	// flappingStopThreshold ends flapping: the weighted share of recent runs in which the problem appeared or
+	// disappeared must fall below it.
 	flappingStopThreshold = 0.25
-	// settledSuffix is the end of Problem.Past for a problem that has stayed for three runs, and so is not flapping.
+	// settledSuffix is how Problem.Past ends if the problem was present in the last three runs.
+	// Such a problem is not flapping.
 	settledSuffix = presentMark + presentMark + presentMark
 )
 
 // isOpen reports whether the problem was present in the last run that checked for it.
 func (p *Problem) isOpen() bool { return strings.HasSuffix(p.Past, presentMark) }
 
-// wasRecentlyPresent reports whether the problem was present within the flapping window. If not, it is forgotten.
+// wasRecentlyPresent reports whether the problem was present in any of the last flappingWindowRuns runs.
+// If not, the history drops it.
 func (p *Problem) wasRecentlyPresent() bool { return strings.Contains(p.Past, presentMark) }
 
-// advance updates the problem with one more run, and returns the change to show to the user, if there is one.
-// The change is the one that report.Compare found, or nil. isPresent says whether the run found the problem.
+// advance updates the problem with one more run, and returns the change to show to the user, if there is one. The
+// parameter change is the difference that report.Compare found, or nil. isPresent says whether the run found the
+// problem.
 func (p *Problem) advance(
 	change *report.Change, isPresent bool, now time.Time, remindAfter time.Duration,
 ) (toShow report.Change, show bool) {
 	wasOpen, wasFlapping := p.isOpen(), p.Flapping
 
 	if change != nil && change.Kind == report.ChangeUnchecked {
-		if p.Unchecked || !wasOpen { // The user already knows, or the problem was absent anyway.
+		// Show nothing if the user knows that the check no longer runs, or if the problem was already absent.
+		if p.Unchecked || !wasOpen {
 			return report.Change{}, false
 		}
 		p.Unchecked = true
 		return p.markReported(*change, now), true
 	}
 
-	// Without a change or a result, the check could not be made, or a root cause hides the problem.
+	// The run neither found the problem nor showed that it is gone, because its check was unknown or blocked by another
+	// failure. Such a run is not recorded in the problem's history.
 	if change == nil && !isPresent && (wasOpen || wasFlapping) {
 		return report.Change{}, false
 	}
@@ -92,7 +99,7 @@ func (p *Problem) recordRun(isPresent bool, now time.Time) {
 	if isPresent && !p.isOpen() {
 		p.Since = now
 	}
-	if p.Reported.After(now) { // The clock has been set back.
+	if p.Reported.After(now) { // A time in the future means that the clock was set back.
 		p.Reported = now
 	}
 
@@ -113,8 +120,8 @@ func (p *Problem) markReported(change report.Change, now time.Time) report.Chang
 	return change
 }
 
-// isFlapping reports whether a problem with this history comes and goes. It follows Icinga's method:
-// recent state changes weigh more than old ones, and stopping has a lower threshold than starting.
+// isFlapping reports whether a problem with this history comes and goes. It follows Icinga's method: recent state
+// changes weigh more than old ones, and the threshold to stop flapping is lower than the threshold to start.
 func isFlapping(past string, wasFlapping bool) bool {
 	if strings.HasSuffix(past, settledSuffix) {
 		return false

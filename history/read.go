@@ -45,12 +45,13 @@ func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 // ReadRuns returns the runs in dir, the oldest first. It works even while another process has the store open.
 // It skips damaged files, and returns a message about each of them.
 //
-// Only the runs that readInFull selects have their problems and measurements.
-// For 400 runs of 70 nodes, all measurements would take 470 MB.
+// Problems and measurements are loaded only for the runs that readInFull selects, because for 400 runs of 70 nodes
+// the measurements would take 470 MB.
 func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
 	paths, err := listRunFiles(dir)
 
-	// Most names are the same in all runs, so each is kept in memory only once.
+	// This map interns the names in the measurements.
+	// Most are the same in all runs, so each is kept in memory only once.
 	names := map[string]string{}
 	intern := func(name string) string {
 		if _, isKnown := names[name]; !isKnown {
@@ -129,7 +130,7 @@ func decodeSummary(input io.Reader) (Run, error) {
 	}
 
 	decoder := json.NewDecoder(input)
-	if _, err := decoder.Token(); err != nil { // This token is the opening brace.
+	if _, err := decoder.Token(); err != nil { // Skip the opening brace of the JSON object.
 		return run, err
 	}
 
@@ -169,8 +170,8 @@ func decodeFullRun(input io.Reader) (Run, error) {
 	return decodeRunV1(content)
 }
 
-// decodeRunV1 decodes version 1, which 0.2.0 and later write.
-// 0.2.0 did not write "told", because it showed the changes of every run.
+// decodeRunV1 decodes version 1 of the run format, which carbonio-check 0.2.0 and later write. Files from 0.2.0 lack
+// the key "told" (the last run shown to the user), because that release showed the changes of every run.
 func decodeRunV1(content []byte) (Run, error) {
 	var stored struct {
 		Run

@@ -143,8 +143,9 @@ func listMatchingFiles(dir, glob string) ([]string, error) {
 	return paths, err
 }
 
-// LastComparableRun returns the newest stored run that shares a node with the report. Its problems use the node
-// names of the report. The machine is the value for [Run.Machine], or "".
+// LastComparableRun returns the newest stored run that shares a node with the report.
+// Nodes that were renamed since then get their current names in the run's problems.
+// The parameter machine identifies this computer as in [Run.Machine], or is "".
 //
 // It returns the zero Run if the store is empty, and an error if the store has runs but none is comparable.
 // It skips damaged files, and returns a message about each of them.
@@ -154,7 +155,7 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 		return Run{}, nil, err
 	}
 
-	var foreignNodes []string // the nodes of the newest run that is not comparable
+	var foreignNodes []string // the nodes of the newest stored run that shares no node with the report
 	for _, path := range slices.Backward(paths) {
 		run, err := readRunFile(path, decodeSummary)
 		renames := run.detectRenames(current.AllNodeNames(), machine)
@@ -192,7 +193,7 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 	return Run{}, damaged, err
 }
 
-// sharesNodeWith reports whether a node of the run is also a vantage of the report.
+// sharesNodeWith reports whether a node of the run also ran probes for the current report.
 // A run without any nodes is comparable with every report.
 func (r Run) sharesNodeWith(current report.Report, renames report.NodeRenames) bool {
 	return len(r.Nodes) == 0 || slices.ContainsFunc(r.Nodes, func(node string) bool {
@@ -200,8 +201,9 @@ func (r Run) sharesNodeWith(current report.Report, renames report.NodeRenames) b
 	})
 }
 
-// detectRenames returns the run's nodes that have another name among currentNames, which start with the vantages.
-// It recognises a single node by its machine even under a new name, because system.hostname recommends renaming.
+// detectRenames returns the nodes of the stored run that have a new name in currentNames. That list must start with the
+// nodes that ran probes. The node of a single-node run is recognised by its machine ID under any name, because the
+// check system.hostname may advise renaming it.
 func (r Run) detectRenames(currentNames []string, machine string) report.NodeRenames {
 	renames := report.DetectRenames(r.Nodes, currentNames)
 
@@ -239,7 +241,8 @@ func (s *Store) writeRunFile(path string, run Run) error {
 		return err
 	}
 
-	tempFile, err := os.CreateTemp(s.dir, tempFilePrefix+"*") // CreateTemp uses mode 0600.
+	// CreateTemp uses mode 0600, so only the owner can read the run.
+	tempFile, err := os.CreateTemp(s.dir, tempFilePrefix+"*")
 	if err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal)
 	}
 }
 
-// formatLine returns the trend as one line, with its sparkline, its amounts and its target.
+// formatLine returns the trend as one line, with its sparkline, its newest value and range, and its target.
 func (t Trend) formatLine(ascii bool) string {
 	values := t.Values()
 	values = values[max(0, len(values)-maxSparklinePoints):]

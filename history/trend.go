@@ -14,7 +14,7 @@ import (
 // maxTrendsPerMetric is how many trends of one metric are shown, unless the output is verbose.
 const maxTrendsPerMetric = 4
 
-// A Trend holds the values of one metric for one target and vantage, from the oldest run to the newest.
+// A Trend holds the values of one metric for one target and probing node, from the oldest run to the newest.
 type Trend struct {
 	Metric, Target, Vantage string
 	Points                  []Point
@@ -130,7 +130,8 @@ func (t Trend) PredictZero() (time.Time, bool) {
 	}
 
 	slope, intercept := t.fitLine()
-	if isFalling := slope < 0; !isFalling { // The slope is NaN if all points have the same time.
+	// This also rejects a slope of NaN, which occurs if all points have the same time.
+	if isFalling := slope < 0; !isFalling {
 		return time.Time{}, false
 	}
 
@@ -157,8 +158,8 @@ func (t Trend) fitLine() (slope, intercept float64) {
 	return slope, (sumY - slope*sumX) / n
 }
 
-// describeAmounts returns the newest value and the range of the given values.
-// For a falling amount of bytes other than a replication lag, it adds the date when none will be left.
+// describeAmounts returns the newest value and the range of the given values. For a falling byte count, such as free
+// disk space, it adds the date when zero will be reached. Replication lags get no such date.
 func (t Trend) describeAmounts(values []float64) string {
 	text := report.FormatAmount(t.Metric, t.Last())
 
@@ -175,7 +176,7 @@ func (t Trend) describeAmounts(values []float64) string {
 	return text
 }
 
-// describeTarget returns the trend's target, followed by its vantage if that is another node.
+// describeTarget returns the trend's target, followed by the node that measured it if the two differ.
 func (t Trend) describeTarget() string {
 	if t.Target == t.Vantage {
 		return t.Target

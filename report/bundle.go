@@ -46,7 +46,7 @@ type bundleWriter struct {
 	archive   *tar.Writer
 	dir       string
 	modTime   time.Time
-	checksums bytes.Buffer // a line for each file so far, in the format of sha256sum
+	checksums bytes.Buffer // a line for each file added so far, in the format of sha256sum
 	firstErr  error
 }
 

@@ -19,7 +19,7 @@ import (
 const maxNodesInError = 2
 
 // WriteDiff writes the changes between two reports, or nothing if there are none.
-// The result worse reports whether any problem is new. The reports must have at least one vantage in common.
+// It returns true if any problem is new. At least one node must have run probes in both reports.
 func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse bool, err error) {
 	nodesBefore, nodesAfter := before.VantageNames(), after.VantageNames()
 	renames := DetectRenames(nodesBefore, after.AllNodeNames())
@@ -41,8 +41,8 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 	return worse, WriteChanges(w, after, before.Run.Started, changes, term)
 }
 
-// WriteChanges writes how the report differs from the run that started at since, or nothing if there are no changes.
-// A zero time means that there was no earlier run.
+// WriteChanges writes the changes since an earlier run, or nothing if there are none.
+// The parameter since is the start of that run; a zero time means that there was no earlier run.
 func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change, term terminal.Terminal) error {
 	if len(changes) == 0 {
 		return nil
@@ -95,7 +95,7 @@ func changesHeadline(report Report, changes []Change) string {
 		if kind == ChangeNew {
 			breakdown = sectionBreakdown(results)
 		} else {
-			markSelfReported(results) // The results may come from a stored run, which does not keep these marks.
+			markSelfReported(results) // Results from a stored run lack the flag isSelfReported, so it is set again.
 		}
 		faultCount := countFaults(results, func(Result) bool { return true })
 		counts = append(counts, fmt.Sprintf("%d %s%s", faultCount, kind, breakdown))
@@ -139,7 +139,7 @@ func periodSuffix(since time.Time, run RunInfo) string {
 	return suffix
 }
 
-// drawCurrentProblems draws the changes of one kind as full entries, in sections such as "NEW: TO FIX".
+// drawCurrentProblems draws the changes of one kind with their evidence and fixes, in sections such as "NEW: TO FIX".
 func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, results []Result) {
 	hasChanged := map[string]bool{}
 	for _, change := range changesOfKind(changes, kind) {
@@ -154,8 +154,8 @@ func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, re
 	}
 }
 
-// drawPastProblems briefly lists the changes of one kind, each problem as it was last reported, ordered by reason.
-// Each line gets the symbol of the given status.
+// drawPastProblems briefly lists problems that are no longer reported, such as fixed ones, with their last message.
+// Changes with the same Reason are listed together. Each line starts with the symbol for symbolStatus.
 func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Status, changes []Change) {
 	changes = changesOfKind(changes, kind)
 	if len(changes) == 0 {
@@ -163,7 +163,7 @@ func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Sta
 	}
 	p.drawHeading(strings.ToUpper(string(kind)))
 
-	isDrawn := map[string]bool{} // by reason
+	isDrawn := map[string]bool{} // the set of reasons whose changes have been drawn
 	for _, change := range changes {
 		if isDrawn[change.Reason] {
 			continue
@@ -182,14 +182,15 @@ func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Sta
 
 // drawPastLines draws one line for each distinct problem among the changes, with the date on which it began.
 func (p *terminalPage) drawPastLines(indent int, symbolStatus checks.Status, changes []Change) {
-	firstFound := map[string]time.Time{} // by check
+	firstFound := map[string]time.Time{} // maps a check ID to the time when its oldest problem began
 	for _, change := range changes {
 		if earliest := firstFound[change.Check]; earliest.IsZero() || change.Since.Before(earliest) {
 			firstFound[change.Check] = change.Since
 		}
 	}
 
-	// Evidence and remedies are not shown here, so they must not keep lines apart.
+	// This list shows no evidence or remedies.
+	// They are cleared, so that results which differ only in them share a line.
 	results := changedResults(changes)
 	for i := range results {
 		results[i].Evidence = nil

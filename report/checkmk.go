@@ -12,9 +12,9 @@ import (
 // checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.
 const checkmkCacheLifetime = 24 * time.Hour
 
-// WriteCheckmk writes a section of Checkmk local checks, for the agent's spool directory or for a script in its
-// local directory. It has one service for the verdict, and one for each subject that applies.
-// A single empty or malformed line would make Checkmk discard all local checks of the node.
+// WriteCheckmk writes a section of Checkmk local checks, for the agent's spool directory or for a script in its local
+// directory. It has one service for the verdict, and one for each check module (such as dns) that applies. A single
+// empty or malformed line would make Checkmk discard all local checks of the node.
 func WriteCheckmk(w io.Writer, report Report) error {
 	var output strings.Builder
 	writeService := func(state int, name, text string) {
@@ -49,8 +49,8 @@ func WriteCheckmk(w io.Writer, report Report) error {
 	return err
 }
 
-// checkmkServiceState returns the state and the status text for a subject with the given results.
-// Blocked results do not count. If there are no others, the state is unknown.
+// checkmkServiceState returns the Checkmk state and status text for the results of one module, such as dns.
+// Results that were skipped because of another failure are ignored. If no other result remains, the state is unknown.
 func (d describer) checkmkServiceState(results []Result) (state int, text string) {
 	var summary Summary
 	for _, result := range results {

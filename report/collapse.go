@@ -6,7 +6,7 @@ package report
 // collapse in three steps:
 //
 //  1. collapseVantages makes one line of the 14 results that say the same thing about port 389, and another line
-//     for port 636. Each lists its 14 vantages.
+//     for port 636. Each lists its 14 probing nodes.
 //  2. collapseTargets makes one line of those two, if they differ only in the target. That line lists both ports.
 //  3. collapseLines puts the lines that have the same check and remedy, or the same fault, into one entry.
 //
@@ -23,14 +23,14 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxDetailedItems is the number of similar items, such as the lines of an entry, up to which each is shown in full.
+// maxDetailedItems is the longest list of similar items that is shown in full. A longer list is summarised.
 const maxDetailedItems = 3
 
 // A problemSection is one of the categories into which reports sort their problems.
 type problemSection struct {
 	title   string
 	status  checks.Status
-	include func(Result) bool // selects among the results that have the status
+	include func(Result) bool // decides which of the results with the section's status belong in the section
 }
 
 // problemSections lists the sections in the order in which they are shown, the most serious first.
@@ -46,28 +46,29 @@ func (s problemSection) entries(results []Result) []*problemEntry {
 	return collapseResults(results, s.status, s.include)
 }
 
-// A problemEntry is one item of a report, which a person deals with in one go. Its lines belong to one check, and
-// describe one fault or have the same remedy. Unknowns of several checks share an entry if their reason is the same.
+// A problemEntry is one heading of a report, with the messages (lines) that the reader can fix together.
+// The lines belong to one check, and describe one fault or have the same remedy.
+// As an exception, unknown results of several checks share an entry if they have the same reason.
 type problemEntry struct {
 	lines []*entryLine
 
-	blockedChecks []blockedCheck // the skips for which this entry is the root cause, counted by check
-	consequences  []Result       // the skips and outages for which this entry is the root cause
-	causesOutage  bool           // at least one of the consequences is an outage
-	rootCauses    []string       // if this entry is an outage, the findings that caused it
+	blockedChecks []blockedCheck // for each check, how many results were skipped because of this problem
+	consequences  []Result       // the skipped results and the outages that this problem caused
+	causesOutage  bool           // this problem caused at least one outage
+	rootCauses    []string       // if this problem is an outage, the findings that caused it
 }
 
-// An entryLine is one statement of one check, with the targets that it is about and the vantages that made it.
+// An entryLine is one message of one check, with the targets that it is about and the nodes that reported it.
 type entryLine struct {
 	check    string
 	message  string
-	pattern  string // the message with a placeholder for the target's name, if that occurs in it
+	pattern  string // the message, with the target's name (if any) replaced by a placeholder
 	targets  []string
 	vantages []string
 	evidence map[string]string // the evidence that all of the line's results share
 	results  []Result          // the results that were collapsed into the line
 
-	// similarNodes is set if the line is an example of a local fault, and lists the nodes that have this fault.
+	// similarNodes lists all nodes with the same fault, if this line shows just one of them as an example.
 	similarNodes []string
 }
 
@@ -77,8 +78,9 @@ type blockedCheck struct {
 	count int
 }
 
-// collapseResults returns the entries for the results that have the given status, and for which include returns
-// true. The causes of outages come first, then the entries that block the most checks, then the rest in order.
+// collapseResults merges similar results into report entries.
+// It uses only the results that have the given status and for which include returns true.
+// Entries that cause an outage come first, then those that block the most checks; the rest keep their order.
 func collapseResults(results []Result, status checks.Status, include func(Result) bool) []*problemEntry {
 	selected := xslices.Filter(results, func(result Result) bool { return result.Status == status && include(result) })
 
@@ -95,8 +97,8 @@ func collapseResults(results []Result, status checks.Status, include func(Result
 	return entries
 }
 
-// collapseVantages returns one line for each statement that any number of vantages make about the same target.
-// It also collapses a statement that several nodes each make about themselves, and then calls them "the node".
+// collapseVantages merges results with the same target and message into one line, whichever nodes reported them.
+// It also merges a message that several nodes each report about themselves, replacing their names with "the node".
 func collapseVantages(results []Result) []*entryLine {
 	type statement struct {
 		fault           faultKey
@@ -126,7 +128,8 @@ func collapseVantages(results []Result) []*entryLine {
 			linesByStatement[key] = line
 			lines = append(lines, line)
 
-		case result.isSelfReported: // The line now covers several nodes, so it must no longer name the first.
+		// The message now covers several nodes, so the first node's name is removed from it.
+		case result.isSelfReported:
 			line.message = key.message
 			line.pattern = key.message
 			line.targets[0] = result.targetWithoutNode()
@@ -139,8 +142,8 @@ func collapseVantages(results []Result) []*entryLine {
 	return lines
 }
 
-// collapseTargets combines the lines in which the same vantages make the same statement about different targets.
-// A few such lines stay separate if their evidence or remedies differ.
+// collapseTargets merges lines in which the same nodes report the same message about different targets.
+// If there are only a few such lines and their evidence or remedies differ, they stay separate.
 func collapseTargets(lines []*entryLine) []*entryLine {
 	type statement struct{ check, pattern, vantages string }
 
@@ -166,7 +169,8 @@ func collapseTargets(lines []*entryLine) []*entryLine {
 	return collapsed
 }
 
-// differOnlyInTarget reports whether lines with the same pattern also have the same evidence and remedy.
+// differOnlyInTarget reports whether the lines all have the same evidence and remedy.
+// The caller has already established that their messages differ only in the target's name.
 func differOnlyInTarget(lines []*entryLine) bool {
 	return xslices.All(lines, func(line *entryLine) bool {
 		return maps.Equal(line.evidence, lines[0].evidence) && line.remedyText() == lines[0].remedyText()
@@ -185,8 +189,8 @@ func collapseIntoFirst(lines []*entryLine) *entryLine {
 	return first
 }
 
-// collapseLines returns one entry for each set of lines with the same fault, or the same check and remedy.
-// Unknowns are never joined by fault. They are joined by message if several checks have the same one.
+// collapseLines groups the lines into report entries: one for each fault, or for each pair of check and remedy.
+// Lines with the status unknown are never grouped by fault, but by message if several checks have the same message.
 func collapseLines(lines []*entryLine, status checks.Status) []*problemEntry {
 	type entryKey struct{ check, message, remedy string }
 	isSharedMessage := findMessagesOfSeveralChecks(lines)
@@ -229,7 +233,7 @@ func findMessagesOfSeveralChecks(lines []*entryLine) map[string]bool {
 	return shared
 }
 
-// linkCausesAndConsequences records in each entry its root causes, and its consequences among the results.
+// linkCausesAndConsequences records in each entry the findings that caused it, and the results that it caused.
 func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
 	entriesByRef := map[Ref]*problemEntry{}
 	for _, entry := range entries {
@@ -256,7 +260,7 @@ func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
 	}
 }
 
-// countBlocked counts one result of the check as blocked by this entry.
+// countBlocked records that one more result of the given check was skipped because of this entry's problem.
 func (e *problemEntry) countBlocked(check string) {
 	i := slices.IndexFunc(e.blockedChecks, func(blocked blockedCheck) bool { return blocked.check == check })
 	if i < 0 {
@@ -314,8 +318,8 @@ func (l *entryLine) faultKey() faultKey { return l.results[0].faultKey() }
 // remedyText returns the remedy of the line's first result, without the name of the node that reported it.
 func (l *entryLine) remedyText() string { return nodeNeutralRemedy(l.results[0]).String() }
 
-// withTargetsOnly returns a line that lists up to maxNames of the targets instead of the message.
-// It is for an entry whose heading already shows the message.
+// withTargetsOnly returns a line whose text lists up to maxNames targets and omits the message.
+// It is used below a heading that already shows the message.
 func (l *entryLine) withTargetsOnly(maxNames int) *entryLine {
 	return &entryLine{
 		message:  listTargets(l.targets, maxNames),
@@ -330,7 +334,7 @@ func keepSharedEvidence(evidence, other map[string]string) {
 	maps.DeleteFunc(evidence, func(name, value string) bool { return other[name] != value })
 }
 
-// evidenceExcept returns a copy of evidence without the items that are named in shared.
+// evidenceExcept returns a copy of evidence without the keys that the map shared has.
 func evidenceExcept(evidence, shared map[string]string) map[string]string {
 	remaining := maps.Clone(evidence)
 	for name := range shared {

@@ -2,7 +2,7 @@ package report
 
 // This file compares the problems of a report with those of an earlier run.
 //
-// A problem is recognised by its check, target and vantage, and never by its text. Only a pass fixes it. A target
+// A problem is recognised by its check, target and probing node, and never by its text. Only a pass fixes it. A target
 // that is missing from the next run may be healthy, but it may also have been unmounted, or no longer be checked.
 
 import (
@@ -21,7 +21,7 @@ type ChangeKind string
 const (
 	ChangeNew       ChangeKind = "new"               // the problem is new, or has become worse
 	ChangeModified  ChangeKind = "changed"           // the problem has other evidence, or has become less serious
-	ChangeSettled   ChangeKind = "settled"           // the problem has stopped flapping, and is still present
+	ChangeSettled   ChangeKind = "settled"           // the problem no longer comes and goes, but stays
 	ChangeReminder  ChangeKind = "still"             // the problem has lasted so long that it is shown again
 	ChangeFlapping  ChangeKind = "flapping"          // the problem comes and goes
 	ChangeWaived    ChangeKind = "waived"            // the problem is still present, but is now waived
@@ -47,14 +47,16 @@ type Change struct {
 	Reason string    // for ChangeUnchecked, why the check did not run
 }
 
-// A Known is a problem from an earlier run. It has the context that is needed to tell later whether the problem
-// is fixed, gone, or only no longer checked.
+// A Known is a problem that an earlier run reported. It has the context that a later run needs to tell whether the
+// problem is fixed, its target is gone, or its check no longer runs.
 type Known struct {
 	Result
-	// Alone is set if the same check had no pass from the same vantage. Such a check uses the faulty item as its
-	// target, such as a line of a file. Once that is fixed, it passes with a different target.
+	// Alone is set if the problem's check passed for no target on the same probing node.
+	// Such a check names the faulty item, such as a line of a file, as its target.
+	// After the fix it passes under another target, so any pass of the check then means that the problem is fixed.
 	Alone bool `json:"alone,omitempty"`
-	// Given lists the run's inputs without which less is checked, such as "inventory (-i)".
+	// Given lists the optional inputs that the earlier run had, such as "inventory (-i)".
+	// A later run without them checks less, so it cannot show that the problem is fixed.
 	Given []string `json:"given,omitempty"`
 }
 
@@ -72,7 +74,7 @@ func (r Report) KnownProblems() []Known {
 	})
 }
 
-// givenInputs returns the value of Known.Given for this run.
+// givenInputs returns which of the optional inputs, the inventory and the configuration, this run had.
 func (r RunInfo) givenInputs() []string {
 	var inputs []string
 	if r.Inventory != "" {
@@ -85,7 +87,7 @@ func (r RunInfo) givenInputs() []string {
 }
 
 // Compare returns how the report differs from an earlier run that had the given problems.
-// A problem that is now blocked by a root cause, or hidden because its check could not be made, is unchanged.
+// An earlier problem counts as unchanged if its check is now blocked by another failure, or is unknown.
 func Compare(earlier []Known, current Report) []Change {
 	earlierByKey := map[string]Known{}
 	for _, problem := range earlier {
@@ -125,9 +127,9 @@ func Compare(earlier []Known, current Report) []Change {
 	return changes
 }
 
-// findRegroupedProblems returns the groups in the report whose members a release before 0.3 reported one by one,
-// each with the worst status that was known. Such a group is not a new problem.
-// After a run of a later release, a group that replaces a single path means that the fault has grown.
+// findRegroupedProblems finds the problems that look new only because carbonio-check 0.3 began to merge related
+// findings into one summary finding. It maps each such summary to the worst earlier status of its parts. It ignores
+// earlier runs of 0.3 or later: if a summary replaces a single network path there, the fault has really grown.
 func findRegroupedProblems(earlierByKey map[string]Known, current Report) map[Ref]checks.Status {
 	regrouped := map[Ref]checks.Status{}
 	for _, result := range current.Findings {
@@ -136,7 +138,7 @@ func findRegroupedProblems(earlierByKey map[string]Known, current Report) map[Re
 		}
 
 		earlier, wasKnown := earlierByKey[result.Key()]
-		if !wasKnown || earlier.Fingerprint != "" { // Only results from before 0.3 lack a fingerprint.
+		if !wasKnown || earlier.Fingerprint != "" { // Only results of releases before 0.3 lack a fingerprint.
 			continue
 		}
 
@@ -168,8 +170,9 @@ func compareResults(earlier, current Result) Change {
 	return Change{}
 }
 
-// hasChangedSince reports whether the message or evidence differs from the earlier result, ignoring amounts.
-// A disk that keeps filling is still the same problem. It returns false if the earlier result has no fingerprint.
+// hasChangedSince reports whether the message or evidence differs from the earlier result, ignoring measured amounts,
+// so that a disk that keeps filling is still the same problem. It returns false if the earlier result has no
+// fingerprint.
 func (r Result) hasChangedSince(earlier Result) bool {
 	return earlier.Fingerprint != "" && r.Fingerprint != earlier.Fingerprint
 }
@@ -182,7 +185,7 @@ func (r Result) checkOnVantage() checkOnVantage { return checkOnVantage{r.Check,
 type checkOutcome struct {
 	wasJudged        bool // at least one result is a pass, a warning or a failure
 	hasPass          bool
-	hasCountedPasses bool // some passes are counted instead of listed by target
+	hasCountedPasses bool // some passes are reported only as a count, without their targets
 	hasProblem       bool // at least one result is a warning or failure that is not waived
 	hasUnknown       bool // at least one result is unknown, or blocked by a root cause
 	skipReason       string
@@ -208,7 +211,7 @@ type outcomeIndex struct {
 	report    Report
 	nodeNames []string
 	byVantage map[checkOnVantage]checkOutcome
-	byCheck   map[string]checkOutcome // the outcomes over all vantages
+	byCheck   map[string]checkOutcome // by check ID, summarised over all probing nodes
 }
 
 func newOutcomeIndex(report Report) outcomeIndex {
@@ -236,7 +239,7 @@ func (x outcomeIndex) explainAbsence(problem Known) (kind ChangeKind, reason str
 	}
 
 	outcome, wasRun := x.byVantage[problem.checkOnVantage()]
-	if !wasRun { // The check may have changed between platform-wide findings and findings for each node.
+	if !wasRun { // Look on all nodes, because the check may have switched between platform-wide and per-node findings.
 		outcome, wasRun = x.byCheck[problem.Check]
 		if outcome.hasProblem {
 			return noChange, ""
@@ -265,14 +268,14 @@ func (x outcomeIndex) explainAbsence(problem Known) (kind ChangeKind, reason str
 	return ChangeGone, ""
 }
 
-// explainAbsentVantage is explainAbsence for the problems of a node that ran no probes this time.
+// explainAbsentVantage returns what has become of the earlier problems of a node that ran no probes this time.
 func (x outcomeIndex) explainAbsentVantage(node string) (kind ChangeKind, reason string) {
 	hasLeftPlatform := len(x.report.Platform.Nodes) > 0 && !slices.Contains(x.nodeNames, node)
 	if hasLeftPlatform {
 		return ChangeGone, ""
 	}
 
-	// A current problem about the node already says why it ran no probes.
+	// No change is reported if the report has a problem about the node, which explains why it ran no probes.
 	isProblemOfNode := func(result Result) bool { return result.Target == node && result.IsProblem() }
 	if slices.ContainsFunc(x.report.Findings, isProblemOfNode) {
 		return noChange, ""

@@ -15,10 +15,10 @@ import (
 // maxNamesInList is how many targets or nodes a list names before it counts the rest.
 const maxNamesInList = 16
 
-// A describer puts entries and remedies into words, for all formats that people read.
+// A describer turns problems and remedies into text, for all output formats that people read.
 type describer struct {
 	run           RunInfo
-	shortNames    map[string]string // by full node name; nil if two nodes would get the same short name
+	shortNames    map[string]string // maps full node names to short ones; nil if two short names would be equal
 	observedNodes []string          // the platform's nodes that ran probes, sorted
 	platformNodes []string          // all nodes of the platform
 }
@@ -35,7 +35,8 @@ func newDescriber(report Report) describer {
 	}
 }
 
-// shortenNodeNames maps each node name to its first label. It returns nil if two nodes have the same first label.
+// shortenNodeNames maps each node name to the part before its first dot.
+// It returns nil if that part is the same for two nodes.
 func shortenNodeNames(nodes []string) map[string]string {
 	shortNames := map[string]string{}
 	isTaken := map[string]bool{}
@@ -57,12 +58,14 @@ func shortenNodeNames(nodes []string) map[string]string {
 // ShortName returns the node's name without its domain, unless that would be ambiguous.
 func (d describer) ShortName(node string) string { return cmp.Or(d.shortNames[node], node) }
 
-// describeLine returns the line's message with its targets and vantages. Each list has up to maxNames names.
+// describeLine returns the line's message with its targets and the nodes that reported it.
+// Each list has up to maxNames names.
 func (d describer) describeLine(line *entryLine, maxNames int) string {
 	return d.messageWithTargets(line, maxNames) + d.vantageSuffix(line, maxNames)
 }
 
-// messageWithTargets returns the line's message, with up to maxNames targets added unless it is clear without them.
+// messageWithTargets returns the line's message.
+// It adds up to maxNames targets, unless the message is clear without them.
 func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
 	if len(line.targets) > 1 {
 		targets := listTargets(line.targets, maxNames)
@@ -81,7 +84,7 @@ func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
 }
 
 // vantageSuffix returns a suffix that names the nodes which reported the line, such as " (on all 15 nodes)".
-// It returns "" if the report has one vantage, or if the message already names the line's only vantage.
+// It returns "" if only one node ran probes, or if the message already names the only reporting node.
 func (d describer) vantageSuffix(line *entryLine, maxNames int) string {
 	vantages := d.listVantages(line.vantages, maxNames)
 	isInMessage := len(line.vantages) == 1 && mentionsName(d.messageWithTargets(line, maxNames), line.vantages[0])
@@ -104,8 +107,8 @@ func (d describer) vantageSuffix(line *entryLine, maxNames int) string {
 	return " (" + strings.Join(parts, "; ") + ")"
 }
 
-// listVantages returns up to maxNames short names of the vantages, or a phrase such as "all 15 nodes".
-// It returns "" if the report has only one vantage, and for a platform-wide finding.
+// listVantages returns up to maxNames short names of the given probing nodes, or a phrase such as "all 15 nodes".
+// It returns "" if only one node ran probes, and for a platform-wide finding.
 func (d describer) listVantages(vantages []string, maxNames int) string {
 	switch {
 	case len(d.run.Vantages) < 2 || len(vantages) == 0 || vantages[0] == "":
@@ -138,7 +141,7 @@ func padWords(text string) string {
 	return " " + strings.Join(words, " ") + " "
 }
 
-// listTargets is like listWithAnd, but writes the common domain of many targets only once, at the end.
+// listTargets returns the targets as "a, b and c". If many have a common domain, it writes that only once, at the end.
 func listTargets(targets []string, maxNames int) string {
 	domain := commonDomainSuffix(targets)
 	if len(targets) <= maxDetailedItems || domain == "" {

@@ -12,7 +12,8 @@ import (
 // It silently drops the rest (https://github.com/orgs/community/discussions/68471).
 const maxAnnotationsPerLevel = 10
 
-// These escapers follow actions/toolkit, packages/core/src/command.ts.
+// These replacers escape the text of workflow commands as GitHub's actions/toolkit does in
+// packages/core/src/command.ts.
 var (
 	githubMessageEscaper  = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	githubPropertyEscaper = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
@@ -57,7 +58,7 @@ func (d describer) annotationArguments(entry *problemEntry) string {
 	return " title=" + githubPropertyEscaper.Replace(entry.lines[0].check) + "::" + githubMessageEscaper.Replace(message)
 }
 
-// joinAnnotations returns the annotations of one level, each on a line.
+// joinAnnotations returns GitHub annotations of one severity, each on a line.
 // If there are more than GitHub shows, the last line counts the rest.
 func joinAnnotations(annotations []string, command string) string {
 	if len(annotations) > maxAnnotationsPerLevel {

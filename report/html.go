@@ -52,7 +52,7 @@ func WriteHTMLWithTrends(w io.Writer, report Report, trends []Chart) error {
 type Chart struct {
 	Metric string
 	Curves []Curve
-	More   int // the number of curves that are left out because they changed less
+	More   int // the number of further curves, omitted because they changed less than those shown
 }
 
 // A Curve shows the values of a metric for one target.
@@ -60,7 +60,7 @@ type Curve struct {
 	Width, Height int    // the size of the drawing, in pixels
 	Points        string // the points attribute of an SVG polyline
 	Runs          int    // the number of runs that measured a value
-	Of            string // the target and vantage of the measurements
+	Of            string // a label that names the measured target and the probing node
 	Amounts       string // the latest value and the range, in words
 }
 
@@ -73,13 +73,13 @@ type htmlPage struct {
 
 	Trends              []Chart
 	Sections            []htmlSection // the sections that have at least one problem
-	PlatformWideEntries []*htmlEntry  // the problems that lie on no particular node
+	PlatformWideEntries []*htmlEntry  // the problems that cannot be attributed to a particular node
 
 	healthByNode map[string]*nodeHealth
 }
 
-// An htmlSection is a titled part of the page. It has either the Entries of one problem section,
-// or the Items of one waiver.
+// An htmlSection is a titled part of the page.
+// It lists either problems of one category (Entries), or the findings that one waiver covers (Items).
 type htmlSection struct {
 	Title   string
 	Entries []*htmlEntry

@@ -29,7 +29,8 @@ var platformTiers = []struct {
 	{"Other nodes", nil},
 }
 
-// tierIndexOf returns the index of the first tier that has one of the node's components, or else of the last tier.
+// tierIndexOf returns the node's row in the platform drawing: the first tier that has one of the node's components, or
+// else the last tier.
 func tierIndexOf(node Node) int {
 	isOnNode := func(component platform.Component) bool { return slices.Contains(node.Components, component.Title()) }
 	for i, tier := range platformTiers {
@@ -40,10 +41,10 @@ func tierIndexOf(node Node) int {
 	return len(platformTiers) - 1
 }
 
-// These limits keep the drawing within the first screen.
+// These limits keep the platform drawing small enough to see without scrolling.
 const (
 	maxSeparateNodes = 20 // on a platform with more nodes, similar nodes share a box
-	maxBoxesPerTier  = 8  // applies only to a platform with more than maxSeparateNodes
+	maxBoxesPerTier  = 8  // the limit for one row of the drawing, if the platform has more than maxSeparateNodes nodes
 )
 
 // IsLargePlatform reports whether the platform has too many nodes to show each one separately.
@@ -53,7 +54,7 @@ func (p *htmlPage) IsLargePlatform() bool { return len(p.Platform.Nodes) > maxSe
 type drawnTier struct {
 	Title string
 	Boxes []*nodeBox
-	// OmittedNodes counts the nodes without a box. None of them is in a worse state than a node that has one.
+	// OmittedNodes counts the nodes that are left out of the drawing. The nodes in the worst state are drawn first.
 	OmittedNodes int
 }
 
@@ -62,7 +63,7 @@ type nodeBox struct {
 	*nodeHealth
 	Nodes            []string
 	Components       []string
-	UnreachablePeers []string // the nodes to which a connection from this one fails
+	UnreachablePeers []string // the nodes that this box's node cannot connect to
 }
 
 // DrawnTiers returns the tiers that have nodes.
@@ -97,7 +98,8 @@ func (p *htmlPage) DrawnTiers() []drawnTier {
 	}
 
 	tiers = slices.DeleteFunc(tiers, func(tier drawnTier) bool { return tier.Boxes == nil })
-	if len(tiers) == 1 { // A tier's title would mislead here, because a single server belongs to all tiers.
+	// A drawing with only one row gets no tier title, because a single server belongs to all tiers.
+	if len(tiers) == 1 {
 		tiers[0].Title = english.Count(len(p.Platform.Nodes), "node")
 	}
 	return tiers
@@ -113,7 +115,7 @@ func (b *nodeBox) looksTheSameAs(other *nodeBox) bool {
 		slices.Equal(b.UnreachablePeers, other.UnreachablePeers)
 }
 
-// keepWorstBoxes sorts the boxes with the worst first, and counts those beyond maxBoxesPerTier as omitted.
+// keepWorstBoxes keeps the maxBoxesPerTier boxes whose nodes are in the worst state, and counts the rest as omitted.
 func (t *drawnTier) keepWorstBoxes() {
 	stateRank := func(box *nodeBox) int { return slices.Index(nodeStatesWorstFirst, box.State()) }
 	slices.SortStableFunc(t.Boxes, func(a, b *nodeBox) int {
@@ -127,7 +129,7 @@ func (t *drawnTier) keepWorstBoxes() {
 	t.Boxes = t.Boxes[:kept]
 }
 
-// LegendStates returns the states that at least one node is in.
+// LegendStates returns the node states to explain in the drawing's legend: those that at least one node is in.
 func (p *htmlPage) LegendStates() []nodeState {
 	return xslices.Filter(nodeStatesWorstFirst, func(state nodeState) bool {
 		return slices.ContainsFunc(p.Platform.Nodes, func(node Node) bool {

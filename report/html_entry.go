@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxPreviewItems limits a list whose items are all available elsewhere on the page.
+	// maxPreviewItems limits the length of a preview list, whose items all appear elsewhere on the page.
 	maxPreviewItems = 5
 	// maxFindingsPerEntry limits the findings listed under one entry, because a page of many megabytes opens slowly.
 	maxFindingsPerEntry = 500
@@ -20,8 +20,8 @@ const (
 // An htmlEntry is a problemEntry prepared for the template "entry".
 type htmlEntry struct {
 	Status checks.Status
-	ID     string // the HTML id: the check's ID, with a number appended from the check's second entry on
-	Number int    // the number by which the platform drawing refers to the entry; 0 for a consequence
+	ID     string // the HTML id: the check's ID, plus a number if an earlier entry has the same check
+	Number int    // the problem's number in the platform drawing; 0 if another problem caused it
 	IsOpen bool   // the entry is expanded when the page loads
 
 	Heading       string
@@ -30,15 +30,16 @@ type htmlEntry struct {
 	BlockedChecks string // describes the checks that the problem blocks
 	Lines         []htmlListItem
 	Evidence      []htmlEvidence // the evidence that all findings of the entry share
-	Causes        []*htmlEntry   // for a consequence, the entries of its root causes
+	Causes        []*htmlEntry   // the entries of the problems that caused this one, if any
 
-	DetailsLabel string // counts the findings and sources, which are collapsed below this label
+	DetailsLabel string // the label of the collapsed details, which counts their findings and sources
 	Findings     []htmlListItem
 	Sources      []Source
 
-	// Remedy holds the steps of all remedies, or of only the first if there are many.
+	// Remedy holds the steps of all of the problem's remedies. If there are many remedies, it holds only the first.
 	Remedy checks.Remedy
-	// FixCount and AllFixes are the number and the text of all remedies. They are set only if there are many.
+	// FixCount is the number of remedies, and AllFixes is their full text.
+	// Both are set only if there are too many remedies to show at once.
 	FixCount int
 	AllFixes string
 
@@ -88,7 +89,7 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 	case entry.hasSingleCheck():
 		prepared.VantageSuffix = fmt.Sprintf("%s and %d more like it",
 			p.vantageSuffix(first, maxPreviewItems), len(entry.lines)-1)
-	default: // Several checks are unknown for the same reason, which becomes the heading.
+	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
 		prepared.Heading = first.message
 		prepared.Check = ""
 	}
@@ -132,7 +133,8 @@ func (p *htmlPage) addDetails(entry *htmlEntry, results []Result, sharedEvidence
 	entry.DetailsLabel = joinNonZeroCounts(counts...)
 }
 
-// listItemsUpTo returns list items for the first limit values. A last item counts the rest, and ends with hint.
+// listItemsUpTo converts up to limit values to list items.
+// If there are more, a final item counts the rest and ends with the given hint.
 func listItemsUpTo[T any](values []T, limit int, hint string, toItem func(T) htmlListItem) []htmlListItem {
 	items := xslices.Map(values[:min(len(values), limit)], toItem)
 	if omitted := len(values) - limit; omitted > 0 {
@@ -149,7 +151,7 @@ func (p *htmlPage) lineItem(entry *problemEntry, line *entryLine) htmlListItem {
 	return htmlListItem{Check: line.check, Text: p.describeLine(line.withTargetsOnly(maxNamesInList), maxNamesInList)}
 }
 
-// resultItem returns the list item for one of several results of an entry, with the evidence that is its own.
+// resultItem returns the list item for one of an entry's results. It omits the evidence that all of the results share.
 func (p *htmlPage) resultItem(result Result, sharedEvidence map[string]string) htmlListItem {
 	item := htmlListItem{
 		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}}, 1),
@@ -213,5 +215,5 @@ func (e *htmlEntry) isCausedBy(other *htmlEntry) bool {
 // CauseNames returns the names of the entry's root causes, including waived ones, which have no entry to link to.
 func (e *htmlEntry) CauseNames() []string { return e.entry.rootCauses }
 
-// IsLocalFault reports whether the problem lies on the nodes that reported it.
+// IsLocalFault reports whether the problem is a fault of the reporting nodes themselves.
 func (e *htmlEntry) IsLocalFault() bool { return e.entry.lines[0].isLocalFault() }

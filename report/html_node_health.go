@@ -10,10 +10,10 @@ import (
 	"carbonio-check/runner"
 )
 
-// A nodeHealth relates one node to the problems of the report.
+// A nodeHealth holds the problems that one node has or is affected by.
 type nodeHealth struct {
-	OwnProblems      []*htmlEntry // the problems that lie on the node
-	AffectedBy       []*htmlEntry // the failures elsewhere from which the node suffers
+	OwnProblems      []*htmlEntry // the problems for which this node is at fault
+	AffectedBy       []*htmlEntry // the failures elsewhere that affect this node
 	IsUnobserved     bool         // the report has no observations from the node
 	hasWaivedProblem bool
 }
@@ -27,7 +27,7 @@ func (p *htmlPage) HealthOf(node string) *nodeHealth {
 	return p.healthByNode[node]
 }
 
-// assignProblemsToNodes fills in the health of each node that a problem lies on or affects.
+// assignProblemsToNodes fills in the health of each node that has a problem or is affected by one.
 func (p *htmlPage) assignProblemsToNodes() {
 	for _, result := range p.Findings {
 		if result.Waived == nil {
@@ -43,8 +43,8 @@ func (p *htmlPage) assignProblemsToNodes() {
 	}
 }
 
-// assignEntryToNodes adds the entry to the health of the nodes on which it lies. If it is a failure, it is also
-// added to the health of the other nodes that it affects.
+// assignEntryToNodes records the entry's problem in the health of the nodes that are at fault.
+// A failure is also recorded for the other nodes that it affects.
 func (p *htmlPage) assignEntryToNodes(entry *htmlEntry) {
 	results := xslices.Filter(entry.entry.results(), func(result Result) bool { return result.CausedBy == nil })
 

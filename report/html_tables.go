@@ -32,7 +32,8 @@ func (p *htmlPage) MemberCells(cluster Cluster) []tableCell {
 	})
 }
 
-// memberRoleCell returns the state of a node in the cluster. The text is empty for an ordinary healthy member.
+// memberRoleCell returns a cell with a cluster member's state: "unknown", "not ready" or "leader".
+// The text is empty for any other member.
 func memberRoleCell(cluster Cluster, node string) tableCell {
 	switch {
 	case slices.Contains(cluster.Unseen, node):
@@ -58,7 +59,7 @@ func toleranceCell(cluster Cluster) tableCell {
 	return tableCell{"pass", fmt.Sprintf("can lose %d", cluster.Spare)}
 }
 
-// MeasuredGauges returns the gauges for which at least one node has a value.
+// MeasuredGauges returns the metric columns of the node table for which at least one node has a value.
 func (p *htmlPage) MeasuredGauges() []nodeGauge {
 	return xslices.Filter(nodeGauges, func(gauge nodeGauge) bool {
 		return slices.ContainsFunc(p.Platform.Nodes, func(node Node) bool {
@@ -68,7 +69,7 @@ func (p *htmlPage) MeasuredGauges() []nodeGauge {
 	})
 }
 
-// GaugeCells returns the node's worst value for each of the gauges.
+// GaugeCells returns the node's cells in the node table, with its worst value for each of the given metrics.
 func (p *htmlPage) GaugeCells(node Node, gauges []nodeGauge) []tableCell {
 	return xslices.Map(gauges, func(gauge nodeGauge) tableCell {
 		result, ok := p.worstReadings[metricOnNode{gauge.metric, node.Name}]
@@ -85,7 +86,7 @@ func (p *htmlPage) GaugeCells(node Node, gauges []nodeGauge) []tableCell {
 const maxMatrixNodes = 30
 
 // MatrixNodes returns the nodes for the connection matrix.
-// On a large platform it returns those that have the most paths with problems.
+// On a large platform it returns the nodes with the most connection problems.
 func (p *htmlPage) MatrixNodes() []Node {
 	nodes := p.Platform.Nodes
 	if len(nodes) <= maxMatrixNodes {
@@ -135,7 +136,7 @@ func (p *htmlPage) BrokenPathItems() []htmlListItem {
 	})
 }
 
-// brokenPaths returns the paths on which a check fails although the destination is up, sorted by node names.
+// brokenPaths returns the network paths on which a check fails although the destination is up, sorted by node names.
 func (p *htmlPage) brokenPaths() []nodePair {
 	pairs := xslices.Filter(slices.Collect(maps.Keys(p.Paths)), p.isPathBroken)
 	slices.SortFunc(pairs, func(a, b nodePair) int {

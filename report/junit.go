@@ -100,7 +100,7 @@ func newJUnitReport(report Report) junitReport {
 	for _, testCase := range collectTestCases(report) {
 		node := testCase.results[0].Vantage
 		if len(report.Run.Vantages) > 1 {
-			// The target decides the suite, because the vantages that report on it differ from run to run.
+			// A test case goes into the suite of its target's node, because the reporting nodes differ from run to run.
 			node = checks.ParseTargetName(testCase.name.Target).Node
 		}
 		if suitesByNode[node] == nil {
@@ -136,7 +136,7 @@ func newJUnitSuite(run RunInfo, vantage checks.Vantage) *junitSuite {
 	return &junitSuite{
 		Name:     name,
 		Hostname: name,
-		// Every reader accepts Ant's form of the timestamp, which is UTC without a zone.
+		// All JUnit consumers accept Apache Ant's form of the timestamp, which is UTC without a zone.
 		Timestamp:  run.Started.UTC().Format("2006-01-02T15:04:05"),
 		Time:       formatJUnitSeconds(run.Duration),
 		Properties: xslices.Filter(properties, func(property junitProperty) bool { return property.Value != "" }),

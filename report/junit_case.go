@@ -16,11 +16,11 @@ type testCaseResults struct {
 	describer
 	name         Ref
 	results      []Result
-	consequences []Result // the results whose root cause is in this test case
+	consequences []Result // the results that a failure in this test case caused
 }
 
 // testCaseName returns the check and target that name the result's test case.
-// It leaves out a line number, which would change whenever a line is added above.
+// It drops the line number from a target such as "/etc/hosts:2", so that editing the file does not rename the test.
 func testCaseName(result Result) Ref {
 	if result.checkTraits().Lines {
 		return Ref{Check: result.Check, Target: withoutLineNumber(result.Target)}
@@ -30,7 +30,7 @@ func testCaseName(result Result) Ref {
 
 // collectTestCases sorts the report's results into test cases, in the order in which the cases first appear.
 func collectTestCases(report Report) []*testCaseResults {
-	appliesSomewhere := map[string]bool{} // by check
+	appliesSomewhere := map[string]bool{} // the IDs of the checks that apply on at least one node
 	for _, result := range report.Findings {
 		if caseOutcomeOf(result) != caseInapplicable {
 			appliesSomewhere[result.Check] = true
@@ -41,7 +41,8 @@ func collectTestCases(report Report) []*testCaseResults {
 	var cases []*testCaseResults
 	casesByRef := map[Ref]*testCaseResults{}
 	for _, result := range report.Findings {
-		// A check for MTAs is skipped on all other nodes, but that does not make it a skipped test.
+		// Drop the skips of a check that applies on other nodes.
+		// An MTA check, for example, is not a skipped test just because most nodes are no MTAs.
 		if result.Target == "" && caseOutcomeOf(result) == caseInapplicable && appliesSomewhere[result.Check] {
 			continue
 		}
@@ -53,7 +54,8 @@ func collectTestCases(report Report) []*testCaseResults {
 		}
 		testCase := casesByRef[name]
 		testCase.results = append(testCase.results, result)
-		casesByRef[result.ref()] = testCase // Consequences refer to the target with its line number.
+		// Also index the case by the full target, with its line number, which is how other results name their cause.
+		casesByRef[result.ref()] = testCase
 	}
 
 	for _, result := range report.Findings {
@@ -64,7 +66,8 @@ func collectTestCases(report Report) []*testCaseResults {
 	return cases
 }
 
-// A caseOutcome is the meaning of a result for its test case. The highest outcome among its results decides a case.
+// A caseOutcome classifies a result for JUnit, for example as passed, waived or failed.
+// A test case takes the highest value among its results.
 type caseOutcome int
 
 const (
@@ -95,7 +98,8 @@ func caseOutcomeOf(result Result) caseOutcome {
 	return caseUnknown
 }
 
-// toJUnit returns the XML element for the test case. It sorts the results so that the deciding one is first.
+// toJUnit returns the XML element for the test case.
+// It sorts the results so that the most serious, which decides the case's outcome, is first.
 func (c *testCaseResults) toJUnit(options Options) junitCase {
 	slices.SortStableFunc(c.results, func(a, b Result) int { return cmp.Compare(caseOutcomeOf(b), caseOutcomeOf(a)) })
 	deciding := c.results[0]
@@ -140,14 +144,14 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 	return element
 }
 
-// relevantResults returns the results that the text of the case describes. Those are all of its problems or,
-// if it has none, the results with the same outcome as the deciding one.
+// relevantResults returns the results that the test case's text describes: all of its problems.
+// If it has none, it returns the results that have the same outcome as the test case.
 func (c *testCaseResults) relevantResults() []Result {
 	threshold := min(caseOutcomeOf(c.results[0]), caseWarning)
 	return xslices.Filter(c.results, func(result Result) bool { return caseOutcomeOf(result) >= threshold })
 }
 
-// seenFromLine returns a line that names the vantages of the results, or "" if all results are platform-wide.
+// seenFromLine returns a line that names the nodes that reported the results, or "" if all results are platform-wide.
 func seenFromLine(results []Result) string {
 	var vantages []string
 	for _, result := range results {

@@ -20,9 +20,11 @@ import (
 	"carbonio-check/checks"
 )
 
-// A faultKey is the same for all results that describe one fault.
+// A faultKey is the same for all results that describe one fault. Usually those have the same check and target,
+// whichever nodes reported them. When nodes each find the fault on themselves, the key ignores the node's name in the
+// target and the values in the message.
 //
-// Usually that means the same check and target, from any number of vantages. For a local fault it means the same
+// Usually that means the same check and target, from any number of probing nodes. For a local fault it means the same
 // check, the same target apart from its node, and the same message apart from its values.
 type faultKey struct{ check, target, messageForm string }
 
@@ -36,7 +38,7 @@ func (r Result) faultKey() faultKey {
 	case r.isSelfReported:
 		return faultKey{r.Check, r.targetWithoutNode(), r.messageForm}
 	case r.isLocalCheck() && r.hasPathTarget() && lineNumberPattern.MatchString(r.Target):
-		// The same wrong line may have a different number on each node.
+		// The line number is dropped, because the same faulty line of a file may have a different number on each node.
 		return faultKey{r.Check, withoutLineNumber(r.Target), r.messageForm}
 	}
 	return faultKey{r.Check, r.Target, ""}
@@ -53,7 +55,7 @@ func countFaults(results []Result, include func(Result) bool) int {
 	return len(faults)
 }
 
-// markSelfReported marks each problem whose target is on its own vantage, unless another vantage reports a
+// markSelfReported sets isSelfReported on each problem that a node reports about itself, unless another node reports a
 // problem for the same check and target. It also sets parsedTarget for every problem.
 func markSelfReported(results []Result) {
 	reportedByOthers := map[Ref]bool{}
@@ -75,12 +77,13 @@ func markSelfReported(results []Result) {
 	}
 }
 
-// targetWithoutNode returns the service or port in the target of a self-reported result, or "" if it has neither.
+// targetWithoutNode returns the service or port that the result's target names, or "" if it names neither.
+// It is meant for a problem that a node reports about itself.
 func (r Result) targetWithoutNode() string { return r.parsedTarget.Service + r.parsedTarget.Port }
 
 func (r Result) hasPathTarget() bool { return strings.HasPrefix(r.Target, "/") }
 
-// isLocalCheck reports whether the result is about its vantage's own machine, whatever its target is called.
+// isLocalCheck reports whether the result is about the node that ran the probe, whatever its target is called.
 func (r Result) isLocalCheck() bool {
 	if r.Vantage == "" {
 		return false
@@ -90,13 +93,13 @@ func (r Result) isLocalCheck() bool {
 	return module.Local || r.checkTraits().Local || r.hasPathTarget() && !module.SharedFiles
 }
 
-// isLocalFault reports whether the line's fault lies on the nodes that reported it.
+// isLocalFault reports whether the nodes that reported the line's problem are themselves at fault.
 func (l *entryLine) isLocalFault() bool {
 	return l.results[0].isSelfReported || l.results[0].isLocalCheck()
 }
 
-// summarizeLocalFaults replaces the lines of each local fault by a single example, if they stand for more than
-// maxDetailedItems results. All other lines are returned unchanged.
+// summarizeLocalFaults shortens the lines for a fault that several nodes each find on themselves. If such a fault has
+// more than maxDetailedItems results, one example replaces its lines. All other lines are returned unchanged.
 func summarizeLocalFaults(lines []*entryLine) []*entryLine {
 	linesByFault := map[faultKey][]*entryLine{}
 	for _, line := range lines {

@@ -87,8 +87,8 @@ func (w *markdownWriter) writeWaived(results []Result) {
 	}
 }
 
-// writeCodeBlock writes the label, and the text verbatim inside a fence that is longer than any run of backticks
-// in it. It writes nothing for an empty text.
+// writeCodeBlock writes the label, and then the text as a fenced code block.
+// The fence is longer than any run of backticks in the text. An empty text writes nothing.
 func (w *markdownWriter) writeCodeBlock(label, text string) {
 	if text == "" {
 		return

@@ -61,7 +61,7 @@ func (r Report) NagiosExitCode() int {
 	return nagiosOK
 }
 
-// describeWorstProblems returns a short description for each of the first maxMonitorProblems entries.
+// describeWorstProblems returns a short description for each of the most serious problems, up to maxMonitorProblems.
 func (d describer) describeWorstProblems(results []Result) []string {
 	var descriptions []string
 	for _, section := range problemSections {

@@ -11,7 +11,7 @@ import (
 type NodeRenames map[string]string
 
 // DetectRenames returns the earlier nodes that have changed from a short name to a fully qualified one, or back.
-// Which of the two a machine reports depends on its hostname, /etc/hosts and DNS, but it is the same node.
+// The same node may report either form, depending on its hostname, /etc/hosts and DNS.
 func DetectRenames(earlier, current []string) NodeRenames {
 	renames := NodeRenames{}
 	for _, earlierName := range earlier {
@@ -46,8 +46,8 @@ func (r NodeRenames) Target(target string) string {
 	return parsed.String()
 }
 
-// Result returns the result with the current node names in its vantage and target. If either changes, the
-// fingerprint is cleared, so that the earlier name in the evidence does not count as a change.
+// Result returns the result with the current node names in its Vantage and Target fields.
+// If either changes, the fingerprint is cleared, so that the earlier name in the evidence does not count as a change.
 func (r NodeRenames) Result(result Result) Result {
 	vantage, target := r.Node(result.Vantage), r.Target(result.Target)
 	if vantage != result.Vantage || target != result.Target {

@@ -23,7 +23,7 @@ type Node struct {
 	Components []string `json:"components,omitempty"`
 }
 
-// A Cluster is a service that runs on several nodes. Its state is merged from the observations of all vantages.
+// A Cluster is a service that runs on several nodes. Its state is merged from the observations of all nodes.
 type Cluster struct {
 	Service string   `json:"service"`
 	Check   string   `json:"check"` // the ID of the check that judges the cluster's failure tolerance
@@ -31,7 +31,7 @@ type Cluster struct {
 	Members []string `json:"members"`
 	Able    []string `json:"able"`   // the members that vote, or could take over now
 	Unseen  []string `json:"unseen"` // the members whose state is unknown
-	// Spare is how many more members the cluster can certainly lose, whichever they are.
+	// Spare is how many more members, of any role, can fail without stopping the cluster.
 	// If it is negative, the cluster has stopped or may have stopped.
 	Spare int `json:"spare"`
 }

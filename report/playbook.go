@@ -32,7 +32,7 @@ func WritePlaybook(w io.Writer, report Report) error {
 		play.addProblem(entry)
 	}
 
-	// The default delimiters would clash with those of Jinja.
+	// The template gets other delimiters, because Go's default braces would clash with Jinja's in the playbook.
 	parsed, err := template.New("").
 		Delims("<%", "%>").
 		Funcs(template.FuncMap{"comment": yamlComment, "literal": yamlLiteral, "list": yamlList}).
@@ -51,14 +51,15 @@ type ansiblePlay struct {
 	Problems      [][]playItem // the tasks and comments for each problem
 
 	describer describer
-	// exclusionReasons has a key for each node of the inventory. The value is why it gets no tasks, or "".
+	// exclusionReasons maps each node of the inventory to the reason why it gets no tasks, or to "" if it may get
+	// tasks.
 	exclusionReasons map[string]string
-	hasTask          map[string]bool // by node
+	hasTask          map[string]bool // the set of nodes that have at least one task
 }
 
-// A playItem is a task if it has Hosts, and a comment otherwise.
+// A playItem is one element of the playbook: a task if Hosts is set, and a YAML comment otherwise.
 type playItem struct {
-	Heading string // the heading of a comment; it is not repeated if the previous item has the same
+	Heading string // the heading of a YAML comment; omitted if the previous item has the same heading
 	Comment string
 
 	Name        string
@@ -95,10 +96,11 @@ func newAnsiblePlay(report Report) *ansiblePlay {
 // Hosts returns the sorted names of the nodes that have at least one task.
 func (p *ansiblePlay) Hosts() []string { return slices.Sorted(maps.Keys(p.hasTask)) }
 
-// entriesInPlayOrder returns the problems in catalogue order, which puts causes before their effects.
-// Checks with FixFirst come before all others. Outages with a root cause follow at the end, and then the unknowns.
+// entriesInPlayOrder returns the problems in the order in which the playbook fixes them. Checks marked FixFirst come
+// first. The others keep the order of the check catalogue, which puts causes before their effects. Outages that another
+// problem caused come next, and unknown results last.
 func entriesInPlayOrder(results []Result) []*problemEntry {
-	positions := map[string]int{} // by check
+	positions := map[string]int{} // maps a check ID to its sort position
 	for i, result := range results {
 		positions[result.Check] = i
 		if result.checkTraits().FixFirst {
@@ -136,8 +138,8 @@ func (p *ansiblePlay) addProblem(entry *problemEntry) {
 	p.Problems = append(p.Problems, items)
 }
 
-// remedyItems returns the tasks and comments for one remedy. After the first command that a person must run,
-// no step becomes a task, because it may depend on that command.
+// remedyItems returns the tasks and comments for one remedy.
+// Once a command must be run by hand, all later steps become comments too, because they may depend on that command.
 func (p *ansiblePlay) remedyItems(result Result, remedy *sharedRemedy) []playItem {
 	var items []playItem
 	var manualSteps checks.Remedy
@@ -170,7 +172,8 @@ func (p *ansiblePlay) remedyItems(result Result, remedy *sharedRemedy) []playIte
 	return items
 }
 
-// taskItems returns one task for the nodes that Ansible may change, and a comment for each other node of the step.
+// taskItems returns one task that runs the step on the nodes that Ansible may change, and a comment for each other
+// node.
 func (p *ansiblePlay) taskItems(result Result, step checks.Step, nodes []string) []playItem {
 	if !step.Here {
 		nodes = []string{step.Node}

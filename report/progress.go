@@ -25,7 +25,7 @@ const (
 type Progress struct {
 	output    io.Writer
 	width     int
-	shownLine string // used only by the drawing goroutine
+	shownLine string // the text now on the terminal; used only by the drawing goroutine
 
 	mu            sync.Mutex
 	total         int
@@ -43,7 +43,7 @@ func NewProgress(w io.Writer, width int) *Progress {
 	return &Progress{output: w, width: width}
 }
 
-// Start adds to the total number of probes, and starts drawing unless it already has.
+// Start adds total to the number of expected probes, and starts drawing if that has not begun yet.
 // A run that ends before the first refresh leaves the terminal untouched.
 func (p *Progress) Start(total int) {
 	p.mu.Lock()

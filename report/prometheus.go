@@ -124,7 +124,8 @@ func collectMetricFamilies(results []Result) []metricFamily {
 		for metric, value := range result.Measured {
 			series := fmt.Sprintf("carbonio_check_%s{target=%s,vantage=%s}",
 				metric, quoteLabel(result.Target), quoteLabel(result.Vantage))
-			if !isWritten[series] { // A duplicate series would make the whole file invalid.
+			// Each series is written only once, because a duplicate would make the whole file invalid.
+			if !isWritten[series] {
 				isWritten[series] = true
 				linesByMetric[metric] = append(linesByMetric[metric], fmt.Sprintf("%s %v\n", series, value))
 			}

@@ -14,13 +14,13 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// A sharedRemedy is a remedy that each of several vantages needs.
+// A sharedRemedy is a remedy together with all the nodes that need it.
 type sharedRemedy struct {
-	steps checks.Remedy // the steps as returned by nodeNeutralRemedy
-	nodes []string      // the vantages that need the remedy, sorted
+	steps checks.Remedy // the remedy's steps, without the name of the node that reported the problem
+	nodes []string      // the nodes that need the remedy, sorted
 }
 
-// findSharedRemedies returns the distinct remedies of the results, each with the vantages that need it.
+// findSharedRemedies returns the distinct remedies of the results, each with the nodes that need it.
 func findSharedRemedies(results []Result) []*sharedRemedy {
 	var remedies []*sharedRemedy
 	remediesByKey := map[string]*sharedRemedy{}
@@ -30,7 +30,8 @@ func findSharedRemedies(results []Result) []*sharedRemedy {
 			continue
 		}
 
-		// The key includes all fields, because the same command may be repeatable on one node and not on another.
+		// The key includes all fields of the steps, because the same command may be marked as safe to repeat on only
+		// some nodes.
 		key := fmt.Sprint([]checks.Step(steps))
 		if remediesByKey[key] == nil {
 			remediesByKey[key] = &sharedRemedy{steps: steps}
@@ -45,8 +46,8 @@ func findSharedRemedies(results []Result) []*sharedRemedy {
 	return remedies
 }
 
-// nodeNeutralRemedy returns the result's remedy with the vantage's name removed from the steps that run there.
-// Those steps have Here set instead, so the remedies of different nodes can be compared.
+// nodeNeutralRemedy returns the result's remedy without the reporting node's name, so that the remedies of different
+// nodes can be compared. The steps that run on the reporting node get the flag Step.Here instead.
 func nodeNeutralRemedy(result Result) checks.Remedy {
 	steps := slices.Clone(result.Steps)
 	for i, step := range steps {
@@ -67,8 +68,9 @@ func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 	})
 }
 
-// addressRemedy fills the nodes into the steps of a node-neutral remedy, in place, and returns it.
-// With preferAnsible, it turns the steps into Ansible commands if that is safe, which saves a login on each node.
+// addressRemedy assigns the given nodes to the remedy's steps that are marked Step.Here, in place, and returns the
+// remedy. With preferAnsible, it turns the steps into Ansible commands if that is safe, which saves a login on each
+// node.
 func (d describer) addressRemedy(remedy checks.Remedy, nodes []string, preferAnsible bool) checks.Remedy {
 	useAnsible := preferAnsible && d.canRunWithAnsible(remedy, nodes)
 
@@ -92,7 +94,7 @@ func (d describer) addressRemedy(remedy checks.Remedy, nodes []string, preferAns
 }
 
 // canRunWithAnsible reports whether the remedy may run unattended on all of the nodes at once.
-// That requires repeatable commands, because any other might ask a question, or restart a service everywhere.
+// Every command must be marked as safe to repeat, because other commands might prompt, or restart a service everywhere.
 func (d describer) canRunWithAnsible(remedy checks.Remedy, nodes []string) bool {
 	hasUsableInventory := len(d.run.Inventories) > 0 && checks.IsShellSafe(d.run.Inventories...)
 	if !hasUsableInventory || slices.ContainsFunc(nodes, looksLikeHostPattern) {

@@ -43,11 +43,11 @@ type RunInfo struct {
 	Release     string           `json:"release"`             // the Carbonio release that most nodes have
 	Upgrade     string           `json:"upgrade,omitempty"`   // the target release, if the verdict is about an upgrade
 	Inventory   string           `json:"inventory,omitempty"` // the name of the inventory file
-	Assumed     string           `json:"assumed,omitempty"`   // the assumptions made because there is no inventory
+	Assumed     string           `json:"assumed,omitempty"`   // what was assumed for lack of an inventory
 	Config      []string         `json:"config,omitempty"`    // the names of the configuration files
 	Vantages    []checks.Vantage `json:"vantages"`            // the nodes that ran probes
-	Asked       []string         `json:"asked,omitempty"`     // the requested subjects and checks; empty means all
-	Skipped     []string         `json:"skipped,omitempty"`   // the subjects and checks excluded with --skip
+	Asked       []string         `json:"asked,omitempty"`     // the requested modules and checks; empty means all
+	Skipped     []string         `json:"skipped,omitempty"`   // the modules and checks excluded with --skip
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
 	// Notes warn the reader about the report's inputs, such as a truncated observations file.
 	Notes []string `json:"notes,omitempty"`
@@ -58,7 +58,7 @@ type RunInfo struct {
 // endTime returns when the run ended.
 func (r RunInfo) endTime() time.Time { return r.Started.Add(r.Duration) }
 
-// New returns the report for a judgement of the platform with the given nodes.
+// New returns the report for the judged findings of a platform with the given nodes.
 // It sanitizes every string that may have come from a file or a server, so the output formats do not have to.
 func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options Options) Report {
 	report := Report{
@@ -97,7 +97,7 @@ const (
 	exitOK           = 0
 	exitFailed       = 1
 	exitUndetermined = 3
-	exitWarnings     = 4 // only with Options.FailOnWarn
+	exitWarnings     = 4 // used for warnings, but only if Options.FailOnWarn is set
 	exitInterrupted  = 130
 )
 
@@ -126,14 +126,14 @@ func (r Report) VantageNames() []string {
 	return names
 }
 
-// AllNodeNames returns the names of the vantages, followed by the names of the platform's nodes.
+// AllNodeNames returns the names of the probing nodes, followed by the names of the platform's nodes.
 // A node that is both appears twice.
 func (r Report) AllNodeNames() []string {
 	return append(r.VantageNames(), r.Platform.nodeNames()...)
 }
 
-// platformVantages returns the vantages that are nodes of the platform, which excludes a separate control node.
-// If there are none, it returns all vantages.
+// platformVantages returns the nodes that ran probes and belong to the platform, which excludes a separate control
+// node. If none belongs to the platform, it returns all nodes that ran probes.
 func (r Report) platformVantages() []checks.Vantage {
 	return checks.FilterPlatformVantages(r.Run.Vantages, func(name string) bool {
 		return slices.ContainsFunc(r.Platform.Nodes, func(node Node) bool { return node.Name == name })
@@ -155,7 +155,7 @@ type Summary struct {
 	// Causes counts the distinct root causes. A failure counts once, however many nodes reported it.
 	// A fault that several nodes each find on themselves also counts once.
 	Causes int `json:"causes"`
-	// Blocked counts the skips that are consequences of a root cause.
+	// Blocked counts the findings that were skipped because of another failure.
 	Blocked int `json:"blocked"`
 	// Waived counts the waived findings, whatever their status.
 	Waived int `json:"waived"`
@@ -181,7 +181,7 @@ func (s *Summary) add(result Result) {
 	}
 }
 
-// hasOnlySkips reports whether every counted finding is a skip that is not waived.
+// hasOnlySkips reports whether nothing passed, warned, failed, was unknown or was waived.
 func (s Summary) hasOnlySkips() bool { return s.Pass+s.Warn+s.Fail+s.Unknown+s.Waived == 0 }
 
 // worstStatus returns the most serious status that was counted, or Skip if there is no other.

@@ -19,25 +19,25 @@ type Result struct {
 	Target  string        `json:"target"`
 	Vantage string        `json:"vantage"` // the node that ran the probe; empty for a platform-wide finding
 	Status  checks.Status `json:"status"`
-	// OwnStatus is the status that the judge gave a finding before a root cause or a group turned it into a skip.
-	// It is empty unless BlockedBy is set, and in reports of releases before 0.4.0.
+	// OwnStatus is the finding's original status, before it became a skip because the finding in BlockedBy explains it.
+	// It is empty if BlockedBy is nil, and in reports of releases before 0.4.0.
 	OwnStatus checks.Status     `json:"own_status,omitempty"`
 	Message   string            `json:"message"`
 	Evidence  map[string]string `json:"evidence,omitempty"`
-	// Pattern is a problem's Reason or Message with a placeholder instead of the target's name, if that occurs in it.
+	// Pattern is a problem's Reason or Message, with the target's name (if any) replaced by a placeholder.
 	// Results that say the same thing about different targets have the same pattern.
 	Pattern string `json:"pattern,omitempty"`
-	// Reason is why the check could not be made. It is set only if the message says nothing else.
+	// Reason is why the check could not be made. It is set only if the message consists of nothing but that reason.
 	Reason string `json:"reason,omitempty"`
-	// Fingerprint is a hash of a problem's message and evidence. It stays the same if only amounts change.
+	// Fingerprint is a hash of a problem's message and evidence. It stays the same if only measured amounts change.
 	Fingerprint string `json:"fingerprint,omitempty"`
 	// Measured holds the values of the check's metrics, by metric name.
 	Measured map[string]float64 `json:"measured,omitempty"`
 	Remedy   string             `json:"remedy,omitempty"`
 	Steps    checks.Remedy      `json:"steps,omitempty"`  // the remedy as separate steps
-	Source   string             `json:"source,omitempty"` // the titles of Sources in one string
+	Source   string             `json:"source,omitempty"` // the titles of all source documents, joined into one string
 	Sources  []Source           `json:"sources,omitempty"`
-	// BlockedBy is the root cause or group that turned this finding into a skip.
+	// BlockedBy names the finding because of which this one is skipped: its root cause, or a summary that includes it.
 	BlockedBy *Ref `json:"blocked_by,omitempty"`
 	// Stopped marks an outage, in which something that the platform needs no longer works.
 	Stopped bool `json:"stopped,omitempty"`
@@ -45,27 +45,31 @@ type Result struct {
 	CausedBy *Ref `json:"caused_by,omitempty"`
 	// Waived is set if the finding does not count towards the verdict, and gives the reason.
 	Waived *Waived `json:"waived,omitempty"`
-	// Passes is the number of passed targets for which this result stands, if they are counted instead of listed.
+	// Passes is set if this result stands for many passed targets that are not listed separately. It is their number.
 	Passes int `json:"passes,omitempty"`
 	// Took is the duration of the probe. Only the JUnit format shows it.
 	Took time.Duration `json:"-"`
 
-	// liveCheck and liveModule are nil for a result that was read from a file. Use checkTraits and moduleTraits.
+	// liveCheck and liveModule are the definitions of the result's check and module. They are nil for a result that was
+	// read from a file, so read them through the methods checkTraits and moduleTraits.
 	liveCheck  *checks.Check
 	liveModule *checks.Module
 
 	checkTitle string
-	// messageForm is a problem's message without its values. See [checks.Text.WithoutValues].
+	// messageForm is a problem's message without the values that were formatted into it.
+	// See [checks.Text.WithoutValues].
 	messageForm string
-	// ungrouped is the finding's own verdict if a group has replaced it, and nil otherwise.
+	// ungrouped holds the original status and message of a finding that was merged into a summary finding.
+	// Otherwise it is nil.
 	ungrouped *ownVerdict
 
-	// markSelfReported sets isSelfReported and parsedTarget.
+	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
+	// The function markSelfReported sets it, together with parsedTarget.
 	isSelfReported bool
 	parsedTarget   checks.TargetName
 }
 
-// An ownVerdict is the status and message that the judge gave a finding.
+// An ownVerdict is the original status and message of a finding, before it was merged into a summary finding.
 type ownVerdict struct {
 	status  checks.Status
 	message string
@@ -175,7 +179,7 @@ func (r *Result) setRootCause(finding checks.Finding) {
 	}
 }
 
-// messagePattern returns the value of Result.Pattern for a finding.
+// messagePattern returns the finding's text with a placeholder for the target's name, for the field Result.Pattern.
 func messagePattern(finding checks.Finding) string {
 	text := finding.Message
 	if finding.Reason.String() != "" {
@@ -188,7 +192,7 @@ func messagePattern(finding checks.Finding) string {
 	return ""
 }
 
-// computeFingerprint returns a hash of the finding's message and evidence, without the amounts in them.
+// computeFingerprint returns a hash of the finding's message and evidence, ignoring measured amounts.
 func computeFingerprint(finding checks.Finding) string {
 	digest := sha256.New()
 	fmt.Fprintln(digest, finding.Message.WithoutAmounts())
@@ -198,7 +202,8 @@ func computeFingerprint(finding checks.Finding) string {
 	return hex.EncodeToString(digest.Sum(nil)[:8])
 }
 
-// Subject returns the subject of the result's check: "dns" for "dns.forward".
+// Subject returns the module of the result's check, which is the part of its ID before the dot: "dns" for
+// "dns.forward".
 func (r Result) Subject() string { return subjectOf(r.Check) }
 
 func subjectOf(checkID string) string {
@@ -206,12 +211,12 @@ func subjectOf(checkID string) string {
 	return subject
 }
 
-// Key returns a string that identifies the finding across runs. It consists of the check, target and vantage,
-// and never depends on the message.
+// Key returns a string that identifies the finding across runs.
+// It consists of the check, target and probing node, and never depends on the message.
 func (r Result) Key() string { return r.Check + "\x00" + r.Target + "\x00" + r.Vantage }
 
-// IsProblem reports whether the result is a failure, a warning or an unknown that is not waived.
-// A consequence of a root cause is a skip, and so is not a problem, unless it is an outage.
+// IsProblem reports whether the result is a failure, a warning or an unknown, and is not waived. A finding that another
+// failure explains has become a skip, so it is no problem. Outages are the exception, because they keep their status.
 func (r Result) IsProblem() bool {
 	return r.Waived == nil && (r.Status == checks.Warn || r.Status == checks.Unknown || r.Status == checks.Fail)
 }
@@ -231,8 +236,8 @@ func (r Result) ref() Ref { return Ref{Check: r.Check, Target: r.Target} }
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
 
-// beforeGrouping returns the result with its own status and message, if a group has replaced them.
-// The connection matrix uses it to show which paths fail, and how.
+// beforeGrouping returns the result with its original status and message, if it was merged into a summary finding.
+// The connection matrix uses them to show which network paths fail, and how.
 func (r Result) beforeGrouping() Result {
 	if r.ungrouped != nil && r.ungrouped.message != "" {
 		r.Status = r.ungrouped.status
@@ -241,10 +246,12 @@ func (r Result) beforeGrouping() Result {
 	return r
 }
 
-// checkTraits returns the result's check. For a stored result it returns a stand-in that has only the traits.
+// checkTraits returns the definition of the result's check.
+// For a result that was read from a file, it returns a stand-in with only the flags that reports need, such as Local.
 func (r Result) checkTraits() *checks.Check { return cmp.Or(r.liveCheck, storedCheckTraits(r.Check)) }
 
-// moduleTraits returns the result's module. For a stored result it returns a stand-in that has only the traits.
+// moduleTraits returns the definition of the result's module.
+// For a result that was read from a file, it returns a stand-in with only the flags that reports need, such as Local.
 func (r Result) moduleTraits() *checks.Module {
 	if r.liveModule != nil {
 		return r.liveModule

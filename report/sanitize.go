@@ -94,8 +94,8 @@ func (r Result) sanitized() Result {
 	return r
 }
 
-// sanitizeSteps returns a sanitized copy of the steps. A command that had to be altered is no longer the one
-// that its judge marked as safe to automate, so it loses that mark.
+// sanitizeSteps returns a sanitized copy of the steps.
+// If sanitizing alters a command, the command is no longer marked as safe to automate.
 func sanitizeSteps(steps checks.Remedy) checks.Remedy {
 	steps = slices.Clone(steps)
 	for i := range steps {
@@ -114,7 +114,7 @@ func sanitizeSteps(steps checks.Remedy) checks.Remedy {
 
 func sanitizeEvidence(evidence map[string]string) map[string]string {
 	sanitized := make(map[string]string, len(evidence))
-	// Two names may become equal, so they are sorted to make the result deterministic.
+	// Sanitizing may make two names equal, so the names are visited in sorted order to get a deterministic result.
 	for _, name := range slices.Sorted(maps.Keys(evidence)) {
 		sanitized[terminal.SanitizeLine(name)] = terminal.SanitizeText(evidence[name])
 	}

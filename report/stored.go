@@ -12,14 +12,14 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// Read decodes a JSON report, and returns its run, node names and findings. It sanitizes them, because the file
-// may come from anywhere. The name is that of the file, for use in errors.
+// Read decodes a JSON report, and returns its run, node names and findings. It sanitizes them, because the file may
+// come from anywhere. The parameter name is the file's name, for error messages.
 func Read(name string, content []byte) (Report, error) {
 	var stored Report
 	if err := json.Unmarshal(content, &stored); err != nil {
 		return stored, fmt.Errorf("%s: %w", name, err)
 	}
-	// One type decodes every known version, because versions have only gained fields.
+	// The version is only validated. All known versions decode into the same type, because fields were only ever added.
 	if _, err := platform.ParseSchemaVersion(stored.Schema, Schema); err != nil {
 		return stored, fmt.Errorf("%s: %w", name, err)
 	}
@@ -36,17 +36,18 @@ func Read(name string, content []byte) (Report, error) {
 	return Report{Run: sanitizeRunInfo(stored.Run), Platform: Platform{Nodes: nodes}, Findings: stored.Findings}, nil
 }
 
-// UpgradeStored returns a result that was decoded from a file in the form that this release uses:
-// with current names, with the fields that earlier releases lacked, and sanitized.
+// UpgradeStored converts a result that was decoded from a file to the form that this release uses.
+// It translates old check IDs and targets, fills in the fields that earlier releases lacked, and sanitizes the text.
 func (r Result) UpgradeStored() Result {
 	if len(r.Steps) == 0 { // Releases before 0.3 stored only the remedy's text.
 		r.Steps = checks.Run(r.Remedy)
 	}
-	if len(r.Sources) == 0 && r.Source != "" { // Version 1 of the format stored only the titles.
+	if len(r.Sources) == 0 && r.Source != "" { // Version 1 of the format stored only the titles of the sources.
 		r.Sources = []Source{{Title: r.Source}}
 	}
 
-	// The file has a group member's own message as evidence, under the name of its own status.
+	// A finding that was merged into a summary keeps its original message in the evidence, under a key that is its
+	// original status, such as "fail". Restore both.
 	for _, status := range checks.Statuses {
 		if message := r.Evidence[string(status)]; message != "" && r.BlockedBy != nil {
 			r.ungrouped = &ownVerdict{status, message}
@@ -73,9 +74,9 @@ func refWithCurrentNames(ref *Ref) *Ref {
 	return &Ref{Check: check, Target: target}
 }
 
-// storedModules supplies the module traits for results that are read from a file. The released formats do not
-// record the traits, and files are read without a suite. A live result never uses this table.
-// TestStoredTraitsMatchTheCatalogue keeps it in step with the modules.
+// storedModules holds the module flags that reports need, such as Local, for results that are read from a file.
+// The released formats do not record these flags, and the real modules are not at hand when a file is read.
+// Results of the current run never use this table. TestStoredTraitsMatchTheCatalogue keeps it in step with the modules.
 var storedModules = map[string]*checks.Module{
 	"backup":     {Local: true},
 	"clock":      {Local: true},
@@ -91,7 +92,7 @@ var storedModules = map[string]*checks.Module{
 	"upgrade":    {Local: true},
 }
 
-// storedChecks supplies the check traits for results that are read from a file, as storedModules does for modules.
+// storedChecks holds the check flags that reports need, such as Local, for results that are read from a file.
 var storedChecks = map[string]*checks.Check{
 	checks.NetworkOutboundID: {Local: true},
 }

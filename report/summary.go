@@ -79,8 +79,8 @@ func describeCounts(report Report) string {
 	return strings.Join(parts, ", ")
 }
 
-// describeCauseCount returns the number of root causes, with the numbers of failed and blocked findings if those
-// add information.
+// describeCauseCount returns the number of root causes, with the numbers of failed and blocked findings where those
+// numbers add information.
 func describeCauseCount(summary Summary) string {
 	causes := english.Count(summary.Causes, "cause")
 	switch {
@@ -120,7 +120,8 @@ func listMissingSettings(report Report) string {
 	return strings.Join(names, ", ")
 }
 
-// headerFacts returns the items of a report's header: the number of nodes, their phase, and the Carbonio release.
+// headerFacts returns the items of a report's header: the number of nodes, whether Carbonio is installed, and the
+// Carbonio release.
 func headerFacts(report Report) []string {
 	vantages := report.platformVantages()
 	nodeCount := english.Count(len(report.Platform.Nodes), "node")
@@ -141,8 +142,9 @@ func headerFacts(report Report) []string {
 	return facts
 }
 
-// releaseSuffix returns " on 3 of 5" if not all vantages have the release. Otherwise it returns, in parentheses,
-// where the release was read from, provided that this is the same on all of them.
+// releaseSuffix returns the text that follows the Carbonio release in the header.
+// That is " on 3 of 5" if only some of the probing nodes have the release.
+// Otherwise it is the place where the release was read, in parentheses, or "" if that place differs between nodes.
 func releaseSuffix(release string, vantages []checks.Vantage) string {
 	var origins []string
 	for _, vantage := range vantages {
@@ -160,7 +162,7 @@ func releaseSuffix(release string, vantages []checks.Vantage) string {
 	return ""
 }
 
-// describePhase returns a text that says on how many of the vantages Carbonio is installed.
+// describePhase returns a text that says on how many of the probing nodes Carbonio is installed.
 func describePhase(vantages []checks.Vantage) string {
 	installed := 0
 	for _, vantage := range vantages {
@@ -209,15 +211,15 @@ func restartPlan(report Report) []string {
 	return nil
 }
 
-// A resultTotals counts the results of one subject or one check, from all vantages.
+// A resultTotals counts the results of one module or one check, from all nodes.
 type resultTotals struct {
 	Summary
-	Name         string          // the subject's name or the check's ID
-	Checks       []*resultTotals // for a subject, the totals of each of its checks
+	Name         string          // the module's name or the check's ID
+	Checks       []*resultTotals // for a module, the totals of each of its checks
 	passMessages []string        // for a check, the message of each pass
 }
 
-// totalsBySubject returns the totals of each subject, in the order in which the subjects first appear.
+// totalsBySubject returns the totals of each module (such as dns), in the order in which the modules first appear.
 func totalsBySubject(results []Result) []*resultTotals {
 	totalsByName := map[string]*resultTotals{}
 	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {

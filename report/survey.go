@@ -1,6 +1,6 @@
 package report
 
-// This file rearranges the results by node and by network path, and decides which node a problem lies on.
+// This file rearranges the results by node and by network path, and decides which nodes are at fault for a problem.
 
 import (
 	"math"
@@ -13,15 +13,15 @@ import (
 // A platformSurvey indexes a report's results by node and by network path.
 // Its exported fields are used by the HTML templates.
 type platformSurvey struct {
-	isNode    map[string]bool // by name, for the nodes of the platform
-	IsVantage map[string]bool // by name, for the nodes that ran probes
+	isNode    map[string]bool // the set of the platform's node names
+	IsVantage map[string]bool // the set of the nodes that ran probes
 
-	worstReadings   map[metricOnNode]Result // the result with the worst value of each gauge on each node
+	worstReadings   map[metricOnNode]Result // the result with the worst value, for each node and displayed metric
 	replicationLags map[subjectOnNode]replicationLag
 
 	Paths            map[nodePair]*pathState
-	isReachable      map[string]bool // by name, for the nodes that at least one other node reached
-	hasCountedPasses map[string]bool // by name, for the vantages whose passing paths are counted instead of listed
+	isReachable      map[string]bool // the set of the nodes that at least one other node reached
+	hasCountedPasses map[string]bool // the set of the nodes that report only a count of their working connections
 }
 
 type (
@@ -44,7 +44,7 @@ type pathState struct {
 	rttSeconds      float64  // 0 if the round trip was not measured
 	lossRatio       float64  // 1 if no packet came back
 	failureMessages []string // the message of each failure on the path
-	failedCheck     string   // the ID of the last failed check without its subject, such as "port"
+	failedCheck     string   // the last check that failed on the path, such as "port" for the check network.port
 }
 
 // The metrics that the HTML report shades by their size.
@@ -97,7 +97,7 @@ func newPlatformSurvey(report Report) *platformSurvey {
 	return survey
 }
 
-// addMeasurements keeps those of the result's gauge values and replication lags that are the worst so far.
+// addMeasurements records the result's node metrics and replication lags, where they are the worst so far.
 func (s *platformSurvey) addMeasurements(result Result) {
 	for metric, value := range result.Measured {
 		if i := slices.IndexFunc(nodeGauges, func(gauge nodeGauge) bool { return gauge.metric == metric }); i >= 0 {
@@ -114,7 +114,7 @@ func (s *platformSurvey) addMeasurements(result Result) {
 	}
 }
 
-// addPathResult records a result about the path from its vantage to the node in its target.
+// addPathResult records a result about the network path from the probing node to the node that its target names.
 func (s *platformSurvey) addPathResult(result Result) {
 	if result.Passes > 0 {
 		s.hasCountedPasses[result.Vantage] = true
@@ -181,8 +181,8 @@ func (s *platformSurvey) nodesNamedIn(text string) []string {
 	return nodes
 }
 
-// nodesAtFault returns the nodes on which the result's problem lies.
-// A node that only reports a problem of a cluster, a bucket or a DNS zone is not among them.
+// nodesAtFault returns the nodes that have the result's problem.
+// A node that merely reports a problem of a cluster, a bucket or a DNS zone is not among them.
 func (s *platformSurvey) nodesAtFault(result Result) []string {
 	switch {
 	case result.isLocalCheck():
@@ -194,8 +194,8 @@ func (s *platformSurvey) nodesAtFault(result Result) []string {
 		return nodes
 	}
 
-	// A node must be named in both the message and the remedy. A message also names the nodes that saw the
-	// problem, and a remedy may name any member that has the tools.
+	// A node is at fault only if both the message and the remedy name it. Neither is enough alone: a message also names
+	// the nodes that saw the problem, and a remedy may run on any cluster member that has the tools.
 	var nodes []string
 	for _, step := range result.Steps {
 		if slices.Contains(s.nodesNamedIn(result.Message), step.Node) {
@@ -205,7 +205,8 @@ func (s *platformSurvey) nodesAtFault(result Result) []string {
 	return nodes
 }
 
-// nodesAffected returns the nodes that suffer from the result's problem. For a broken path that is the vantage.
+// nodesAffected returns the nodes that suffer from the result's problem.
+// For a broken network path, that is the node that tried to connect.
 func (s *platformSurvey) nodesAffected(result Result) []string {
 	if !result.moduleTraits().ChecksPaths || result.isLocalCheck() {
 		return s.nodesAtFault(result)

@@ -11,31 +11,33 @@ import (
 
 const (
 	maxPageWidth     = 120 // in columns; longer lines are hard to read
-	maxPageLines     = 60  // the length of a report without --verbose
+	maxPageLines     = 60  // the most lines that a report should take without --verbose
 	maxLinesPerEntry = 16
-	maxFixLines      = 16 // for the remedies of one entry
+	maxFixLines      = 16 // the most lines for the remedies of one problem
 )
 
-// unlimited is the value of a limit in a detailLevel that does not apply.
+// unlimited switches off a limit in a detailLevel.
 const unlimited = math.MaxInt
 
 // A detailLevel is a set of limits for drawing a report.
 type detailLevel struct {
 	showEvidence bool
-	maxLines     int // the lines of one entry
-	maxNames     int // the names in a list of targets or nodes
-	// maxFixLines limits the lines of an entry's remedies. If it is 0, only the first entries show a fix at all.
+	maxLines     int // the most message lines shown for one problem
+	maxNames     int // the most names shown in a list of targets or nodes
+	// maxFixLines limits the lines for the remedies of one problem. If it is 0, only the first few problems show a fix.
 	maxFixLines int
-	maxEntries  int // the entries of one section
-	// maxMinorEntries limits the entries that are unknown. If maxFixLines is 0, it also limits the warnings.
+	maxEntries  int // the most problems shown in one section
+	// maxMinorEntries limits how many problems with the status unknown are shown.
+	// At the levels of detail that have no room for fixes (maxFixLines is 0), it also limits the warnings.
 	maxMinorEntries int
-	maxNotes        int // the notes about the run
+	maxNotes        int // the most notes about the run that are shown
 }
 
 // verboseDetail is the level of --verbose, which leaves nothing out.
 var verboseDetail = detailLevel{true, unlimited, unlimited, unlimited, unlimited, unlimited, unlimited}
 
-// detailLevels are tried in order until the report fits on a screen. The columns are the fields of detailLevel.
+// detailLevels are tried in order until the report fits on a screen.
+// The values in each row are in the order of detailLevel's fields.
 var detailLevels = []detailLevel{
 	{true, maxLinesPerEntry, maxNamesInList, maxFixLines, unlimited, unlimited, unlimited},
 	{true, 6, 6, 4, unlimited, 8, 8},
@@ -91,7 +93,7 @@ func drawRecap(report Report, sections []collapsedSection, term terminal.Termina
 		return page
 	}
 
-	// The fix would push the verdict off the screen again.
+	// The recap is too tall, so draw it again without the fix, which would push the verdict off the screen.
 	page = newTerminalPage(report, term, leastDetail())
 	page.guaranteedFixes = 0
 	if page.drawVerdictAndFirstEntry(report, sections) {

@@ -23,7 +23,8 @@ func (p *terminalPage) drawSection(section collapsedSection) {
 	}
 
 	for i, entry := range section.entries {
-		if p.isOverBudget() { // The page will be drawn again with less detail.
+		// Stop early if the page is already too long, because it will be drawn again with less detail.
+		if p.isOverBudget() {
 			return
 		}
 		if i == maxEntries {
@@ -41,7 +42,8 @@ func (p *terminalPage) drawSection(section collapsedSection) {
 // drawEntry draws a problem with its targets, evidence and fix.
 func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 	if entry.resultCount() > p.detail.maxLines && entry.hasSingleCheck() {
-		summarized := *entry // The entry is copied because other pages draw it too.
+		// The entry is copied before it is shortened, because it is drawn again at other levels of detail.
+		summarized := *entry
 		summarized.lines = summarizeLocalFaults(entry.lines)
 		p.hasOmissions = p.hasOmissions || len(summarized.lines) < len(entry.lines)
 		entry = &summarized
@@ -58,7 +60,7 @@ func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 		p.WriteParagraph(2, 6, symbol, boldSpan(" "+first.check), count)
 		p.drawEntryLines(entry, p.lineText)
 
-	default: // Several checks are unknown for the same reason, which becomes the heading.
+	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
 		p.WriteParagraph(2, 6, symbol, plainSpan(" "+first.message), count)
 		p.drawEntryLines(entry, func(line *entryLine) string {
 			return line.check + "  " + p.lineText(line.withTargetsOnly(p.detail.maxNames))
@@ -81,7 +83,8 @@ func resultCountSpan(count int) terminal.Span {
 	return dimSpan(fmt.Sprintf("  ×%d", count))
 }
 
-// drawEntryLines draws the lines of an entry that has several. If there are few, each shows its own evidence.
+// drawEntryLines draws the messages of an entry that has more than one.
+// If there are only a few, each shows its own evidence.
 func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryLine) string) {
 	shared := entry.sharedEvidence()
 	for i, line := range entry.lines {
@@ -164,8 +167,8 @@ func allEvidenceRows(evidence map[string]string) []detailRow {
 	return rows
 }
 
-// fixRows returns the rows for as many remedies as fit, and for at least one if the page still guarantees a fix.
-// A remedy is never cut short, because half of one may do harm.
+// fixRows returns the rows for as many remedies as fit. While p.guaranteedFixes is above zero, it includes at least
+// one. A remedy is never cut short, because half of one may do harm.
 func (p *terminalPage) fixRows(remedies []checks.Remedy) []detailRow {
 	if len(remedies) == 0 {
 		return nil

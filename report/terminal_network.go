@@ -28,7 +28,7 @@ func (p *terminalPage) drawNetworkMatrix(report Report) {
 	rowLabelWidth := numberWidth + 1 + nameWidth + 1
 	cellWidth := numberWidth + 1
 	if indent+rowLabelWidth+len(nodes)*cellWidth > p.Width() {
-		return // The HTML report can show a larger matrix.
+		return // The matrix is too large for the terminal, so it is left to the HTML report.
 	}
 
 	p.drawHeading("NETWORK", plainSpan("  from each node to each other one, where something fails"))
@@ -53,7 +53,7 @@ func (p *terminalPage) drawNetworkMatrix(report Report) {
 
 func paddingSpan(width int) terminal.Span { return plainSpan(fmt.Sprintf("%*s", width, "")) }
 
-// pathSymbol returns the symbol for the status of a path, which is nil if it was not checked.
+// pathSymbol returns the symbol for the status of a network path. A nil path means that it was not checked.
 func pathSymbol(path *pathState) terminal.Span {
 	if path == nil {
 		return statusSymbol(checks.Skip)

@@ -29,7 +29,8 @@ func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 	return err
 }
 
-// A collapsedSection is a section with its entries. They are computed once, although a page may be drawn many times.
+// A collapsedSection is a report section with its merged problem entries.
+// The entries are computed only once, although the page may be drawn many times.
 type collapsedSection struct {
 	title   string
 	status  checks.Status
@@ -44,7 +45,8 @@ type terminalPage struct {
 
 	// lineBudget is the number of lines after which drawing stops early. Zero means no limit.
 	lineBudget int
-	// guaranteedFixes is how many more entries show a fix, even if the level of detail has no room for it.
+	// guaranteedFixes counts down the problems that still get their fix shown, even if the level of detail has no room
+	// for fixes.
 	guaranteedFixes int
 	// hasOmissions is set once something has been left out, so that the footer can recommend --verbose.
 	hasOmissions bool
@@ -110,7 +112,7 @@ func (p *terminalPage) drawReport(report Report, sections []collapsedSection) {
 	p.drawFooter(report.Summary)
 }
 
-// drawHeading draws a blank line, and then a title in bold that any further spans follow.
+// drawHeading draws a blank line, and then the title in bold, followed by the other spans.
 func (p *terminalPage) drawHeading(title string, rest ...terminal.Span) {
 	p.WriteNewline()
 	p.WriteParagraph(0, 0, append([]terminal.Span{boldSpan(title)}, rest...)...)
@@ -189,8 +191,8 @@ func (p *terminalPage) drawNotes() {
 	}
 }
 
-// drawOverview draws a grid of the subjects, each with its worst status.
-// Subjects that are entirely blocked share one line below it, and so do subjects that do not apply.
+// drawOverview draws a grid of the check modules (such as dns), each with its worst status.
+// Below the grid, one line names the modules that other failures blocked entirely, and another those that do not apply.
 func (p *terminalPage) drawOverview(results []Result) {
 	var cells [][]terminal.Span
 	var blocked, inapplicable []string
@@ -217,7 +219,7 @@ func (p *terminalPage) drawOverview(results []Result) {
 	}
 }
 
-// overviewCell returns a subject's cell in the overview, with its worst status and how many findings have it.
+// overviewCell returns a module's cell in the overview, with its worst status and how many findings have it.
 func overviewCell(subject string, summary Summary) []terminal.Span {
 	worst := summary.worstStatus()
 	cell := []terminal.Span{statusSymbol(worst), plainSpan(" " + subject)}
@@ -259,7 +261,8 @@ func (p *terminalPage) drawWaived(results []Result) {
 	}
 }
 
-// drawRestartPlan draws the order of restarts. The administrator wants to see it even though its check passes.
+// drawRestartPlan draws the order in which to restart the nodes.
+// That order comes from a passing check, but the administrator still needs to see it.
 func (p *terminalPage) drawRestartPlan(report Report) {
 	plan := restartPlan(report)
 	if plan == nil {
@@ -298,7 +301,7 @@ func (p *terminalPage) drawFooter(summary Summary) {
 	p.WriteParagraph(0, 2, dimSpan(hint))
 }
 
-// drawVerdictAndFirstEntry draws the verdict and the first entry that is not a consequence.
+// drawVerdictAndFirstEntry draws the verdict and the first entry that no other problem caused.
 // It reports whether there is such an entry.
 func (p *terminalPage) drawVerdictAndFirstEntry(report Report, sections []collapsedSection) bool {
 	p.WriteNewline()

@@ -5,8 +5,8 @@ import "carbonio-check/checks"
 // A waiverSection holds the results that one waiver or maintenance window covers.
 type waiverSection struct {
 	waiver      Waived
-	resultCount int          // includes the consequences, which have no lines
-	lines       []waivedLine // the most serious first
+	resultCount int          // also counts the results that another problem caused, which get no line
+	lines       []waivedLine // the waived problems, the most serious first
 }
 
 // A waivedLine is a line of a waiverSection, with the status of its results.
@@ -16,7 +16,7 @@ type waivedLine struct {
 }
 
 // findWaiverSections returns one section for each waiver, in the order in which the waivers first appear.
-// Unless listEveryNode is set, each local fault is shown by one example.
+// Unless listEveryNode is set, a fault that many nodes each have is shown for just one of them.
 func findWaiverSections(results []Result, listEveryNode bool) []*waiverSection {
 	var sections []*waiverSection
 	sectionsByWaiver := map[Waived]*waiverSection{}

@@ -114,15 +114,16 @@ func parseManifest(content string) (version string, dependencies map[string]stri
 	return checks.TruncateDetail(manifest.Info.Version), dependencies
 }
 
-// validatesInventory reports whether c is a Carbonio collection of a release that validates the inventory's values.
+// validatesInventory reports whether c is a Carbonio collection whose playbooks validate the inventory's values, which
+// depends on its release.
 func (c collection) validatesInventory() bool {
 	release, err := platform.ParseRelease(c.Version)
 	return isCarbonioCollection(c.Name) && err == nil && release.Requires(platform.GateLowerCaseNames)
 }
 
-// actualDependencies returns the declared dependencies plus those that the playbooks use without declaring them.
-// The 26.6.0 installer omits ansible.utils, the 26.3 upgrade omits community.general,
-// and a copy of the source repository has no manifest at all.
+// actualDependencies returns the declared dependencies plus those that the playbooks use without declaring them. The
+// 26.6.0 installer collection omits ansible.utils, the 26.3 upgrade collection omits community.general, and a copy of
+// the source repository has no manifest at all.
 func (c collection) actualDependencies() map[string]string {
 	dependencies := map[string]string{}
 	if c.validatesInventory() {

@@ -91,7 +91,8 @@ func parseAnsibleConfig(content, dir, home string) ansibleConfig {
 
 	section := ""
 	for line := range strings.Lines(content) {
-		// Indented lines continue a value. They are skipped like comments, because these settings fit on one line.
+		// Indented lines continue the previous value, so only the right side is trimmed.
+		// Such lines are then skipped like comments, because the settings of interest fit on one line.
 		line = strings.TrimRight(line, " \t\r\n")
 		if line == "" || strings.ContainsRune("#; \t", rune(line[0])) {
 			continue

@@ -35,8 +35,8 @@ var (
 		Targets: controllerTargets,
 		Observe: observeController,
 	}
-	// The timeout of loginProbe covers ssh's own connection timeout, plus the 10 seconds for which
-	// a key that cloud-init has restricted sleeps.
+	// The timeout of loginProbe covers ssh's own connection timeout, plus 10 seconds: cloud-init restricts root's key
+	// with a forced command that sleeps that long.
 	loginProbe = &checks.Probe[loginParams, loginOutcome]{
 		Kind:    "login",
 		Timeout: 25 * time.Second,
@@ -50,7 +50,7 @@ var (
 		Timeout: 25 * time.Second,
 		Targets: inventoryTargets,
 		Observe: observeAnsibleInventory,
-		// Any result means that ansible-inventory ran to completion.
+		// Every result is conclusive, because the probe has data only if ansible-inventory ran to completion.
 		Certain: checks.AlwaysConclusive[ansibleInventory],
 	}
 )

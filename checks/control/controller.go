@@ -35,8 +35,8 @@ type controllerData struct {
 	// Collections lists Carbonio's collections and their dependencies in Ansible's search order.
 	// If two have the same name, Ansible uses the first.
 	Collections []collection `json:"collections,omitempty"`
-	// NoPersonalCollections is set if the user is not root and has at most the system-wide collections.
-	// It is then unknown whose SSH keys are used to run the playbooks.
+	// NoPersonalCollections is set if the user is not root and has no collections besides the system-wide ones.
+	// Another user, with other SSH keys, may then be the one who runs the playbooks.
 	NoPersonalCollections bool `json:"foreign,omitempty"`
 	// OtherUsers lists the users with Carbonio collections in their home directory, if the current user has none.
 	OtherUsers []string `json:"others,omitempty"`
@@ -135,7 +135,7 @@ func currentUser(host checks.Host) (name, home string) {
 		}
 	}
 
-	// A user from a directory service such as LDAP is not listed in /etc/passwd.
+	// The user is missing from /etc/passwd, as happens with accounts from a directory service such as LDAP.
 	if uid == "0" {
 		return rootUser, "/root"
 	}

@@ -59,8 +59,9 @@ func inventoryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]s
 	return []checks.Target[[]string]{{Name: inventory.File, Ask: files}}, nil
 }
 
-// inventoryGraphCommand holds the arguments to env that list the inventory's groups and hosts, but no variables.
-// The environment keeps Ansible from executing the inventory as a script, and from creating ~/.ansible or a log.
+// inventoryGraphCommand holds the arguments to env that list the inventory's groups and hosts, but no variables. The
+// environment variables among them keep Ansible from executing the inventory as a script, and from creating ~/.ansible
+// or a log.
 var inventoryGraphCommand = []string{
 	"LC_ALL=C.UTF-8",
 	"PYTHONDONTWRITEBYTECODE=1",
@@ -101,8 +102,8 @@ func observeAnsibleInventory(
 	return ansibleInventory{Groups: parseInventoryGraph(output)}, nil
 }
 
-// parseInventoryGraph returns the sorted hosts of each compared group, including the hosts of its child groups.
-// The output has lines such as "  |--@group:" and "  |  |--host".
+// parseInventoryGraph returns the sorted hosts of each group that the playbooks use, including the hosts of its child
+// groups. The output has lines such as "  |--@group:" and "  |  |--host".
 func parseInventoryGraph(output string) map[string][]string {
 	groups := map[string][]string{}
 	ancestors := []string{"all"}
@@ -133,7 +134,8 @@ func parseInventoryGraph(output string) map[string][]string {
 	return groups
 }
 
-// judgeInventory compares Ansible's reading of the inventory with ours. The results are keyed by vantage.
+// judgeInventory compares Ansible's reading of the inventory with carbonio-check's own.
+// The results are keyed by the name of the probing node.
 func (m machineState) judgeInventory(results map[string]inventoryResult) checks.Finding {
 	inventory := m.scope.Topology.Inventory
 	result, wasRun := results[m.Vantage]
@@ -163,7 +165,8 @@ func (m machineState) judgeInventory(results map[string]inventoryResult) checks.
 	return verdict(result, inventory.File, "%s", difference).WithRemedy(checks.RunHere(command).Repeatable(), files...)
 }
 
-// firstDifference returns a message about the first difference from our inventory, or "" if there is none.
+// firstDifference describes the first difference between Ansible's reading of the inventory and the given one, which
+// carbonio-check parsed. It returns "" if they agree.
 func (a ansibleInventory) firstDifference(inventory *platform.Inventory) string {
 	if a.Refused {
 		return "Ansible refuses the inventory"

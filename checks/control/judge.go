@@ -11,7 +11,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// A machineState is the controller probe's result on one machine, which may or may not be a control node.
+// A machineState describes the Ansible installation on one machine, which may or may not be the control node.
 type machineState struct {
 	checks.ProbeResult[controllerParams, controllerData]
 	controllerData
@@ -57,7 +57,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return findings, nil
 }
 
-// judgeInstallation returns the findings of control.ansible and control.collections.
+// judgeInstallation returns the findings of the checks control.ansible and control.collections.
 func (m machineState) judgeInstallation() []checks.Finding {
 	switch {
 	case !m.hasData():
@@ -74,7 +74,8 @@ func (m machineState) judgeInstallation() []checks.Finding {
 	return append([]checks.Finding{m.judgeAnsible()}, m.judgeCollections()...)
 }
 
-// explainMissingLogins returns the control.ssh finding, if any, for a machine that tried to log in to no node.
+// explainMissingLogins returns a finding of the check control.ssh that says why this machine attempted no SSH logins.
+// It returns nil if there is nothing to explain.
 func (m machineState) explainMissingLogins() []checks.Finding {
 	switch {
 	case !m.hasData():
@@ -109,7 +110,8 @@ func collectMachines(scope checks.Scope, observations checks.Observations) map[s
 		foundCollections = foundCollections || machine.skipReason == "" && len(data.Collections) > 0
 	}
 
-	// If one machine has the Carbonio collections, the machines without them use Ansible for something else.
+	// If any machine has the Carbonio collections, a machine that lacks them is no control node; it has Ansible for
+	// another purpose.
 	for vantage, machine := range machines {
 		if foundCollections && machine.hasData() && machine.skipReason == "" && len(machine.Collections) == 0 {
 			machine.skipReason = notControlNodeMessage
@@ -122,8 +124,8 @@ func collectMachines(scope checks.Scope, observations checks.Observations) map[s
 // A verdictFunc is a method of a check that creates a finding, such as Warn or Fail.
 type verdictFunc func(basis checks.Basis, target, format string, args ...any) checks.Finding
 
-// blockedPlaybookVerdict returns the verdict for a problem that would keep a playbook from running.
-// The verdict is Fail before an installation or an upgrade, and Warn on a running platform.
+// blockedPlaybookVerdict returns the method that reports a problem which would keep a playbook from running.
+// That is check.Fail before an installation or an upgrade, and check.Warn on a running platform.
 func blockedPlaybookVerdict(scope checks.Scope, vantage string, check *checks.Check) verdictFunc {
 	if scope.Vantage(vantage).Phase == checks.Health && scope.Upgrade.IsZero() {
 		return check.Warn

@@ -57,7 +57,8 @@ func (m machineState) judgeCollections() []checks.Finding {
 func (m machineState) requiredCollections() []string {
 	isRunning := slices.ContainsFunc(m.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
 
-	// A separate control node with only the upgrade collection belongs to a platform that was installed by hand.
+	// A control node outside the platform may have the upgrade collection but not the installer.
+	// The platform was then installed by hand.
 	_, isPlatformNode := m.scope.Topology.Node(m.Vantage)
 	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollection) && !m.hasCollection(installCollection)
 
@@ -87,8 +88,8 @@ func (m machineState) installedCarbonioCollections() []string {
 	return names
 }
 
-// expectedRelease returns the Carbonio release that the collections must belong to, and the verdict for a mismatch.
-// The release is zero if nothing is about to be installed.
+// expectedRelease returns the Carbonio release that the collections must belong to, and the function that reports a
+// mismatch. The release is zero if nothing is about to be installed.
 func (m machineState) expectedRelease() (platform.Release, verdictFunc) {
 	vantage := m.scope.Vantage(m.Vantage)
 	switch {
@@ -100,8 +101,8 @@ func (m machineState) expectedRelease() (platform.Release, verdictFunc) {
 		return vantage.Release, collectionsCheck.Fail
 	}
 
-	// If no release was specified, the other collections must at least match the installer collection.
-	// An invalid installer version is reported by judgeCollection.
+	// If no release was specified, the installer collection's version sets the release that the other collections must
+	// match. An invalid installer version is reported by judgeCollection.
 	installer, _ := m.findCopies(installCollection)
 	release, _ := platform.ParseRelease(installer.Version)
 	return release, collectionsCheck.Warn
@@ -146,7 +147,8 @@ func (m machineState) judgeDuplicateCollection(active, shadowed collection) chec
 		WithRemedy(checks.RunHere(older.removeCommand()), older.Version, older.Path)
 }
 
-// installCollectionRemedy returns a remedy that installs a collection for the release, or the newest if it is zero.
+// installCollectionRemedy returns a remedy that installs the collection's version for the given Carbonio release.
+// For a zero release, it installs the newest version.
 func installCollectionRemedy(name string, release platform.Release) checks.Remedy {
 	if release.IsZero() {
 		return checks.RunHere(fmt.Sprintf("ansible-galaxy collection install %s -U", name))
@@ -155,7 +157,8 @@ func installCollectionRemedy(name string, release platform.Release) checks.Remed
 		name, release.Year, release.Month, release.Year, release.Month+1))
 }
 
-// removeCommand returns a command that deletes this copy, unless another version has replaced it in the meantime.
+// removeCommand returns a command that deletes this copy of the collection, unless another version has replaced it in
+// the meantime.
 func (c collection) removeCommand() string {
 	return fmt.Sprintf(`! grep -qswE 'version"?: .?%s' %s/MANIFEST.json %[2]s/galaxy.yml || rm -r %[2]s`, c.Version, c.Path)
 }

@@ -10,8 +10,9 @@ import (
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]
 
-// judgeLogin judges the SSH login to one node. A problem that locks out every client always fails, and names the
-// network finding that would explain it. A problem with this user's keys gets keyVerdict.
+// judgeLogin judges the SSH login to one node.
+// A problem that locks out every client is always a failure, and refers to the network finding that may be its cause.
+// A problem with this user's keys is reported through keyVerdict, as a warning or a failure.
 func judgeLogin(result loginResult, keyVerdict verdictFunc) checks.Finding {
 	node := result.Target.Name
 	params := result.Target.Ask

@@ -51,7 +51,7 @@ type hostVarTable map[string]map[string]platform.InventoryVar
 
 // loginTargets returns the inventory's nodes, or none if this machine is not a control node.
 // The control node itself is included if it is in the inventory, because Ansible also reaches it through SSH.
-// After "carbonio-check fleet", only the nodes that Ansible visited are included.
+// After "carbonio-check fleet", only the nodes that Ansible tried to run on are included.
 func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginParams], error) {
 	inventory := scope.Topology.Inventory
 	if inventory == nil {
@@ -89,7 +89,8 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	return targets, nil
 }
 
-// withVisit returns the params updated with the options and the outcome of Ansible's visit to the node.
+// withVisit returns the params updated with how Ansible logged in to the node during "carbonio-check fleet", and
+// whether it succeeded.
 func (p loginParams) withVisit(visit Visit) loginParams {
 	for _, option := range slices.Concat(visit.Options, visit.Withheld) {
 		if flag, _, _ := strings.Cut(option, "="); slices.Contains(unsupportedAnsibleFlags, flag) {
@@ -114,7 +115,8 @@ func (c ansibleConfig) loginParamsFor(node string, hostVars hostVarTable) loginP
 		Unsupported:      slices.Clip(c.unsupportedOptions),
 	}
 
-	// A variable whose value only Ansible can evaluate, such as a template, counts as unsupported.
+	// lookup returns the value of one of the node's connection variables.
+	// If only Ansible can evaluate the value, as with a template, the variable is recorded as unsupported.
 	lookup := func(suffix string) string {
 		for _, key := range []string{"ansible_" + suffix, "ansible_ssh_" + suffix} {
 			variable, ok := hostVars[key][node]
@@ -174,7 +176,8 @@ const maxLoginAttempts = 3
 //
 // It runs ssh rather than using a library, because only ssh reads the keys, the agent, known_hosts and its
 // configuration as it will for Ansible. The login runs nothing but "true", stores no host key and shares no connection.
-// Ansible's further options, such as a jump host or a password, are not followed, so with them a failure is unknown.
+// Ansible options such as a jump host or a password are not reproduced.
+// If any are set, a failed login is judged as unknown.
 func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (loginOutcome, error) {
 	params := target.Ask
 	if params.KnownState != "" {
@@ -264,7 +267,8 @@ var sshFailureMessages = []struct {
 const (
 	// sshErrorStatus is the exit status of ssh for its own errors. Other statuses come from the remote command.
 	sshErrorStatus = 255
-	// sshLogErrorPrefix starts the message for the one error of ssh itself that has another exit status than 255.
+	// sshLogErrorPrefix starts ssh's message that it cannot open its log file.
+	// That is the only error of ssh itself whose exit status is not 255.
 	sshLogErrorPrefix = "Couldn't open logfile"
 )
 

@@ -16,14 +16,15 @@ import (
 // FleetVisits holds the outcome of carbonio-check fleet on each node, by node name.
 var FleetVisits = checks.Input[map[string]Visit]{Name: "fleet"}
 
-// visitProbe performs no I/O. It turns FleetVisits into observations, so that they are stored with the others.
+// visitProbe performs no I/O. It records whether "carbonio-check fleet" could run on each node (FleetVisits), so that
+// this is stored like any other observation.
 var visitProbe = &checks.Probe[Visit, checks.NoParams]{Kind: "visit", Targets: visitTargets, Observe: observeVisit}
 
 // A Visit is the outcome of Ansible's attempt to run carbonio-check on one node.
 type Visit struct {
-	// Why is the error that ended the visit. It is empty if the visit succeeded.
+	// Why is the error that kept Ansible from running carbonio-check on the node. It is empty on success.
 	Why string `json:"why,omitempty"`
-	// Task is the playbook task in which the visit failed.
+	// Task is the playbook task that failed on the node.
 	Task string `json:"task,omitempty"`
 	// Silent is how long the node did not respond before Ansible was stopped. It is 0 if the node responded.
 	Silent time.Duration `json:"silent,omitempty"`
@@ -59,7 +60,8 @@ func judgeVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoPa
 		return FleetNodesCheck.Pass(result, node, "checked from %s", node)
 	}
 
-	// Observations from carbonio-check 0.2.0 have no options, so assume the usual ones.
+	// Observations from carbonio-check 0.2.0 do not record Ansible's login options, so the usual options are assumed
+	// for them.
 	visit := result.Target.Ask
 	if len(visit.Options)+len(visit.Withheld) == 0 && scope.Topology.Inventory != nil {
 		visit.Options = []string{"--inventory=" + scope.Topology.Inventory.File, "--user=root"}
@@ -95,8 +97,8 @@ func judgeVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoPa
 		WithRemedy(visit.rerunRemedy(node, "-e ansible_pipelining=true -m ping -vvv"), node)
 }
 
-// rerunRemedy returns a remedy that runs an Ansible module on the node with the login options of the visit.
-// It returns nil if an option is not safe to paste into a shell.
+// rerunRemedy returns a remedy that runs an Ansible module on the node with the login options that "carbonio-check
+// fleet" used. It returns nil if an option is not safe to paste into a shell.
 func (v Visit) rerunRemedy(node, moduleArgs string) checks.Remedy {
 	isSafe := func(option string) bool { return checks.IsShellSafe(strings.TrimPrefix(option, "--")) }
 	if !xslices.All(slices.Concat(v.Options, v.Withheld), isSafe) {

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// judge judges the inventory once for the whole platform, and the password files once for each vantage.
-// It returns no findings if the probe has data from no vantage.
+// judge judges the inventory once for the whole platform, and the password files once for each node that ran the probe.
+// It returns no findings unless at least one node has probe data.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	if scope.Topology.Inventory == nil {
 		return skipChecks(catalogue, checks.Unobserved(""), "", "no inventory given: -i FILE"), nil
@@ -58,7 +58,7 @@ func skipChecks(skipped []*checks.Check, basis checks.Basis, target, reason stri
 }
 
 // A linter applies the rules to one inventory and collects their findings.
-// It is also the basis of those findings, which concern the whole platform.
+// It embeds a checks.Basis, so that it can be passed as the data on which those platform-wide findings rest.
 type linter struct {
 	checks.Basis
 	inventory *platform.Inventory
@@ -66,7 +66,8 @@ type linter struct {
 
 	// isFreshInstall is set if no node has Carbonio installed yet.
 	isFreshInstall bool
-	// singleServerInstall is set for a fresh installation on one server, if its playbook has rules for that case.
+	// singleServerInstall is set for a fresh installation on one server, if the release's playbook has special group
+	// rules for a single server.
 	singleServerInstall bool
 	// missingGroups are the Carbonio groups that the inventory does not declare.
 	missingGroups []string
@@ -144,7 +145,8 @@ func (l *linter) nextPlaybookRelease() platform.Release {
 	return cmp.Or(l.scope.Upgrade, l.scope.Release)
 }
 
-// withRedundancyReason returns the finding with evidence of why the rules for a redundant inventory applied, if they did.
+// withRedundancyReason adds evidence to the finding that says why the inventory counts as redundant.
+// For a standard installation, it returns the finding unchanged.
 func (l *linter) withRedundancyReason(finding checks.Finding) checks.Finding {
 	if l.isStandard() {
 		return finding
@@ -157,7 +159,7 @@ func (l *linter) hostsIn(group platform.Component) []string {
 	return xslices.Map(l.inventory.Members(string(group)), func(host platform.InventoryHost) string { return host.Name })
 }
 
-// fileOrMain returns the file name recorded for an inventory entry. An empty name stands for the main inventory file.
+// fileOrMain returns the given file name, or the name of the main inventory file if it is empty.
 func (l *linter) fileOrMain(file string) string { return cmp.Or(file, l.inventory.File) }
 
 // judgeDuplicateKeys reports the keys of the given kind that appear twice in the same YAML mapping.

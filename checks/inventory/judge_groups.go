@@ -23,7 +23,8 @@ var carbonioGroups = func() []string {
 // maxGroupNameLength is the length above which an unknown group's name is not examined for typos.
 const maxGroupNameLength = 64
 
-// isStandardGroup reports whether a standard installation reads the group, which must then be declared.
+// isStandardGroup reports whether the playbook for a standard (non-redundant) installation reads the group.
+// The inventory must declare every such group.
 func isStandardGroup(group string) bool {
 	return group != string(platform.ComponentKafka) && group != string(platform.ComponentZooKeeper)
 }
@@ -40,7 +41,8 @@ func (l *linter) judgeGroups() {
 		return
 	}
 
-	// A byte order mark is harmless in YAML, but observations up to version 0.2.0 record it for both formats.
+	// A byte order mark is reported only for INI, because it is harmless in YAML.
+	// Observations up to version 0.2.0 record the mark for YAML too.
 	if l.inventory.BOM && !l.inventory.YAML {
 		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
 		l.add(groupsCheck.Fail(l, file, "%s begins with a byte order mark, and Ansible cannot read its first line", file).
@@ -65,7 +67,7 @@ func (l *linter) judgeGroups() {
 }
 
 // judgeMissingGroup judges a Carbonio group that is not declared.
-// The misspelling is the name of a declared group that was probably meant to be this one, or "".
+// The parameter misspelling names a declared group that is probably a typo for the missing one, or is "".
 func (l *linter) judgeMissingGroup(name, misspelling string) {
 	target := sectionHeader(name)
 	file := shellQuote(l.inventory.File)

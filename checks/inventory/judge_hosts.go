@@ -49,8 +49,9 @@ func (l *linter) judgeHosts() {
 	l.judgeSharedAddresses()
 }
 
-// judgeRepeatedListing reports a host that one file lists twice in a group, and records the host in firstListing.
-// Another file may list the host again to give it variables, and Ansible counts the host only once.
+// judgeRepeatedListing reports a host that one file lists twice in a group, and records each host's first appearance in
+// the map firstListing. Another file may list the host again to give it variables, and Ansible counts the host only
+// once.
 func (l *linter) judgeRepeatedListing(
 	group string, host platform.InventoryHost, firstListing map[string]platform.InventoryHost,
 ) {
@@ -60,7 +61,7 @@ func (l *linter) judgeRepeatedListing(
 		firstListing[host.Name] = host
 	case first.File == host.File && first.Line > 0:
 		l.reportHostListedTwice(host.Name, group, first.Line, host.Line)
-		// Clearing the line number keeps a third listing from being reported again.
+		// Resetting the entry clears its line number, so that a host listed three times is reported only once.
 		firstListing[host.Name] = platform.InventoryHost{}
 	}
 }
@@ -72,7 +73,7 @@ func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine
 }
 
 // judgeSharedAddresses reports hosts with the same ansible_host and port, which usually results from a copied line.
-// The port is compared too, because several machines may share one address.
+// Hosts with different ports are fine, because several machines may share one address.
 func (l *linter) judgeSharedAddresses() {
 	addresses := l.inventory.KnownValuesByHost("ansible_host")
 	ports := l.inventory.KnownValuesByHost("ansible_port")
@@ -100,7 +101,7 @@ func (l *linter) judgeSharedAddresses() {
 }
 
 // hostNameProblem returns the problem with a host name and the expected form, or two empty strings if it is valid.
-// If the same name appeared before in different case, earlierSpelling is that form.
+// The parameter earlierSpelling is set if the same name appeared earlier with other capitalisation.
 func (l *linter) hostNameProblem(name, earlierSpelling string) (problem, want string) {
 	_, addressErr := netip.ParseAddr(name)
 	fromFirstInvalid := strings.TrimLeftFunc(name, isHostNameChar)
@@ -129,8 +130,9 @@ func isHostNameChar(r rune) bool {
 
 var topLevelDomainPattern = regexp.MustCompile(`\.[a-z]{2,}$`)
 
-// playbookNameProblem returns why the next playbook rejects a name that is valid in DNS, and the expected form.
-// It returns two empty strings if the name is accepted. The rules are those of fqdn_check in zxbot.sps_ansible_addons.
+// playbookNameProblem returns why the playbook that will run next rejects a host name that is valid in DNS, and the
+// expected form. It returns two empty strings if the name is accepted. The rules are those of fqdn_check in the Ansible
+// collection zxbot.sps_ansible_addons.
 func (l *linter) playbookNameProblem(name string) (problem, want string) {
 	playbookWillRun := l.isFreshInstall || !l.scope.Upgrade.IsZero()
 	if !playbookWillRun || !l.nextPlaybookRelease().Requires(platform.GateLowerCaseNames) {
@@ -151,8 +153,8 @@ func (l *linter) playbookNameProblem(name string) (problem, want string) {
 // maxComparedDomains limits how many common domains a possibly misspelled domain is compared with.
 const maxComparedDomains = 100
 
-// judgeDomainTypos reports a host that is alone in its domain if that domain resembles the domain of several hosts.
-// An example in the Carbonio manual has such a typo, proxy2.example.con.
+// judgeDomainTypos reports a probable typo: a domain that only one host uses, and that resembles a domain of several
+// hosts. An example in the Carbonio manual has such a typo, proxy2.example.con.
 func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 	domains := slices.SortedStableFunc(maps.Keys(hostsByDomain), func(a, b string) int {
 		return cmp.Or(cmp.Compare(len(hostsByDomain[b]), len(hostsByDomain[a])), cmp.Compare(a, b))

@@ -27,7 +27,8 @@ func (l *linter) judgeRedundancy() {
 			canLose /= 2
 		}
 
-		// For these components, inventory.sizes or inventory.brokers already reports too few hosts.
+		// Clusters, PostgreSQL and LDAP need a fixed number of hosts.
+		// If they have too few, the check inventory.sizes or inventory.brokers already reports that.
 		hasFixedSize := info.Quorum || info.Component == platform.ComponentDatabase ||
 			info.Component == platform.ComponentDirectory
 		if canLose == 0 && info.HA != 1 && hasFixedSize {
@@ -66,7 +67,7 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 func (l *linter) chatsSinglePointsOfFailure(chatsNodes []string) []string {
 	critical := []string{chatsNodes[0] + " (message dispatcher)"}
 
-	// The message broker runs on the first LDAP master, and from 26.6 on the last Consul server.
+	// The message broker runs on the first LDAP master. Since Carbonio 26.6 it runs on the last Consul server instead.
 	candidates := l.hostsIn(platform.ComponentDirectory)
 	if !l.scope.Release.Before(platform.Release26_6) {
 		candidates = l.hostsIn(platform.ComponentMesh)

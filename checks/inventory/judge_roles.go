@@ -22,7 +22,8 @@ func (l *linter) judgeRoles() {
 	l.add(l.judgeGroupRoles(platform.ComponentDirectory, "ldap_role", "master", "mmr"))
 }
 
-// judgeGroupRoles judges whether the variable key is leaderRole on the group's first host, and followerRole on the rest.
+// judgeGroupRoles judges the inventory variable named by key.
+// Its value must be leaderRole on the group's first host, and followerRole on the other hosts.
 func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, followerRole string) checks.Finding {
 	target := sectionHeader(group)
 	hosts := l.hostsIn(group)
@@ -76,7 +77,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 		WithRemedy(l.rewriteGroupRemedy(target, want))
 }
 
-// findUnreadableValue returns an unknown finding and true if only Ansible can read the variable on one of the hosts.
+// findUnreadableValue looks for a host on which only Ansible can evaluate the variable named by key.
+// If there is one, it returns a finding with the status unknown, and true.
 func (l *linter) findUnreadableValue(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
 	byHost := l.inventory.VarByHost(key)
 	for _, host := range hosts {
@@ -135,7 +137,7 @@ func (l *linter) judgeBrokers() {
 	}
 }
 
-// judgeMemberIDs judges whether a group has three hosts with distinct positive IDs in the variable key.
+// judgeMemberIDs judges whether a group has three hosts with distinct positive IDs in the variable named by key.
 // If ordered is set, as Kafka's KRaft mode requires, each ID must also equal the host's position in the group.
 func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bool) checks.Finding {
 	target := sectionHeader(group)
@@ -159,8 +161,8 @@ func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bo
 		id, err := strconv.Atoi(value)
 
 		switch {
+		// Only the first problem is reported. The loop goes on because the remedy needs the IDs of all hosts.
 		case problem != "":
-			// Only the first problem is reported, but the remedy needs the IDs of all hosts.
 		case !ok:
 			problem = fmt.Sprintf("%s has no %s", host, key)
 		case err != nil || id < 1:

@@ -35,7 +35,8 @@ func appliesAlways(*linter) bool { return true }
 
 func (l *linter) isSingleServerInstall() bool { return l.singleServerInstall }
 
-// videoNeedsChats reports whether the inventory has video servers and the next playbook requires Chats for them.
+// videoNeedsChats reports whether the inventory has video servers and the playbook that will run next requires the
+// Chats component for them.
 func (l *linter) videoNeedsChats() bool {
 	return len(l.hostsIn(platform.ComponentVideo)) > 0 && l.nextPlaybookRelease().Requires(platform.GateChatsGroup)
 }
@@ -82,8 +83,8 @@ func (l *linter) judgeSizes() {
 	l.add(finding)
 }
 
-// judgeConnectorPlacement reports database connectors in a standard installation, which must have none,
-// and connectors of a redundant platform that are not on the mailstores.
+// judgeConnectorPlacement reports misplaced database connectors.
+// A standard installation must have none, and a redundant platform must have them on the mailstores.
 func (l *linter) judgeConnectorPlacement() {
 	connectors := l.hostsIn(platform.ComponentDBConnector)
 	if len(connectors) == 0 {
@@ -92,7 +93,8 @@ func (l *linter) judgeConnectorPlacement() {
 	mailstores := l.hostsIn(platform.ComponentMailstore)
 	target := sectionHeader(platform.ComponentDBConnector)
 
-	// Before 24.12 the connectors were a separate role, and the single-server collection's own example filled the group.
+	// Before Carbonio 24.12 the database connectors were a separate role, and the example inventory for a single server
+	// listed a host in their group.
 	isOldSingleServer := l.scope.Release.Before(platform.Release24_12) && len(l.scope.Topology.Nodes) == 1
 	onMailstores := slices.Equal(slices.Sorted(slices.Values(connectors)), slices.Sorted(slices.Values(mailstores)))
 

@@ -175,8 +175,9 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryV
 	}
 }
 
-// valueProblem returns the verdict and the description for an invalid value, or nil and "" for a valid one.
-// Roles and broker IDs are not covered here, because they are judged together with the rest of their group.
+// valueProblem returns the reporting function (Warn or Fail) and the description for an invalid value, or nil and ""
+// for a valid one. Roles and broker IDs are not covered here, because they are judged together with the rest of their
+// group.
 func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 	switch key {
 	case "webmailHostname", "default_domain":

@@ -120,8 +120,9 @@ func (l *linter) judgeSecrets(result secretFilesResult) {
 	}
 }
 
-// expectsSecretFile reports whether a password file must exist by now. Before a standard installation none must,
-// because a first run may have stopped halfway. The redundancy playbooks run only after a complete installation.
+// expectsSecretFile reports whether a password file must exist by now.
+// Before a standard installation no file is required, because a first playbook run may have stopped halfway.
+// A redundant inventory differs, because its playbooks run only after a complete installation.
 func (l *linter) expectsSecretFile(suffix string, installed bool) bool {
 	if suffix == replicaPasswordSuffix {
 		return installed && l.isRedundant()

@@ -49,7 +49,8 @@ func verdictToFinding(
 	check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict,
 ) checks.Finding {
 	target := result.Target.Name
-	// The message is marked as an amount because it contains measurements, which differ in every run.
+	// The type Amount marks the message as varying between runs, so that new measurements do not count as a changed
+	// problem.
 	message := checks.Amount(verdict.Message)
 
 	var finding checks.Finding

@@ -57,8 +57,9 @@ func (b bucketState) judgeWithoutSteps() []checks.Finding {
 	})
 }
 
-// judgeRegionAndCredentials judges the region and the credentials when no request was rejected because of them.
-// Both pass only if the server processed a request, because a proxy can deny every request without checking signatures.
+// judgeRegionAndCredentials judges the region and the credentials, given that the server rejected neither. The two
+// checks pass only if the server processed a request, because a proxy can deny every request without checking
+// signatures.
 func (b bucketState) judgeRegionAndCredentials() []checks.Finding {
 	target := b.Target.Name
 	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignature) {
@@ -121,7 +122,7 @@ func (b bucketState) judgeFirstRequestRejected() []checks.Finding {
 		possibleCauses = append(possibleCauses, cause.Check.Ref(target))
 	}
 
-	// If the problem is the bucket itself, the first two checks can still be judged.
+	// If the problem is the bucket itself, the region and the credentials can still be judged.
 	var findings []checks.Finding
 	if cause.Check == bucketCheck {
 		findings = b.judgeRegionAndCredentials()
@@ -244,11 +245,13 @@ func (b bucketState) judgeServerErrors(failed []stepOutcome) checks.Finding {
 		AsOutage()
 }
 
-// unexpectedSettings returns a line for each of object lock, versioning and throttling that applies, and their remedy.
+// unexpectedSettings returns a line for each problem that the bucket has (object lock, versioning or throttling), and
+// the remedy.
 func (b bucketState) unexpectedSettings() (problems checks.TextLines, remedy checks.Remedy) {
 	name := b.Target.Ask.Bucket
 
-	// A version ID counts only if the versioning state is unreadable, because Garage assigns IDs but keeps no versions.
+	// A version ID on the test object is taken as proof of versioning only if the bucket's setting cannot be read,
+	// because the S3 server Garage assigns IDs but keeps no versions.
 	versioned := b.Versioning == "Enabled" || b.Versioned && slices.Contains(b.UnreadProperties, propertyVersioning)
 
 	if b.Lock {
@@ -270,8 +273,8 @@ func (b bucketState) unexpectedSettings() (problems checks.TextLines, remedy che
 	return problems, remedy
 }
 
-// unknownProperties returns which of versioning and object lock could be neither read nor inferred.
-// A successful write without a version ID proves that the bucket has no versioning, and therefore no object lock.
+// unknownProperties returns the bucket properties, out of versioning and object lock, whose state is unknown.
+// Even if they cannot be read, a successful write without a version ID proves that both are off.
 func (d bucketData) unknownProperties() []string {
 	if put, ran := d.findStep(stepPut); ran && put.succeeded() {
 		return nil

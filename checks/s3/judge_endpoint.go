@@ -93,7 +93,8 @@ func (e endpointState) judgeEndpoint() checks.Finding {
 func (e endpointState) judgeUnresolvedName() checks.Finding {
 	finding := endpointCheck.Fail(e, e.Target.Name, "the name of the object storage does not resolve: %s", e.ResolveErr)
 
-	// If the name is not the configured one, virtual-hosted addressing has put the bucket's name in front.
+	// If the host name differs from the configured endpoint, virtual-hosted addressing has put the bucket's name in
+	// front of it.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
 		return finding.WithRemedy(checks.Advise(
 			"set path_style: true in the configuration, if the bucket has no host name of its own below " + configured))
@@ -236,8 +237,8 @@ func (e endpointState) isValidForPathStyle(cert peer.Certificate) bool {
 	return isVirtualHost && !bucket.PathStyle && coversEndpoint
 }
 
-// signedRequestEvidence reports whether the server rejected a signed request because of its time, or accepted one.
-// The returned basis includes the bucket probe's result that shows this.
+// signedRequestEvidence reports whether the server rejected a signed request because of clock skew, or accepted one.
+// The result basis names the probe results that show this, for use in a finding.
 func (e endpointState) signedRequestEvidence() (basis checks.Provenance, rejected, accepted bool) {
 	for _, bucket := range e.buckets {
 		rejected = len(bucket.Steps) > 0 && bucket.Steps[0].Code == codeTimeSkewed

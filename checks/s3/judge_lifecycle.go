@@ -137,7 +137,7 @@ func formatRuleName(rule store.LifecycleRule) string {
 }
 
 // removeRulesRemedy returns a remedy that deletes all lifecycle rules, or that lets the administrator edit them.
-// The comment is appended to the last command.
+// The given shell comment is appended to the last command.
 func (b bucketState) removeRulesRemedy(deleteAll bool, comment string) checks.Remedy {
 	s3api := b.awsCommand() + " s3api "
 	name := b.Target.Ask.Bucket

@@ -110,7 +110,8 @@ type permissionsAudit struct {
 // auditPermissions examines each required step separately. Permissions also apply to an object that does not exist,
 // so a "not found" response shows that the action is allowed.
 func (d bucketData) auditPermissions() permissionsAudit {
-	// Without permission to list, S3 returns "access denied" instead of "not found" for an object that was not written.
+	// The result of the PUT matters for later steps: without permission to list, S3 returns "access denied" instead of
+	// "not found" for an object that was never written.
 	put, _ := d.findStep(stepPut)
 	readDenialIsAmbiguous := !put.succeeded() && d.Steps[0].isAccessDenied()
 
@@ -194,8 +195,8 @@ func (b bucketState) judgeConsistency() checks.Finding {
 		stepGet, stepHead, stepListAfterPut, stepHeadAfterDelete, stepListAfterDelete)
 }
 
-// judgeReadBack judges a check from the named steps, which read the test object after it was written or deleted.
-// The function problemOf returns a step's problem for this check, or "" if it has none.
+// judgeReadBack returns the given check's finding, based on the named steps, which read the test object after it was
+// written or deleted. The function problemOf returns a step's problem for this check, or "" if it has none.
 func (b bucketState) judgeReadBack(
 	check *checks.Check, passMessage string, problemOf func(stepOutcome) string, stepNames ...string,
 ) checks.Finding {

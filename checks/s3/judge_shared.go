@@ -12,11 +12,12 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// minMarkerOverlap is how long two markers must coexist before their writers are certain to have found them.
-// It covers several polls, and the one-second resolution of the server's Date header.
+// minMarkerOverlap is how long the marker objects of two mailstores must coexist before each mailstore is certain to
+// have seen the other's, if they share the bucket. It covers several polls, and the one-second resolution of the
+// server's Date header.
 const minMarkerOverlap = 2 * time.Second
 
-// A mailstoreResult is the shared probe's result for one bucket on one mailstore.
+// A mailstoreResult holds the marker objects and other objects that one mailstore found in one bucket.
 type mailstoreResult struct {
 	checks.ProbeResult[sharedParams, sharedData]
 	sharedData
@@ -45,7 +46,7 @@ func judgeShared(scope checks.Scope, observations checks.Observations) []checks.
 	return findings
 }
 
-// skipSingleMailstore returns the finding for a run in which only one mailstore ran the shared probe.
+// skipSingleMailstore returns the finding for a run in which only one mailstore tested whether the bucket is shared.
 func skipSingleMailstore(mailstore mailstoreResult) checks.Finding {
 	target := mailstore.Target.Name
 	if _, ok := mailstore.Data(); ok && mailstore.OpenErr == "" && len(mailstore.Target.Ask.Others) == 0 {
@@ -85,7 +86,7 @@ func judgeSharedBucket(expected []string, target string, results []mailstoreResu
 		"the mailstores did not write at the same time, and the contents of the bucket do not show whether it is the same one: run carbonio-check observe on all of them at once")
 }
 
-// exchangedMarkerWith reports whether either mailstore read the other's marker.
+// exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.
 func (m mailstoreResult) exchangedMarkerWith(other mailstoreResult) bool {
 	return m.hasRead(other.OwnMarker) || other.hasRead(m.OwnMarker)
 }
@@ -94,8 +95,8 @@ func (m mailstoreResult) hasRead(marker *markerObject) bool {
 	return marker != nil && slices.Contains(m.ReadMarkers, *marker)
 }
 
-// seesSameObjectsAs compares two mailstores' samples of the bucket.
-// Half of the objects in common is enough, because some mail changes between two probes.
+// seesSameObjectsAs reports whether two mailstores list the same objects in the bucket, judging by a sample from each.
+// Half of the objects in common is enough, because some mail changes between the two listings.
 func (m mailstoreResult) seesSameObjectsAs(other mailstoreResult) cluster.Tristate {
 	smallerSize := min(len(m.Sample), len(other.Sample))
 	common := len(
@@ -111,7 +112,8 @@ func (m mailstoreResult) seesSameObjectsAs(other mailstoreResult) cluster.Trista
 	return cluster.Unknown
 }
 
-// findSeparatedPairs returns a line for each pair of mailstores from different groups that cannot share a bucket.
+// findSeparatedPairs returns a line for each pair of mailstores that provably use different buckets.
+// Each of the given groups holds mailstores that share a bucket, so only pairs from different groups are compared.
 func findSeparatedPairs(groups [][]mailstoreResult) []string {
 	var lines []string
 	for i, group := range groups {
@@ -129,7 +131,7 @@ func findSeparatedPairs(groups [][]mailstoreResult) []string {
 }
 
 // separationReason returns the proof that two mailstores use different buckets, or "" if they may use the same one.
-// It assumes that neither read the other's marker.
+// It assumes that neither read the other's marker object.
 func (m mailstoreResult) separationReason(other mailstoreResult) string {
 	sameObjects := m.seesSameObjectsAs(other)
 	shouldHaveMet := m.Failed == nil && other.Failed == nil && m.markerOverlap(other) >= minMarkerOverlap
@@ -143,7 +145,7 @@ func (m mailstoreResult) separationReason(other mailstoreResult) string {
 	return ""
 }
 
-// markerOverlap returns how long the markers of both mailstores existed at the same time.
+// markerOverlap returns how long the marker objects of both mailstores existed at the same time.
 func (m mailstoreResult) markerOverlap(other mailstoreResult) time.Duration {
 	if m.OwnMarker == nil || other.OwnMarker == nil || m.Written.IsZero() || other.Written.IsZero() {
 		return 0

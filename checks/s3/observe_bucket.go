@@ -29,7 +29,7 @@ const (
 	uploadPartSize = 5 << 20
 )
 
-// These are the names of the objects that the bucket probe writes in its namespace.
+// These are the names of the objects that the bucket probe writes below its own key prefix.
 const (
 	probeObject           = "probe"
 	abortedUploadObject   = "upload"
@@ -96,7 +96,7 @@ type bucketSession struct {
 	localErr error
 }
 
-// openSession returns a session with a fresh namespace. The caller must close the session's client.
+// openSession returns a session with a fresh key prefix for its objects. The caller must close the session's client.
 func openSession(host checks.Host, bucket platform.Bucket) (*bucketSession, error) {
 	client, err := OpenBucket(host, bucket)
 	if err != nil {
@@ -121,7 +121,8 @@ func observeBucket(ctx context.Context, host checks.Host, target bucketTarget) (
 	return session.data, session.probeError(ctx)
 }
 
-// A stepFunc performs one step. Its mismatch result describes how the response differs from the data that was written.
+// A stepFunc performs one step of the bucket probe.
+// It returns a mismatch if the response differs from the data that was written.
 type stepFunc func(context.Context) (mismatch string, err error)
 
 // runStep runs a step, records its outcome and returns it. It retries once after a server error or a lost connection.
@@ -202,7 +203,7 @@ func (s *bucketSession) runWriteSteps(ctx context.Context) {
 			return
 		}
 
-		// A server that did not respond to this request will not respond to the next one either.
+		// Stop if the request got no response, because the next request would get none either.
 		if outcome := s.runStep(ctx, step.name, step.run); !outcome.succeeded() && outcome.Status == 0 {
 			return
 		}
@@ -370,7 +371,8 @@ func (s *bucketSession) verifyRanges(ctx context.Context, body []byte) (string, 
 	return "", nil
 }
 
-// verifyListing lists the probe's namespace, and returns a mismatch unless the test object's presence is as expected.
+// verifyListing lists the probe's objects.
+// It returns a mismatch if the test object is missing although wantListed is set, or is listed although it is not.
 func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mismatch string, err error) {
 	objects, err := s.client.List(ctx, s.namespace.Prefix(), 10)
 	if err != nil {

@@ -34,7 +34,7 @@ type carbonioData struct {
 type carbonioBucket struct {
 	UUID string `json:"uuid"`
 	Name string `json:"name"`
-	// Usages lists the volumes that listBuckets shows under "usage in powerstore volumes".
+	// Usages lists the volumes that "carbonio core listBuckets" shows under "usage in powerstore volumes".
 	Usages []volumeUsage `json:"uses,omitempty"`
 	// Test is nil if the bucket was not tested because there are more than maxTestedBuckets.
 	Test *connectionTest `json:"test,omitempty"`

@@ -39,7 +39,8 @@ type endpointData struct {
 // addressData describes how one IP address of an endpoint responded.
 type addressData struct {
 	Address string `json:"address"`
-	// Contact has the state Open if the address responded to a request. It is the zero value if the outcome is unknown.
+	// Contact is the outcome of the connection. Its state is Open if the address responded to a request.
+	// It is the zero value if the outcome is unknown.
 	Contact     peer.Contact      `json:"contact,omitzero"`
 	Certificate *peer.Certificate `json:"certificate,omitempty"`
 	// OtherScheme is set if the server speaks HTTP although HTTPS is configured, or the reverse.
@@ -191,7 +192,7 @@ func (p endpointProber) requestRoot(ctx context.Context, conn net.Conn, data *ad
 	}
 
 	if response.StatusCode >= http.StatusBadRequest {
-		// The body of an error response is not recorded, because it may contain anything.
+		// The body of an error response is only inspected and never recorded, because it may contain anything.
 		body, _ := io.ReadAll(io.LimitReader(response.Body, maxErrorBodyBytes))
 		data.Throttled = bytes.Contains(body, []byte("<Code>SlowDown"))
 

@@ -20,11 +20,11 @@ import (
 // If their runs do not overlap, the judge compares samples of the bucket's other objects instead.
 
 const (
-	// markerWaitTime is how long a mailstore waits for the others' markers.
+	// markerWaitTime is how long a mailstore waits for the other mailstores' marker objects.
 	// Ansible starts the same command on all nodes within a second or two.
 	markerWaitTime     = 5 * time.Second
 	markerPollInterval = 250 * time.Millisecond
-	// markerLingerTime is how long a mailstore keeps its marker after it has read all others,
+	// markerLingerTime is how long a mailstore keeps its marker object after it has read those of all other mailstores,
 	// so that the slowest mailstore can still find it.
 	markerLingerTime = 4 * markerPollInterval
 	markerPrefix     = "shared/"
@@ -43,19 +43,20 @@ type sharedParams struct {
 	Others []string        `json:"others,omitempty"`
 }
 
-// sharedData holds the markers and the other objects that one mailstore found in a bucket.
+// sharedData holds the marker objects and the other objects that one mailstore found in a bucket.
 type sharedData struct {
-	// The embedded bucketData holds only the read-only steps.
+	// The embedded bucketData holds only the outcomes of the read-only requests.
 	bucketData
-	// Failed is the request that kept this mailstore from writing its marker or reading the others.
+	// Failed is the request that kept this mailstore from writing its marker object, or from reading those of the other
+	// mailstores.
 	Failed *stepOutcome `json:"failed,omitempty"`
 
 	OwnMarker *markerObject `json:"own,omitempty"`
-	// Written and Until bound the lifetime of this mailstore's marker.
+	// Written and Until are the start and the end of the time in which this mailstore's marker object existed.
 	// They use the storage server's clock, which is the same for all mailstores.
 	Written time.Time `json:"written,omitzero"`
 	Until   time.Time `json:"until,omitzero"`
-	// ReadMarkers holds the markers of the other mailstores, sorted by key.
+	// ReadMarkers holds the marker objects of the other mailstores, sorted by key.
 	ReadMarkers []markerObject `json:"read,omitempty"`
 	// Sample holds fingerprints of the bucket's first objects, excluding those written by carbonio-check.
 	Sample []string `json:"sample,omitempty"`
@@ -67,7 +68,7 @@ type markerObject struct {
 	ContentHash string `json:"hash"`
 }
 
-// A markerExchange is one mailstore's run of the shared probe.
+// A markerExchange is one mailstore's attempt to write its marker object and to read those of the other mailstores.
 type markerExchange struct {
 	session *bucketSession
 	params  sharedParams
@@ -93,7 +94,8 @@ func observeShared(ctx context.Context, host checks.Host, target checks.Target[s
 	if listing := session.data.Steps[0]; listing.succeeded() {
 		exchange.sampleObjects(ctx)
 	} else {
-		// The other mailstores' markers cannot be found without listing the bucket.
+		// The failed listing is recorded, because the other mailstores' marker objects cannot be found without listing
+		// the bucket.
 		exchange.data.Failed = &listing
 	}
 
@@ -185,7 +187,7 @@ func (e *markerExchange) markerAuthor(key string) string {
 func (e *markerExchange) readNewMarkers(ctx context.Context) {
 	objects, err := e.session.client.List(ctx, store.RootPrefix, maxListedMarkers)
 	if ctx.Err() != nil {
-		// The end of the waiting time is not a failure of the server.
+		// The waiting time has ended, which must not be recorded as a failure of the server.
 		return
 	}
 	e.data.Failed = nil

@@ -56,8 +56,8 @@ func findSecrets(object map[string]any) []string {
 	return secrets
 }
 
-// isRealSecret reports whether a credential's value should be redacted. The Carbonio manual masks secrets as "xxxxx",
-// and redacting a very short value would garble unrelated text.
+// isRealSecret reports whether a credential's value should be redacted. It is false for a mask such as the "xxxxx" in
+// the Carbonio manual, and for a very short value, whose redaction would garble unrelated text.
 func isRealSecret(value string) bool { return len(value) >= 4 && strings.Trim(value, "x*") != "" }
 
 // findVolumeUsages returns the powerstore volumes that are listed anywhere inside a bucket's JSON object.

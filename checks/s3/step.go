@@ -29,8 +29,8 @@ const (
 )
 
 // requiredSteps lists the requests that Carbonio sends, each with the action that a bucket policy must allow.
-// The actions are the minimal permissions in the Carbonio manual ("Storages"), plus the one to abort an upload.
-// A step without an action needs only the permission of another step.
+// The actions are the minimal permissions in the Carbonio manual ("Storages"), plus the permission to abort an upload.
+// An empty action means that another step's permission covers the request.
 var requiredSteps = []struct{ step, action string }{
 	{stepList, "s3:ListBucket"},
 	{stepPut, "s3:PutObject"},
@@ -131,7 +131,7 @@ func (s stepOutcome) isServerError() bool {
 }
 
 // isBodylessHead reports whether the step was a HEAD request, whose response has a status but no error code.
-// In such a response, throttling cannot be told from a server error.
+// In such a response, throttling cannot be distinguished from a server error.
 func (s stepOutcome) isBodylessHead() bool {
 	return s.Code == "" && (s.Name == stepHead || s.Name == stepHeadAfterDelete)
 }
@@ -168,7 +168,8 @@ func (s stepOutcome) provesSignature() bool {
 	return s.succeeded() || s.Code == codeNoSuchKey || s.Code == codeNoSuchBucket
 }
 
-// staleness describes how the step missed a preceding write or deletion. It returns "" if the step saw the change.
+// staleness describes how the response failed to reflect an earlier write or deletion.
+// It returns "" if the response was up to date.
 func (s stepOutcome) staleness() string {
 	if s.Name != stepGet && s.Name != stepHead {
 		return s.Mismatch

@@ -45,7 +45,8 @@ func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, err
 	return bucketTargets(scope, host)
 }
 
-// sharedTargets returns a target for each configured bucket, with the names of the mailstores that should share it.
+// sharedTargets returns a target for each configured bucket, with the names of the mailstores that should share the
+// bucket.
 func sharedTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedParams], error) {
 	self := scope.Self().Node
 	others := xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })

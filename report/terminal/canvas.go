@@ -78,7 +78,7 @@ func (c *Canvas) WriteParagraph(firstIndent, hangingIndent int, spans ...Span) {
 	isAtStart := true
 
 	for _, span := range spans {
-		pending := "" // the part of this span that is on the current line
+		pending := "" // the text of the current span that still has to be written to the current line
 		for spaces, word := range splitWords(c.transliterate(span.Text), span.Whole) {
 			for piece := range strings.SplitSeq(ansi.Hardwrap(word, c.width-hangingIndent, true), "\n") {
 				pieceWidth := ansi.StringWidth(piece)

@@ -31,9 +31,10 @@ var invisibleRunes = []*unicode.RangeTable{
 	unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector, unicode.Noncharacter_Code_Point,
 }
 
-// replaceUnsafeRunes returns the text with the replacements of SanitizeLine. Each line break becomes newline.
+// replaceUnsafeRunes returns the text with control, invisible and invalid characters replaced, as [SanitizeLine]
+// describes. Each line break is replaced by the given newline rune.
 func replaceUnsafeRunes(text string, newline rune) string {
-	if isPrintableASCII(text, newline) { // This is true for nearly all strings.
+	if isPrintableASCII(text, newline) { // This fast path covers nearly all strings.
 		return text
 	}
 

@@ -11,7 +11,7 @@ import (
 // Styles use only the sixteen ANSI colours, which follow the terminal's theme.
 type Style int
 
-// The styles. StyleNormal uses the terminal's default colour, and is meant for most text.
+// These are the available styles. StyleNormal uses the terminal's default colour, and is meant for most text.
 const (
 	StyleNormal Style = iota
 	StyleBold
@@ -23,8 +23,8 @@ const (
 	StyleCyan
 )
 
-// ansiStyles renders each style with ANSI escape sequences, wherever the program runs.
-// Terminal.Color decides whether they are used, so the library must not detect that by itself.
+// ansiStyles maps each Style to a lipgloss style that always emits ANSI escape sequences.
+// The field Terminal.Color decides whether colours are used, so lipgloss must not detect colour support by itself.
 var ansiStyles = func() map[Style]lipgloss.Style {
 	renderer := lipgloss.NewRenderer(io.Discard)
 	renderer.SetColorProfile(termenv.ANSI)
