@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// interruptGrace is the time that ansible-playbook gets to exit after SIGINT, before it is killed.
-	interruptGrace = 5 * time.Second
-	// maxTailBytes is how much of the end of Ansible's output is kept for an error message.
-	maxTailBytes = 2000
+	// interruptGracePeriod is the time that ansible-playbook gets to exit after SIGINT, before it is killed.
+	interruptGracePeriod = 5 * time.Second
+	// maxOutputTailBytes is how much of the end of Ansible's output is kept for an error message.
+	maxOutputTailBytes = 2000
 )
 
 // preparePlaybook writes the playbook's entry file and variables to dir, and returns the command that runs it.
@@ -45,7 +45,7 @@ func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.
 
 	cmd := exec.CommandContext(ctx, program, append(args, p.Ansible...)...)
 	cmd.Env = append(os.Environ(),
-		p.environmentMarker(),
+		p.runIDEnvironmentVariable(),
 		"ANSIBLE_STDOUT_CALLBACK=carbonio.check.progress",
 		"ANSIBLE_NOCOLOR=1",
 		"ANSIBLE_RETRY_FILES_ENABLED=0",
@@ -54,7 +54,7 @@ func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.
 	)
 	cmd.Stdin = os.Stdin // Ansible needs standard input, because it prompts for a password with --ask-pass.
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
-	cmd.WaitDelay = interruptGrace
+	cmd.WaitDelay = interruptGracePeriod
 
 	entry := []byte("- import_playbook: carbonio.check." + playbook + "\n")
 	return cmd, errors.Join(p.writeVariables(dir), os.WriteFile(playbookPath, entry, 0o600))
@@ -126,7 +126,7 @@ type tailBuffer struct{ bytes.Buffer }
 
 func (t *tailBuffer) Write(b []byte) (int, error) {
 	n, err := t.Buffer.Write(b)
-	if excess := t.Len() - maxTailBytes; excess > 0 {
+	if excess := t.Len() - maxOutputTailBytes; excess > 0 {
 		t.Next(excess)
 	}
 	return n, err

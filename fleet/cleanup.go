@@ -17,7 +17,7 @@ const cleanupTimeout = 30 * time.Second
 // cleanUpHosts removes the run's directory from the hosts that did not reach their last task.
 // It runs even if ctx is cancelled.
 func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, passwords []string, watcher Watcher) {
-	p.Hosts = hosts.namesWhere(func(host *hostState) bool { return host.mayHaveRunDir && !host.hasRunCleanup })
+	p.Hosts = hosts.namesWhere(func(host *hostProgress) bool { return host.mayHaveRunDir && !host.hasRunCleanup })
 	if len(p.Hosts) == 0 {
 		return
 	}
@@ -38,7 +38,7 @@ func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, p
 	// The error is not needed, because Outcome.Left names each host that could not be cleaned up.
 	_ = p.runPlaybook(ctx, cmd, func(event taskEvent) {
 		if host := hosts[event.Host]; host != nil {
-			host.apply(event)
+			host.applyEvent(event)
 		}
 	})
 	if len(hosts.namesWithRunDir()) > 0 {
@@ -46,14 +46,14 @@ func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, p
 	}
 }
 
-// environmentMarker returns the environment entry that identifies every local process that the play starts.
-func (p Play) environmentMarker() string { return "CARBONIO_CHECK_RUN=" + p.ID }
+// runIDEnvironmentVariable returns the environment entry that identifies every local process that the play starts.
+func (p Play) runIDEnvironmentVariable() string { return "CARBONIO_CHECK_RUN=" + p.ID }
 
 // terminateLeftoverProcesses ends the local processes that ansible-playbook has left running: when Ansible gives up on
 // a task, the task's ssh keeps waiting. The processes are found by a marker in their environment. A separate process
 // group would be simpler, but would keep them from prompting on the terminal.
 func (p Play) terminateLeftoverProcesses() {
-	marker := []byte(p.environmentMarker() + "\x00")
+	marker := []byte(p.runIDEnvironmentVariable() + "\x00")
 	environPaths, _ := filepath.Glob("/proc/[0-9]*/environ")
 
 	for _, environPath := range environPaths {

@@ -57,8 +57,8 @@ type taskEvent struct {
 
 func (e taskEvent) isFailure() bool { return e.State == "failed" || e.State == "unreachable" }
 
-// A hostState is the progress of one host through the playbook.
-type hostState struct {
+// A hostProgress is the progress of one host through the playbook.
+type hostProgress struct {
 	// runningTask is the name of the task that the host is running. It is empty between tasks.
 	runningTask string
 	taskStarted time.Time
@@ -73,8 +73,8 @@ type hostState struct {
 	hasRunCleanup bool
 }
 
-// apply updates the host's state with one of its events.
-func (h *hostState) apply(event taskEvent) {
+// applyEvent updates the host's state with one of its events.
+func (h *hostProgress) applyEvent(event taskEvent) {
 	h.runningTask = ""
 
 	switch {
@@ -99,7 +99,7 @@ func (h *hostState) apply(event taskEvent) {
 
 // recordFailure keeps the first failed task and the first message. They may come from different events,
 // because a task with no_log fails without a message, and the next task supplies it.
-func (h *hostState) recordFailure(task, message string, isTimeout bool) {
+func (h *hostProgress) recordFailure(task, message string, isTimeout bool) {
 	if !h.hasFailed() {
 		h.firstFailure.Task = task
 		h.failedTaskDuration = max(time.Since(h.taskStarted).Round(time.Second), time.Second)
@@ -113,42 +113,42 @@ func (h *hostState) recordFailure(task, message string, isTimeout bool) {
 	}
 }
 
-func (h *hostState) hasFailed() bool { return h.firstFailure.Task != "" }
+func (h *hostProgress) hasFailed() bool { return h.firstFailure.Task != "" }
 
-func (h *hostState) hasEnded() bool { return h.hasRunCleanup || h.hasFailed() }
+func (h *hostProgress) hasEnded() bool { return h.hasRunCleanup || h.hasFailed() }
 
 // A hostTracker holds the state of each host that has started a task, by name.
-type hostTracker map[string]*hostState
+type hostTracker map[string]*hostProgress
 
 // recordEvent updates the state of the event's host, and notifies watcher when that host begins or ends.
 func (t hostTracker) recordEvent(event taskEvent, watcher Watcher) {
 	host := t[event.Host]
 	if host == nil {
-		host = &hostState{}
+		host = &hostProgress{}
 		t[event.Host] = host
 		watcher.Began(event.Host)
 	}
 
 	hadEnded := host.hasEnded()
-	host.apply(event)
+	host.applyEvent(event)
 	if host.hasEnded() && !hadEnded {
 		watcher.Ended(event.Host)
 	}
 }
 
 // namesWhere returns the sorted names of the hosts for which matches returns true.
-func (t hostTracker) namesWhere(matches func(*hostState) bool) []string {
+func (t hostTracker) namesWhere(matches func(*hostProgress) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(t)), func(name string) bool { return !matches(t[name]) })
 }
 
 // namesWithRunDir returns the sorted names of the hosts on which the run's directory may exist.
 func (t hostTracker) namesWithRunDir() []string {
-	return t.namesWhere(func(host *hostState) bool { return host.mayHaveRunDir })
+	return t.namesWhere(func(host *hostProgress) bool { return host.mayHaveRunDir })
 }
 
-// outcome returns the hosts' files and failures after ansible-playbook has exited.
+// playOutcome returns the hosts' files and failures after ansible-playbook has exited.
 // resultsDir is the directory to which the playbook wrote the files.
-func (t hostTracker) outcome(resultsDir string) Outcome {
+func (t hostTracker) playOutcome(resultsDir string) Outcome {
 	outcome := Outcome{Files: map[string]string{}, Failed: map[string]Failure{}}
 
 	for name, host := range t {

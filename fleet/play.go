@@ -116,7 +116,7 @@ func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, er
 		}
 	})
 
-	outcome := hosts.outcome(filepath.Join(dir, p.ID))
+	outcome := hosts.playOutcome(filepath.Join(dir, p.ID))
 	if playbookErr != nil {
 		p.terminateLeftoverProcesses()
 	}

@@ -163,6 +163,6 @@ func TestOutcome(t *testing.T) {
 				"waited for": {"Observe", "it had not answered when the run ended", time.Minute},
 				"idle":       {"", "the run ended before it was done", 0},
 			},
-		}, hosts.outcome(results))
+		}, hosts.playOutcome(results))
 	})
 }

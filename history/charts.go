@@ -41,7 +41,7 @@ func (t Trend) toCurve() report.Curve {
 		Points:  t.polylinePoints(),
 		Runs:    len(t.Points),
 		Of:      t.describeTarget(),
-		Amounts: t.describeAmounts(t.Values()),
+		Amounts: t.describeLatestAndRange(t.Values()),
 	}
 }
 

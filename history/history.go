@@ -70,9 +70,9 @@ func (r Run) Advance(current report.Report, remindAfter time.Duration) (Run, []r
 	}
 
 	var changesToShow []report.Change
-	for _, update := range r.matchProblems(current) {
+	for _, update := range r.matchProblemsWithReport(current) {
 		problem := update.problem
-		if change, show := problem.advance(update.change, update.isPresent, next.Started, remindAfter); show {
+		if change, show := problem.applyRunResult(update.change, update.isPresent, next.Started, remindAfter); show {
 			changesToShow = append(changesToShow, change)
 		}
 		if problem.wasRecentlyPresent() {
@@ -89,14 +89,14 @@ type problemUpdate struct {
 	isPresent bool           // the current report has the problem
 }
 
-// matchProblems returns an update for each problem of the earlier run r or of the current report.
+// matchProblemsWithReport returns an update for each problem of the earlier run r or of the current report.
 // The updates are in the order of the report's findings, followed by the problems that the report no longer mentions.
-func (r Run) matchProblems(current report.Report) []*problemUpdate {
+func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	updates := map[string]*problemUpdate{}
 	var active []report.Known
 	for _, problem := range r.Problems {
 		updates[problem.Key()] = &problemUpdate{problem: problem}
-		if problem.isOpen() || problem.Flapping {
+		if problem.wasPresentInLastRun() || problem.Flapping {
 			active = append(active, problem.Known)
 		}
 	}

@@ -261,7 +261,7 @@ func TestTheStoreStaysSmall(t *testing.T) {
 	assert.NoFileExists(t, left)
 
 	for i := range maxStoredRuns + 2 {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf(runFileFormat, i+1)), nil, 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf(runFileNameFormat, i+1)), nil, 0o600))
 	}
 
 	require.NoError(t, store.Save(Run{Schema: Schema, Started: firstNight.AddDate(-1, 0, 0)}))

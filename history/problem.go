@@ -22,8 +22,8 @@ type Problem struct {
 
 // These characters record in Problem.Past whether a run found the problem.
 const (
-	presentMark = "x"
-	absentMark  = "."
+	problemPresentMark = "x"
+	problemAbsentMark  = "."
 )
 
 const (
@@ -36,25 +36,25 @@ const (
 	// flappingStopThreshold ends flapping: the weighted share of recent runs in which the problem appeared or
 	// disappeared must fall below it.
 	flappingStopThreshold = 0.25
-	// settledSuffix is how Problem.Past ends if the problem was present in the last three runs.
+	// stoppedFlappingSuffix is how Problem.Past ends if the problem was present in the last three runs.
 	// Such a problem is not flapping.
-	settledSuffix = presentMark + presentMark + presentMark
+	stoppedFlappingSuffix = problemPresentMark + problemPresentMark + problemPresentMark
 )
 
-// isOpen reports whether the problem was present in the last run that checked for it.
-func (p *Problem) isOpen() bool { return strings.HasSuffix(p.Past, presentMark) }
+// wasPresentInLastRun reports whether the problem was present in the last run that checked for it.
+func (p *Problem) wasPresentInLastRun() bool { return strings.HasSuffix(p.Past, problemPresentMark) }
 
 // wasRecentlyPresent reports whether the problem was present in any of the last flappingWindowRuns runs.
 // If not, the history drops it.
-func (p *Problem) wasRecentlyPresent() bool { return strings.Contains(p.Past, presentMark) }
+func (p *Problem) wasRecentlyPresent() bool { return strings.Contains(p.Past, problemPresentMark) }
 
-// advance updates the problem with one more run, and returns the change to show to the user, if there is one. The
+// applyRunResult updates the problem with one more run, and returns the change to show to the user, if there is one. The
 // parameter change is the difference that report.Compare found, or nil. isPresent says whether the run found the
 // problem.
-func (p *Problem) advance(
+func (p *Problem) applyRunResult(
 	change *report.Change, isPresent bool, now time.Time, remindAfter time.Duration,
 ) (toShow report.Change, show bool) {
-	wasOpen, wasFlapping := p.isOpen(), p.Flapping
+	wasOpen, wasFlapping := p.wasPresentInLastRun(), p.Flapping
 
 	if change != nil && change.Kind == report.ChangeUnchecked {
 		// Show nothing if the user knows that the check no longer runs, or if the problem was already absent.
@@ -96,7 +96,7 @@ func (p *Problem) advance(
 // recordRun adds a run that checked for the problem to its history, and decides again whether it is flapping.
 func (p *Problem) recordRun(isPresent bool, now time.Time) {
 	p.Unchecked = false
-	if isPresent && !p.isOpen() {
+	if isPresent && !p.wasPresentInLastRun() {
 		p.Since = now
 	}
 	if p.Reported.After(now) { // A time in the future means that the clock was set back.
@@ -104,9 +104,9 @@ func (p *Problem) recordRun(isPresent bool, now time.Time) {
 	}
 
 	if isPresent {
-		p.Past += presentMark
+		p.Past += problemPresentMark
 	} else {
-		p.Past += absentMark
+		p.Past += problemAbsentMark
 	}
 	p.Past = p.Past[max(0, len(p.Past)-flappingWindowRuns):]
 	p.Flapping = isFlapping(p.Past, p.Flapping)
@@ -123,7 +123,7 @@ func (p *Problem) markReported(change report.Change, now time.Time) report.Chang
 // isFlapping reports whether a problem with this history comes and goes. It follows Icinga's method: recent state
 // changes weigh more than old ones, and the threshold to stop flapping is lower than the threshold to start.
 func isFlapping(past string, wasFlapping bool) bool {
-	if strings.HasSuffix(past, settledSuffix) {
+	if strings.HasSuffix(past, stoppedFlappingSuffix) {
 		return false
 	}
 

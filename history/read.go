@@ -17,8 +17,8 @@ import (
 	"carbonio-check/runner"
 )
 
-// maxRunBytes limits how much of a run file is read after decompression.
-const maxRunBytes = 64 << 20
+// maxDecompressedRunBytes limits how much of a run file is read after decompression.
+const maxDecompressedRunBytes = 64 << 20
 
 // An unknownVersionError is the error for an intact run file in a format that this release does not know.
 type unknownVersionError struct{ error }
@@ -33,7 +33,7 @@ func isUnknownVersion(err error) bool {
 func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 	paths, err := listRunFiles(dir)
 	for _, path := range slices.Backward(paths) {
-		run, err := readRunFile(path, decodeSummary)
+		run, err := readRunFile(path, decodeRunSummary)
 		if err == nil {
 			return run, damaged, nil
 		}
@@ -61,7 +61,7 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 	}
 
 	for i, path := range paths {
-		decode := decodeSummary
+		decode := decodeRunSummary
 		if readInFull(len(paths)-1-i, len(paths)) {
 			decode = decodeFullRun
 		}
@@ -103,7 +103,7 @@ func readRunFile(path string, decode func(io.Reader) (Run, error)) (Run, error) 
 	var run Run
 	decompressor, err := gzip.NewReader(file)
 	if err == nil {
-		run, err = decode(io.LimitReader(decompressor, maxRunBytes))
+		run, err = decode(io.LimitReader(decompressor, maxDecompressedRunBytes))
 	}
 
 	switch {
@@ -117,8 +117,8 @@ func readRunFile(path string, decode func(io.Reader) (Run, error)) (Run, error) 
 	return run, nil
 }
 
-// decodeSummary decodes only the start of a run. Every version writes the summary before the long lists.
-func decodeSummary(input io.Reader) (Run, error) {
+// decodeRunSummary decodes only the start of a run. Every version writes the summary before the long lists.
+func decodeRunSummary(input io.Reader) (Run, error) {
 	var run Run
 	destinations := map[string]any{
 		"schema":  &run.Schema,
@@ -158,7 +158,7 @@ func decodeFullRun(input io.Reader) (Run, error) {
 		return Run{}, err
 	}
 
-	summary, err := decodeSummary(bytes.NewReader(content))
+	summary, err := decodeRunSummary(bytes.NewReader(content))
 	if err != nil {
 		return summary, err
 	}

@@ -28,8 +28,8 @@ const (
 )
 
 const (
-	// runFileFormat names a run's file by a sequence number, and not by its time, because a clock may be set back.
-	runFileFormat = "run-%08d.json.gz"
+	// runFileNameFormat names a run's file by a sequence number, and not by its time, because a clock may be set back.
+	runFileNameFormat = "run-%08d.json.gz"
 	// tempFilePrefix starts the name of a run's file while it is being written.
 	tempFilePrefix = ".unfinished-"
 	// lockHolderPrefix starts the content of the lock file, which describes the process that holds the lock.
@@ -157,8 +157,8 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 
 	var foreignNodes []string // the nodes of the newest stored run that shares no node with the report
 	for _, path := range slices.Backward(paths) {
-		run, err := readRunFile(path, decodeSummary)
-		renames := run.detectRenames(current.AllNodeNames(), machine)
+		run, err := readRunFile(path, decodeRunSummary)
+		renames := run.detectNodeRenames(current.AllNodeNames(), machine)
 		if err == nil && !run.sharesNodeWith(current, renames) {
 			if len(foreignNodes) == 0 {
 				foreignNodes = run.Nodes
@@ -201,10 +201,10 @@ func (r Run) sharesNodeWith(current report.Report, renames report.NodeRenames) b
 	})
 }
 
-// detectRenames returns the nodes of the stored run that have a new name in currentNames. That list must start with the
+// detectNodeRenames returns the nodes of the stored run that have a new name in currentNames. That list must start with the
 // nodes that ran probes. The node of a single-node run is recognised by its machine ID under any name, because the
 // check system.hostname may advise renaming it.
-func (r Run) detectRenames(currentNames []string, machine string) report.NodeRenames {
+func (r Run) detectNodeRenames(currentNames []string, machine string) report.NodeRenames {
 	renames := report.DetectRenames(r.Nodes, currentNames)
 
 	isSameMachine := machine != "" && machine == r.Machine && len(r.Nodes) == 1
@@ -223,9 +223,9 @@ func (s *Store) Save(run Run) error {
 
 	lastNumber := 0
 	if len(paths) > 0 {
-		_, _ = fmt.Sscanf(filepath.Base(paths[len(paths)-1]), runFileFormat, &lastNumber)
+		_, _ = fmt.Sscanf(filepath.Base(paths[len(paths)-1]), runFileNameFormat, &lastNumber)
 	}
-	path := filepath.Join(s.dir, fmt.Sprintf(runFileFormat, lastNumber+1))
+	path := filepath.Join(s.dir, fmt.Sprintf(runFileNameFormat, lastNumber+1))
 
 	if err := s.writeRunFile(path, run); err != nil {
 		return fmt.Errorf("the state could not be written, so the next run reports the same again: %w", err)

@@ -100,5 +100,5 @@ func (t Trend) formatLine(ascii bool) string {
 	aboveLowest := xslices.Map(values, func(value float64) float64 { return value - lowest })
 
 	return fmt.Sprintf("%-*s  %s  %s",
-		maxSparklinePoints, terminal.Sparkline(aboveLowest, ascii), t.describeAmounts(values), t.describeTarget())
+		maxSparklinePoints, terminal.Sparkline(aboveLowest, ascii), t.describeLatestAndRange(values), t.describeTarget())
 }

@@ -44,7 +44,7 @@ func Trends(runs []Run) []Trend {
 	}
 
 	for _, run := range runs {
-		renames := run.detectRenames(newest.Nodes, newest.Machine)
+		renames := run.detectNodeRenames(newest.Nodes, newest.Machine)
 		for _, measurement := range run.Measured {
 			if len(renames) > 0 {
 				measurement.Target = renames.Target(measurement.Target)
@@ -158,9 +158,9 @@ func (t Trend) fitLine() (slope, intercept float64) {
 	return slope, (sumY - slope*sumX) / n
 }
 
-// describeAmounts returns the newest value and the range of the given values. For a falling byte count, such as free
+// describeLatestAndRange returns the newest value and the range of the given values. For a falling byte count, such as free
 // disk space, it adds the date when zero will be reached. Replication lags get no such date.
-func (t Trend) describeAmounts(values []float64) string {
+func (t Trend) describeLatestAndRange(values []float64) string {
 	text := report.FormatAmount(t.Metric, t.Last())
 
 	lowest := report.FormatAmount(t.Metric, slices.Min(values))

@@ -31,8 +31,8 @@ const (
 	carbonioNamePrefix       = "carbonio_"
 	carbonioCollectionPrefix = carbonioNamespace + "." + carbonioNamePrefix
 
-	installCollection = carbonioCollectionPrefix + "install"
-	upgradeCollection = carbonioCollectionPrefix + "upgrade"
+	installerCollectionName = carbonioCollectionPrefix + "install"
+	upgradeCollectionName   = carbonioCollectionPrefix + "upgrade"
 )
 
 // anyVersion is the version constraint that every version of a collection satisfies.
@@ -85,7 +85,7 @@ func readCollection(host checks.Host, searchDir, name string) collection {
 		}
 	}
 
-	c.Dependencies = c.actualDependencies()
+	c.Dependencies = c.declaredAndImplicitDependencies()
 	return c
 }
 
@@ -121,16 +121,16 @@ func (c collection) validatesInventory() bool {
 	return isCarbonioCollection(c.Name) && err == nil && release.Requires(platform.GateLowerCaseNames)
 }
 
-// actualDependencies returns the declared dependencies plus those that the playbooks use without declaring them. The
+// declaredAndImplicitDependencies returns the declared dependencies plus those that the playbooks use without declaring them. The
 // 26.6.0 installer collection omits ansible.utils, the 26.3 upgrade collection omits community.general, and a copy of
 // the source repository has no manifest at all.
-func (c collection) actualDependencies() map[string]string {
+func (c collection) declaredAndImplicitDependencies() map[string]string {
 	dependencies := map[string]string{}
 	if c.validatesInventory() {
 		dependencies["ansible.utils"] = anyVersion
 		dependencies[carbonioNamespace+".sps_ansible_addons"] = anyVersion
 	}
-	if c.Name == upgradeCollection {
+	if c.Name == upgradeCollectionName {
 		dependencies["community.general"] = anyVersion
 	}
 

@@ -27,9 +27,9 @@ type ansibleConfig struct {
 // userCollectionsDir is the default directory for a user's collections, relative to the home directory.
 const userCollectionsDir = "/.ansible/collections"
 
-// environmentOverrides lists the environment variables that override a key of ansible.cfg (see "ansible-config list").
+// ansibleConfigEnvOverrides lists the environment variables that override a key of ansible.cfg (see "ansible-config list").
 // If two variables set the same key, the later one in this list wins.
-var environmentOverrides = []struct{ variable, section, key string }{
+var ansibleConfigEnvOverrides = []struct{ variable, section, key string }{
 	{"ANSIBLE_COLLECTIONS_PATHS", "defaults", "collections_path"},
 	{"ANSIBLE_COLLECTIONS_PATH", "defaults", "collections_path"},
 	{"ANSIBLE_PRIVATE_KEY_FILE", "defaults", "private_key_file"},
@@ -62,9 +62,9 @@ func effectiveAnsibleConfig(host checks.Host, inventoryDir, home string) ansible
 		config.collectionsFromEnv = true
 	}
 
-	for _, override := range environmentOverrides {
+	for _, override := range ansibleConfigEnvOverrides {
 		if value := env[override.variable]; value != "" {
-			config.apply(override.section, override.key, value, cwd)
+			config.applySetting(override.section, override.key, value, cwd)
 			config.collectionsFromEnv = config.collectionsFromEnv || override.key == "collections_path"
 		}
 	}
@@ -108,13 +108,13 @@ func parseAnsibleConfig(content, dir, home string) ansibleConfig {
 		}
 		key := strings.ToLower(strings.TrimSpace(line[:separator]))
 		value, _, _ := strings.Cut(line[separator+1:], " ;")
-		config.apply(section, key, strings.TrimSpace(value), dir)
+		config.applySetting(section, key, strings.TrimSpace(value), dir)
 	}
 	return config
 }
 
-// apply sets one key of ansible.cfg. Relative paths in the value are resolved against dir.
-func (c *ansibleConfig) apply(section, key, value, dir string) {
+// applySetting sets one key of ansible.cfg. Relative paths in the value are resolved against dir.
+func (c *ansibleConfig) applySetting(section, key, value, dir string) {
 	switch section + "." + key {
 	case "defaults.collections_path", "defaults.collections_paths":
 		c.collectionDirs = nil

@@ -61,7 +61,7 @@ var ansibleCheck = &checks.Check{
 	Why: "With an older version, or with ansible-core alone, the playbooks stop half way, or run to their end " +
 		"and leave out what they had no module for.",
 	Manual:  "ansible --version; ansible-community --version",
-	Remedy:  checks.RunHere(installAnsibleByOSFamily["ubuntu"]),
+	Remedy:  checks.RunHere(ansibleInstallCommandsByOSFamily["ubuntu"]),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe},
 }
@@ -103,12 +103,12 @@ var FleetNodesCheck = &checks.Check{
 	Remedy:  checks.Advise("on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Needs:   []*checks.Check{sshCheck},
-	Probes:  []checks.AnyProbe{visitProbe},
+	Probes:  []checks.AnyProbe{fleetVisitProbe},
 }
 
-// installAnsibleByOSFamily holds the commands that install the complete Ansible next to the distribution's package,
+// ansibleInstallCommandsByOSFamily holds the commands that install the complete Ansible next to the distribution's package,
 // which may be too old. The new version takes precedence because /usr/local/bin comes first in the search path.
-var installAnsibleByOSFamily = map[string]string{
+var ansibleInstallCommandsByOSFamily = map[string]string{
 	"ubuntu": "apt-get install -y python3-venv\npython3 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
 	"rhel":   "dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
 }
@@ -119,7 +119,7 @@ const pipInstallAnsibleCommands = "/usr/local/lib/ansible/bin/pip install 'ansib
 
 // installAnsibleCommands returns the commands that install Ansible on the machine. The default is Ubuntu's.
 func installAnsibleCommands(vantage checks.Vantage) string {
-	return cmp.Or(installAnsibleByOSFamily[vantage.OS.Family()], installAnsibleByOSFamily["ubuntu"])
+	return cmp.Or(ansibleInstallCommandsByOSFamily[vantage.OS.Family()], ansibleInstallCommandsByOSFamily["ubuntu"])
 }
 
 var inventoryCheck = &checks.Check{

@@ -290,7 +290,7 @@ func TestLogin(t *testing.T) {
 	outcome, err := observeWithSSH(func([]string) (string, error) {
 		calls++
 		if calls == 1 {
-			return "kex_exchange_identification: Connection closed by remote host\n", &checks.ExitError{Code: sshErrorStatus}
+			return "kex_exchange_identification: Connection closed by remote host\n", &checks.ExitError{Code: sshErrorExitStatus}
 		}
 		return "", nil
 	})
@@ -342,7 +342,7 @@ func TestParseLogin(t *testing.T) {
 		},
 		{
 			output: "ssh: Could not resolve hostname mbox1: Temporary failure in name resolution\n",
-			want:   loginResolverDown,
+			want:   loginDNSUnavailable,
 		},
 		{
 			output: "ssh: connect to host mbox1 port 22: Connection refused\n",
@@ -363,7 +363,7 @@ func TestParseLogin(t *testing.T) {
 	}
 
 	for _, test := range tests {
-		outcome := classifySSHExit(sshErrorStatus, test.output, "")
+		outcome := classifySSHExit(sshErrorExitStatus, test.output, "")
 		require.Equal(t, test.want, outcome.State, test.output)
 		require.Contains(t, test.output, outcome.Message)
 		require.NotEmpty(t, outcome.Message)

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	playbookProgram = "ansible-playbook"
-	rootUser        = "root"
+	ansiblePlaybookProgram = "ansible-playbook"
+	rootUser               = "root"
 )
 
 // controllerParams tells the controller probe where the playbooks would be run.
@@ -100,7 +100,7 @@ func inspectControllerFiles(host checks.Host, params controllerParams) (controll
 		!slices.ContainsFunc(data.Collections, isInHome)
 
 	for _, dir := range []string{home + "/.local/bin", "/usr/local/bin", "/usr/bin"} {
-		program := dir + "/" + playbookProgram
+		program := dir + "/" + ansiblePlaybookProgram
 		if exists, err := host.Exists(program); err == nil && exists && data.Program == "" {
 			data.Program = program
 		}
@@ -142,9 +142,9 @@ func currentUser(host checks.Host) (name, home string) {
 	return "user " + uid, "/nonexistent"
 }
 
-// versionsScript is a Python program that prints the versions of Python and Ansible as JSON.
+// printVersionsPythonScript is a Python program that prints the versions of Python and Ansible as JSON.
 // It replaces "ansible --version", because every Ansible command creates directories in the user's home.
-const versionsScript = `import importlib.util, json, os, sys
+const printVersionsPythonScript = `import importlib.util, json, os, sys
 def version(name):
     try:
         from importlib import metadata
@@ -172,7 +172,7 @@ func queryAnsibleVersions(ctx context.Context, host checks.Host, program, home s
 		return ansibleVersions{}, errors.New(program + " does not name the Python that runs it")
 	}
 
-	output, err := host.Run(ctx, "env", "HOME="+home, interpreter, "-B", "-c", versionsScript)
+	output, err := host.Run(ctx, "env", "HOME="+home, interpreter, "-B", "-c", printVersionsPythonScript)
 	if err != nil {
 		return ansibleVersions{}, err
 	}

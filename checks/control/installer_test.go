@@ -61,9 +61,9 @@ func TestValidatesInventory(t *testing.T) {
 		name, version string
 		want          bool
 	}{
-		{installCollection, "26.6.0", true},
-		{installCollection, "26.3.1", false},
-		{installCollection, "", false},
+		{installerCollectionName, "26.6.0", true},
+		{installerCollectionName, "26.3.1", false},
+		{installerCollectionName, "", false},
 		{"community.general", "26.6.0", false},
 	}
 

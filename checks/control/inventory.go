@@ -28,8 +28,8 @@ type ansibleInventory struct {
 // An inventoryResult is a result of the inventory probe, whose params are the paths of the inventory files.
 type inventoryResult = checks.ProbeResult[[]string, ansibleInventory]
 
-// comparedGroups lists the inventory groups that the playbooks use.
-var comparedGroups = func() []string {
+// comparedInventoryGroups lists the inventory groups that the playbooks use.
+var comparedInventoryGroups = func() []string {
 	var groups []string
 	for _, info := range platform.Components {
 		groups = append(groups, string(info.Component))
@@ -122,7 +122,7 @@ func parseInventoryGraph(output string) map[string][]string {
 		}
 
 		for _, group := range ancestors {
-			if slices.Contains(comparedGroups, group) {
+			if slices.Contains(comparedInventoryGroups, group) {
 				groups[group] = append(groups[group], name)
 			}
 		}
@@ -136,7 +136,7 @@ func parseInventoryGraph(output string) map[string][]string {
 
 // judgeInventory compares Ansible's reading of the inventory with carbonio-check's own.
 // The results are keyed by the name of the probing node.
-func (m machineState) judgeInventory(results map[string]inventoryResult) checks.Finding {
+func (m controllerResult) judgeInventory(results map[string]inventoryResult) checks.Finding {
 	inventory := m.scope.Topology.Inventory
 	result, wasRun := results[m.Vantage]
 	theirs, ok := result.Data()
@@ -161,7 +161,7 @@ func (m machineState) judgeInventory(results map[string]inventoryResult) checks.
 
 	files := result.Target.Ask
 	command := "ansible-inventory --graph -i " + strings.Join(files, " -i ") + "   # its warnings name the line"
-	verdict := blockedPlaybookVerdict(m.scope, m.Vantage, inventoryCheck)
+	verdict := verdictForPlaybookBlocker(m.scope, m.Vantage, inventoryCheck)
 	return verdict(result, inventory.File, "%s", difference).WithRemedy(checks.RunHere(command).Repeatable(), files...)
 }
 
@@ -172,7 +172,7 @@ func (a ansibleInventory) firstDifference(inventory *platform.Inventory) string 
 		return "Ansible refuses the inventory"
 	}
 
-	for _, group := range comparedGroups {
+	for _, group := range comparedInventoryGroups {
 		theirs := map[string]bool{}
 		for _, name := range a.Groups[group] {
 			theirs[name] = true

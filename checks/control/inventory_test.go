@@ -71,6 +71,6 @@ func TestInventoryIsComparedWithAnsible(t *testing.T) {
 func FuzzGraph(f *testing.F) {
 	f.Add(sampleGraphOutput)
 	f.Fuzz(func(t *testing.T, output string) {
-		assert.LessOrEqual(t, len(parseInventoryGraph(output)), len(comparedGroups))
+		assert.LessOrEqual(t, len(parseInventoryGraph(output)), len(comparedInventoryGroups))
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// A machineState describes the Ansible installation on one machine, which may or may not be the control node.
-type machineState struct {
+// A controllerResult describes the Ansible installation on one machine, which may or may not be the control node.
+type controllerResult struct {
 	checks.ProbeResult[controllerParams, controllerData]
 	controllerData
 	scope checks.Scope
@@ -20,20 +20,20 @@ type machineState struct {
 	skipReason string
 }
 
-func (m machineState) hasData() bool {
+func (m controllerResult) hasData() bool {
 	_, ok := m.Data()
 	return ok
 }
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
-	machines := collectMachines(scope, observations)
+	machines := collectControllerResults(scope, observations)
 
 	triedLogins := map[string]bool{}
 	for result := range loginProbe.Results(observations) {
 		if machines[result.Vantage].skipReason == "" {
 			triedLogins[result.Vantage] = true
-			findings = append(findings, judgeLogin(result, blockedPlaybookVerdict(scope, result.Vantage, sshCheck)))
+			findings = append(findings, judgeLogin(result, verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)))
 		}
 	}
 
@@ -45,20 +45,20 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for _, vantage := range slices.Sorted(maps.Keys(machines)) {
 		machine := machines[vantage]
 		findings = append(findings, machine.judgeInventory(inventories))
-		findings = append(findings, machine.judgeInstallation()...)
+		findings = append(findings, machine.judgeAnsibleAndCollections()...)
 		if !triedLogins[vantage] {
 			findings = append(findings, machine.explainMissingLogins()...)
 		}
 	}
 
-	for result := range visitProbe.Results(observations) {
-		findings = append(findings, judgeVisit(scope, result))
+	for result := range fleetVisitProbe.Results(observations) {
+		findings = append(findings, judgeFleetVisit(scope, result))
 	}
 	return findings, nil
 }
 
-// judgeInstallation returns the findings of the checks control.ansible and control.collections.
-func (m machineState) judgeInstallation() []checks.Finding {
+// judgeAnsibleAndCollections returns the findings of the checks control.ansible and control.collections.
+func (m controllerResult) judgeAnsibleAndCollections() []checks.Finding {
 	switch {
 	case !m.hasData():
 		return []checks.Finding{
@@ -76,7 +76,7 @@ func (m machineState) judgeInstallation() []checks.Finding {
 
 // explainMissingLogins returns a finding of the check control.ssh that says why this machine attempted no SSH logins.
 // It returns nil if there is nothing to explain.
-func (m machineState) explainMissingLogins() []checks.Finding {
+func (m controllerResult) explainMissingLogins() []checks.Finding {
 	switch {
 	case !m.hasData():
 		return []checks.Finding{sshCheck.UnknownFromProbe(m, m.Vantage)}
@@ -86,19 +86,19 @@ func (m machineState) explainMissingLogins() []checks.Finding {
 	return nil
 }
 
-// collectMachines returns the state of each observed machine by name, and decides which ones are control nodes.
+// collectControllerResults returns the state of each observed machine by name, and decides which ones are control nodes.
 // After "carbonio-check fleet", only the machine that ran that command counts as a control node.
-func collectMachines(scope checks.Scope, observations checks.Observations) map[string]machineState {
+func collectControllerResults(scope checks.Scope, observations checks.Observations) map[string]controllerResult {
 	fleetVantage := ""
-	for result := range visitProbe.Results(observations) {
+	for result := range fleetVisitProbe.Results(observations) {
 		fleetVantage = result.Vantage
 	}
 
-	machines := map[string]machineState{}
+	machines := map[string]controllerResult{}
 	foundCollections := false
 	for result := range controllerProbe.Results(observations) {
 		data, ok := result.Data()
-		machine := machineState{ProbeResult: result, controllerData: data, scope: scope}
+		machine := controllerResult{ProbeResult: result, controllerData: data, scope: scope}
 		if ok {
 			machine.skipReason = data.notControlNodeReason(scope, result.Vantage)
 		}
@@ -124,9 +124,9 @@ func collectMachines(scope checks.Scope, observations checks.Observations) map[s
 // A verdictFunc is a method of a check that creates a finding, such as Warn or Fail.
 type verdictFunc func(basis checks.Basis, target, format string, args ...any) checks.Finding
 
-// blockedPlaybookVerdict returns the method that reports a problem which would keep a playbook from running.
+// verdictForPlaybookBlocker returns the method that reports a problem which would keep a playbook from running.
 // That is check.Fail before an installation or an upgrade, and check.Warn on a running platform.
-func blockedPlaybookVerdict(scope checks.Scope, vantage string, check *checks.Check) verdictFunc {
+func verdictForPlaybookBlocker(scope checks.Scope, vantage string, check *checks.Check) verdictFunc {
 	if scope.Vantage(vantage).Phase == checks.Health && scope.Upgrade.IsZero() {
 		return check.Warn
 	}
@@ -161,19 +161,19 @@ const (
 	minPythonVersion      = "3.9"
 )
 
-func (m machineState) judgeAnsible() checks.Finding {
+func (m controllerResult) judgeAnsible() checks.Finding {
 	ansible := m.Ansible
 	coreVersion := cmp.Or(ansible.Core, ansible.Bundle)
 	lacksNetaddr := ansible.Virtualenv && !ansible.HasNetaddr
 
-	blocked := blockedPlaybookVerdict(m.scope, m.Vantage, ansibleCheck)
+	blocked := verdictForPlaybookBlocker(m.scope, m.Vantage, ansibleCheck)
 	reinstall := m.reinstallAnsibleRemedy()
 	installNetaddr := checks.RunHere(ansible.Interpreter + " -m pip install netaddr")
 
 	switch {
 	case m.Program == "":
 		return ansibleCheck.Warn(m, m.Vantage,
-			"%s is not in the search path of %s, which has the Carbonio collections", playbookProgram, m.User).
+			"%s is not in the search path of %s, which has the Carbonio collections", ansiblePlaybookProgram, m.User).
 			Want("installed, or its virtual environment activated").
 			WithRemedy(reinstall)
 	case m.VersionErr.Code != "":
@@ -192,7 +192,7 @@ func (m machineState) judgeAnsible() checks.Finding {
 			Got("%s", m.Program).
 			Want("%s or newer", minAnsibleCoreVersion).
 			WithRemedy(reinstall)
-	case lacksNetaddr && m.needsNetaddr():
+	case lacksNetaddr && m.needsNetaddrPackage():
 		return blocked(m, m.Vantage, "the virtual environment of Ansible has no netaddr: the playbook stops").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
@@ -218,22 +218,22 @@ func (m machineState) judgeAnsible() checks.Finding {
 }
 
 // reinstallAnsibleRemedy returns a remedy that installs a supported Ansible, with a newer Python if necessary.
-func (m machineState) reinstallAnsibleRemedy() checks.Remedy {
+func (m controllerResult) reinstallAnsibleRemedy() checks.Remedy {
 	commands := installAnsibleCommands(m.scope.Vantage(m.Vantage))
 
 	// Ubuntu 20.04 offers Python 3.9 next to its older default python3.
 	hasOldPython := m.Ansible.Python != "" && compareVersions(m.Ansible.Python, minPythonVersion) < 0
-	if hasOldPython && commands == installAnsibleByOSFamily["ubuntu"] {
+	if hasOldPython && commands == ansibleInstallCommandsByOSFamily["ubuntu"] {
 		commands = strings.ReplaceAll(commands, "python3", "python"+minPythonVersion)
 	}
 	return checks.RunHere(commands)
 }
 
-// needsNetaddr reports whether an upcoming playbook stops if Ansible's virtual environment lacks the netaddr package.
+// needsNetaddrPackage reports whether an upcoming playbook stops if Ansible's virtual environment lacks the netaddr package.
 // Outside a virtual environment, the playbook installs netaddr itself.
-func (m machineState) needsNetaddr() bool {
+func (m controllerResult) needsNetaddrPackage() bool {
 	return slices.ContainsFunc(m.requiredCollections(), func(name string) bool {
-		active, _ := m.findCopies(name)
+		active, _ := m.findCollectionCopies(name)
 		return active.validatesInventory()
 	})
 }

@@ -11,9 +11,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// findCopies returns the copy of a collection that Ansible uses, and the copies later in the search path.
+// findCollectionCopies returns the copy of a collection that Ansible uses, and the copies later in the search path.
 // If the collection is not installed, active is the zero value.
-func (m machineState) findCopies(name string) (active collection, shadowed []collection) {
+func (m controllerResult) findCollectionCopies(name string) (active collection, shadowed []collection) {
 	copies := xslices.Filter(m.Collections, func(c collection) bool { return c.Name == name })
 	if len(copies) == 0 {
 		return collection{}, nil
@@ -21,13 +21,13 @@ func (m machineState) findCopies(name string) (active collection, shadowed []col
 	return copies[0], copies[1:]
 }
 
-func (m machineState) hasCollection(name string) bool {
-	active, _ := m.findCopies(name)
+func (m controllerResult) hasCollection(name string) bool {
+	active, _ := m.findCollectionCopies(name)
 	return active.Name != ""
 }
 
 // judgeCollections judges the required Carbonio collections, and the other collections that they depend on.
-func (m machineState) judgeCollections() []checks.Finding {
+func (m controllerResult) judgeCollections() []checks.Finding {
 	var findings []checks.Finding
 	release, mismatchVerdict := m.expectedRelease()
 
@@ -35,7 +35,7 @@ func (m machineState) judgeCollections() []checks.Finding {
 	for _, name := range m.requiredCollections() {
 		findings = append(findings, m.judgeCollection(name, release, mismatchVerdict))
 
-		active, _ := m.findCopies(name)
+		active, _ := m.findCollectionCopies(name)
 		for dependency, constraint := range active.Dependencies {
 			version := strings.TrimPrefix(constraint, ">=")
 			if minVersions[dependency] == "" || compareVersions(version, minVersions[dependency]) > 0 {
@@ -54,31 +54,31 @@ func (m machineState) judgeCollections() []checks.Finding {
 
 // requiredCollections returns the Carbonio collections that the upcoming installation or upgrade needs.
 // For a running platform without a planned upgrade, it returns the installed ones.
-func (m machineState) requiredCollections() []string {
+func (m controllerResult) requiredCollections() []string {
 	isRunning := slices.ContainsFunc(m.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
 
 	// A control node outside the platform may have the upgrade collection but not the installer.
 	// The platform was then installed by hand.
 	_, isPlatformNode := m.scope.Topology.Node(m.Vantage)
-	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollection) && !m.hasCollection(installCollection)
+	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollectionName) && !m.hasCollection(installerCollectionName)
 
 	switch {
 	case !m.scope.Upgrade.IsZero():
-		return []string{upgradeCollection}
+		return []string{upgradeCollectionName}
 	case isRunning, installedByHand:
 		return m.installedCarbonioCollections()
 	case len(m.scope.Topology.NodesWith(platform.ComponentKafka)) > 0:
 		return []string{
-			installCollection,
+			installerCollectionName,
 			carbonioCollectionPrefix + "kafka",
 			carbonioCollectionPrefix + "patroni",
 			carbonioCollectionPrefix + "ldap",
 		}
 	}
-	return []string{installCollection}
+	return []string{installerCollectionName}
 }
 
-func (m machineState) installedCarbonioCollections() []string {
+func (m controllerResult) installedCarbonioCollections() []string {
 	var names []string
 	for _, installed := range m.Collections {
 		if isCarbonioCollection(installed.Name) && !slices.Contains(names, installed.Name) {
@@ -90,7 +90,7 @@ func (m machineState) installedCarbonioCollections() []string {
 
 // expectedRelease returns the Carbonio release that the collections must belong to, and the function that reports a
 // mismatch. The release is zero if nothing is about to be installed.
-func (m machineState) expectedRelease() (platform.Release, verdictFunc) {
+func (m controllerResult) expectedRelease() (platform.Release, verdictFunc) {
 	vantage := m.scope.Vantage(m.Vantage)
 	switch {
 	case !m.scope.Upgrade.IsZero():
@@ -103,15 +103,15 @@ func (m machineState) expectedRelease() (platform.Release, verdictFunc) {
 
 	// If no release was specified, the installer collection's version sets the release that the other collections must
 	// match. An invalid installer version is reported by judgeCollection.
-	installer, _ := m.findCopies(installCollection)
+	installer, _ := m.findCollectionCopies(installerCollectionName)
 	release, _ := platform.ParseRelease(installer.Version)
 	return release, collectionsCheck.Warn
 }
 
-func (m machineState) judgeCollection(
+func (m controllerResult) judgeCollection(
 	name string, expected platform.Release, mismatchVerdict verdictFunc,
 ) checks.Finding {
-	active, shadowed := m.findCopies(name)
+	active, shadowed := m.findCollectionCopies(name)
 	release, err := platform.ParseRelease(active.Version)
 
 	switch {
@@ -134,7 +134,7 @@ func (m machineState) judgeCollection(
 }
 
 // judgeDuplicateCollection returns the warning for a collection that is installed in two different versions.
-func (m machineState) judgeDuplicateCollection(active, shadowed collection) checks.Finding {
+func (m controllerResult) judgeDuplicateCollection(active, shadowed collection) checks.Finding {
 	older := active
 	if compareVersions(shadowed.Version, active.Version) < 0 {
 		older = shadowed
@@ -164,9 +164,9 @@ func (c collection) removeCommand() string {
 }
 
 // judgeDependency judges whether a collection that Carbonio's playbooks need is installed in at least minVersion.
-func (m machineState) judgeDependency(name, minVersion string) checks.Finding {
+func (m controllerResult) judgeDependency(name, minVersion string) checks.Finding {
 	problem := func(format string, args ...any) checks.Finding {
-		finding := blockedPlaybookVerdict(m.scope, m.Vantage, collectionsCheck)(m, name, format, args...)
+		finding := verdictForPlaybookBlocker(m.scope, m.Vantage, collectionsCheck)(m, name, format, args...)
 		if minVersion == anyVersion {
 			return finding.WithRemedy(checks.RunHere("ansible-galaxy collection install "+name), name)
 		}
@@ -175,7 +175,7 @@ func (m machineState) judgeDependency(name, minVersion string) checks.Finding {
 		return finding.Want("%s or newer", minVersion).WithRemedy(checks.RunHere(command), name, minVersion)
 	}
 
-	active, _ := m.findCopies(name)
+	active, _ := m.findCollectionCopies(name)
 	switch {
 	case active.Name == "":
 		return problem("the collection %s is not installed, and the Carbonio playbooks need it", name)

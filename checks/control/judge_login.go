@@ -56,27 +56,27 @@ func judgeLogin(result loginResult, keyVerdict verdictFunc) checks.Finding {
 	case loginCommandRefused:
 		return keyVerdict(result, node, "%s can log in to %s, but not run commands there", params.User, node).
 			Got("%s", outcome.Message).
-			WithRemedy(checks.RunOn(node, unrestrictRootKeyCommand))
-	case loginResolverDown:
+			WithRemedy(checks.RunOn(node, allowRootKeyLoginCommand))
+	case loginDNSUnavailable:
 		return sshCheck.Unknown(result, node, "no name server responds for %s", params.Host).
 			Got("%s", outcome.Message).
 			CausedBy(checks.ResolversRef(result.Vantage))
 	case loginOtherError:
 		return sshCheck.Unknown(result, node, "ssh could not be used to log in to %s", node).Got("%s", outcome.Message)
 	default:
-		return judgeKeyProblem(result, outcome, keyVerdict)
+		return judgeSSHKeyProblem(result, outcome, keyVerdict)
 	}
 }
 
 // sshServerStatusCommand shows the state and the log of the SSH server, whose unit is called either ssh or sshd.
 const sshServerStatusCommand = "systemctl status ssh sshd; journalctl -u ssh -u sshd -n 50"
 
-// unrestrictRootKeyCommand removes the forced command that cloud-init adds to root's key to prevent logins as root.
-const unrestrictRootKeyCommand = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`
+// allowRootKeyLoginCommand removes the forced command that cloud-init adds to root's key to prevent logins as root.
+const allowRootKeyLoginCommand = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`
 
-// findAcceptedKeyRemedy returns a remedy that offers the user's keys one at a time, to find the one that a node accepts.
+// tryEachSSHKeyRemedy returns a remedy that offers the user's keys one at a time, to find the one that a node accepts.
 // It bypasses ~/.ssh/config, because ssh offers every IdentityFile in addition to the key given with -i (ssh_config(5)).
-func findAcceptedKeyRemedy(params loginParams) checks.Remedy {
+func tryEachSSHKeyRemedy(params loginParams) checks.Remedy {
 	tryKey := fmt.Sprintf(`ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true`,
 		cmp.Or(params.Port, 22), params.User, params.Host)
 	loop := `for key in ~/.ssh/*.pub; do ` + tryKey + ` 2>/dev/null && printf 'Host ` + params.Host +
@@ -85,8 +85,8 @@ func findAcceptedKeyRemedy(params loginParams) checks.Remedy {
 	return checks.RunHere(loop).Then(checks.Advise("put the lines that this prints at the top of ~/.ssh/config"))
 }
 
-// judgeKeyProblem judges a login that failed because of the node's host key or the user's keys.
-func judgeKeyProblem(result loginResult, outcome loginOutcome, verdict verdictFunc) checks.Finding {
+// judgeSSHKeyProblem judges a login that failed because of the node's host key or the user's keys.
+func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdictFunc) checks.Finding {
 	node := result.Target.Name
 	params := result.Target.Ask
 
@@ -120,7 +120,7 @@ func judgeKeyProblem(result loginResult, outcome loginOutcome, verdict verdictFu
 		return verdict(result, node, "ssh offers %s more keys than it allows attempts", node).
 			Got("%s", outcome.Message).
 			Want("only the key for this node").
-			WithRemedy(findAcceptedKeyRemedy(params), untrusted...)
+			WithRemedy(tryEachSSHKeyRemedy(params), untrusted...)
 	case loginKeyRefused:
 		command := fmt.Sprintf("ssh-copy-id %s%s@%s", options, params.User, params.Host)
 		return verdict(result, node, "%s accepts no SSH key for %s", node, params.User).

@@ -77,7 +77,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	for _, node := range scope.Topology.Nodes {
 		params := config.loginParamsFor(node.Name, hostVars)
 		if visit, visited := visitsByLowerName[strings.ToLower(node.Name)]; visited {
-			params = params.withVisit(visit)
+			params = params.withFleetVisit(visit)
 		} else if isFleetRun {
 			continue
 		}
@@ -89,9 +89,9 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	return targets, nil
 }
 
-// withVisit returns the params updated with how Ansible logged in to the node during "carbonio-check fleet", and
+// withFleetVisit returns the params updated with how Ansible logged in to the node during "carbonio-check fleet", and
 // whether it succeeded.
-func (p loginParams) withVisit(visit Visit) loginParams {
+func (p loginParams) withFleetVisit(visit Visit) loginParams {
 	for _, option := range slices.Concat(visit.Options, visit.Withheld) {
 		if flag, _, _ := strings.Cut(option, "="); slices.Contains(unsupportedAnsibleFlags, flag) {
 			p.Unsupported = append(p.Unsupported, flag)
@@ -162,7 +162,7 @@ const (
 	loginHostKeyUnknown  loginState = "unknown"
 	loginHostKeyChanged  loginState = "changed"
 	loginNameNotFound    loginState = "nameless"
-	loginResolverDown    loginState = "silenced"
+	loginDNSUnavailable  loginState = "silenced"
 	loginUnreachable     loginState = "unreached"
 	loginDisconnected    loginState = "dropped" // The SSH server closed the connection.
 	loginOtherError      loginState = "unclear"
@@ -252,7 +252,7 @@ var sshFailureMessages = []struct {
 	{"Host key verification failed", loginHostKeyUnknown},
 	{"Permission denied (", loginKeyRefused},
 	{"Too many authentication failures", loginTooManyKeys},
-	{"Temporary failure in name resolution", loginResolverDown},
+	{"Temporary failure in name resolution", loginDNSUnavailable},
 	{"Could not resolve hostname", loginNameNotFound},
 	{"ssh: connect to host", loginUnreachable},
 	{"during banner exchange", loginUnreachable}, // The port is open, but no SSH server responds.
@@ -265,16 +265,16 @@ var sshFailureMessages = []struct {
 }
 
 const (
-	// sshErrorStatus is the exit status of ssh for its own errors. Other statuses come from the remote command.
-	sshErrorStatus = 255
-	// sshLogErrorPrefix starts ssh's message that it cannot open its log file.
+	// sshErrorExitStatus is the exit status of ssh for its own errors. Other statuses come from the remote command.
+	sshErrorExitStatus = 255
+	// sshCannotOpenLogMessage starts ssh's message that it cannot open its log file.
 	// That is the only error of ssh itself whose exit status is not 255.
-	sshLogErrorPrefix = "Couldn't open logfile"
+	sshCannotOpenLogMessage = "Couldn't open logfile"
 )
 
 // classifySSHExit returns the outcome of an ssh command that exited with a non-zero status.
 func classifySSHExit(status int, stdout, stderr string) loginOutcome {
-	if status != sshErrorStatus && !strings.HasPrefix(stderr, sshLogErrorPrefix) {
+	if status != sshErrorExitStatus && !strings.HasPrefix(stderr, sshCannotOpenLogMessage) {
 		// The node ran a forced command instead of ours, and that command's output explains why.
 		nodeOutput := strings.Join(strings.Fields(stdout), " ")
 		return loginOutcome{State: loginCommandRefused, Message: checks.TruncateDetail(cmp.Or(nodeOutput, stderr))}

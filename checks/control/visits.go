@@ -16,9 +16,9 @@ import (
 // FleetVisits holds the outcome of carbonio-check fleet on each node, by node name.
 var FleetVisits = checks.Input[map[string]Visit]{Name: "fleet"}
 
-// visitProbe performs no I/O. It records whether "carbonio-check fleet" could run on each node (FleetVisits), so that
+// fleetVisitProbe performs no I/O. It records whether "carbonio-check fleet" could run on each node (FleetVisits), so that
 // this is stored like any other observation.
-var visitProbe = &checks.Probe[Visit, checks.NoParams]{Kind: "visit", Targets: visitTargets, Observe: observeVisit}
+var fleetVisitProbe = &checks.Probe[Visit, checks.NoParams]{Kind: "visit", Targets: fleetVisitTargets, Observe: observeFleetVisit}
 
 // A Visit is the outcome of Ansible's attempt to run carbonio-check on one node.
 type Visit struct {
@@ -34,7 +34,7 @@ type Visit struct {
 	Withheld []string `json:"withheld,omitempty"`
 }
 
-func visitTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[Visit], error) {
+func fleetVisitTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[Visit], error) {
 	visits, _ := FleetVisits.Value(scope)
 
 	var targets []checks.Target[Visit]
@@ -44,7 +44,7 @@ func visitTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[Visit], er
 	return targets, nil
 }
 
-func observeVisit(_ context.Context, _ checks.Host, target checks.Target[Visit]) (checks.NoParams, error) {
+func observeFleetVisit(_ context.Context, _ checks.Host, target checks.Target[Visit]) (checks.NoParams, error) {
 	if target.Ask.Why != "" {
 		return checks.NoParams{}, errors.New(target.Ask.Why)
 	}
@@ -54,7 +54,7 @@ func observeVisit(_ context.Context, _ checks.Host, target checks.Target[Visit])
 // oldPythonErrorPattern matches the errors of ansible-core 2.17 and later on a node whose Python is too old.
 var oldPythonErrorPattern = regexp.MustCompile(`future feature annotations is not defined|requires (a minimum of )?Python`)
 
-func judgeVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams]) checks.Finding {
+func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams]) checks.Finding {
 	node := result.Target.Name
 	if _, ok := result.Data(); ok {
 		return FleetNodesCheck.Pass(result, node, "checked from %s", node)

@@ -21,8 +21,8 @@ var Module = &checks.Module{
 }
 
 var catalogue = []*checks.Check{
-	groupsCheck, sizesCheck, rolesCheck, brokersCheck, hostsCheck, valuesCheck, conflictsCheck,
-	secretsCheck, redundancyCheck,
+	groupsCheck, groupSizesCheck, replicationRolesCheck, kafkaBrokerIDsCheck, hostNamesCheck, variableValuesCheck, groupConflictsCheck,
+	secretFilesCheck, redundancyCheck,
 }
 
 var secretFilesProbe = &checks.Probe[inventoryParams, secretFilesData]{
@@ -47,7 +47,7 @@ var groupsCheck = &checks.Check{
 	Probes: inventoryProbes,
 }
 
-var sizesCheck = &checks.Check{
+var groupSizesCheck = &checks.Check{
 	ID:    "inventory.sizes",
 	Title: "Every group has as many hosts as the playbooks expect",
 	Why: "With any other number the playbooks stop or, worse, configure only the first hosts: HAProxy is " +
@@ -62,7 +62,7 @@ var sizesCheck = &checks.Check{
 	Probes: inventoryProbes,
 }
 
-var rolesCheck = &checks.Check{
+var replicationRolesCheck = &checks.Check{
 	ID:    "inventory.roles",
 	Title: "Databases and directory servers have their roles, and the first host of each group leads",
 	Why: "The redundancy playbooks copy data from the first host to the others. If roles are missing, " +
@@ -74,7 +74,7 @@ var rolesCheck = &checks.Check{
 	Probes:  inventoryProbes,
 }
 
-var brokersCheck = &checks.Check{
+var kafkaBrokerIDsCheck = &checks.Check{
 	ID:    "inventory.brokers",
 	Title: "There are three Kafka brokers, with IDs that form a quorum",
 	Why: "The playbook writes the voters as 1, 2, 3 in the order of the group. With other IDs, another order or " +
@@ -89,7 +89,7 @@ var brokersCheck = &checks.Check{
 	Probes: inventoryProbes,
 }
 
-var hostsCheck = &checks.Check{
+var hostNamesCheck = &checks.Check{
 	ID:    "inventory.hosts",
 	Title: "Every host is a fully qualified name, listed once per group and always spelled the same",
 	Why: "Certificates, the mesh and Kafka take their names from the inventory: an address, a short name or a " +
@@ -100,19 +100,19 @@ var hostsCheck = &checks.Check{
 	Probes:  inventoryProbes,
 }
 
-var valuesCheck = &checks.Check{
+var variableValuesCheck = &checks.Check{
 	ID:    "inventory.values",
 	Title: "The variables that the playbooks read have valid values",
 	Why: "They are written to the configuration unchanged: an example copied from the manual, or a comment " +
 		"after a value in a :vars section, breaks Postfix, the webmail address or video calls.",
 	Manual:  "ansible-inventory -i carbonio-inventory --list | jq ._meta.hostvars",
 	Remedy:  checks.Advise("correct the value in the inventory; in a :vars section, put comments on lines of their own"),
-	Sources: []platform.Source{valueValidationSource, varsCommentSource},
+	Sources: []platform.Source{valueValidationSource, trailingCommentSource},
 	Probes:  inventoryProbes,
 	Lines:   true,
 }
 
-var conflictsCheck = &checks.Check{
+var groupConflictsCheck = &checks.Check{
 	ID:    "inventory.conflicts",
 	Title: "No host is in two groups that exclude each other",
 	Why: "Some components use the same port, or need something that is not installed together with the other: " +
@@ -126,7 +126,7 @@ var conflictsCheck = &checks.Check{
 	Probes: inventoryProbes,
 }
 
-var secretsCheck = &checks.Check{
+var secretFilesCheck = &checks.Check{
 	ID:    "inventory.secrets",
 	Title: "The generated password files are next to the inventory, and only their owner can read them",
 	Why: "If a file is missing, playbooks before 25.12 silently generate a new password, which does not match " +
@@ -152,13 +152,13 @@ var redundancyCheck = &checks.Check{
 
 // These sources are cited by several inventory rules.
 var (
-	haproxySources            = []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2")}
-	connectorPlacementSources = []platform.Source{
+	haproxySources              = []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2")}
+	dbConnectorPlacementSources = []platform.Source{
 		platform.SourceManualHAConfiguration,
 		platform.SourceHAPlaybook.WithDetail("README"),
 	}
 	valueValidationSource  = platform.SourceInstallPlaybookDevel.WithDetail("inventory_values_checks")
-	varsCommentSource      = platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3.1")
+	trailingCommentSource  = platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3.1")
 	zooKeeperRemovalSource = platform.SourceHAPlaybook.WithDetail("CHANGELOG 25.9")
 	singleServerSources    = []platform.Source{platform.SourceInstallPlaybookDevel.WithDetail("single_server_checks")}
 )

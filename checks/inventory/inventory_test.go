@@ -157,7 +157,7 @@ func TestJudgeOfTheFleet(t *testing.T) {
 	require.Len(t, both, len(alone)+1)
 
 	for _, finding := range both {
-		require.Equal(t, finding.Check == secretsCheck, finding.Vantage != "", "%+v", finding)
+		require.Equal(t, finding.Check == secretFilesCheck, finding.Vantage != "", "%+v", finding)
 	}
 
 	// An interrupted probe on one vantage does not affect the findings from the other.
@@ -168,7 +168,7 @@ func TestJudgeOfTheFleet(t *testing.T) {
 	require.Len(t, partial, len(both))
 
 	for _, finding := range partial {
-		require.Equal(t, finding.Check == secretsCheck && finding.Vantage == "mbox1.example.com",
+		require.Equal(t, finding.Check == secretFilesCheck && finding.Vantage == "mbox1.example.com",
 			finding.Status == checks.Unknown, "%+v", finding)
 	}
 
@@ -313,7 +313,7 @@ func TestSecrets(t *testing.T) {
 
 			var got []string
 			for _, finding := range checkstest.ObserveAndJudge(t, Module, scope, test.host) {
-				if finding.Check == secretsCheck {
+				if finding.Check == secretFilesCheck {
 					require.Equal(t, test.vantage, finding.Vantage)
 					got = append(got,
 						string(finding.Status)+" "+strings.TrimPrefix(finding.Target, "carbonio-inventory"))

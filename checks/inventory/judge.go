@@ -30,19 +30,19 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	l := newLinter(scope, checks.Combine(withData...).PlatformWide())
-	l.runOrPass(l.judgeGroups, groupsCheck, "every group is declared with the correct name")
+	l.runRulesOrAddPass(l.judgeGroups, groupsCheck, "every group is declared with the correct name")
 	if l.hasNoCarbonioGroup() {
 		return append(l.findings,
 			skipChecks(catalogue[1:], l, l.inventory.File, "the inventory has no Carbonio group")...), nil
 	}
 
-	l.judgeSizes()
-	l.judgeRoles()
+	l.judgeGroupSizes()
+	l.judgeReplicationRoles()
 	l.judgeBrokers()
-	l.runOrPass(l.judgeHosts, hostsCheck, "every host name is fully qualified (%s)",
+	l.runRulesOrAddPass(l.judgeHosts, hostNamesCheck, "every host name is fully qualified (%s)",
 		formatHostCount(len(scope.Topology.Nodes)))
-	l.runOrPass(l.judgeValues, valuesCheck, "every variable that the playbooks read has a valid value")
-	l.runOrPass(l.judgeConflicts, conflictsCheck, "no host is in two groups that exclude each other")
+	l.runRulesOrAddPass(l.judgeVariableValues, variableValuesCheck, "every variable that the playbooks read has a valid value")
+	l.runRulesOrAddPass(l.judgeGroupConflicts, groupConflictsCheck, "no host is in two groups that exclude each other")
 	for _, result := range results {
 		l.judgeSecrets(result)
 	}
@@ -118,22 +118,22 @@ func newLinter(scope checks.Scope, basis checks.Basis) *linter {
 // A verdictFunc is a method of a check that creates a finding, such as Warn or Fail.
 type verdictFunc func(basis checks.Basis, target, format string, args ...any) checks.Finding
 
-func (l *linter) add(finding checks.Finding) { l.findings = append(l.findings, finding) }
+func (l *linter) addFinding(finding checks.Finding) { l.findings = append(l.findings, finding) }
 
-// runOrPass runs the rules of a check, and adds a passing finding with the given message if they report nothing.
-func (l *linter) runOrPass(rules func(), check *checks.Check, format string, args ...any) {
+// runRulesOrAddPass runs the rules of a check, and adds a passing finding with the given message if they report nothing.
+func (l *linter) runRulesOrAddPass(rules func(), check *checks.Check, format string, args ...any) {
 	before := len(l.findings)
 	rules()
 	if len(l.findings) == before {
-		l.add(check.Pass(l, l.inventory.File, format, args...))
+		l.addFinding(check.Pass(l, l.inventory.File, format, args...))
 	}
 }
 
 // isRedundant reports whether the inventory is meant for the redundancy playbooks.
 func (l *linter) isRedundant() bool { return l.redundancyReason != "" }
 
-// isStandard reports whether the inventory is meant for a standard installation, without redundancy.
-func (l *linter) isStandard() bool { return !l.isRedundant() }
+// isStandardInstall reports whether the inventory is meant for a standard installation, without redundancy.
+func (l *linter) isStandardInstall() bool { return !l.isRedundant() }
 
 func (l *linter) hasNoCarbonioGroup() bool { return len(l.missingGroups) == len(platform.Components) }
 
@@ -148,7 +148,7 @@ func (l *linter) nextPlaybookRelease() platform.Release {
 // withRedundancyReason adds evidence to the finding that says why the inventory counts as redundant.
 // For a standard installation, it returns the finding unchanged.
 func (l *linter) withRedundancyReason(finding checks.Finding) checks.Finding {
-	if l.isStandard() {
+	if l.isStandardInstall() {
 		return finding
 	}
 	return finding.WithEvidence("form", "redundant, because %s", l.redundancyReason)
@@ -159,8 +159,8 @@ func (l *linter) hostsIn(group platform.Component) []string {
 	return xslices.Map(l.inventory.Members(string(group)), func(host platform.InventoryHost) string { return host.Name })
 }
 
-// fileOrMain returns the given file name, or the name of the main inventory file if it is empty.
-func (l *linter) fileOrMain(file string) string { return cmp.Or(file, l.inventory.File) }
+// fileOrMainInventory returns the given file name, or the name of the main inventory file if it is empty.
+func (l *linter) fileOrMainInventory(file string) string { return cmp.Or(file, l.inventory.File) }
 
 // judgeDuplicateKeys reports the keys of the given kind that appear twice in the same YAML mapping.
 func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) {
@@ -173,10 +173,10 @@ func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) 
 			continue
 		}
 
-		file := l.fileOrMain(duplicate.File)
+		file := l.fileOrMainInventory(duplicate.File)
 		target := fmt.Sprintf("%s:%d %s", file, duplicate.First, duplicate.Key)
 		advice := fmt.Sprintf("in %s, make one entry of those at lines %d and %d", file, duplicate.First, duplicate.Line)
-		l.add(check.Warn(l, target, "%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
+		l.addFinding(check.Warn(l, target, "%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
 			Got("lines %d and %d", duplicate.First, duplicate.Line).
 			WithRemedy(checks.Advise(advice)))
 	}

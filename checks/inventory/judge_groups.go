@@ -23,9 +23,9 @@ var carbonioGroups = func() []string {
 // maxGroupNameLength is the length above which an unknown group's name is not examined for typos.
 const maxGroupNameLength = 64
 
-// isStandardGroup reports whether the playbook for a standard (non-redundant) installation reads the group.
+// isStandardInstallGroup reports whether the playbook for a standard (non-redundant) installation reads the group.
 // The inventory must declare every such group.
-func isStandardGroup(group string) bool {
+func isStandardInstallGroup(group string) bool {
 	return group != string(platform.ComponentKafka) && group != string(platform.ComponentZooKeeper)
 }
 
@@ -35,8 +35,8 @@ func (l *linter) judgeGroups() {
 	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroup)
 
 	if l.hasNoCarbonioGroup() {
-		l.add(groupsCheck.Fail(l, file, "%s has no Carbonio group: is it the right file?", file).
-			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardGroup), "], ["))).
+		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group: is it the right file?", file).
+			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
 			WithRemedy(checks.Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~   # the files that may be the right one, for -i`)))
 		return
 	}
@@ -45,7 +45,7 @@ func (l *linter) judgeGroups() {
 	// Observations up to version 0.2.0 record the mark for YAML too.
 	if l.inventory.BOM && !l.inventory.YAML {
 		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
-		l.add(groupsCheck.Fail(l, file, "%s begins with a byte order mark, and Ansible cannot read its first line", file).
+		l.addFinding(groupsCheck.Fail(l, file, "%s begins with a byte order mark, and Ansible cannot read its first line", file).
 			WithRemedy(checks.Run(mark.FixCommand(file))))
 	}
 
@@ -84,22 +84,22 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 		declaration = name + ":\n  hosts:"
 	}
 
-	required := isStandardGroup(name) &&
+	required := isStandardInstallGroup(name) &&
 		(name != string(platform.ComponentChats) || l.nextPlaybookRelease().Requires(platform.GateChatsGroup))
 	switch {
 	case misspelling != "" && required:
-		l.add(groupsCheck.Fail(l, target,
+		l.addFinding(groupsCheck.Fail(l, target,
 			"%s is missing, and %s is not a Carbonio group: is it misspelled?", target, sectionHeader(misspelling)).
 			WithRemedy(checks.Run(renameCommand)))
 	case misspelling != "":
-		l.add(groupsCheck.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
+		l.addFinding(groupsCheck.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
 			target).
 			WithRemedy(checks.Run(renameCommand)))
 	case required:
-		l.add(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
+		l.addFinding(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
 			WithRemedy(placement.Then(checks.Run(declaration + "   # and its hosts below it, if it has any"))))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
-		l.add(groupsCheck.Warn(l, target, "%s is missing: the manual keeps it, empty, for older playbooks", target).
+		l.addFinding(groupsCheck.Warn(l, target, "%s is missing: the manual keeps it, empty, for older playbooks", target).
 			WithRemedy(placement.Then(checks.Run(declaration))).
 			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}
@@ -124,22 +124,22 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 	}
 
 	target := sectionHeader(group.Name)
-	l.add(groupsCheck.Warn(l, target,
+	l.addFinding(groupsCheck.Warn(l, target,
 		"%s is in %s%s but in no Carbonio group: the playbooks run on it, but give it no component",
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
 		WithRemedy(checks.Advise("move the hosts to the groups of their components, or out of this inventory")))
 }
 
-// A conflictRule names two groups that no host may be in at the same time.
-type conflictRule struct {
+// A groupConflictRule names two groups that no host may be in at the same time.
+type groupConflictRule struct {
 	first, second platform.Component
 	applies       func(*linter) bool
 	reason        string
 	sources       []platform.Source
 }
 
-var conflictRules = []conflictRule{
+var groupConflictRules = []groupConflictRule{
 	{
 		first:   platform.ComponentDBConnector,
 		second:  platform.ComponentDatabase,
@@ -163,12 +163,12 @@ var conflictRules = []conflictRule{
 	},
 }
 
-// judgeConflicts reports hosts that are in two incompatible groups, and LDAP replicas alongside a second master.
-func (l *linter) judgeConflicts() {
+// judgeGroupConflicts reports hosts that are in two incompatible groups, and LDAP replicas alongside a second master.
+func (l *linter) judgeGroupConflicts() {
 	for _, node := range l.scope.Topology.Nodes {
-		for _, rule := range conflictRules {
+		for _, rule := range groupConflictRules {
 			if rule.applies(l) && node.Has(rule.first) && node.Has(rule.second) {
-				l.add(conflictsCheck.Fail(l, node.Name,
+				l.addFinding(groupConflictsCheck.Fail(l, node.Name,
 					"%s is in both %s and %s: %s", node.Name, sectionHeader(rule.first), sectionHeader(rule.second),
 					rule.reason).
 					WithSources(rule.sources...))
@@ -182,7 +182,7 @@ func (l *linter) judgeConflicts() {
 		target := sectionHeader(platform.ComponentDirectoryReplica)
 		remedy := checks.Advise("make the replica a master, then remove the hosts of " + target).
 			Then(checks.Run("ansible-playbook zxbot.carbonio_ldap.carbonio_promote_mmr -i " + shellQuote(l.inventory.File)))
-		l.add(conflictsCheck.Warn(l, target,
+		l.addFinding(groupConflictsCheck.Warn(l, target,
 			"%s has %s although there is a second master: on a redundant platform it is empty",
 			target, formatHostCount(len(replicas))).
 			Got("%s", strings.Join(replicas, ", ")).

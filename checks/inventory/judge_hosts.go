@@ -25,7 +25,7 @@ func (l *linter) judgeHosts() {
 	for _, group := range l.inventory.Groups {
 		firstListing := map[string]platform.InventoryHost{}
 		for _, host := range group.Hosts {
-			l.judgeRepeatedListing(group.Name, host, firstListing)
+			l.judgeHostListedTwice(group.Name, host, firstListing)
 			if judged[host.Name] {
 				continue
 			}
@@ -33,8 +33,8 @@ func (l *linter) judgeHosts() {
 
 			lower := strings.ToLower(host.Name)
 			if problem, want := l.hostNameProblem(host.Name, firstSpelling[lower]); problem != "" {
-				l.add(hostsCheck.Fail(l, host.Name, "%s %s", host.Name, problem).
-					Got("%s:%d: %s", l.fileOrMain(host.File), host.Line, host.Name).
+				l.addFinding(hostNamesCheck.Fail(l, host.Name, "%s %s", host.Name, problem).
+					Got("%s:%d: %s", l.fileOrMainInventory(host.File), host.Line, host.Name).
 					Want("%s", want))
 			} else {
 				_, domain, _ := strings.Cut(lower, ".")
@@ -44,15 +44,15 @@ func (l *linter) judgeHosts() {
 		}
 	}
 
-	l.judgeDuplicateKeys(hostsCheck, platform.KeyKindHost)
+	l.judgeDuplicateKeys(hostNamesCheck, platform.KeyKindHost)
 	l.judgeDomainTypos(hostsByDomain)
 	l.judgeSharedAddresses()
 }
 
-// judgeRepeatedListing reports a host that one file lists twice in a group, and records each host's first appearance in
+// judgeHostListedTwice reports a host that one file lists twice in a group, and records each host's first appearance in
 // the map firstListing. Another file may list the host again to give it variables, and Ansible counts the host only
 // once.
-func (l *linter) judgeRepeatedListing(
+func (l *linter) judgeHostListedTwice(
 	group string, host platform.InventoryHost, firstListing map[string]platform.InventoryHost,
 ) {
 	first, isRepeated := firstListing[host.Name]
@@ -68,7 +68,7 @@ func (l *linter) judgeRepeatedListing(
 
 func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine int) {
 	section := sectionHeader(group)
-	l.add(hostsCheck.Warn(l, host+" in "+section, "%s is listed twice in %s: should one of them be another host?", host, section).
+	l.addFinding(hostNamesCheck.Warn(l, host+" in "+section, "%s is listed twice in %s: should one of them be another host?", host, section).
 		Got("lines %d and %d", firstLine, secondLine))
 }
 
@@ -92,7 +92,7 @@ func (l *linter) judgeSharedAddresses() {
 			continue
 		}
 
-		l.add(hostsCheck.Fail(l, node.Name,
+		l.addFinding(hostNamesCheck.Fail(l, node.Name,
 			"%s has the ansible_host of %s: the playbooks install both on one machine", node.Name, other).
 			Got("%s", address).
 			Want("an address for each host").
@@ -112,7 +112,7 @@ func (l *linter) hostNameProblem(name, earlierSpelling string) (problem, want st
 	case addressErr == nil:
 		problem = "is an address, and would become the name of the node everywhere"
 	case platform.IsValidFQDN(name):
-		return l.playbookNameProblem(name)
+		return l.playbookHostNameProblem(name)
 	case fromFirstInvalid != "":
 		invalid, _ := utf8.DecodeRuneInString(fromFirstInvalid)
 		problem = fmt.Sprintf("contains %c (%U), which is not allowed in a host name", invalid, invalid)
@@ -130,10 +130,10 @@ func isHostNameChar(r rune) bool {
 
 var topLevelDomainPattern = regexp.MustCompile(`\.[a-z]{2,}$`)
 
-// playbookNameProblem returns why the playbook that will run next rejects a host name that is valid in DNS, and the
+// playbookHostNameProblem returns why the playbook that will run next rejects a host name that is valid in DNS, and the
 // expected form. It returns two empty strings if the name is accepted. The rules are those of fqdn_check in the Ansible
 // collection zxbot.sps_ansible_addons.
-func (l *linter) playbookNameProblem(name string) (problem, want string) {
+func (l *linter) playbookHostNameProblem(name string) (problem, want string) {
 	playbookWillRun := l.isFreshInstall || !l.scope.Upgrade.IsZero()
 	if !playbookWillRun || !l.nextPlaybookRelease().Requires(platform.GateLowerCaseNames) {
 		return "", ""
@@ -150,8 +150,8 @@ func (l *linter) playbookNameProblem(name string) (problem, want string) {
 	return "", ""
 }
 
-// maxComparedDomains limits how many common domains a possibly misspelled domain is compared with.
-const maxComparedDomains = 100
+// maxDomainsComparedForTypos limits how many common domains a possibly misspelled domain is compared with.
+const maxDomainsComparedForTypos = 100
 
 // judgeDomainTypos reports a probable typo: a domain that only one host uses, and that resembles a domain of several
 // hosts. An example in the Carbonio manual has such a typo, proxy2.example.con.
@@ -164,7 +164,7 @@ func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 		return
 	}
 
-	commonDomains := domains[:min(firstRare, maxComparedDomains)]
+	commonDomains := domains[:min(firstRare, maxDomainsComparedForTypos)]
 	for _, rare := range domains[firstRare:] {
 		i := slices.IndexFunc(commonDomains, func(common string) bool { return isDomainTypo(rare, common) })
 		if i < 0 {
@@ -174,7 +174,7 @@ func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 		intended := commonDomains[i]
 		host := hostsByDomain[rare][0]
 		shortName, _, _ := strings.Cut(host, ".")
-		l.add(hostsCheck.Warn(l, host, "only %s is in %s, %s are in %s: is it misspelled?",
+		l.addFinding(hostNamesCheck.Warn(l, host, "only %s is in %s, %s are in %s: is it misspelled?",
 			host, rare, formatHostCount(len(hostsByDomain[intended])), intended).
 			Got("%s", host).
 			Want("%s.%s", shortName, intended))

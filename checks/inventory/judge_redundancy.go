@@ -11,8 +11,8 @@ import (
 // judgeRedundancy reports for each component how many nodes it has and how many of them it can lose.
 // The findings correspond to the table in the Carbonio manual's redundant scenario.
 func (l *linter) judgeRedundancy() {
-	if l.isStandard() {
-		l.add(redundancyCheck.Skip(l, l.inventory.File, "this is a standard inventory, which is not redundant"))
+	if l.isStandardInstall() {
+		l.addFinding(redundancyCheck.Skip(l, l.inventory.File, "this is a standard inventory, which is not redundant"))
 		return
 	}
 
@@ -39,7 +39,7 @@ func (l *linter) judgeRedundancy() {
 		if caveat := l.redundancyCaveat(info.Component, nodes); caveat != "" {
 			finding = finding.WithEvidence("note", "%s", caveat)
 		}
-		l.add(finding)
+		l.addFinding(finding)
 	}
 }
 

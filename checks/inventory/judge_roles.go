@@ -12,14 +12,14 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeRoles judges the leader and follower roles of the PostgreSQL and LDAP servers.
-func (l *linter) judgeRoles() {
-	if l.isStandard() {
-		l.add(rolesCheck.Skip(l, l.inventory.File, "this is a standard inventory: one database and one directory server need no role"))
+// judgeReplicationRoles judges the leader and follower roles of the PostgreSQL and LDAP servers.
+func (l *linter) judgeReplicationRoles() {
+	if l.isStandardInstall() {
+		l.addFinding(replicationRolesCheck.Skip(l, l.inventory.File, "this is a standard inventory: one database and one directory server need no role"))
 		return
 	}
-	l.add(l.judgeGroupRoles(platform.ComponentDatabase, "patroni_role", "primary", "secondary"))
-	l.add(l.judgeGroupRoles(platform.ComponentDirectory, "ldap_role", "master", "mmr"))
+	l.addFinding(l.judgeGroupRoles(platform.ComponentDatabase, "patroni_role", "primary", "secondary"))
+	l.addFinding(l.judgeGroupRoles(platform.ComponentDirectory, "ldap_role", "master", "mmr"))
 }
 
 // judgeGroupRoles judges the inventory variable named by key.
@@ -28,9 +28,9 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	target := sectionHeader(group)
 	hosts := l.hostsIn(group)
 	if len(hosts) == 0 {
-		return rolesCheck.Skip(l, target, "%s has no hosts", target)
+		return replicationRolesCheck.Skip(l, target, "%s has no hosts", target)
 	}
-	if finding, found := l.findUnreadableValue(rolesCheck, hosts, key, target); found {
+	if finding, found := l.findValueOnlyAnsibleCanRead(replicationRolesCheck, hosts, key, target); found {
 		return finding
 	}
 
@@ -56,7 +56,7 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
 	default:
-		return rolesCheck.Pass(l, target, "%s is the %s and the first host in %s", hosts[0], leaderRole, target).
+		return replicationRolesCheck.Pass(l, target, "%s is the %s and the first host in %s", hosts[0], leaderRole, target).
 			Got("%s", actual)
 	}
 
@@ -71,15 +71,15 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	wantRoles[hosts[0]] = leaderRole
 
 	want := formatHostLines(hosts, key, wantRoles)
-	return rolesCheck.Fail(l, target, "%s", problem).
+	return replicationRolesCheck.Fail(l, target, "%s", problem).
 		Got("%s", actual).
 		Want("%s", want).
 		WithRemedy(l.rewriteGroupRemedy(target, want))
 }
 
-// findUnreadableValue looks for a host on which only Ansible can evaluate the variable named by key.
+// findValueOnlyAnsibleCanRead looks for a host on which only Ansible can evaluate the variable named by key.
 // If there is one, it returns a finding with the status unknown, and true.
-func (l *linter) findUnreadableValue(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
+func (l *linter) findValueOnlyAnsibleCanRead(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
 	byHost := l.inventory.VarByHost(key)
 	for _, host := range hosts {
 		if opaque := byHost[host].Opaque; opaque != "" {
@@ -116,20 +116,20 @@ func (l *linter) rewriteGroupRemedy(section, hostLines string) checks.Remedy {
 // judgeBrokers judges the IDs of the Kafka brokers, and those of the ZooKeeper servers in releases that use ZooKeeper.
 func (l *linter) judgeBrokers() {
 	switch {
-	case l.isStandard():
-		l.add(brokersCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
+	case l.isStandardInstall():
+		l.addFinding(kafkaBrokerIDsCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
 	case len(l.hostsIn(platform.ComponentKafka)) == 0:
-		l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentKafka, "without Kafka no mailbox has a replica",
+		l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentKafka, "without Kafka no mailbox has a replica",
 			formatHostCount(3)))
 	case !l.usesKRaft():
-		l.add(l.judgeMemberIDs(platform.ComponentKafka, "broker_id", false))
-		l.add(l.judgeMemberIDs(platform.ComponentZooKeeper, "zookeeper_id", false))
+		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentKafka, "broker_id", false))
+		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentZooKeeper, "zookeeper_id", false))
 
 	default:
-		l.add(l.judgeMemberIDs(platform.ComponentKafka, "broker_id", true))
+		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentKafka, "broker_id", true))
 		if len(l.hostsIn(platform.ComponentZooKeeper)) > 0 {
 			advice := "remove the hosts of " + sectionHeader(platform.ComponentZooKeeper) + ", and keep the empty group in the inventory"
-			l.add(l.groupSizeFinding(brokersCheck.Warn, platform.ComponentZooKeeper,
+			l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentZooKeeper,
 				"since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
 				WithSources(zooKeeperRemovalSource).
 				WithRemedy(checks.Advise(advice)))
@@ -137,20 +137,20 @@ func (l *linter) judgeBrokers() {
 	}
 }
 
-// judgeMemberIDs judges whether a group has three hosts with distinct positive IDs in the variable named by key.
+// judgeClusterMemberIDs judges whether a group has three hosts with distinct positive IDs in the variable named by key.
 // If ordered is set, as Kafka's KRaft mode requires, each ID must also equal the host's position in the group.
-func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bool) checks.Finding {
+func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ordered bool) checks.Finding {
 	target := sectionHeader(group)
 	hosts := l.hostsIn(group)
 	ids := l.inventory.KnownValuesByHost(key)
 	actual := cmp.Or(formatHostLines(hosts, key, ids), noHostsPhrase)
 
 	if len(hosts) != 3 {
-		return brokersCheck.Fail(l, target, "%s has %s: the playbook configures exactly three", target, formatHostCount(len(hosts))).
+		return kafkaBrokerIDsCheck.Fail(l, target, "%s has %s: the playbook configures exactly three", target, formatHostCount(len(hosts))).
 			Got("%s", actual).
 			Want("%s", formatHostCount(3))
 	}
-	if finding, found := l.findUnreadableValue(brokersCheck, hosts, key, target); found {
+	if finding, found := l.findValueOnlyAnsibleCanRead(kafkaBrokerIDsCheck, hosts, key, target); found {
 		return finding
 	}
 
@@ -175,7 +175,7 @@ func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bo
 		hostByID[id] = host
 	}
 	if problem == "" {
-		return brokersCheck.Pass(l, target, "%s has three hosts with distinct IDs", target).Got("%s", actual)
+		return kafkaBrokerIDsCheck.Pass(l, target, "%s has three hosts with distinct IDs", target).Got("%s", actual)
 	}
 
 	// A running broker stores its ID on disk. If 1, 2 and 3 are all in use, the remedy therefore reorders the hosts
@@ -185,7 +185,7 @@ func (l *linter) judgeMemberIDs(group platform.Component, key string, ordered bo
 	}
 
 	want := formatHostLines(hosts, key, map[string]string{hosts[0]: "1", hosts[1]: "2", hosts[2]: "3"})
-	return brokersCheck.Fail(l, target, "%s", problem).
+	return kafkaBrokerIDsCheck.Fail(l, target, "%s", problem).
 		Got("%s", actual).
 		Want("%s", want).
 		WithRemedy(l.rewriteGroupRemedy(target, want))

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// A sizeRule states how many hosts a group must have.
-type sizeRule struct {
+// A groupSizeRule states how many hosts a group must have.
+type groupSizeRule struct {
 	group   platform.Component
 	applies func(*linter) bool
 	// allowed lists the valid numbers of hosts. If it is nil, any number above zero is valid.
@@ -19,12 +19,12 @@ type sizeRule struct {
 	sources []platform.Source
 }
 
-func (r sizeRule) allows(hosts int) bool {
+func (r groupSizeRule) allows(hosts int) bool {
 	return slices.Contains(r.allowed, hosts) || r.allowed == nil && hosts > 0
 }
 
 // describeAllowed returns the valid sizes as a phrase, such as "1 host or 3 hosts".
-func (r sizeRule) describeAllowed() string {
+func (r groupSizeRule) describeAllowed() string {
 	if r.allowed == nil {
 		return "1 or more"
 	}
@@ -55,19 +55,19 @@ func (l *linter) groupSizeFinding(verdict verdictFunc, group platform.Component,
 	)
 }
 
-// judgeSizes judges the number of hosts in each group, and the placement of the database connectors.
-func (l *linter) judgeSizes() {
+// judgeGroupSizes judges the number of hosts in each group, and the placement of the database connectors.
+func (l *linter) judgeGroupSizes() {
 	before := len(l.findings)
 
-	for _, rule := range sizeRules {
+	for _, rule := range groupSizeRules {
 		if rule.applies(l) && !rule.allows(len(l.hostsIn(rule.group))) {
-			l.add(l.groupSizeFinding(sizesCheck.Fail, rule.group, rule.reason, rule.describeAllowed()).
+			l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, rule.group, rule.reason, rule.describeAllowed()).
 				WithSources(rule.sources...))
 		}
 	}
-	l.judgeConnectorPlacement()
+	l.judgeDBConnectorPlacement()
 	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
-		l.add(l.groupSizeFinding(sizesCheck.Warn, platform.ComponentSyslog, "the platform logs only to the first",
+		l.addFinding(l.groupSizeFinding(groupSizesCheck.Warn, platform.ComponentSyslog, "the platform logs only to the first",
 			formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
@@ -75,17 +75,17 @@ func (l *linter) judgeSizes() {
 		return
 	}
 
-	finding := l.withRedundancyReason(sizesCheck.Pass(l, l.inventory.File, "every group has as many hosts as the playbooks expect"))
+	finding := l.withRedundancyReason(groupSizesCheck.Pass(l, l.inventory.File, "every group has as many hosts as the playbooks expect"))
 	if l.isRedundant() && l.isFreshInstall {
 		finding = finding.WithEvidence("note",
 			"the standard playbook runs first and stops on a redundant inventory: it expects one database, one directory server, and no hosts in [dbsConnectorServers]")
 	}
-	l.add(finding)
+	l.addFinding(finding)
 }
 
-// judgeConnectorPlacement reports misplaced database connectors.
+// judgeDBConnectorPlacement reports misplaced database connectors.
 // A standard installation must have none, and a redundant platform must have them on the mailstores.
-func (l *linter) judgeConnectorPlacement() {
+func (l *linter) judgeDBConnectorPlacement() {
 	connectors := l.hostsIn(platform.ComponentDBConnector)
 	if len(connectors) == 0 {
 		return
@@ -99,22 +99,22 @@ func (l *linter) judgeConnectorPlacement() {
 	onMailstores := slices.Equal(slices.Sorted(slices.Values(connectors)), slices.Sorted(slices.Values(mailstores)))
 
 	switch {
-	case l.isStandard() && l.isFreshInstall && !isOldSingleServer:
-		l.add(l.groupSizeFinding(sizesCheck.Fail, platform.ComponentDBConnector, "the standard playbook stops unless it is empty", noHostsPhrase).
+	case l.isStandardInstall() && l.isFreshInstall && !isOldSingleServer:
+		l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, platform.ComponentDBConnector, "the standard playbook stops unless it is empty", noHostsPhrase).
 			WithSources(installerSources("dbconnectors_checks")...).
 			WithRemedy(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
 	case l.isRedundant() && !onMailstores:
-		finding := sizesCheck.Warn(l, target,
+		finding := groupSizesCheck.Warn(l, target,
 			"%s differs from [applicationServers]: the manual puts the connectors on the mailstores", target).
 			Got("%s", strings.Join(connectors, ", ")).
 			Want("%s", strings.Join(mailstores, ", ")).
-			WithSources(connectorPlacementSources...)
-		l.add(l.withRedundancyReason(finding))
+			WithSources(dbConnectorPlacementSources...)
+		l.addFinding(l.withRedundancyReason(finding))
 	}
 }
 
-// sizeRules lists the required group sizes. With any other size, the playbooks stop or leave hosts out.
-var sizeRules = []sizeRule{
+// groupSizeRules lists the required group sizes. With any other size, the playbooks stop or leave hosts out.
+var groupSizeRules = []groupSizeRule{
 	{
 		group:   platform.ComponentMTA,
 		applies: appliesAlways,
@@ -135,7 +135,7 @@ var sizeRules = []sizeRule{
 	},
 	{
 		group:   platform.ComponentDatabase,
-		applies: (*linter).isStandard,
+		applies: (*linter).isStandardInstall,
 		allowed: []int{1},
 		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
 		sources: installerSources("postgres_checks"),
@@ -149,7 +149,7 @@ var sizeRules = []sizeRule{
 	},
 	{
 		group:   platform.ComponentDirectory,
-		applies: (*linter).isStandard,
+		applies: (*linter).isStandardInstall,
 		allowed: []int{1},
 		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
 		sources: installerSources("directory_server_checks"),
@@ -163,7 +163,7 @@ var sizeRules = []sizeRule{
 	},
 	{
 		group:   platform.ComponentMesh,
-		applies: (*linter).isStandard,
+		applies: (*linter).isStandardInstall,
 		allowed: []int{1, 3},
 		reason:  "the mesh elects its leader among 1 or 3 servers",
 		sources: installerSources("consul_checks"),
@@ -179,7 +179,7 @@ var sizeRules = []sizeRule{
 		group:   platform.ComponentDBConnector,
 		applies: (*linter).isRedundant,
 		reason:  "the redundancy playbooks move the database connectors there",
-		sources: connectorPlacementSources,
+		sources: dbConnectorPlacementSources,
 	},
 	{
 		group:   platform.ComponentChats,

@@ -13,20 +13,20 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// manualPlaceholders are the example values in the Carbonio manual that the administrator must replace.
+// documentationPlaceholders are the example values in the Carbonio manual that the administrator must replace.
 // The address 1.2.3.4 is not listed, because the manual uses it as a real value.
-var manualPlaceholders = []string{
+var documentationPlaceholders = []string{
 	"YourWebmailPublicHostname", "webmailPublicHostname", "x.y.z.t", "w.u.v.s", "domain.com",
 }
 
-// judgeValues reports variables that are invalid, misspelled or missing.
-func (l *linter) judgeValues() {
-	l.judgeDuplicateKeys(valuesCheck, platform.KeyKindVariable)
+// judgeVariableValues reports variables that are invalid, misspelled or missing.
+func (l *linter) judgeVariableValues() {
+	l.judgeDuplicateKeys(variableValuesCheck, platform.KeyKindVariable)
 
 	// A host range such as mbox[1:3] gives one variable to several hosts, but each line is judged only once.
 	judged := map[string]bool{}
 	judgeOnce := func(variable platform.InventoryVar, inVarsSection bool) {
-		target := fmt.Sprintf("%s:%d %s", l.fileOrMain(variable.File), variable.Line, variable.Key)
+		target := fmt.Sprintf("%s:%d %s", l.fileOrMainInventory(variable.File), variable.Line, variable.Key)
 		if !judged[target] {
 			judged[target] = true
 			l.judgeVariable(target, variable, inVarsSection)
@@ -67,7 +67,7 @@ func (l *linter) requireVariable(group platform.Component, key, reason string, s
 	valueByHost := l.inventory.VarByHost(key)
 	for _, host := range l.hostsIn(group) {
 		if _, ok := valueByHost[host]; !ok {
-			l.add(valuesCheck.Fail(l, host+" "+key, "%s has no %s: %s", host, key, reason).WithSources(sources...))
+			l.addFinding(variableValuesCheck.Fail(l, host+" "+key, "%s has no %s: %s", host, key, reason).WithSources(sources...))
 		}
 	}
 }
@@ -122,18 +122,18 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 
 	switch {
 	case !known:
-		l.add(valuesCheck.Unknown(l, target, "the value of %s is %s, which only Ansible can read", key, variable.Opaque))
+		l.addFinding(variableValuesCheck.Unknown(l, target, "the value of %s is %s, which only Ansible can read", key, variable.Opaque))
 	case commentMatch != nil && inVarsSection:
-		advice := "in " + l.fileOrMain(variable.File) + ", move the comment after " + key + " to a line of its own"
-		l.add(valuesCheck.Fail(l, target, "the comment after %s becomes part of its value", key).
+		advice := "in " + l.fileOrMainInventory(variable.File) + ", move the comment after " + key + " to a line of its own"
+		l.addFinding(variableValuesCheck.Fail(l, target, "the comment after %s becomes part of its value", key).
 			Got("%s", variable.Value).
 			Want("%s", commentMatch[1]).
-			WithSources(varsCommentSource).
+			WithSources(trailingCommentSource).
 			WithRemedy(checks.Advise(advice)))
-	case slices.Contains(manualPlaceholders, value):
-		l.add(valuesCheck.Fail(l, target, "%s is still the manual's placeholder, %s", key, value).Got("%s", value))
+	case slices.Contains(documentationPlaceholders, value):
+		l.addFinding(variableValuesCheck.Fail(l, target, "%s is still the manual's placeholder, %s", key, value).Got("%s", value))
 	case problem != "":
-		l.add(verdict(l, target, "%s %s", key, problem).Got("%s", value))
+		l.addFinding(verdict(l, target, "%s %s", key, problem).Got("%s", value))
 	}
 }
 
@@ -142,19 +142,19 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 func (l *linter) reportInvisibleCharacter(target string, variable platform.InventoryVar) bool {
 	value, _, _ := strings.Cut(variable.Value, " #")
 
-	part, verdict := "value", valuesCheck.Fail
+	part, verdict := "value", variableValuesCheck.Fail
 	flaw, found := text.FindProblemInLine(variable.Line, value)
 	if !found {
-		part, verdict = "name", valuesCheck.Warn
+		part, verdict = "name", variableValuesCheck.Warn
 		flaw, found = text.FindProblemInLine(variable.Line, variable.Key)
 	}
 	if !found {
 		return false
 	}
 
-	l.add(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part,
+	l.addFinding(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part,
 		text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
-		WithRemedy(checks.Run(flaw.FixCommandForKey(l.fileOrMain(variable.File), variable.Key))))
+		WithRemedy(checks.Run(flaw.FixCommandForKey(l.fileOrMainInventory(variable.File), variable.Key))))
 	return true
 }
 
@@ -168,9 +168,9 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryV
 
 	switch {
 	case inVarsSection && strings.Contains(variable.Value, " #"):
-		l.add(valuesCheck.Warn(l, target, "the comment after %s becomes part of its value", variable.Key))
+		l.addFinding(variableValuesCheck.Warn(l, target, "the comment after %s becomes part of its value", variable.Key))
 	case intended != "":
-		l.add(valuesCheck.Warn(l, target, "the playbooks do not read %s: did you mean %s?", variable.Key, intended).
+		l.addFinding(variableValuesCheck.Warn(l, target, "the playbooks do not read %s: did you mean %s?", variable.Key, intended).
 			WithRemedy(checks.Advise("rename it to " + intended)))
 	}
 }
@@ -182,29 +182,29 @@ func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 	switch key {
 	case "webmailHostname", "default_domain":
 		if !platform.IsValidFQDN(value) {
-			return valuesCheck.Fail, "is not a valid name such as webmail.example.com"
+			return variableValuesCheck.Fail, "is not a valid name such as webmail.example.com"
 		}
-		if problem, _ := l.playbookNameProblem(value); problem != "" {
-			return valuesCheck.Fail, problem
+		if problem, _ := l.playbookHostNameProblem(value); problem != "" {
+			return variableValuesCheck.Fail, problem
 		}
 		if key == "default_domain" && l.scope.Release.Before(platform.Release26_3) {
-			return valuesCheck.Warn, "is not read before 26.3: the domain will be that of the directory server"
+			return variableValuesCheck.Warn, "is not read before 26.3: the domain will be that of the directory server"
 		}
 
 	case "public_ip_address":
 		address, err := netip.ParseAddr(value)
 		switch {
 		case err != nil:
-			return valuesCheck.Fail, "is not an IP address"
+			return variableValuesCheck.Fail, "is not an IP address"
 		case address.IsLoopback() || address.IsUnspecified() || address.IsMulticast() || address.IsLinkLocalUnicast():
-			return valuesCheck.Fail, "is an address that clients cannot reach"
+			return variableValuesCheck.Fail, "is an address that clients cannot reach"
 		case address.IsPrivate():
-			return valuesCheck.Warn, "is a private address: video calls will work only inside the network"
+			return variableValuesCheck.Warn, "is a private address: video calls will work only inside the network"
 		}
 
 	case "postgres_version":
 		if value != "16" {
-			return valuesCheck.Warn, "is not 16, the PostgreSQL version that Carbonio installs"
+			return variableValuesCheck.Warn, "is not 16, the PostgreSQL version that Carbonio installs"
 		}
 	}
 	return nil, ""

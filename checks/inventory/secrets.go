@@ -100,21 +100,21 @@ func (l *linter) judgeSecrets(result secretFilesResult) {
 
 	switch {
 	case !ok:
-		l.add(secretsCheck.UnknownFromProbe(result, name))
+		l.addFinding(secretFilesCheck.UnknownFromProbe(result, name))
 	case data.StatErr.Code != "":
-		l.add(secretsCheck.CouldNotCheck(result, name, "%s", data.StatErr))
+		l.addFinding(secretFilesCheck.CouldNotCheck(result, name, "%s", data.StatErr))
 	case !data.InventoryExists:
-		l.add(secretsCheck.Skip(result, name, "neither the inventory nor the files next to it are on this machine"))
+		l.addFinding(secretFilesCheck.Skip(result, name, "neither the inventory nor the files next to it are on this machine"))
 	case hasNoFiles && !installed:
-		l.add(secretsCheck.Skip(result, name, "no secret files yet: the first run of the standard playbook creates them"))
+		l.addFinding(secretFilesCheck.Skip(result, name, "no secret files yet: the first run of the standard playbook creates them"))
 	case hasNoFiles && isPlatformNode:
-		l.add(secretsCheck.Skip(result, name,
+		l.addFinding(secretFilesCheck.Skip(result, name,
 			"there are no secret files next to this copy of the inventory: they belong where the playbooks run"))
 
 	default:
 		for _, file := range data.Files {
 			if l.expectsSecretFile(file.Suffix, installed) || file.mayExist() {
-				l.add(judgeSecretFile(result, file, name+file.Suffix))
+				l.addFinding(judgeSecretFile(result, file, name+file.Suffix))
 			}
 		}
 	}
@@ -139,27 +139,27 @@ func judgeSecretFile(result secretFilesResult, file secretFile, name string) che
 
 	switch {
 	case file.StatErr.Code != "":
-		return secretsCheck.CouldNotCheck(result, name, "%s", file.StatErr)
+		return secretFilesCheck.CouldNotCheck(result, name, "%s", file.StatErr)
 	case !file.Present && file.Suffix == replicaPasswordSuffix:
-		return secretsCheck.Warn(result, name,
+		return secretFilesCheck.Warn(result, name,
 			"%s is missing: if Patroni is already installed, its playbook would generate a password that does not match the platform's",
 			name)
 	case !file.Present:
-		return secretsCheck.Fail(result, name,
+		return secretFilesCheck.Fail(result, name,
 			"%s is missing: the playbooks stop, or generate a password that does not match the platform's", name)
 	case file.Size == 0:
-		return secretsCheck.Fail(result, name, "%s is empty", name)
+		return secretFilesCheck.Fail(result, name, "%s is empty", name)
 
 	case file.Permissions&0o004 != 0:
-		return secretsCheck.Fail(result, name, "every user of this machine can read %s", name).
+		return secretFilesCheck.Fail(result, name, "every user of this machine can read %s", name).
 			Got("%s", mode).
 			Want("mode 0600").
 			WithRemedy(chmodRemedy)
 	case file.Permissions&0o040 != 0:
-		return secretsCheck.Warn(result, name, "the group of %s can read it", name).
+		return secretFilesCheck.Warn(result, name, "the group of %s can read it", name).
 			Got("%s", mode).
 			Want("mode 0600").
 			WithRemedy(chmodRemedy)
 	}
-	return secretsCheck.Pass(result, name, "%s exists, and only its owner can read it", name).Got("%s", mode)
+	return secretFilesCheck.Pass(result, name, "%s exists, and only its owner can read it", name).Got("%s", mode)
 }

@@ -3,15 +3,15 @@ package s3
 import "carbonio-check/checks"
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	var buckets []bucketState
+	var buckets []bucketResult
 	for result := range bucketProbe.Results(observations) {
 		data, _ := result.Data()
-		buckets = append(buckets, bucketState{ProbeResult: result, bucketData: data})
+		buckets = append(buckets, bucketResult{ProbeResult: result, bucketData: data})
 	}
 
 	var findings []checks.Finding
 	for result := range endpointProbe.Results(observations) {
-		endpoint := newEndpointState(result, buckets)
+		endpoint := newEndpointResult(result, buckets)
 		findings = append(findings, endpoint.judgeEndpoint(), endpoint.judgeClock())
 	}
 	for _, bucket := range buckets {
@@ -20,9 +20,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	for result := range carbonioProbe.Results(observations) {
 		findings = append(findings, judgeVolumes(scope, result)...)
-		findings = append(findings, judgeConnectionTests(result)...)
+		findings = append(findings, judgeCarbonioConnectionTests(result)...)
 	}
-	findings = append(findings, judgeShared(scope, observations)...)
+	findings = append(findings, judgeBucketSharing(scope, observations)...)
 
 	for result := range benchmarkProbe.Results(observations) {
 		findings = append(findings, judgeBenchmark(BenchmarkLimits(scope), result)...)

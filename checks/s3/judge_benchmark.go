@@ -22,7 +22,7 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 	}
 
 	var findings []checks.Finding
-	for _, check := range []*checks.Check{throughputCheck, ttfbCheck, stabilityCheck} {
+	for _, check := range []*checks.Check{throughputCheck, ttfbCheck, benchmarkStabilityCheck} {
 		i := slices.IndexFunc(verdicts, func(verdict s3bench.Verdict) bool { return "s3."+verdict.Name == check.ID })
 
 		switch {
@@ -32,7 +32,7 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 			findings = append(findings, check.Skip(result, target, "%s", data.RunErr))
 		case data.RunErr != "":
 			findings = append(findings, check.Unknown(result, target, "could not be measured: %s", data.RunErr).
-				CausedBy(clockCheck.Ref(result.Target.Address), endpointCheck.Ref(result.Target.Address)))
+				CausedBy(clockSkewCheck.Ref(result.Target.Address), endpointCheck.Ref(result.Target.Address)))
 		case data.Result == nil:
 			findings = append(findings, check.UnknownFromProbe(result, target))
 		case i < 0:
@@ -82,11 +82,11 @@ func verdictToFinding(
 	if throttled > 0 {
 		finding = finding.WithEvidence("throttled", "the object storage throttled %d requests", throttled)
 	}
-	return withLeftovers(finding, run.Left)
+	return withLeftoverObjects(finding, run.Left)
 }
 
-// withLeftovers returns the finding with evidence that lists the objects that could not be deleted, if there are any.
-func withLeftovers(finding checks.Finding, leftovers []string) checks.Finding {
+// withLeftoverObjects returns the finding with evidence that lists the objects that could not be deleted, if there are any.
+func withLeftoverObjects(finding checks.Finding, leftovers []string) checks.Finding {
 	if len(leftovers) == 0 {
 		return finding
 	}

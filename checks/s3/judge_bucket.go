@@ -18,17 +18,17 @@ var bucketProbeChecks = []*checks.Check{
 	operationsCheck, permissionsCheck, integrityCheck, consistencyCheck,
 }
 
-// A bucketState is the bucket probe's result for one bucket on one node.
-type bucketState struct {
+// A bucketResult is the bucket probe's result for one bucket on one node.
+type bucketResult struct {
 	checks.ProbeResult[platform.Bucket, bucketData]
 	bucketData
 }
 
 // judge returns a finding for each check in bucketProbeChecks.
-func (b bucketState) judge() []checks.Finding {
+func (b bucketResult) judge() []checks.Finding {
 	switch {
 	case len(b.Steps) == 0:
-		return b.judgeWithoutSteps()
+		return b.judgeWhenNoRequestSent()
 	case !b.Steps[0].allowsFurtherSteps() || b.notS3Reason() != "" || b.forbidsEverything():
 		return b.judgeFirstRequestRejected()
 	}
@@ -43,8 +43,8 @@ func (b bucketState) judge() []checks.Finding {
 	)
 }
 
-// judgeWithoutSteps returns the findings for a bucket to which no request was sent.
-func (b bucketState) judgeWithoutSteps() []checks.Finding {
+// judgeWhenNoRequestSent returns the findings for a bucket to which no request was sent.
+func (b bucketResult) judgeWhenNoRequestSent() []checks.Finding {
 	target := b.Target.Name
 	return xslices.Map(bucketProbeChecks, func(check *checks.Check) checks.Finding {
 		switch {
@@ -60,9 +60,9 @@ func (b bucketState) judgeWithoutSteps() []checks.Finding {
 // judgeRegionAndCredentials judges the region and the credentials, given that the server rejected neither. The two
 // checks pass only if the server processed a request, because a proxy can deny every request without checking
 // signatures.
-func (b bucketState) judgeRegionAndCredentials() []checks.Finding {
+func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 	target := b.Target.Name
-	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignature) {
+	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted) {
 		causes := []checks.FindingRef{permissionsCheck.Ref(target), bucketCheck.Ref(target)}
 		return []checks.Finding{
 			regionCheck.Unknown(b, target, "no request succeeded: %s", b.Steps[0].Error).CausedBy(causes...),
@@ -112,12 +112,12 @@ func (d bucketData) forbidsEverything() bool {
 
 // judgeFirstRequestRejected returns the findings for a bucket whose first request was rejected in a way that affects
 // all requests. One check reports the cause if it is known, and the other checks are unknown because of it.
-func (b bucketState) judgeFirstRequestRejected() []checks.Finding {
+func (b bucketResult) judgeFirstRequestRejected() []checks.Finding {
 	target := b.Target.Name
 	first := b.Steps[0]
 
 	cause := b.diagnoseRejection(first)
-	possibleCauses := []checks.FindingRef{clockCheck.Ref(b.Target.Address), endpointCheck.Ref(b.Target.Address)}
+	possibleCauses := []checks.FindingRef{clockSkewCheck.Ref(b.Target.Address), endpointCheck.Ref(b.Target.Address)}
 	if cause.Check != nil {
 		possibleCauses = append(possibleCauses, cause.Check.Ref(target))
 	}
@@ -140,7 +140,7 @@ func (b bucketState) judgeFirstRequestRejected() []checks.Finding {
 
 // diagnoseRejection returns the failure that explains why the first request was rejected.
 // It returns the zero Finding if the reason is unknown.
-func (b bucketState) diagnoseRejection(first stepOutcome) checks.Finding {
+func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 	target := b.Target.Name
 	config := b.Target.Ask
 
@@ -175,9 +175,9 @@ func (b bucketState) diagnoseRejection(first stepOutcome) checks.Finding {
 }
 
 // awsCommand returns the start of an AWS CLI command for this bucket's endpoint.
-func (b bucketState) awsCommand() string { return "aws --endpoint-url " + b.Target.Ask.Endpoint }
+func (b bucketResult) awsCommand() string { return "aws --endpoint-url " + b.Target.Ask.Endpoint }
 
-func (b bucketState) judgeRejectedCredentials(first stepOutcome) checks.Finding {
+func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding {
 	config := b.Target.Ask
 	reason := badCredentialsReasons[first.Code]
 
@@ -200,7 +200,7 @@ func (b bucketState) judgeRejectedCredentials(first stepOutcome) checks.Finding 
 }
 
 // judgeBucket judges whether the bucket accepts data and has no settings that Carbonio does not expect.
-func (b bucketState) judgeBucket() checks.Finding {
+func (b bucketResult) judgeBucket() checks.Finding {
 	target := b.Target.Name
 
 	if i := slices.IndexFunc(b.Steps, func(step stepOutcome) bool { return step.Full }); i >= 0 {
@@ -226,7 +226,7 @@ func (b bucketState) judgeBucket() checks.Finding {
 			Want("no versioning, no object lock, no throttling").
 			WithRemedy(remedy)
 	}
-	if unknown := strings.Join(b.unknownProperties(), ", "); unknown != "" {
+	if unknown := strings.Join(b.unknownBucketProperties(), ", "); unknown != "" {
 		return bucketCheck.Pass(b, target, "the bucket exists; these keys may not read its %s", unknown).
 			WithEvidence("not seen", "%s", unknown)
 	}
@@ -234,7 +234,7 @@ func (b bucketState) judgeBucket() checks.Finding {
 }
 
 // judgeServerErrors returns the outage finding for steps that ended in a server error even after a retry.
-func (b bucketState) judgeServerErrors(failed []stepOutcome) checks.Finding {
+func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
 	return bucketCheck.Fail(b, b.Target.Name, "the object storage fails: %s", failed[0].Error).
@@ -247,7 +247,7 @@ func (b bucketState) judgeServerErrors(failed []stepOutcome) checks.Finding {
 
 // unexpectedSettings returns a line for each problem that the bucket has (object lock, versioning or throttling), and
 // the remedy.
-func (b bucketState) unexpectedSettings() (problems checks.TextLines, remedy checks.Remedy) {
+func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy checks.Remedy) {
 	name := b.Target.Ask.Bucket
 
 	// A version ID on the test object is taken as proof of versioning only if the bucket's setting cannot be read,
@@ -273,9 +273,9 @@ func (b bucketState) unexpectedSettings() (problems checks.TextLines, remedy che
 	return problems, remedy
 }
 
-// unknownProperties returns the bucket properties, out of versioning and object lock, whose state is unknown.
+// unknownBucketProperties returns the bucket properties, out of versioning and object lock, whose state is unknown.
 // Even if they cannot be read, a successful write without a version ID proves that both are off.
-func (d bucketData) unknownProperties() []string {
+func (d bucketData) unknownBucketProperties() []string {
 	if put, ran := d.findStep(stepPut); ran && put.succeeded() {
 		return nil
 	}

@@ -143,42 +143,42 @@ func matchesNodeName(name, node string) bool {
 	return strings.EqualFold(name, node) || strings.EqualFold(name, short)
 }
 
-// judgeConnectionTests returns a finding for Carbonio's own test of each of its buckets.
-func judgeConnectionTests(result carbonioResult) []checks.Finding {
+// judgeCarbonioConnectionTests returns a finding for Carbonio's own test of each of its buckets.
+func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
 
 	switch {
 	case !ok:
-		return []checks.Finding{carbonioCheck.UnknownFromProbe(result, node)}
+		return []checks.Finding{carbonioConnectionCheck.UnknownFromProbe(result, node)}
 	case data.ListErr != "":
-		return []checks.Finding{carbonioCheck.Unknown(result, node, "the buckets could not be listed: %s", data.ListErr)}
+		return []checks.Finding{carbonioConnectionCheck.Unknown(result, node, "the buckets could not be listed: %s", data.ListErr)}
 	case len(data.Buckets) == 0:
-		return []checks.Finding{carbonioCheck.Skip(result, node, "Carbonio has no bucket")}
+		return []checks.Finding{carbonioConnectionCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
 	return xslices.Map(data.Buckets, func(bucket carbonioBucket) checks.Finding {
-		return judgeConnectionTest(result, bucket)
+		return judgeCarbonioConnectionTest(result, bucket)
 	})
 }
 
-func judgeConnectionTest(result carbonioResult, bucket carbonioBucket) checks.Finding {
+func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) checks.Finding {
 	target := bucket.Name + " " + bucket.UUID
 	test := bucket.Test
 
 	switch {
 	case test == nil:
-		return carbonioCheck.Unknown(result, target, "not tested: there are more than %d buckets", maxTestedBuckets)
+		return carbonioConnectionCheck.Unknown(result, target, "not tested: there are more than %d buckets", maxTestedBuckets)
 	case test.RunErr != "":
-		return carbonioCheck.Unknown(result, target, "could not be tested: %s", test.RunErr)
+		return carbonioConnectionCheck.Unknown(result, target, "could not be tested: %s", test.RunErr)
 	case !test.OK:
 		command := "su - zextras -c 'carbonio core testS3Connection " + bucket.UUID +
 			"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"
-		return carbonioCheck.Fail(result, target, "Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
+		return carbonioConnectionCheck.Fail(result, target, "Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).
 			Want("connection ok").
 			WithRemedy(checks.RunHere(command), bucket.UUID)
 	}
 
 	// A successful test is conclusive even if the probe was cut short afterwards.
-	return carbonioCheck.Pass(result.Proof().AcceptPartial(), target, "Carbonio can write, read and delete in its bucket %s", bucket.Name)
+	return carbonioConnectionCheck.Pass(result.Proof().AcceptPartial(), target, "Carbonio can write, read and delete in its bucket %s", bucket.Name)
 }

@@ -22,32 +22,32 @@ const (
 	clockSkewWarnLimit = 90 * time.Second
 )
 
-// An endpointState is the endpoint probe's result on one node.
-type endpointState struct {
+// An endpointResult is the endpoint probe's result on one node.
+type endpointResult struct {
 	checks.ProbeResult[platform.Bucket, endpointData]
 	endpointData
 	// buckets holds the same node's results for the buckets at this endpoint.
-	buckets []bucketState
+	buckets []bucketResult
 }
 
-func newEndpointState(result checks.ProbeResult[platform.Bucket, endpointData], buckets []bucketState) endpointState {
+func newEndpointResult(result checks.ProbeResult[platform.Bucket, endpointData], buckets []bucketResult) endpointResult {
 	data, _ := result.Data()
-	return endpointState{
+	return endpointResult{
 		ProbeResult:  result,
 		endpointData: data,
-		buckets: xslices.Filter(buckets, func(bucket bucketState) bool {
+		buckets: xslices.Filter(buckets, func(bucket bucketResult) bool {
 			return bucket.Vantage == result.Vantage && bucket.Target.Address == result.Target.Address
 		}),
 	}
 }
 
 // hostname returns the endpoint's name without the port.
-func (e endpointState) hostname() string {
+func (e endpointResult) hostname() string {
 	host, _, _ := net.SplitHostPort(e.Target.Name)
 	return host
 }
 
-func (e endpointState) judgeEndpoint() checks.Finding {
+func (e endpointResult) judgeEndpoint() checks.Finding {
 	target := e.Target.Name
 	if _, ok := e.Data(); !ok {
 		return endpointCheck.UnknownFromProbe(e, target)
@@ -90,7 +90,7 @@ func (e endpointState) judgeEndpoint() checks.Finding {
 		len(e.Addresses), e.earliestExpiryDate())
 }
 
-func (e endpointState) judgeUnresolvedName() checks.Finding {
+func (e endpointResult) judgeUnresolvedName() checks.Finding {
 	finding := endpointCheck.Fail(e, e.Target.Name, "the name of the object storage does not resolve: %s", e.ResolveErr)
 
 	// If the host name differs from the configured endpoint, virtual-hosted addressing has put the bucket's name in
@@ -103,7 +103,7 @@ func (e endpointState) judgeUnresolvedName() checks.Finding {
 }
 
 // findUnusableAddresses returns a failure and true if any IP address of the endpoint has a problem.
-func (e endpointState) findUnusableAddresses() (checks.Finding, bool) {
+func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 	var lines []string
 	var firstProblem string
 	var firstRemedy checks.Remedy
@@ -142,9 +142,9 @@ func (e endpointState) findUnusableAddresses() (checks.Finding, bool) {
 
 // failsOnlyAnonymousRequests reports whether every address returns a server error for "GET /" without credentials,
 // while S3 responds to signed requests. That is harmless, and happens when a proxy routes only signed requests.
-func (e endpointState) failsOnlyAnonymousRequests() bool {
+func (e endpointResult) failsOnlyAnonymousRequests() bool {
 	isS3Response := func(step stepOutcome) bool { return step.succeeded() || step.Code != "" && !step.isServerError() }
-	servesSignedRequests := slices.ContainsFunc(e.buckets, func(bucket bucketState) bool {
+	servesSignedRequests := slices.ContainsFunc(e.buckets, func(bucket bucketResult) bool {
 		return slices.ContainsFunc(bucket.Steps, isS3Response)
 	})
 
@@ -154,7 +154,7 @@ func (e endpointState) failsOnlyAnonymousRequests() bool {
 }
 
 // earliestExpiryDate returns the date on which the first of the endpoint's certificates expires.
-func (e endpointState) earliestExpiryDate() checks.Amount {
+func (e endpointResult) earliestExpiryDate() checks.Amount {
 	var earliest time.Time
 	for _, address := range e.Addresses {
 		if cert := address.Certificate; cert != nil && (earliest.IsZero() || cert.Until.Before(earliest)) {
@@ -166,7 +166,7 @@ func (e endpointState) earliestExpiryDate() checks.Amount {
 
 // addressProblem returns why an IP address cannot be used, and the remedy.
 // The problem is "" if the address works or could not be tested.
-func (e endpointState) addressProblem(address addressData) (problem string, remedy checks.Remedy) {
+func (e endpointResult) addressProblem(address addressData) (problem string, remedy checks.Remedy) {
 	if address.Certificate != nil {
 		if problem, remedy := e.certificateProblem(*address.Certificate); problem != "" {
 			return problem, remedy
@@ -198,7 +198,7 @@ func (e endpointState) addressProblem(address addressData) (problem string, reme
 }
 
 // certificateProblem returns why the certificate is not valid, and the remedy. The problem is "" for a valid one.
-func (e endpointState) certificateProblem(cert peer.Certificate) (problem string, remedy checks.Remedy) {
+func (e endpointResult) certificateProblem(cert peer.Certificate) (problem string, remedy checks.Remedy) {
 	problem = "its certificate " + cert.DescribeFault(e.At, e.hostname())
 
 	switch cert.Fault(e.At) {
@@ -228,7 +228,7 @@ func (e endpointState) certificateProblem(cert peer.Certificate) (problem string
 
 // isValidForPathStyle reports whether the certificate would be valid without the bucket's name in the host name.
 // That happens if the certificate has no wildcard, or if the bucket's name has dots, which no wildcard covers.
-func (e endpointState) isValidForPathStyle(cert peer.Certificate) bool {
+func (e endpointResult) isValidForPathStyle(cert peer.Certificate) bool {
 	bucket := e.Target.Ask
 	endpointName, isVirtualHost := strings.CutPrefix(e.hostname(), bucket.Bucket+".")
 	_, domain, _ := strings.Cut(endpointName, ".")
@@ -237,12 +237,12 @@ func (e endpointState) isValidForPathStyle(cert peer.Certificate) bool {
 	return isVirtualHost && !bucket.PathStyle && coversEndpoint
 }
 
-// signedRequestEvidence reports whether the server rejected a signed request because of clock skew, or accepted one.
+// clockEvidenceFromSignedRequests reports whether the server rejected a signed request because of clock skew, or accepted one.
 // The result basis names the probe results that show this, for use in a finding.
-func (e endpointState) signedRequestEvidence() (basis checks.Provenance, rejected, accepted bool) {
+func (e endpointResult) clockEvidenceFromSignedRequests() (basis checks.Provenance, rejected, accepted bool) {
 	for _, bucket := range e.buckets {
-		rejected = len(bucket.Steps) > 0 && bucket.Steps[0].Code == codeTimeSkewed
-		accepted = slices.ContainsFunc(bucket.Steps, stepOutcome.provesSignature)
+		rejected = len(bucket.Steps) > 0 && bucket.Steps[0].Code == codeRequestTimeTooSkewed
+		accepted = slices.ContainsFunc(bucket.Steps, stepOutcome.provesSignatureAccepted)
 		if rejected || accepted {
 			return checks.Combine(e.Proof(), bucket.Proof()), rejected, accepted
 		}
@@ -250,8 +250,8 @@ func (e endpointState) signedRequestEvidence() (basis checks.Provenance, rejecte
 	return e.Proof(), false, false
 }
 
-// largestSkew returns the largest clock difference of any address, or nil if no address reported its time.
-func (e endpointState) largestSkew() *time.Duration {
+// largestClockSkew returns the largest clock difference of any address, or nil if no address reported its time.
+func (e endpointResult) largestClockSkew() *time.Duration {
 	var largest *time.Duration
 	for _, address := range e.Addresses {
 		if address.Skew != nil && (largest == nil || address.Skew.Abs() > largest.Abs()) {
@@ -261,47 +261,47 @@ func (e endpointState) largestSkew() *time.Duration {
 	return largest
 }
 
-func (e endpointState) judgeClock() checks.Finding {
+func (e endpointResult) judgeClock() checks.Finding {
 	target := e.Target.Name
-	basis, rejected, accepted := e.signedRequestEvidence()
-	skew := e.largestSkew()
+	basis, rejected, accepted := e.clockEvidenceFromSignedRequests()
+	skew := e.largestClockSkew()
 	_, ok := e.Data()
 
 	switch {
 	case skew == nil && rejected:
-		return clockCheck.Fail(basis, target, "the object storage rejects requests because the clocks are more than 15 minutes apart").
-			Got("%s", codeTimeSkewed).
+		return clockSkewCheck.Fail(basis, target, "the object storage rejects requests because the clocks are more than 15 minutes apart").
+			Got("%s", codeRequestTimeTooSkewed).
 			Want("less than 15 minutes apart")
 	case !ok:
-		return clockCheck.UnknownFromProbe(e, target)
+		return clockSkewCheck.UnknownFromProbe(e, target)
 	case skew == nil:
-		return clockCheck.Unknown(e, target, "the object storage did not report its time").
+		return clockSkewCheck.Unknown(e, target, "the object storage did not report its time").
 			CausedBy(endpointCheck.Ref(target))
 	}
 
-	description := formatSkew(*skew)
+	description := formatClockSkew(*skew)
 	switch {
 	case skew.Abs() >= clockSkewFailLimit && accepted:
-		return clockCheck.Warn(basis, target,
+		return clockSkewCheck.Warn(basis, target,
 			"the clock of the object storage is %s; it accepts requests all the same, where others reject every one at 15 minutes",
 			description).
 			Got("%s", description).
 			Want("the same time")
 	case skew.Abs() >= clockSkewFailLimit || rejected:
-		return clockCheck.Fail(basis, target, "the clock of the object storage is %s: it rejects requests signed here", description).
+		return clockSkewCheck.Fail(basis, target, "the clock of the object storage is %s: it rejects requests signed here", description).
 			Got("%s", description).
 			Want("less than 15 minutes apart")
 	case skew.Abs() >= clockSkewWarnLimit:
-		return clockCheck.Warn(e, target, "the clock of the object storage is %s; at 15 minutes it rejects every request", description).
+		return clockSkewCheck.Warn(e, target, "the clock of the object storage is %s; at 15 minutes it rejects every request", description).
 			Got("%s", description).
 			Want("the same time")
 	}
-	return clockCheck.Pass(e, target, "the clock of the object storage agrees with this node's")
+	return clockSkewCheck.Pass(e, target, "the clock of the object storage agrees with this node's")
 }
 
-// formatSkew returns a phrase about the server's clock, such as "1h0m0s behind this node's".
+// formatClockSkew returns a phrase about the server's clock, such as "1h0m0s behind this node's".
 // It rounds to ten seconds because the measurement is not accurate to the second.
-func formatSkew(skew time.Duration) checks.Amount {
+func formatClockSkew(skew time.Duration) checks.Amount {
 	skew = skew.Round(10 * time.Second)
 	if skew < 0 {
 		return checks.Amount(skew.Abs().String() + " behind this node's")

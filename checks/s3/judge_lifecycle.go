@@ -8,25 +8,25 @@ import (
 	"carbonio-check/s3bench/store"
 )
 
-// instantStorageClasses lists the Amazon S3 storage classes from which an object can be read immediately.
+// instantAccessStorageClasses lists the Amazon S3 storage classes from which an object can be read immediately.
 // See https://docs.aws.amazon.com/AmazonS3/latest/userguide/storage-class-intro.html.
-var instantStorageClasses = []string{"STANDARD", "STANDARD_IA", "ONEZONE_IA", "GLACIER_IR", "REDUCED_REDUNDANCY"}
+var instantAccessStorageClasses = []string{"STANDARD", "STANDARD_IA", "ONEZONE_IA", "GLACIER_IR", "REDUCED_REDUNDANCY"}
 
 // archiveStorageClasses lists the storage classes from which an object must be restored before it can be read.
 var archiveStorageClasses = []string{"GLACIER", "DEEP_ARCHIVE"}
 
 // judgeLifecycle judges whether the bucket's lifecycle rules delete or archive mail.
 // A rule is harmless if it only removes old versions and incomplete uploads, or affects only carbonio-check's objects.
-func (b bucketState) judgeLifecycle() checks.Finding {
+func (b bucketResult) judgeLifecycle() checks.Finding {
 	var harmful, risky, harmless []string
 	for _, rule := range b.Rules {
-		effect, harm := assessRule(rule)
+		effect, harm := assessLifecycleRule(rule)
 		line := formatRuleName(rule) + " " + effect
 
 		switch {
-		case harm == harmNone:
+		case harm == lifecycleHarmNone:
 			harmless = append(harmless, line)
-		case harm == harmCertain && rule.Prefix == "" && !rule.Limited:
+		case harm == lifecycleHarmCertain && rule.Prefix == "" && !rule.Limited:
 			harmful = append(harmful, line)
 		default:
 			risky = append(risky, line)
@@ -40,13 +40,13 @@ func (b bucketState) judgeLifecycle() checks.Finding {
 		return lifecycleCheck.Fail(b, target, "mail will be lost or unreadable: %s", strings.Join(harmful, "; ")).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
-			WithRemedy(b.removeRulesRemedy(len(harmful) == len(b.Rules), ""))
+			WithRemedy(b.removeLifecycleRulesRemedy(len(harmful) == len(b.Rules), ""))
 	case len(risky) > 0:
 		return lifecycleCheck.Warn(b, target, "some of the mail may be affected: %s", strings.Join(risky, "; ")).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(
-				b.removeRulesRemedy(false, "     # unless no mail is among these objects"),
+				b.removeLifecycleRulesRemedy(false, "     # unless no mail is among these objects"),
 			))
 
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):
@@ -63,7 +63,7 @@ func (b bucketState) judgeLifecycle() checks.Finding {
 // inspectTieringRemedy returns a remedy that lists the bucket's optional archive tiers, from which objects must be
 // restored. It returns nil unless a rule moves objects to INTELLIGENT_TIERING.
 // See https://docs.aws.amazon.com/AmazonS3/latest/userguide/restoring-objects.html.
-func (b bucketState) inspectTieringRemedy() checks.Remedy {
+func (b bucketResult) inspectTieringRemedy() checks.Remedy {
 	for _, rule := range b.Rules {
 		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool {
 			return move.Class == "INTELLIGENT_TIERING"
@@ -75,43 +75,43 @@ func (b bucketState) inspectTieringRemedy() checks.Remedy {
 	return nil
 }
 
-// A harmLevel is how badly a lifecycle rule affects the objects that it applies to.
-type harmLevel int
+// A lifecycleHarm is how badly a lifecycle rule affects the objects that it applies to.
+type lifecycleHarm int
 
 const (
-	harmNone harmLevel = iota
-	harmPossible
-	harmCertain // The objects are deleted, or must be restored before they can be read.
+	lifecycleHarmNone lifecycleHarm = iota
+	lifecycleHarmPossible
+	lifecycleHarmCertain // The objects are deleted, or must be restored before they can be read.
 )
 
-// assessRule returns a description of a lifecycle rule's actions, and how much they harm the mail that they apply to.
-func assessRule(rule store.LifecycleRule) (effect string, harm harmLevel) {
+// assessLifecycleRule returns a description of a lifecycle rule's actions, and how much they harm the mail that they apply to.
+func assessLifecycleRule(rule store.LifecycleRule) (effect string, harm lifecycleHarm) {
 	var actions []string
 	if rule.Deletes != "" {
 		actions = append(actions, "deletes "+describeRuleScope(rule)+" ("+rule.Deletes+")")
-		harm = harmCertain
+		harm = lifecycleHarmCertain
 	}
 
 	for _, move := range rule.Moves {
 		actions = append(actions, "moves "+describeRuleScope(rule)+" to "+move.Class+" ("+move.After+")")
 		switch {
 		case slices.Contains(archiveStorageClasses, move.Class):
-			harm = harmCertain
-		case !slices.Contains(instantStorageClasses, move.Class):
-			harm = max(harm, harmPossible)
+			harm = lifecycleHarmCertain
+		case !slices.Contains(instantAccessStorageClasses, move.Class):
+			harm = max(harm, lifecycleHarmPossible)
 		}
 	}
 
 	if len(rule.Unknown) > 0 {
 		actions = append(actions, "does what carbonio-check does not know: "+strings.Join(rule.Unknown, ", "))
-		harm = max(harm, harmPossible)
+		harm = max(harm, lifecycleHarmPossible)
 	}
 
 	if len(actions) == 0 {
-		return "only tidies up uploads and old versions", harmNone
+		return "only tidies up uploads and old versions", lifecycleHarmNone
 	}
 	if strings.HasPrefix(rule.Prefix, store.RootPrefix) {
-		harm = harmNone
+		harm = lifecycleHarmNone
 	}
 	return strings.Join(actions, ", "), harm
 }
@@ -136,9 +136,9 @@ func formatRuleName(rule store.LifecycleRule) string {
 	return "rule " + rule.ID
 }
 
-// removeRulesRemedy returns a remedy that deletes all lifecycle rules, or that lets the administrator edit them.
+// removeLifecycleRulesRemedy returns a remedy that deletes all lifecycle rules, or that lets the administrator edit them.
 // The given shell comment is appended to the last command.
-func (b bucketState) removeRulesRemedy(deleteAll bool, comment string) checks.Remedy {
+func (b bucketResult) removeLifecycleRulesRemedy(deleteAll bool, comment string) checks.Remedy {
 	s3api := b.awsCommand() + " s3api "
 	name := b.Target.Ask.Bucket
 	if deleteAll {

@@ -54,7 +54,7 @@ func (d bucketData) auditOperations() operationsAudit {
 
 // judgeOperations judges whether the server supports every request that Carbonio sends.
 // An unsupported optional request causes only a warning, because Carbonio may never send it.
-func (b bucketState) judgeOperations() checks.Finding {
+func (b bucketResult) judgeOperations() checks.Finding {
 	target := b.Target.Name
 	audit := b.auditOperations()
 	evidence := strings.Join(audit.lines, "\n")
@@ -66,8 +66,8 @@ func (b bucketState) judgeOperations() checks.Finding {
 			Got("%s", evidence).
 			Want("every request is carried out").
 			WithRemedy(b.refusedRequestsRemedy())
-	case b.noWriteReason() != "":
-		return operationsCheck.Skip(b, target, "nothing was written: %s", b.noWriteReason())
+	case b.unsafeToWriteReason() != "":
+		return operationsCheck.Skip(b, target, "nothing was written: %s", b.unsafeToWriteReason())
 	case len(audit.untested) > 0:
 		return operationsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
 			Got("%s", evidence).
@@ -85,7 +85,7 @@ func (b bucketState) judgeOperations() checks.Finding {
 		Got("%s", evidence)
 }
 
-func (b bucketState) refusedRequestsRemedy() checks.Remedy {
+func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
 	address := b.Target.Address
 	if slices.ContainsFunc(b.Steps, func(step stepOutcome) bool {
 		return step.Status == http.StatusRequestEntityTooLarge
@@ -149,7 +149,7 @@ func (d bucketData) auditPermissions() permissionsAudit {
 }
 
 // judgePermissions judges whether the credentials allow every required action, and whether the cleanup succeeded.
-func (b bucketState) judgePermissions() checks.Finding {
+func (b bucketResult) judgePermissions() checks.Finding {
 	target := b.Target.Name
 	arn := "arn:aws:s3:::" + b.Target.Ask.Bucket
 	audit := b.auditPermissions()
@@ -161,8 +161,8 @@ func (b bucketState) judgePermissions() checks.Finding {
 		finding = permissionsCheck.Fail(b, target, "the keys do not allow everything that Carbonio does: denied: %s", denied).
 			Want("all allowed").
 			WithRemedy(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
-	case b.noWriteReason() != "":
-		return withLeftovers(permissionsCheck.Skip(b, target, "nothing was written: %s", b.noWriteReason()), b.Leftovers)
+	case b.unsafeToWriteReason() != "":
+		return withLeftoverObjects(permissionsCheck.Skip(b, target, "nothing was written: %s", b.unsafeToWriteReason()), b.Leftovers)
 	case len(audit.untested) > 0:
 		finding = permissionsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
 			CausedBy(operationsCheck.Ref(target))
@@ -178,26 +178,26 @@ func (b bucketState) judgePermissions() checks.Finding {
 		return permissionsCheck.Pass(b, target, "the keys allow put, get, head, list, delete and multipart uploads")
 	}
 
-	return withLeftovers(finding, b.Leftovers).Got("%s", strings.Join(audit.lines, "\n"))
+	return withLeftoverObjects(finding, b.Leftovers).Got("%s", strings.Join(audit.lines, "\n"))
 }
 
-func (b bucketState) judgeIntegrity() checks.Finding {
+func (b bucketResult) judgeIntegrity() checks.Finding {
 	return b.judgeReadBack(integrityCheck,
 		"a 64 KiB object was read back exactly as written, whole and in ranges",
 		func(step stepOutcome) string { return step.Mismatch },
 		stepGet, stepHead, stepGetRanges)
 }
 
-func (b bucketState) judgeConsistency() checks.Finding {
+func (b bucketResult) judgeConsistency() checks.Finding {
 	return b.judgeReadBack(consistencyCheck,
 		"writes and deletions are visible at once",
-		stepOutcome.staleness,
+		stepOutcome.describeStaleRead,
 		stepGet, stepHead, stepListAfterPut, stepHeadAfterDelete, stepListAfterDelete)
 }
 
 // judgeReadBack returns the given check's finding, based on the named steps, which read the test object after it was
 // written or deleted. The function problemOf returns a step's problem for this check, or "" if it has none.
-func (b bucketState) judgeReadBack(
+func (b bucketResult) judgeReadBack(
 	check *checks.Check, passMessage string, problemOf func(stepOutcome) string, stepNames ...string,
 ) checks.Finding {
 	var problems, untested []string
@@ -214,8 +214,8 @@ func (b bucketState) judgeReadBack(
 	target := b.Target.Name
 	put, putRan := b.findStep(stepPut)
 	switch {
-	case b.noWriteReason() != "":
-		return check.Skip(b, target, "nothing was written: %s", b.noWriteReason())
+	case b.unsafeToWriteReason() != "":
+		return check.Skip(b, target, "nothing was written: %s", b.unsafeToWriteReason())
 	case !putRan:
 		return check.Unknown(b, target, "nothing was written")
 	case !put.succeeded():

@@ -17,20 +17,20 @@ import (
 // server's Date header.
 const minMarkerOverlap = 2 * time.Second
 
-// A mailstoreResult holds the marker objects and other objects that one mailstore found in one bucket.
-type mailstoreResult struct {
-	checks.ProbeResult[sharedParams, sharedData]
-	sharedData
+// A sharedBucketResult holds the marker objects and other objects that one mailstore found in one bucket.
+type sharedBucketResult struct {
+	checks.ProbeResult[sharedBucketParams, sharedBucketData]
+	sharedBucketData
 }
 
-// judgeShared returns one finding for each bucket, based on the results of all mailstores.
-func judgeShared(scope checks.Scope, observations checks.Observations) []checks.Finding {
-	byBucket := map[string][]mailstoreResult{}
+// judgeBucketSharing returns one finding for each bucket, based on the results of all mailstores.
+func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	byBucket := map[string][]sharedBucketResult{}
 	var vantages []string
-	for result := range sharedProbe.Results(observations) {
+	for result := range sharedBucketProbe.Results(observations) {
 		data, _ := result.Data()
 		vantages = append(vantages, result.Vantage)
-		byBucket[result.Target.Name] = append(byBucket[result.Target.Name], mailstoreResult{result, data})
+		byBucket[result.Target.Name] = append(byBucket[result.Target.Name], sharedBucketResult{result, data})
 	}
 	vantages = xslices.SortedUnique(vantages)
 	expected := xslices.SortedUnique(slices.Concat(mailstoreNames(scope), vantages))
@@ -47,57 +47,57 @@ func judgeShared(scope checks.Scope, observations checks.Observations) []checks.
 }
 
 // skipSingleMailstore returns the finding for a run in which only one mailstore tested whether the bucket is shared.
-func skipSingleMailstore(mailstore mailstoreResult) checks.Finding {
+func skipSingleMailstore(mailstore sharedBucketResult) checks.Finding {
 	target := mailstore.Target.Name
 	if _, ok := mailstore.Data(); ok && mailstore.OpenErr == "" && len(mailstore.Target.Ask.Others) == 0 {
-		return sharedCheck.Skip(mailstore, target, "the platform has a single mailstore: nothing is shared")
+		return sharedBucketCheck.Skip(mailstore, target, "the platform has a single mailstore: nothing is shared")
 	}
-	return sharedCheck.Skip(mailstore, target,
+	return sharedBucketCheck.Skip(mailstore, target,
 		"judged from all mailstores together: run carbonio-check observe on each of them at the same time, then carbonio-check judge")
 }
 
 // judgeSharedBucket judges whether the expected mailstores all use the same bucket.
-func judgeSharedBucket(expected []string, target string, results []mailstoreResult) checks.Finding {
+func judgeSharedBucket(expected []string, target string, results []sharedBucketResult) checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
 
-	groupsByMarker := connectedGroups(results, mailstoreResult.exchangedMarkerWith)
-	if separated := findSeparatedPairs(groupsByMarker); len(separated) > 0 {
-		return sharedCheck.Fail(basis, target, "the mailstores do not use the same bucket").
+	groupsByMarker := groupLinkedMailstores(results, sharedBucketResult.exchangedMarkerWith)
+	if separated := findPairsWithDifferentBuckets(groupsByMarker); len(separated) > 0 {
+		return sharedBucketCheck.Fail(basis, target, "the mailstores do not use the same bucket").
 			Got("%s", strings.Join(separated, "\n")).
 			Want("each sees what the others wrote")
 	}
 
-	groupsByContent := connectedGroups(results, func(a, b mailstoreResult) bool {
+	groupsByContent := groupLinkedMailstores(results, func(a, b sharedBucketResult) bool {
 		return a.exchangedMarkerWith(b) || a.seesSameObjectsAs(b) == cluster.Yes
 	})
 	gaps := describeMissingResults(expected, results)
 
 	switch {
 	case len(gaps) > 0:
-		return sharedCheck.Unknown(basis, target, "not checked from every mailstore: %s", strings.Join(gaps, "; "))
+		return sharedBucketCheck.Unknown(basis, target, "not checked from every mailstore: %s", strings.Join(gaps, "; "))
 	case len(groupsByMarker) == 1:
-		return sharedCheck.Pass(basis, target, "the %d mailstores read what the others wrote", len(results))
+		return sharedBucketCheck.Pass(basis, target, "the %d mailstores read what the others wrote", len(results))
 	case len(groupsByContent) == 1:
-		return sharedCheck.Pass(basis, target,
+		return sharedBucketCheck.Pass(basis, target,
 			"the %d mailstores see the same objects in the bucket; they did not write at the same time, so not all of them could read what another had just written",
 			len(results))
 	}
-	return sharedCheck.Unknown(basis, target,
+	return sharedBucketCheck.Unknown(basis, target,
 		"the mailstores did not write at the same time, and the contents of the bucket do not show whether it is the same one: run carbonio-check observe on all of them at once")
 }
 
 // exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.
-func (m mailstoreResult) exchangedMarkerWith(other mailstoreResult) bool {
-	return m.hasRead(other.OwnMarker) || other.hasRead(m.OwnMarker)
+func (m sharedBucketResult) exchangedMarkerWith(other sharedBucketResult) bool {
+	return m.hasReadMarkerOf(other.OwnMarker) || other.hasReadMarkerOf(m.OwnMarker)
 }
 
-func (m mailstoreResult) hasRead(marker *markerObject) bool {
+func (m sharedBucketResult) hasReadMarkerOf(marker *markerObject) bool {
 	return marker != nil && slices.Contains(m.ReadMarkers, *marker)
 }
 
 // seesSameObjectsAs reports whether two mailstores list the same objects in the bucket, judging by a sample from each.
 // Half of the objects in common is enough, because some mail changes between the two listings.
-func (m mailstoreResult) seesSameObjectsAs(other mailstoreResult) cluster.Tristate {
+func (m sharedBucketResult) seesSameObjectsAs(other sharedBucketResult) cluster.Tristate {
 	smallerSize := min(len(m.Sample), len(other.Sample))
 	common := len(
 		xslices.Filter(m.Sample, func(fingerprint string) bool { return slices.Contains(other.Sample, fingerprint) }),
@@ -112,15 +112,15 @@ func (m mailstoreResult) seesSameObjectsAs(other mailstoreResult) cluster.Trista
 	return cluster.Unknown
 }
 
-// findSeparatedPairs returns a line for each pair of mailstores that provably use different buckets.
+// findPairsWithDifferentBuckets returns a line for each pair of mailstores that provably use different buckets.
 // Each of the given groups holds mailstores that share a bucket, so only pairs from different groups are compared.
-func findSeparatedPairs(groups [][]mailstoreResult) []string {
+func findPairsWithDifferentBuckets(groups [][]sharedBucketResult) []string {
 	var lines []string
 	for i, group := range groups {
 		for _, otherGroup := range groups[i+1:] {
 			for _, a := range group {
 				for _, b := range otherGroup {
-					if reason := a.separationReason(b); reason != "" {
+					if reason := a.differentBucketsReason(b); reason != "" {
 						lines = append(lines, fmt.Sprintf("%s and %s %s", a.Vantage, b.Vantage, reason))
 					}
 				}
@@ -130,9 +130,9 @@ func findSeparatedPairs(groups [][]mailstoreResult) []string {
 	return lines
 }
 
-// separationReason returns the proof that two mailstores use different buckets, or "" if they may use the same one.
+// differentBucketsReason returns the proof that two mailstores use different buckets, or "" if they may use the same one.
 // It assumes that neither read the other's marker object.
-func (m mailstoreResult) separationReason(other mailstoreResult) string {
+func (m sharedBucketResult) differentBucketsReason(other sharedBucketResult) string {
 	sameObjects := m.seesSameObjectsAs(other)
 	shouldHaveMet := m.Failed == nil && other.Failed == nil && m.markerOverlap(other) >= minMarkerOverlap
 
@@ -146,7 +146,7 @@ func (m mailstoreResult) separationReason(other mailstoreResult) string {
 }
 
 // markerOverlap returns how long the marker objects of both mailstores existed at the same time.
-func (m mailstoreResult) markerOverlap(other mailstoreResult) time.Duration {
+func (m sharedBucketResult) markerOverlap(other sharedBucketResult) time.Duration {
 	if m.OwnMarker == nil || other.OwnMarker == nil || m.Written.IsZero() || other.Written.IsZero() {
 		return 0
 	}
@@ -154,15 +154,15 @@ func (m mailstoreResult) markerOverlap(other mailstoreResult) time.Duration {
 		other.Until.Sub(other.Written))
 }
 
-// connectedGroups splits the mailstores into groups whose members are linked, directly or through other members.
-func connectedGroups(results []mailstoreResult, linked func(a, b mailstoreResult) bool) [][]mailstoreResult {
-	var groups [][]mailstoreResult
+// groupLinkedMailstores splits the mailstores into groups whose members are linked, directly or through other members.
+func groupLinkedMailstores(results []sharedBucketResult, linked func(a, b sharedBucketResult) bool) [][]sharedBucketResult {
+	var groups [][]sharedBucketResult
 	for _, result := range results {
-		merged := []mailstoreResult{result}
-		var unlinked [][]mailstoreResult
+		merged := []sharedBucketResult{result}
+		var unlinked [][]sharedBucketResult
 
 		for _, group := range groups {
-			if slices.ContainsFunc(group, func(member mailstoreResult) bool { return linked(member, result) }) {
+			if slices.ContainsFunc(group, func(member sharedBucketResult) bool { return linked(member, result) }) {
 				merged = slices.Concat(group, merged)
 			} else {
 				unlinked = append(unlinked, group)
@@ -174,15 +174,15 @@ func connectedGroups(results []mailstoreResult, linked func(a, b mailstoreResult
 }
 
 // describeMissingResults returns a line for each mailstore whose probe failed or did not run.
-func describeMissingResults(expected []string, results []mailstoreResult) []string {
+func describeMissingResults(expected []string, results []sharedBucketResult) []string {
 	var lines []string
 	for _, result := range results {
 		reason := result.OpenErr
 		switch {
 		case result.ProbeError() != checks.ProbeError{}:
 			reason = result.ProbeError().String()
-		case len(result.Sample) == 0 && result.noWriteReason() != "":
-			reason = result.noWriteReason()
+		case len(result.Sample) == 0 && result.unsafeToWriteReason() != "":
+			reason = result.unsafeToWriteReason()
 		case result.Failed != nil:
 			reason = result.Failed.Error
 		}
@@ -193,7 +193,7 @@ func describeMissingResults(expected []string, results []mailstoreResult) []stri
 	}
 
 	for _, name := range expected {
-		if !slices.ContainsFunc(results, func(result mailstoreResult) bool {
+		if !slices.ContainsFunc(results, func(result sharedBucketResult) bool {
 			return strings.EqualFold(result.Vantage, name)
 		}) {
 			lines = append(lines, name+" did not look")

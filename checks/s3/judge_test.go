@@ -25,7 +25,7 @@ func TestIsValidForPathStyle(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			var endpoint endpointState
+			var endpoint endpointResult
 			endpoint.Target = bucketTarget{
 				Name: test.host + ":443",
 				Ask:  platform.Bucket{Bucket: "mail", PathStyle: test.pathStyle},
@@ -49,7 +49,7 @@ func TestBenchmarkMeasurements(t *testing.T) {
 		"first byte in seconds":   {ttfbCheck, 500, []checks.Measurement{{Metric: firstByteMetric, Value: 0.5}}},
 		"throughput not measured": {throughputCheck, 0, nil},
 		"first byte not measured": {ttfbCheck, 0, nil},
-		"stability has no metric": {stabilityCheck, 2, nil},
+		"stability has no metric": {benchmarkStabilityCheck, 2, nil},
 	}
 
 	for name, test := range tests {

@@ -31,10 +31,10 @@ const (
 
 // These are the names of the objects that the bucket probe writes below its own key prefix.
 const (
-	probeObject           = "probe"
-	abortedUploadObject   = "upload"
-	completedUploadObject = "joined"
-	checksumObject        = "checked"
+	probeObjectName           = "probe"
+	abortedUploadObjectName   = "upload"
+	completedUploadObjectName = "joined"
+	checksumObjectName        = "checked"
 )
 
 // bucketData holds the outcome of each request that the bucket probe sent, and the bucket's settings.
@@ -61,17 +61,17 @@ type bucketData struct {
 // These constants name the bucket properties that can appear in UnreadProperties.
 const (
 	propertyVersioning = "versioning"
-	propertyLock       = "object lock"
+	propertyObjectLock = "object lock"
 	propertyLifecycle  = "lifecycle"
 )
 
-// noWriteReason returns why the probe must not write to the bucket, or "" if writing is safe.
+// unsafeToWriteReason returns why the probe must not write to the bucket, or "" if writing is safe.
 // Writing is unsafe if the objects might be impossible to delete.
-func (d bucketData) noWriteReason() string {
+func (d bucketData) unsafeToWriteReason() string {
 	switch {
 	case d.Lock:
 		return "the bucket has object lock, and what is written may stay permanently"
-	case (d.Versioning != "" || d.Versioned) && slices.Contains(d.UnreadProperties, propertyLock):
+	case (d.Versioning != "" || d.Versioned) && slices.Contains(d.UnreadProperties, propertyObjectLock):
 		return "the bucket is versioned, and these keys may not read whether it has object lock"
 	}
 	return ""
@@ -116,7 +116,7 @@ func observeBucket(ctx context.Context, host checks.Host, target bucketTarget) (
 		session.runWithCleanup(ctx, session.runWriteSteps)
 	}
 	if session.data.Steps[0].Code == codeSignatureMismatch {
-		session.data.PortDropped = isAcceptedWithoutPort(ctx, host, target.Ask)
+		session.data.PortDropped = acceptsSignatureWithoutPort(ctx, host, target.Ask)
 	}
 	return session.data, session.probeError(ctx)
 }
@@ -172,7 +172,7 @@ func (s *bucketSession) runReadOnlySteps(ctx context.Context) bool {
 	}
 
 	s.readProperties(ctx)
-	return s.data.noWriteReason() == "" && ctx.Err() == nil
+	return s.data.unsafeToWriteReason() == "" && ctx.Err() == nil
 }
 
 // readProperties reads the bucket's versioning, object lock and lifecycle rules, as far as the credentials allow.
@@ -185,7 +185,7 @@ func (s *bucketSession) readProperties(ctx context.Context) {
 		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyVersioning)
 	}
 	if s.data.Lock, err = s.client.HasObjectLock(ctx); err != nil {
-		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyLock)
+		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyObjectLock)
 	}
 	if s.data.Rules, err = s.client.Lifecycle(ctx); err != nil {
 		s.data.UnreadProperties = append(s.data.UnreadProperties, propertyLifecycle)
@@ -199,7 +199,7 @@ func (s *bucketSession) runWriteSteps(ctx context.Context) {
 		if required, _ := s.data.findStep(step.requires); !required.succeeded() {
 			continue
 		}
-		if ctx.Err() != nil || s.data.noWriteReason() != "" {
+		if ctx.Err() != nil || s.data.unsafeToWriteReason() != "" {
 			return
 		}
 
@@ -228,14 +228,14 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 		{
 			stepGet,
 			"",
-			func(ctx context.Context) (string, error) { return s.readAndCompare(ctx, probeObject, body, 0, -1) },
+			func(ctx context.Context) (string, error) { return s.readAndCompare(ctx, probeObjectName, body, 0, -1) },
 		},
 		{stepHead, "", func(ctx context.Context) (string, error) { return s.verifySize(ctx, len(body)) }},
 		{stepGetRanges, "", func(ctx context.Context) (string, error) { return s.verifyRanges(ctx, body) }},
 		{stepListAfterPut, "", func(ctx context.Context) (string, error) { return s.verifyListing(ctx, true) }},
 
 		{stepCreateUpload, "", func(ctx context.Context) (_ string, err error) {
-			upload, err = s.namespace.CreateMultipart(ctx, abortedUploadObject)
+			upload, err = s.namespace.CreateMultipart(ctx, abortedUploadObjectName)
 			return "", err
 		}},
 		{stepUploadPart, stepCreateUpload, func(ctx context.Context) (string, error) {
@@ -253,7 +253,7 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 			func(ctx context.Context) (string, error) { return s.verifyMultipart(ctx, body) },
 		},
 
-		{stepDelete, "", func(ctx context.Context) (string, error) { return "", s.namespace.Delete(ctx, probeObject) }},
+		{stepDelete, "", func(ctx context.Context) (string, error) { return "", s.namespace.Delete(ctx, probeObjectName) }},
 		{stepHeadAfterDelete, stepDelete, s.verifyDeleted},
 		{
 			stepListAfterDelete,
@@ -272,13 +272,13 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 			func(ctx context.Context) (string, error) { return s.verifyChecksumPut(ctx, body, true) },
 		},
 		{stepDeleteMany, stepPut, func(ctx context.Context) (string, error) {
-			return "", s.namespace.DeleteMany(ctx, completedUploadObject, checksumObject)
+			return "", s.namespace.DeleteMany(ctx, completedUploadObjectName, checksumObjectName)
 		}},
 	}
 }
 
 func (s *bucketSession) putProbeObject(ctx context.Context, body []byte) error {
-	info, err := s.namespace.Put(ctx, probeObject, bytes.NewReader(body), int64(len(body)))
+	info, err := s.namespace.Put(ctx, probeObjectName, bytes.NewReader(body), int64(len(body)))
 	s.data.Versioned = info.VersionID != "" && info.VersionID != "null"
 	return err
 }
@@ -286,7 +286,7 @@ func (s *bucketSession) putProbeObject(ctx context.Context, body []byte) error {
 // verifyMultipart completes a multipart upload and reads the object back.
 // The upload has a single small part, which S3 allows because it is the last part.
 func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (mismatch string, err error) {
-	upload, err := s.namespace.CreateMultipart(ctx, completedUploadObject)
+	upload, err := s.namespace.CreateMultipart(ctx, completedUploadObjectName)
 	if err != nil {
 		return "", err
 	}
@@ -298,16 +298,16 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 		return "", err
 	}
 
-	return s.readAndCompare(ctx, completedUploadObject, body, 0, -1)
+	return s.readAndCompare(ctx, completedUploadObjectName, body, 0, -1)
 }
 
 // verifyChecksumPut writes an object with a checksum and reads it back.
 // A server that does not support HTTP trailers may store the trailer as part of the content.
 func (s *bucketSession) verifyChecksumPut(ctx context.Context, body []byte, inTrailer bool) (mismatch string, err error) {
-	if err := s.namespace.PutWithChecksum(ctx, checksumObject, body, inTrailer); err != nil {
+	if err := s.namespace.PutWithChecksum(ctx, checksumObjectName, body, inTrailer); err != nil {
 		return "", err
 	}
-	return s.readAndCompare(ctx, checksumObject, body, 0, -1)
+	return s.readAndCompare(ctx, checksumObjectName, body, 0, -1)
 }
 
 // readRange returns at most maxBytes of an object's byte range. The range from 0 to -1 is the whole object.
@@ -348,7 +348,7 @@ func describeDifference(got, want []byte) string {
 }
 
 func (s *bucketSession) verifySize(ctx context.Context, size int) (mismatch string, err error) {
-	info, err := s.client.Head(ctx, s.namespace.Key(probeObject))
+	info, err := s.client.Head(ctx, s.namespace.Key(probeObjectName))
 	if err == nil && info.Size != int64(size) {
 		return fmt.Sprintf("HEAD reports %d bytes instead of %d", info.Size, size), nil
 	}
@@ -360,7 +360,7 @@ func (s *bucketSession) verifyRanges(ctx context.Context, body []byte) (string, 
 	last := int64(len(body)) - 1
 	for _, bounds := range [][2]int64{{0, 0}, {last / 3, last / 2}, {last - 9, last}} {
 		from, to := bounds[0], bounds[1]
-		mismatch, err := s.readAndCompare(ctx, probeObject, body[from:to+1], from, to)
+		mismatch, err := s.readAndCompare(ctx, probeObjectName, body[from:to+1], from, to)
 		if err != nil {
 			return "", err
 		}
@@ -380,7 +380,7 @@ func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mis
 	}
 
 	listed := slices.ContainsFunc(objects, func(object store.ListedObject) bool {
-		return object.Key == s.namespace.Key(probeObject)
+		return object.Key == s.namespace.Key(probeObjectName)
 	})
 	switch {
 	case wantListed && !listed:
@@ -392,7 +392,7 @@ func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mis
 }
 
 func (s *bucketSession) verifyDeleted(ctx context.Context) (mismatch string, err error) {
-	_, err = s.client.Head(ctx, s.namespace.Key(probeObject))
+	_, err = s.client.Head(ctx, s.namespace.Key(probeObjectName))
 	switch {
 	case err == nil:
 		return "the deleted object is still there", nil

@@ -83,7 +83,7 @@ func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[chec
 		data.ListErr = err.Error()
 	}
 	for i := range min(len(buckets), maxTestedBuckets) {
-		buckets[i].Test = testConnection(ctx, host, buckets[i].UUID, secrets)
+		buckets[i].Test = runCarbonioConnectionTest(ctx, host, buckets[i].UUID, secrets)
 	}
 	data.Buckets = buckets
 
@@ -99,9 +99,9 @@ func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[chec
 
 var connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
 
-// testConnection runs Carbonio's own test of a bucket, which passes if it prints "connection ok" and exits with 0.
+// runCarbonioConnectionTest runs Carbonio's own test of a bucket, which passes if it prints "connection ok" and exits with 0.
 // The Carbonio manual documents no other output, so the output is recorded as it is, without the secrets.
-func testConnection(ctx context.Context, host checks.Host, uuid string, secrets []string) *connectionTest {
+func runCarbonioConnectionTest(ctx context.Context, host checks.Host, uuid string, secrets []string) *connectionTest {
 	output, err := carbonio.Run(ctx, host, "core", "testS3Connection", uuid)
 	output = redactSecrets(truncateOutput(output), secrets)
 

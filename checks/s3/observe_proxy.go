@@ -10,10 +10,10 @@ import (
 	"carbonio-check/platform"
 )
 
-// isAcceptedWithoutPort reports whether the server accepts a request that is signed for the host name without its port.
+// acceptsSignatureWithoutPort reports whether the server accepts a request that is signed for the host name without its port.
 // An nginx proxy that forwards $host drops the port from the Host header, which otherwise looks like a wrong secret key.
 // The request still goes to the configured port.
-func isAcceptedWithoutPort(ctx context.Context, host checks.Host, bucket platform.Bucket) bool {
+func acceptsSignatureWithoutPort(ctx context.Context, host checks.Host, bucket platform.Bucket) bool {
 	endpoint, err := url.Parse(bucket.Endpoint)
 	if err != nil || endpoint.Port() == "" {
 		return false
@@ -29,7 +29,7 @@ func isAcceptedWithoutPort(ctx context.Context, host checks.Host, bucket platfor
 
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	return newStepOutcome(stepList, client.VerifyAccess(ctx)).provesSignature()
+	return newStepOutcome(stepList, client.VerifyAccess(ctx)).provesSignatureAccepted()
 }
 
 // A fixedAddressNetwork opens every connection to the same address.

@@ -36,15 +36,15 @@ const (
 	maxSampledObjects = 100
 )
 
-// sharedParams names a bucket and the mailstores that should share it.
-type sharedParams struct {
+// sharedBucketParams names a bucket and the mailstores that should share it.
+type sharedBucketParams struct {
 	Bucket platform.Bucket `json:"bucket"`
 	Self   string          `json:"self"`
 	Others []string        `json:"others,omitempty"`
 }
 
-// sharedData holds the marker objects and the other objects that one mailstore found in a bucket.
-type sharedData struct {
+// sharedBucketData holds the marker objects and the other objects that one mailstore found in a bucket.
+type sharedBucketData struct {
 	// The embedded bucketData holds only the outcomes of the read-only requests.
 	bucketData
 	// Failed is the request that kept this mailstore from writing its marker object, or from reading those of the other
@@ -71,21 +71,21 @@ type markerObject struct {
 // A markerExchange is one mailstore's attempt to write its marker object and to read those of the other mailstores.
 type markerExchange struct {
 	session *bucketSession
-	params  sharedParams
-	data    sharedData
+	params  sharedBucketParams
+	data    sharedBucketData
 	// awaited lists the mailstores whose markers have not been read yet.
 	awaited []string
 }
 
-func observeShared(ctx context.Context, host checks.Host, target checks.Target[sharedParams]) (sharedData, error) {
+func observeSharedBucket(ctx context.Context, host checks.Host, target checks.Target[sharedBucketParams]) (sharedBucketData, error) {
 	params := target.Ask
 	if len(params.Others) == 0 {
-		return sharedData{}, nil
+		return sharedBucketData{}, nil
 	}
 
 	session, err := openSession(host, params.Bucket)
 	if err != nil {
-		return sharedData{bucketData: bucketData{OpenErr: err.Error()}}, nil
+		return sharedBucketData{bucketData: bucketData{OpenErr: err.Error()}}, nil
 	}
 	defer session.client.Close()
 

@@ -22,7 +22,7 @@ var (
 func parseBucketList(output string) (buckets []carbonioBucket, secrets []string, err error) {
 	tree, isJSON := decodeJSONResponse(output)
 	if !isJSON {
-		tree = parseTextListing(output)
+		tree = parseTextBucketList(output)
 	}
 
 	walkJSONObjects(tree, "", func(_ string, object map[string]any) {
@@ -49,16 +49,18 @@ func parseBucketList(output string) (buckets []carbonioBucket, secrets []string,
 func findSecrets(object map[string]any) []string {
 	var secrets []string
 	for key, value := range object {
-		if text, ok := value.(string); ok && secretFieldPattern.MatchString(key) && isRealSecret(text) {
+		if text, ok := value.(string); ok && secretFieldPattern.MatchString(key) && isSecretWorthRedacting(text) {
 			secrets = append(secrets, text)
 		}
 	}
 	return secrets
 }
 
-// isRealSecret reports whether a credential's value should be redacted. It is false for a mask such as the "xxxxx" in
+// isSecretWorthRedacting reports whether a credential's value should be redacted. It is false for a mask such as the "xxxxx" in
 // the Carbonio manual, and for a very short value, whose redaction would garble unrelated text.
-func isRealSecret(value string) bool { return len(value) >= 4 && strings.Trim(value, "x*") != "" }
+func isSecretWorthRedacting(value string) bool {
+	return len(value) >= 4 && strings.Trim(value, "x*") != ""
+}
 
 // findVolumeUsages returns the powerstore volumes that are listed anywhere inside a bucket's JSON object.
 func findVolumeUsages(bucket map[string]any) []volumeUsage {
@@ -72,9 +74,9 @@ func findVolumeUsages(bucket map[string]any) []volumeUsage {
 	return usages
 }
 
-// parseTextListing converts the text output of listBuckets to the tree that decoding JSON would produce.
+// parseTextBucketList converts the text output of listBuckets to the tree that decoding JSON would produce.
 // Each line holds a key and its value, and the heading "usage in powerstore volumes" is followed by a line per volume.
-func parseTextListing(output string) any {
+func parseTextBucketList(output string) any {
 	bucket := map[string]any{}
 	buckets := []any{bucket}
 	var heading string

@@ -33,10 +33,10 @@ var Module = &checks.Module{
 }
 
 var catalogue = []*checks.Check{
-	endpointCheck, clockCheck, regionCheck, credentialsCheck, bucketCheck, lifecycleCheck,
+	endpointCheck, clockSkewCheck, regionCheck, credentialsCheck, bucketCheck, lifecycleCheck,
 	operationsCheck, permissionsCheck, integrityCheck, consistencyCheck,
-	sharedCheck, volumesCheck, carbonioCheck,
-	throughputCheck, ttfbCheck, stabilityCheck,
+	sharedBucketCheck, volumesCheck, carbonioConnectionCheck,
+	throughputCheck, ttfbCheck, benchmarkStabilityCheck,
 }
 
 // cleanupTimeout is how long a probe may take to delete its objects after its deadline.
@@ -59,13 +59,13 @@ var (
 		Targets: bucketTargets,
 		Observe: observeBucket,
 	}
-	// sharedProbe waits for the other mailstores' marker objects. Its timeout also covers a few ordinary requests.
-	sharedProbe = &checks.Probe[sharedParams, sharedData]{
+	// sharedBucketProbe waits for the other mailstores' marker objects. Its timeout also covers a few ordinary requests.
+	sharedBucketProbe = &checks.Probe[sharedBucketParams, sharedBucketData]{
 		Kind:    "shared",
 		Timeout: markerWaitTime + 15*time.Second,
 		Grace:   cleanupTimeout,
-		Targets: sharedTargets,
-		Observe: observeShared,
+		Targets: sharedBucketTargets,
+		Observe: observeSharedBucket,
 	}
 	// carbonioProbe queries Carbonio for its buckets and volumes. It is slow because each command starts a JVM.
 	carbonioProbe = &checks.Probe[checks.NoParams, carbonioData]{
@@ -149,12 +149,12 @@ func BenchmarkLimits(scope checks.Scope) s3bench.Limits {
 }
 
 var (
-	healthPhaseOnly = []checks.Phase{checks.Health}
-	mailstoresOnly  = []platform.Component{platform.ComponentMailstore}
+	healthPhaseList        = []checks.Phase{checks.Health}
+	mailstoreComponentList = []platform.Component{platform.ComponentMailstore}
 
-	bucketProbeOnly    = []checks.AnyProbe{bucketProbe}
-	carbonioProbeOnly  = []checks.AnyProbe{carbonioProbe}
-	benchmarkProbeOnly = []checks.AnyProbe{benchmarkProbe}
+	bucketProbeList    = []checks.AnyProbe{bucketProbe}
+	carbonioProbeList  = []checks.AnyProbe{carbonioProbe}
+	benchmarkProbeList = []checks.AnyProbe{benchmarkProbe}
 )
 
 var endpointCheck = &checks.Check{
@@ -171,12 +171,12 @@ var endpointCheck = &checks.Check{
 		platform.SourceManualScenarioHA.WithDetail("reachable from both mailstores"),
 		platform.SourcePolicy.WithDetail("TLS"),
 	},
-	Components: mailstoresOnly,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
 }
 
-var clockCheck = &checks.Check{
+var clockSkewCheck = &checks.Check{
 	ID:    "s3.clock",
 	Title: "This node and the object storage agree on the time",
 	Why: "A request signed more than fifteen minutes early or late is rejected, whatever the keys: it looks " +
@@ -185,7 +185,7 @@ var clockCheck = &checks.Check{
 	Remedy: checks.Run(`chronyc makestep     # on the side whose clock is wrong: see clock.offset
 systemctl restart systemd-timesyncd     # if it uses that instead`),
 	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
-	Components: mailstoresOnly,
+	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
 }
@@ -197,8 +197,8 @@ var regionCheck = &checks.Check{
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
 	Remedy:     checks.Advise("use the region of the bucket, in the configuration and in carbonio core doCreateBucket"),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("region is mandatory for S3")},
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
@@ -210,8 +210,8 @@ var credentialsCheck = &checks.Check{
 	Remedy:     checks.Advise("issue new keys on the object storage, and store them where access_key and secret_key point"),
 	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Needs:      []*checks.Check{regionCheck},
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
@@ -229,8 +229,8 @@ var bucketCheck = &checks.Check{
 		platform.SourcePolicy.WithDetail("no rules"),
 	},
 	Needs:      []*checks.Check{credentialsCheck, regionCheck},
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
@@ -247,8 +247,8 @@ var lifecycleCheck = &checks.Check{
 		platform.SourceAmazonS3Docs.WithDetail("LifecycleRule"),
 	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 	Since:      "0.2",
 }
@@ -265,8 +265,8 @@ var operationsCheck = &checks.Check{
 		platform.SourceAmazonS3Docs,
 	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
@@ -279,8 +279,8 @@ var permissionsCheck = &checks.Check{
 	Remedy:     checks.Advise("allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*"),
 	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions")},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
@@ -296,8 +296,8 @@ var integrityCheck = &checks.Check{
 	Remedy:     checks.Advise("bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor"),
 	Sources:    []platform.Source{platform.SourcePolicy},
 	Needs:      readBackPrerequisites,
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
@@ -313,12 +313,12 @@ var consistencyCheck = &checks.Check{
 		platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency"),
 	},
 	Needs:      readBackPrerequisites,
-	Components: mailstoresOnly,
-	Probes:     bucketProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
 	Wants:      BucketsSetting,
 }
 
-var sharedCheck = &checks.Check{
+var sharedBucketCheck = &checks.Check{
 	ID:    "s3.shared",
 	Title: "All mailstores use the same bucket, and see what the others wrote",
 	Why: "After a failover a mailstore serves from the bucket what the other one stored; if it uses another " +
@@ -330,8 +330,8 @@ var sharedCheck = &checks.Check{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualScenarioHA.WithDetail("one centralised storage"),
 	},
-	Components: mailstoresOnly,
-	Probes:     []checks.AnyProbe{sharedProbe},
+	Components: mailstoreComponentList,
+	Probes:     []checks.AnyProbe{sharedBucketProbe},
 	Wants:      BucketsSetting,
 }
 
@@ -346,12 +346,12 @@ var volumesCheck = &checks.Check{
 		platform.SourceManualCoreModule,
 		platform.SourceManualStorages,
 	},
-	Phases:     healthPhaseOnly,
-	Components: mailstoresOnly,
-	Probes:     carbonioProbeOnly,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
+	Probes:     carbonioProbeList,
 }
 
-var carbonioCheck = &checks.Check{
+var carbonioConnectionCheck = &checks.Check{
 	ID:    checks.S3CarbonioID,
 	Title: "Carbonio itself can use each of its buckets",
 	Why: "Its own test writes, reads and deletes an object with the settings that Carbonio has, which may " +
@@ -363,9 +363,9 @@ var carbonioCheck = &checks.Check{
 		platform.SourceManualCoreModule,
 		platform.SourceManualHAObjectStorage.WithDetail("connection ok"),
 	},
-	Phases:     healthPhaseOnly,
-	Components: mailstoresOnly,
-	Probes:     carbonioProbeOnly,
+	Phases:     healthPhaseList,
+	Components: mailstoreComponentList,
+	Probes:     carbonioProbeList,
 }
 
 const benchmarkCommand = "carbonio-check s3bench -c carbonio-check.yaml"
@@ -387,8 +387,8 @@ var throughputCheck = &checks.Check{
 	Remedy:     slowStorageRemedy,
 	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("at least 100 MB/s for primary storage")},
 	Needs:      readBackPrerequisites,
-	Components: mailstoresOnly,
-	Probes:     benchmarkProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     benchmarkProbeList,
 	Wants:      BenchmarkSetting,
 	Metrics:    []*checks.Metric{readRateMetric},
 }
@@ -406,13 +406,13 @@ var ttfbCheck = &checks.Check{
 	Remedy:     slowStorageRemedy,
 	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("average time to first byte below 50 ms")},
 	Needs:      readBackPrerequisites,
-	Components: mailstoresOnly,
-	Probes:     benchmarkProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     benchmarkProbeList,
 	Wants:      BenchmarkSetting,
 	Metrics:    []*checks.Metric{firstByteMetric},
 }
 
-var stabilityCheck = &checks.Check{
+var benchmarkStabilityCheck = &checks.Check{
 	ID:     "s3.stability",
 	Title:  "Throughput and time to first byte hold up with more threads",
 	Why:    "Storage that slows down with more readers fails in the morning, when everybody arrives.",
@@ -423,8 +423,8 @@ var stabilityCheck = &checks.Check{
 		platform.SourcePolicy.WithDetail("not more than twice as bad"),
 	},
 	Needs:      readBackPrerequisites,
-	Components: mailstoresOnly,
-	Probes:     benchmarkProbeOnly,
+	Components: mailstoreComponentList,
+	Probes:     benchmarkProbeList,
 	Wants:      BenchmarkSetting,
 }
 

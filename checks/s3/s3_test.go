@@ -117,7 +117,7 @@ func TestTargets(t *testing.T) {
 		"benchmark c at s3.example.com c.s3.example.com:80",
 	}, describeTargets())
 
-	targets, err := sharedTargets(scope, checks.Host{})
+	targets, err := sharedBucketTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"mbox2.example.com"}, targets[0].Ask.Others)
 }
@@ -142,7 +142,7 @@ func TestVersionsWithoutVersioning(t *testing.T) {
 	}
 
 	for want, data := range tests {
-		rules, _ := bucketState{bucketData: data}.unexpectedSettings()
+		rules, _ := bucketResult{bucketData: data}.unexpectedSettings()
 		require.Len(t, rules, want)
 	}
 }

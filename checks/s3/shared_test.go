@@ -25,7 +25,7 @@ func observeConcurrently(t *testing.T, servers ...*fakes3.Server) (checks.Scope,
 	var scope checks.Scope
 	for i, server := range servers {
 		mailstore := newTestMailstore(t, server, names[i], nil, slices.Delete(slices.Clone(names), i, i+1)...)
-		go func() { results <- runProbes(ctx, t, mailstore, sharedProbe) }()
+		go func() { results <- runProbes(ctx, t, mailstore, sharedBucketProbe) }()
 
 		if i == 0 {
 			scope = mailstore.scope
@@ -47,7 +47,7 @@ func sharedFinding(t *testing.T, scope checks.Scope, observations []checks.Obser
 	t.Helper()
 	findings, _ := judge(scope, checks.NewObservations(observations))
 	require.Len(t, findings, 1)
-	require.Equal(t, sharedCheck, findings[0].Check)
+	require.Equal(t, sharedBucketCheck, findings[0].Check)
 	return findings[0]
 }
 

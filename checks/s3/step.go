@@ -53,10 +53,10 @@ func isOptionalStep(name string) bool { return slices.Contains(optionalSteps, na
 
 // These are S3 error codes.
 const (
-	codeTimeSkewed        = "RequestTimeTooSkewed"
-	codeSignatureMismatch = "SignatureDoesNotMatch"
-	codeNoSuchBucket      = "NoSuchBucket"
-	codeNoSuchKey         = "NoSuchKey"
+	codeRequestTimeTooSkewed = "RequestTimeTooSkewed"
+	codeSignatureMismatch    = "SignatureDoesNotMatch"
+	codeNoSuchBucket         = "NoSuchBucket"
+	codeNoSuchKey            = "NoSuchKey"
 )
 
 // badCredentialsReasons maps each S3 error code that rejects the credentials to an explanation.
@@ -140,7 +140,7 @@ func (s stepOutcome) isBodylessHead() bool {
 // Such an error affects every request alike.
 func (s stepOutcome) isConfigError() bool {
 	return badCredentialsReasons[s.Code] != "" || slices.Contains(wrongRegionCodes, s.Code) ||
-		s.Code == codeTimeSkewed || s.Code == codeNoSuchBucket
+		s.Code == codeRequestTimeTooSkewed || s.Code == codeNoSuchBucket
 }
 
 // isUnsupported reports whether the server, or a proxy in front of it, refuses this type of request from any client.
@@ -163,14 +163,14 @@ func (s stepOutcome) isNotFound() bool {
 	return s.Code == codeNoSuchKey || s.Code == "" && s.Status == http.StatusNotFound && !s.NotS3
 }
 
-// provesSignature reports whether the server processed the request, and therefore accepted its signature.
-func (s stepOutcome) provesSignature() bool {
+// provesSignatureAccepted reports whether the server processed the request, and therefore accepted its signature.
+func (s stepOutcome) provesSignatureAccepted() bool {
 	return s.succeeded() || s.Code == codeNoSuchKey || s.Code == codeNoSuchBucket
 }
 
-// staleness describes how the response failed to reflect an earlier write or deletion.
+// describeStaleRead describes how the response failed to reflect an earlier write or deletion.
 // It returns "" if the response was up to date.
-func (s stepOutcome) staleness() string {
+func (s stepOutcome) describeStaleRead() string {
 	if s.Name != stepGet && s.Name != stepHead {
 		return s.Mismatch
 	}

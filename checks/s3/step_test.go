@@ -17,7 +17,7 @@ func TestStepClassification(t *testing.T) {
 		"denied":      stepOutcome.isAccessDenied,
 		"notfound":    stepOutcome.isNotFound,
 		"server":      stepOutcome.isServerError,
-		"signed":      stepOutcome.provesSignature,
+		"signed":      stepOutcome.provesSignatureAccepted,
 		"unsupported": stepOutcome.isUnsupported,
 	}
 

@@ -45,18 +45,18 @@ func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, err
 	return bucketTargets(scope, host)
 }
 
-// sharedTargets returns a target for each configured bucket, with the names of the mailstores that should share the
+// sharedBucketTargets returns a target for each configured bucket, with the names of the mailstores that should share the
 // bucket.
-func sharedTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedParams], error) {
+func sharedBucketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedBucketParams], error) {
 	self := scope.Self().Node
 	others := xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })
 
-	var targets []checks.Target[sharedParams]
+	var targets []checks.Target[sharedBucketParams]
 	for _, bucket := range BucketsSetting.Value(scope) {
-		targets = append(targets, checks.Target[sharedParams]{
+		targets = append(targets, checks.Target[sharedBucketParams]{
 			Name:    bucket.String(),
 			Address: bucketAddress(bucket),
-			Ask:     sharedParams{Bucket: bucket, Self: self, Others: others},
+			Ask:     sharedBucketParams{Bucket: bucket, Self: self, Others: others},
 		})
 	}
 	return targets, nil

@@ -11,7 +11,7 @@ import (
 )
 
 //go:embed layout.html style.css
-var sharedFiles embed.FS
+var embeddedLayoutFiles embed.FS
 
 // ParsePage returns the template for one kind of page, built from the directory "html" in pageFiles.
 // It panics if a template is invalid. The directory holds:
@@ -21,12 +21,12 @@ var sharedFiles embed.FS
 //   - optionally script.js, which runs once the page has loaded. The page must be complete without it, because
 //     servers that archive reports often block scripts.
 func ParsePage(pageFiles fs.FS, funcs template.FuncMap) *template.Template {
-	style := "\n" + readOptional(sharedFiles, "style.css") + readOptional(pageFiles, "html/style.css")
-	script := readOptional(pageFiles, "html/script.js")
+	style := "\n" + readOptionalFile(embeddedLayoutFiles, "style.css") + readOptionalFile(pageFiles, "html/style.css")
+	script := readOptionalFile(pageFiles, "html/script.js")
 
-	policy := "default-src 'none'; base-uri 'none'; form-action 'none'; style-src " + hashSource(style)
+	policy := "default-src 'none'; base-uri 'none'; form-action 'none'; style-src " + cspHashExpression(style)
 	if script != "" {
-		policy += "; script-src " + hashSource(script)
+		policy += "; script-src " + cspHashExpression(script)
 	}
 
 	page := template.New("layout.html").Funcs(funcs).Funcs(template.FuncMap{
@@ -34,19 +34,19 @@ func ParsePage(pageFiles fs.FS, funcs template.FuncMap) *template.Template {
 		"script": func() template.JS { return template.JS(script) },
 		"policy": func() string { return policy },
 	})
-	page = template.Must(page.ParseFS(sharedFiles, "layout.html"))
+	page = template.Must(page.ParseFS(embeddedLayoutFiles, "layout.html"))
 	return template.Must(page.ParseFS(pageFiles, "html/*.html"))
 }
 
-// readOptional returns the content of a file, or "" if it does not exist.
-func readOptional(files fs.FS, name string) string {
+// readOptionalFile returns the content of a file, or "" if it does not exist.
+func readOptionalFile(files fs.FS, name string) string {
 	content, _ := fs.ReadFile(files, name)
 	return string(content)
 }
 
-// hashSource returns the policy expression that allows exactly this inline style or script.
+// cspHashExpression returns the policy expression that allows exactly this inline style or script.
 // See https://www.w3.org/TR/CSP3/#grammardef-hash-source.
-func hashSource(content string) string {
+func cspHashExpression(content string) string {
 	digest := sha256.Sum256([]byte(content))
 	return "'sha256-" + base64.StdEncoding.EncodeToString(digest[:]) + "'"
 }

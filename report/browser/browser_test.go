@@ -44,7 +44,7 @@ func TestPolicyAllowsTheOneStyleAndTheOneScript(t *testing.T) {
 		assert.Len(t, inline, 1+min(len(script), 1))
 
 		for _, element := range inline {
-			assert.Contains(t, allowed, element[1]+"-src "+hashSource(element[2]))
+			assert.Contains(t, allowed, element[1]+"-src "+cspHashExpression(element[2]))
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestPolicyAllowsTheOneStyleAndTheOneScript(t *testing.T) {
 // Text must be legible in both palettes. WCAG 2.2, section 1.4.3, requires a contrast ratio of 4.5.
 func TestContrast(t *testing.T) {
 	palettes := regexp.MustCompile(`(?s):root \{(.*?)\}`).
-		FindAllStringSubmatch(readOptional(sharedFiles, "style.css"), -1)
+		FindAllStringSubmatch(readOptionalFile(embeddedLayoutFiles, "style.css"), -1)
 	require.Len(t, palettes, 2, "light and dark")
 
 	for _, palette := range palettes {

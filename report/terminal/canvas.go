@@ -214,11 +214,11 @@ func (c *Canvas) transliterate(text string) string {
 			return '?'
 		}
 		return r
-	}, asciiSpellings.Replace(text))
+	}, symbolToASCIIReplacer.Replace(text))
 }
 
-// asciiSpellings replaces the symbols in carbonio-check's own output by ASCII equivalents.
-var asciiSpellings = strings.NewReplacer(
+// symbolToASCIIReplacer replaces the symbols in carbonio-check's own output by ASCII equivalents.
+var symbolToASCIIReplacer = strings.NewReplacer(
 	"±", "+-", "✓", "+", "✗", "x", "–", "-", "—", "-", "…", "...", "×", "x", "→", "->", "≤", "<=", "≥", ">=",
 	"‘", "'", "’", "'", "“", `"`, "”", `"`,
 )

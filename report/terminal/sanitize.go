@@ -25,8 +25,8 @@ func SanitizeLine(text string) string { return truncateString(replaceUnsafeRunes
 // SanitizeText is like [SanitizeLine], but keeps line feeds.
 func SanitizeText(text string) string { return truncateString(replaceUnsafeRunes(text, '\n')) }
 
-// invisibleRunes are the Unicode categories and properties whose characters have no glyph of their own.
-var invisibleRunes = []*unicode.RangeTable{
+// invisibleRuneTables are the Unicode categories and properties whose characters have no glyph of their own.
+var invisibleRuneTables = []*unicode.RangeTable{
 	unicode.Cc, unicode.Cf, unicode.Co, unicode.Cs, unicode.Zl, unicode.Zp,
 	unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector, unicode.Noncharacter_Code_Point,
 }
@@ -54,7 +54,7 @@ func replaceUnsafeRunes(text string, newline rune) string {
 		case r == '\t':
 			safe.WriteByte(' ')
 		case consecutiveMarks > maxCombiningMarks: // An excess combining mark is dropped.
-		case unicode.In(r, invisibleRunes...):
+		case unicode.In(r, invisibleRuneTables...):
 			safe.WriteRune(utf8.RuneError)
 		default:
 			safe.WriteRune(r)
