@@ -121,7 +121,7 @@ func findErrorLine(output string) string {
 	return lastLine
 }
 
-// A tailBuffer keeps the last maxTailBytes that are written to it.
+// A tailBuffer keeps the last maxOutputTailBytes bytes that are written to it.
 type tailBuffer struct{ bytes.Buffer }
 
 func (t *tailBuffer) Write(b []byte) (int, error) {

@@ -23,8 +23,8 @@ import (
 // Schema identifies the format in which runs are written. The code in read.go reads every released format.
 const Schema = "carbonio-check/history/v1"
 
-// A Run is the stored record of one run.
-// The order of the fields matters: decodeSummary stops reading at Problems, so the summary fields must come before it.
+// A Run is the stored record of one run. The order of the fields matters: decodeRunSummary stops reading at Problems,
+// so the summary fields must come before it.
 type Run struct {
 	Schema  string    `json:"schema"`
 	Started time.Time `json:"started"`

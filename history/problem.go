@@ -48,8 +48,8 @@ func (p *Problem) wasPresentInLastRun() bool { return strings.HasSuffix(p.Past, 
 // If not, the history drops it.
 func (p *Problem) wasRecentlyPresent() bool { return strings.Contains(p.Past, problemPresentMark) }
 
-// applyRunResult updates the problem with one more run, and returns the change to show to the user, if there is one. The
-// parameter change is the difference that report.Compare found, or nil. isPresent says whether the run found the
+// applyRunResult updates the problem with one more run, and returns the change to show to the user, if there is one.
+// The parameter change is the difference that report.Compare found, or nil. isPresent says whether the run found the
 // problem.
 func (p *Problem) applyRunResult(
 	change *report.Change, isPresent bool, now time.Time, remindAfter time.Duration,

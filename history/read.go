@@ -92,7 +92,7 @@ func EvenlySpacedRuns(newer, total int) bool {
 	return newer%stride == 0
 }
 
-// readRunFile decompresses a run file, and decodes it with decodeSummary or decodeFullRun.
+// readRunFile decompresses a run file, and decodes it with decodeRunSummary or decodeFullRun.
 func readRunFile(path string, decode func(io.Reader) (Run, error)) (Run, error) {
 	file, err := openRegularFile(path, os.O_RDONLY)
 	if err != nil {

@@ -158,8 +158,8 @@ func (t Trend) fitLine() (slope, intercept float64) {
 	return slope, (sumY - slope*sumX) / n
 }
 
-// describeLatestAndRange returns the newest value and the range of the given values. For a falling byte count, such as free
-// disk space, it adds the date when zero will be reached. Replication lags get no such date.
+// describeLatestAndRange returns the newest value and the range of the given values. For a falling byte count, such as
+// free disk space, it adds the date when zero will be reached. Replication lags get no such date.
 func (t Trend) describeLatestAndRange(values []float64) string {
 	text := report.FormatAmount(t.Metric, t.Last())
 

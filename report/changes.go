@@ -15,8 +15,8 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// maxNodesInError is how many nodes an error message names before it counts the rest.
-const maxNodesInError = 2
+// maxNodeNamesInError is how many nodes an error message names before it counts the rest.
+const maxNodeNamesInError = 2
 
 // WriteDiff writes the changes between two reports, or nothing if there are none.
 // It returns true if any problem is new. At least one node must have run probes in both reports.
@@ -28,7 +28,7 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 		slices.ContainsFunc(nodesBefore, func(node string) bool { return slices.Contains(nodesAfter, node) })
 	if len(nodesBefore) > 0 && len(nodesAfter) > 0 && !haveCommonNode {
 		return false, fmt.Errorf("the reports are of different nodes, %s and %s: compare two of the same node",
-			listWithAnd(nodesBefore, maxNodesInError), listWithAnd(nodesAfter, maxNodesInError))
+			listWithAnd(nodesBefore, maxNodeNamesInError), listWithAnd(nodesAfter, maxNodeNamesInError))
 	}
 
 	known := before.KnownProblems()
@@ -53,7 +53,7 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 		detail = verboseDetail
 	}
 	page := newTerminalPage(report, term, detail)
-	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(periodSuffix(since, report.Run)))
+	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(comparedRunSuffix(since, report.Run)))
 
 	for _, kind := range []ChangeKind{ChangeNew, ChangeModified, ChangeSettled, ChangeReminder} {
 		page.drawCurrentProblems(kind, changes, report.Findings)
@@ -93,9 +93,10 @@ func changesHeadline(report Report, changes []Change) string {
 
 		breakdown := ""
 		if kind == ChangeNew {
-			breakdown = sectionBreakdown(results)
+			breakdown = formatCountsBySection(results)
 		} else {
-			markSelfReported(results) // Results from a stored run lack the flag isSelfReported, so it is set again.
+			// Results from a stored run lack the flag isSelfReported, so it is set again.
+			markSelfReportedProblems(results)
 		}
 		faultCount := countFaults(results, func(Result) bool { return true })
 		counts = append(counts, fmt.Sprintf("%d %s%s", faultCount, kind, breakdown))
@@ -103,8 +104,9 @@ func changesHeadline(report Report, changes []Change) string {
 	return nodes + ": " + strings.Join(counts, ", ")
 }
 
-// sectionBreakdown returns a suffix such as " (16 to fix, 10 warnings)", or "" if the results are all in one section.
-func sectionBreakdown(results []Result) string {
+// formatCountsBySection returns a suffix such as " (16 to fix, 10 warnings)", or "" if the results are all in one
+// section.
+func formatCountsBySection(results []Result) string {
 	var counts []string
 	for _, section := range problemSections {
 		count := countFaults(results, func(result Result) bool {
@@ -127,8 +129,9 @@ func sectionBreakdown(results []Result) string {
 	return " (" + strings.Join(counts, ", ") + ")"
 }
 
-// periodSuffix returns the text after the headline. It gives the time of the earlier run, and mentions an interrupt.
-func periodSuffix(since time.Time, run RunInfo) string {
+// comparedRunSuffix returns the text after the headline.
+// It gives the time of the earlier run, and mentions an interrupt.
+func comparedRunSuffix(since time.Time, run RunInfo) string {
 	suffix := "  (first run)"
 	if !since.IsZero() {
 		suffix = "  since " + since.UTC().Format("2006-01-02 15:04 UTC")
@@ -176,12 +179,12 @@ func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Sta
 			indent = 4
 		}
 		sameReason := xslices.Filter(changes, func(other Change) bool { return other.Reason == change.Reason })
-		p.drawPastLines(indent, symbolStatus, sameReason)
+		p.drawPastProblemLines(indent, symbolStatus, sameReason)
 	}
 }
 
-// drawPastLines draws one line for each distinct problem among the changes, with the date on which it began.
-func (p *terminalPage) drawPastLines(indent int, symbolStatus checks.Status, changes []Change) {
+// drawPastProblemLines draws one line for each distinct problem among the changes, with the date on which it began.
+func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Status, changes []Change) {
 	firstFound := map[string]time.Time{} // maps a check ID to the time when its oldest problem began
 	for _, change := range changes {
 		if earliest := firstFound[change.Check]; earliest.IsZero() || change.Since.Before(earliest) {
@@ -196,9 +199,9 @@ func (p *terminalPage) drawPastLines(indent int, symbolStatus checks.Status, cha
 		results[i].Evidence = nil
 		results[i].Steps = nil
 	}
-	markSelfReported(results)
+	markSelfReportedProblems(results)
 
-	lines := collapseTargets(collapseVantages(results))
+	lines := mergeAcrossTargets(mergeAcrossNodes(results))
 	if !p.isVerbose() {
 		lines = summarizeLocalFaults(lines)
 	}

@@ -5,10 +5,10 @@ package report
 // Suppose that a firewall blocks ports 389 and 636 of svc1, and 14 nodes notice it. That gives 28 results, which
 // collapse in three steps:
 //
-//  1. collapseVantages makes one line of the 14 results that say the same thing about port 389, and another line
+//  1. mergeAcrossNodes makes one line of the 14 results that say the same thing about port 389, and another line
 //     for port 636. Each lists its 14 probing nodes.
-//  2. collapseTargets makes one line of those two, if they differ only in the target. That line lists both ports.
-//  3. collapseLines puts the lines that have the same check and remedy, or the same fault, into one entry.
+//  2. mergeAcrossTargets makes one line of those two, if they differ only in the target. That line lists both ports.
+//  3. groupLinesIntoEntries puts the lines that have the same check and remedy, or the same fault, into one entry.
 //
 // The reader then sees one heading, marked "×28", with one fix. The skips that the runner attributed to these
 // failures are not listed, but counted below the heading as "also blocks 9 checks".
@@ -52,10 +52,10 @@ func (s problemSection) entries(results []Result) []*problemEntry {
 type problemEntry struct {
 	lines []*entryLine
 
-	blockedChecks []blockedCheck // for each check, how many results were skipped because of this problem
-	consequences  []Result       // the skipped results and the outages that this problem caused
-	causesOutage  bool           // this problem caused at least one outage
-	rootCauses    []string       // if this problem is an outage, the findings that caused it
+	blockedChecks []blockedCheckCount // for each check, how many results were skipped because of this problem
+	consequences  []Result            // the skipped results and the outages that this problem caused
+	causesOutage  bool                // this problem caused at least one outage
+	rootCauses    []string            // if this problem is an outage, the findings that caused it
 }
 
 // An entryLine is one message of one check, with the targets that it is about and the nodes that reported it.
@@ -72,8 +72,8 @@ type entryLine struct {
 	similarNodes []string
 }
 
-// A blockedCheck counts the results of one check that a root cause has turned into skips.
-type blockedCheck struct {
+// A blockedCheckCount counts the results of one check that a root cause has turned into skips.
+type blockedCheckCount struct {
 	check string
 	count int
 }
@@ -84,22 +84,22 @@ type blockedCheck struct {
 func collapseResults(results []Result, status checks.Status, include func(Result) bool) []*problemEntry {
 	selected := xslices.Filter(results, func(result Result) bool { return result.Status == status && include(result) })
 
-	entries := collapseLines(collapseTargets(collapseVantages(selected)), status)
+	entries := groupLinesIntoEntries(mergeAcrossTargets(mergeAcrossNodes(selected)), status)
 	linkCausesAndConsequences(entries, results)
 
 	urgency := func(entry *problemEntry) int {
 		if entry.causesOutage {
-			return len(results) + entry.blockedCount()
+			return len(results) + entry.blockedResultCount()
 		}
-		return entry.blockedCount()
+		return entry.blockedResultCount()
 	}
 	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return urgency(b) - urgency(a) })
 	return entries
 }
 
-// collapseVantages merges results with the same target and message into one line, whichever nodes reported them.
+// mergeAcrossNodes merges results with the same target and message into one line, whichever nodes reported them.
 // It also merges a message that several nodes each report about themselves, replacing their names with "the node".
-func collapseVantages(results []Result) []*entryLine {
+func mergeAcrossNodes(results []Result) []*entryLine {
 	type statement struct {
 		fault           faultKey
 		target, message string
@@ -132,7 +132,7 @@ func collapseVantages(results []Result) []*entryLine {
 		case result.isSelfReported:
 			line.message = key.message
 			line.pattern = key.message
-			line.targets[0] = result.targetWithoutNode()
+			line.targets[0] = result.targetServiceOrPort()
 		}
 
 		line.vantages = append(line.vantages, result.Vantage)
@@ -142,9 +142,9 @@ func collapseVantages(results []Result) []*entryLine {
 	return lines
 }
 
-// collapseTargets merges lines in which the same nodes report the same message about different targets.
+// mergeAcrossTargets merges lines in which the same nodes report the same message about different targets.
 // If there are only a few such lines and their evidence or remedies differ, they stay separate.
-func collapseTargets(lines []*entryLine) []*entryLine {
+func mergeAcrossTargets(lines []*entryLine) []*entryLine {
 	type statement struct{ check, pattern, vantages string }
 
 	var statements []statement
@@ -161,7 +161,7 @@ func collapseTargets(lines []*entryLine) []*entryLine {
 	for _, key := range statements {
 		similar := linesByStatement[key]
 		if len(similar) > maxDetailedItems || differOnlyInTarget(similar) {
-			collapsed = append(collapsed, collapseIntoFirst(similar))
+			collapsed = append(collapsed, mergeLinesIntoFirst(similar))
 		} else {
 			collapsed = append(collapsed, similar...)
 		}
@@ -177,8 +177,8 @@ func differOnlyInTarget(lines []*entryLine) bool {
 	})
 }
 
-// collapseIntoFirst adds the targets and results of all lines to the first one, and returns that line.
-func collapseIntoFirst(lines []*entryLine) *entryLine {
+// mergeLinesIntoFirst adds the targets and results of all lines to the first one, and returns that line.
+func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 	first := lines[0]
 	for _, line := range lines[1:] {
 		first.message = first.pattern
@@ -189,11 +189,11 @@ func collapseIntoFirst(lines []*entryLine) *entryLine {
 	return first
 }
 
-// collapseLines groups the lines into report entries: one for each fault, or for each pair of check and remedy.
+// groupLinesIntoEntries groups the lines into report entries: one for each fault, or for each pair of check and remedy.
 // Lines with the status unknown are never grouped by fault, but by message if several checks have the same message.
-func collapseLines(lines []*entryLine, status checks.Status) []*problemEntry {
+func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemEntry {
 	type entryKey struct{ check, message, remedy string }
-	isSharedMessage := findMessagesOfSeveralChecks(lines)
+	isSharedMessage := findMessagesSharedByChecks(lines)
 
 	var entries []*problemEntry
 	entriesByKey := map[entryKey]*problemEntry{}
@@ -219,8 +219,8 @@ func collapseLines(lines []*entryLine, status checks.Status) []*problemEntry {
 	return entries
 }
 
-// findMessagesOfSeveralChecks returns the set of messages that occur in the lines of more than one check.
-func findMessagesOfSeveralChecks(lines []*entryLine) map[string]bool {
+// findMessagesSharedByChecks returns the set of messages that occur in the lines of more than one check.
+func findMessagesSharedByChecks(lines []*entryLine) map[string]bool {
 	shared := map[string]bool{}
 	firstChecks := map[string]string{}
 	for _, line := range lines {
@@ -255,23 +255,23 @@ func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
 		entry.consequences = append(entry.consequences, result)
 		entry.causesOutage = entry.causesOutage || result.Stopped
 		if result.BlockedBy != nil {
-			entry.countBlocked(result.Check)
+			entry.recordBlockedResult(result.Check)
 		}
 	}
 }
 
-// countBlocked records that one more result of the given check was skipped because of this entry's problem.
-func (e *problemEntry) countBlocked(check string) {
-	i := slices.IndexFunc(e.blockedChecks, func(blocked blockedCheck) bool { return blocked.check == check })
+// recordBlockedResult records that one more result of the given check was skipped because of this entry's problem.
+func (e *problemEntry) recordBlockedResult(check string) {
+	i := slices.IndexFunc(e.blockedChecks, func(blocked blockedCheckCount) bool { return blocked.check == check })
 	if i < 0 {
 		i = len(e.blockedChecks)
-		e.blockedChecks = append(e.blockedChecks, blockedCheck{check: check})
+		e.blockedChecks = append(e.blockedChecks, blockedCheckCount{check: check})
 	}
 	e.blockedChecks[i].count++
 }
 
-// blockedCount returns how many results are skipped because of this entry.
-func (e *problemEntry) blockedCount() int {
+// blockedResultCount returns how many results are skipped because of this entry.
+func (e *problemEntry) blockedResultCount() int {
 	total := 0
 	for _, blocked := range e.blockedChecks {
 		total += blocked.count
@@ -322,7 +322,7 @@ func (l *entryLine) remedyText() string { return nodeNeutralRemedy(l.results[0])
 // It is used below a heading that already shows the message.
 func (l *entryLine) withTargetsOnly(maxNames int) *entryLine {
 	return &entryLine{
-		message:  listTargets(l.targets, maxNames),
+		message:  formatTargetList(l.targets, maxNames),
 		targets:  []string{""},
 		vantages: l.vantages,
 		results:  l.results,

@@ -62,20 +62,20 @@ type Known struct {
 
 // KnownProblems returns the report's problems in the form that [Compare] needs for a later run.
 func (r Report) KnownProblems() []Known {
-	hasPass := map[checkOnVantage]bool{}
+	hasPass := map[checkAndNodeKey]bool{}
 	for _, result := range r.Findings {
 		if result.Status == checks.Pass {
-			hasPass[result.checkOnVantage()] = true
+			hasPass[result.checkAndNodeKey()] = true
 		}
 	}
 
 	return xslices.Map(r.Problems(), func(problem Result) Known {
-		return Known{Result: problem, Alone: !hasPass[problem.checkOnVantage()], Given: r.Run.givenInputs()}
+		return Known{Result: problem, Alone: !hasPass[problem.checkAndNodeKey()], Given: r.Run.optionalInputNames()}
 	})
 }
 
-// givenInputs returns which of the optional inputs, the inventory and the configuration, this run had.
-func (r RunInfo) givenInputs() []string {
+// optionalInputNames returns which of the optional inputs, the inventory and the configuration, this run had.
+func (r RunInfo) optionalInputNames() []string {
 	var inputs []string
 	if r.Inventory != "" {
 		inputs = append(inputs, "inventory (-i)")
@@ -93,7 +93,7 @@ func Compare(earlier []Known, current Report) []Change {
 	for _, problem := range earlier {
 		earlierByKey[problem.Key()] = problem
 	}
-	regrouped := findRegroupedProblems(earlierByKey, current)
+	regrouped := findProblemsGroupedByNewerRelease(earlierByKey, current)
 
 	var changes []Change
 	isInCurrent := map[string]bool{}
@@ -115,22 +115,22 @@ func Compare(earlier []Known, current Report) []Change {
 		}
 	}
 
-	outcomes := newOutcomeIndex(current)
+	outcomes := newCheckSummaryIndex(current)
 	for _, problem := range earlier {
 		if isInCurrent[problem.Key()] {
 			continue
 		}
-		if kind, reason := outcomes.explainAbsence(problem); kind != noChange {
+		if kind, reason := outcomes.explainAbsentProblem(problem); kind != noChange {
 			changes = append(changes, Change{Kind: kind, Result: problem.Result, Reason: reason})
 		}
 	}
 	return changes
 }
 
-// findRegroupedProblems finds the problems that look new only because carbonio-check 0.3 began to merge related
-// findings into one summary finding. It maps each such summary to the worst earlier status of its parts. It ignores
-// earlier runs of 0.3 or later: if a summary replaces a single network path there, the fault has really grown.
-func findRegroupedProblems(earlierByKey map[string]Known, current Report) map[Ref]checks.Status {
+// findProblemsGroupedByNewerRelease finds the problems that look new only because carbonio-check 0.3 began to merge
+// related findings into one summary finding. It maps each such summary to the worst earlier status of its parts. It
+// ignores earlier runs of 0.3 or later: if a summary replaces a single network path there, the fault has really grown.
+func findProblemsGroupedByNewerRelease(earlierByKey map[string]Known, current Report) map[Ref]checks.Status {
 	regrouped := map[Ref]checks.Status{}
 	for _, result := range current.Findings {
 		if result.BlockedBy == nil || regrouped[*result.BlockedBy] == checks.Fail {
@@ -177,12 +177,12 @@ func (r Result) hasChangedSince(earlier Result) bool {
 	return earlier.Fingerprint != "" && r.Fingerprint != earlier.Fingerprint
 }
 
-type checkOnVantage struct{ check, vantage string }
+type checkAndNodeKey struct{ check, vantage string }
 
-func (r Result) checkOnVantage() checkOnVantage { return checkOnVantage{r.Check, r.Vantage} }
+func (r Result) checkAndNodeKey() checkAndNodeKey { return checkAndNodeKey{r.Check, r.Vantage} }
 
-// A checkOutcome summarises the results of one check.
-type checkOutcome struct {
+// A checkSummary summarises the results of one check.
+type checkSummary struct {
 	wasJudged        bool // at least one result is a pass, a warning or a failure
 	hasPass          bool
 	hasCountedPasses bool // some passes are reported only as a count, without their targets
@@ -191,7 +191,7 @@ type checkOutcome struct {
 	skipReason       string
 }
 
-func (o checkOutcome) including(result Result) checkOutcome {
+func (o checkSummary) withResult(result Result) checkSummary {
 	switch {
 	case result.Status == checks.Unknown, result.BlockedBy != nil:
 		o.hasUnknown = true
@@ -206,39 +206,40 @@ func (o checkOutcome) including(result Result) checkOutcome {
 	return o
 }
 
-// An outcomeIndex holds the outcome of each check in a report, to explain why an earlier problem is absent from it.
-type outcomeIndex struct {
+// An checkSummaryIndex holds the outcome of each check in a report, to explain why an earlier problem is absent from
+// it.
+type checkSummaryIndex struct {
 	report    Report
 	nodeNames []string
-	byVantage map[checkOnVantage]checkOutcome
-	byCheck   map[string]checkOutcome // by check ID, summarised over all probing nodes
+	byVantage map[checkAndNodeKey]checkSummary
+	byCheck   map[string]checkSummary // by check ID, summarised over all probing nodes
 }
 
-func newOutcomeIndex(report Report) outcomeIndex {
-	index := outcomeIndex{
+func newCheckSummaryIndex(report Report) checkSummaryIndex {
+	index := checkSummaryIndex{
 		report:    report,
 		nodeNames: report.AllNodeNames(),
-		byVantage: map[checkOnVantage]checkOutcome{},
-		byCheck:   map[string]checkOutcome{},
+		byVantage: map[checkAndNodeKey]checkSummary{},
+		byCheck:   map[string]checkSummary{},
 	}
 
 	for _, result := range report.Findings {
-		key := result.checkOnVantage()
-		index.byVantage[key] = index.byVantage[key].including(result)
-		index.byCheck[result.Check] = index.byCheck[result.Check].including(result)
+		key := result.checkAndNodeKey()
+		index.byVantage[key] = index.byVantage[key].withResult(result)
+		index.byCheck[result.Check] = index.byCheck[result.Check].withResult(result)
 	}
 	return index
 }
 
-// explainAbsence returns what has become of an earlier problem for which the report has no result.
+// explainAbsentProblem returns what has become of an earlier problem for which the report has no result.
 // It returns noChange if that is not known. The reason is set only for ChangeUnchecked.
-func (x outcomeIndex) explainAbsence(problem Known) (kind ChangeKind, reason string) {
+func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind, reason string) {
 	run := x.report.Run
 	if problem.Vantage != "" && !slices.Contains(x.report.VantageNames(), problem.Vantage) {
-		return x.explainAbsentVantage(problem.Vantage)
+		return x.explainUnobservedNode(problem.Vantage)
 	}
 
-	outcome, wasRun := x.byVantage[problem.checkOnVantage()]
+	outcome, wasRun := x.byVantage[problem.checkAndNodeKey()]
 	if !wasRun { // Look on all nodes, because the check may have switched between platform-wide and per-node findings.
 		outcome, wasRun = x.byCheck[problem.Check]
 		if outcome.hasProblem {
@@ -247,7 +248,7 @@ func (x outcomeIndex) explainAbsence(problem Known) (kind ChangeKind, reason str
 	}
 
 	missingInputs := xslices.Filter(problem.Given, func(input string) bool {
-		return !slices.Contains(run.givenInputs(), input)
+		return !slices.Contains(run.optionalInputNames(), input)
 	})
 	isAboutKnownNode := slices.Contains(x.nodeNames, checks.ParseTargetName(problem.Target).Node)
 
@@ -268,8 +269,8 @@ func (x outcomeIndex) explainAbsence(problem Known) (kind ChangeKind, reason str
 	return ChangeGone, ""
 }
 
-// explainAbsentVantage returns what has become of the earlier problems of a node that ran no probes this time.
-func (x outcomeIndex) explainAbsentVantage(node string) (kind ChangeKind, reason string) {
+// explainUnobservedNode returns what has become of the earlier problems of a node that ran no probes this time.
+func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, reason string) {
 	hasLeftPlatform := len(x.report.Platform.Nodes) > 0 && !slices.Contains(x.nodeNames, node)
 	if hasLeftPlatform {
 		return ChangeGone, ""

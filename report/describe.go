@@ -61,14 +61,14 @@ func (d describer) ShortName(node string) string { return cmp.Or(d.shortNames[no
 // describeLine returns the line's message with its targets and the nodes that reported it.
 // Each list has up to maxNames names.
 func (d describer) describeLine(line *entryLine, maxNames int) string {
-	return d.messageWithTargets(line, maxNames) + d.vantageSuffix(line, maxNames)
+	return d.messageWithTargets(line, maxNames) + d.reportingNodesSuffix(line, maxNames)
 }
 
 // messageWithTargets returns the line's message.
 // It adds up to maxNames targets, unless the message is clear without them.
 func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
 	if len(line.targets) > 1 {
-		targets := listTargets(line.targets, maxNames)
+		targets := formatTargetList(line.targets, maxNames)
 		if strings.Contains(line.message, checks.Placeholder) {
 			return line.message + ": " + targets
 		}
@@ -83,10 +83,10 @@ func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
 	return target + ": " + line.message
 }
 
-// vantageSuffix returns a suffix that names the nodes which reported the line, such as " (on all 15 nodes)".
+// reportingNodesSuffix returns a suffix that names the nodes which reported the line, such as " (on all 15 nodes)".
 // It returns "" if only one node ran probes, or if the message already names the only reporting node.
-func (d describer) vantageSuffix(line *entryLine, maxNames int) string {
-	vantages := d.listVantages(line.vantages, maxNames)
+func (d describer) reportingNodesSuffix(line *entryLine, maxNames int) string {
+	vantages := d.formatReportingNodes(line.vantages, maxNames)
 	isInMessage := len(line.vantages) == 1 && mentionsName(d.messageWithTargets(line, maxNames), line.vantages[0])
 
 	var parts []string
@@ -98,7 +98,7 @@ func (d describer) vantageSuffix(line *entryLine, maxNames int) string {
 		parts = append(parts, preposition+vantages)
 	}
 	if line.similarNodes != nil {
-		parts = append(parts, "similar on "+d.listVantages(line.similarNodes, maxNames))
+		parts = append(parts, "similar on "+d.formatReportingNodes(line.similarNodes, maxNames))
 	}
 
 	if parts == nil {
@@ -107,9 +107,9 @@ func (d describer) vantageSuffix(line *entryLine, maxNames int) string {
 	return " (" + strings.Join(parts, "; ") + ")"
 }
 
-// listVantages returns up to maxNames short names of the given probing nodes, or a phrase such as "all 15 nodes".
-// It returns "" if only one node ran probes, and for a platform-wide finding.
-func (d describer) listVantages(vantages []string, maxNames int) string {
+// formatReportingNodes returns up to maxNames short names of the given probing nodes, or a phrase such as "all 15
+// nodes". It returns "" if only one node ran probes, and for a platform-wide finding.
+func (d describer) formatReportingNodes(vantages []string, maxNames int) string {
 	switch {
 	case len(d.run.Vantages) < 2 || len(vantages) == 0 || vantages[0] == "":
 		return ""
@@ -130,19 +130,21 @@ func mentionsName(text, name string) bool {
 		return false
 	}
 
-	nameWords := padWords(name)
+	nameWords := spaceDelimitedWords(name)
 	hasNoWords := nameWords == "  "
-	return hasNoWords || strings.Contains(padWords(text), nameWords)
+	return hasNoWords || strings.Contains(spaceDelimitedWords(text), nameWords)
 }
 
-// padWords returns the runs of letters and digits in the text, with one space before, between and after them.
-func padWords(text string) string {
+// spaceDelimitedWords returns the runs of letters and digits in the text, with one space before, between and after
+// them.
+func spaceDelimitedWords(text string) string {
 	words := strings.FieldsFunc(text, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
 	return " " + strings.Join(words, " ") + " "
 }
 
-// listTargets returns the targets as "a, b and c". If many have a common domain, it writes that only once, at the end.
-func listTargets(targets []string, maxNames int) string {
+// formatTargetList returns the targets as "a, b and c".
+// If many have a common domain, it writes that only once, at the end.
+func formatTargetList(targets []string, maxNames int) string {
 	domain := commonDomainSuffix(targets)
 	if len(targets) <= maxDetailedItems || domain == "" {
 		return listWithAnd(targets, maxNames)
@@ -175,18 +177,18 @@ func listWithAnd(items []string, limit int) string {
 	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
-// describeBlocked returns a text such as "also blocks 3 checks: 2 network.port, kafka.brokers".
+// describeBlockedChecks returns a text such as "also blocks 3 checks: 2 network.port, kafka.brokers".
 // The check with the most blocked results comes first.
-func (e *problemEntry) describeBlocked() string {
-	byCount := slices.SortedStableFunc(slices.Values(e.blockedChecks), func(a, b blockedCheck) int {
+func (e *problemEntry) describeBlockedChecks() string {
+	byCount := slices.SortedStableFunc(slices.Values(e.blockedChecks), func(a, b blockedCheckCount) int {
 		return cmp.Compare(b.count, a.count)
 	})
 
-	parts := xslices.Map(byCount, func(blocked blockedCheck) string {
+	parts := xslices.Map(byCount, func(blocked blockedCheckCount) string {
 		if blocked.count == 1 || len(byCount) == 1 {
 			return blocked.check
 		}
 		return fmt.Sprintf("%d %s", blocked.count, blocked.check)
 	})
-	return fmt.Sprintf("also blocks %s: %s", english.Count(e.blockedCount(), "check"), strings.Join(parts, ", "))
+	return fmt.Sprintf("also blocks %s: %s", english.Count(e.blockedResultCount(), "check"), strings.Join(parts, ", "))
 }

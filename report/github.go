@@ -8,9 +8,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// maxAnnotationsPerLevel is how many errors, and how many warnings, GitHub shows for one step.
+// maxGitHubAnnotationsPerLevel is how many errors, and how many warnings, GitHub shows for one step.
 // It silently drops the rest (https://github.com/orgs/community/discussions/68471).
-const maxAnnotationsPerLevel = 10
+const maxGitHubAnnotationsPerLevel = 10
 
 // These replacers escape the text of workflow commands as GitHub's actions/toolkit does in
 // packages/core/src/command.ts.
@@ -27,7 +27,7 @@ func WriteGitHub(w io.Writer, report Report) error {
 	var errorLines, warningLines []string
 	for _, section := range problemSections {
 		for _, entry := range section.entries(report.Findings) {
-			arguments := describer.annotationArguments(entry)
+			arguments := describer.githubAnnotationArguments(entry)
 			if section.status == checks.Fail {
 				errorLines = append(errorLines, "::error"+arguments)
 			} else {
@@ -36,33 +36,33 @@ func WriteGitHub(w io.Writer, report Report) error {
 		}
 	}
 
-	verdict := verdictHeadline(report) + verdictQualifier(report) + ": " + describeCounts(report)
+	verdict := verdictHeadline(report) + partialRunSuffix(report) + ": " + describeCounts(report)
 	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n",
-		joinAnnotations(errorLines, "::error"),
-		joinAnnotations(warningLines, "::warning"),
+		joinGitHubAnnotations(errorLines, "::error"),
+		joinGitHubAnnotations(warningLines, "::warning"),
 		githubMessageEscaper.Replace(verdict))
 	return err
 }
 
-// annotationArguments returns the title and message of an entry's annotation, which follow the command's name.
-func (d describer) annotationArguments(entry *problemEntry) string {
+// githubAnnotationArguments returns the title and message of an entry's annotation, which follow the command's name.
+func (d describer) githubAnnotationArguments(entry *problemEntry) string {
 	lines := summarizeLocalFaults(entry.lines)
 	message := d.describeLine(lines[0], maxNamesInList)
 	if len(lines) > 1 {
 		message += fmt.Sprintf("\nand %d more", len(lines)-1)
 	}
-	if fix := d.fixText(entry.results()); !entry.isConsequence() && fix != "" {
+	if fix := d.formatRemedies(entry.results()); !entry.isConsequence() && fix != "" {
 		message += "\nfix:\n" + fix
 	}
 
 	return " title=" + githubPropertyEscaper.Replace(entry.lines[0].check) + "::" + githubMessageEscaper.Replace(message)
 }
 
-// joinAnnotations returns GitHub annotations of one severity, each on a line.
+// joinGitHubAnnotations returns GitHub annotations of one severity, each on a line.
 // If there are more than GitHub shows, the last line counts the rest.
-func joinAnnotations(annotations []string, command string) string {
-	if len(annotations) > maxAnnotationsPerLevel {
-		const kept = maxAnnotationsPerLevel - 1
+func joinGitHubAnnotations(annotations []string, command string) string {
+	if len(annotations) > maxGitHubAnnotationsPerLevel {
+		const kept = maxGitHubAnnotationsPerLevel - 1
 		rest := fmt.Sprintf("%s title=carbonio-check::and %d more: the log has all", command, len(annotations)-kept)
 		annotations = append(annotations[:kept:kept], rest)
 	}

@@ -28,14 +28,14 @@ var htmlTemplate = browser.ParsePage(htmlFiles, template.FuncMap{
 	"join":                strings.Join,
 	"listMissingSettings": listMissingSettings,
 	"listWithAnd":         listWithAnd,
-	"reasonsByFrequency":  reasonsByFrequency,
-	"restartPlan":         restartPlan,
+	"reasonsByFrequency":  skipReasonsByFrequency,
+	"restartPlan":         describeRestartPlan,
 	"statusSymbol":        func(status checks.Status) string { return statusSymbol(status).Text },
-	"toleranceCell":       toleranceCell,
-	"totalsBySubject":     totalsBySubject,
-	"verdictClass":        verdictClass,
+	"toleranceCell":       failureToleranceCell,
+	"totalsBySubject":     totalsByModule,
+	"verdictClass":        verdictCSSClass,
 	"verdictHeadline":     verdictHeadline,
-	"verdictQualifier":    verdictQualifier,
+	"verdictQualifier":    partialRunSuffix,
 	"worstStatus":         Summary.worstStatus,
 })
 
@@ -68,7 +68,7 @@ type Curve struct {
 // including those of the embedded types, by name.
 type htmlPage struct {
 	Report
-	*platformSurvey
+	*nodeAndPathIndex
 	describer
 
 	Trends              []Chart
@@ -88,11 +88,11 @@ type htmlSection struct {
 
 func newHTMLPage(report Report, trends []Chart) *htmlPage {
 	page := &htmlPage{
-		Report:         report,
-		platformSurvey: newPlatformSurvey(report),
-		describer:      newDescriber(report),
-		Trends:         trends,
-		healthByNode:   map[string]*nodeHealth{},
+		Report:           report,
+		nodeAndPathIndex: newNodeAndPathIndex(report),
+		describer:        newDescriber(report),
+		Trends:           trends,
+		healthByNode:     map[string]*nodeHealth{},
 	}
 
 	for _, section := range problemSections {
@@ -110,8 +110,8 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 	return page
 }
 
-// verdictClass returns the CSS class for a verdict.
-func verdictClass(verdict runner.Verdict) string {
+// verdictCSSClass returns the CSS class for a verdict.
+func verdictCSSClass(verdict runner.Verdict) string {
 	switch verdict {
 	case runner.VerdictReady, runner.VerdictPassed:
 		return "pass"

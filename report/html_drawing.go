@@ -43,12 +43,12 @@ func tierIndexOf(node Node) int {
 
 // These limits keep the platform drawing small enough to see without scrolling.
 const (
-	maxSeparateNodes = 20 // on a platform with more nodes, similar nodes share a box
-	maxBoxesPerTier  = 8  // the limit for one row of the drawing, if the platform has more than maxSeparateNodes nodes
+	maxNodesDrawnSeparately = 20 // on a platform with more nodes, similar nodes share a box
+	maxBoxesPerTier         = 8  // the limit for one row of the drawing, if the platform is large
 )
 
 // IsLargePlatform reports whether the platform has too many nodes to show each one separately.
-func (p *htmlPage) IsLargePlatform() bool { return len(p.Platform.Nodes) > maxSeparateNodes }
+func (p *htmlPage) IsLargePlatform() bool { return len(p.Platform.Nodes) > maxNodesDrawnSeparately }
 
 // A drawnTier is one row of the drawing.
 type drawnTier struct {

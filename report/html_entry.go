@@ -85,10 +85,10 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 
 	switch {
 	case len(entry.lines) == 1:
-		prepared.VantageSuffix = p.vantageSuffix(first, maxPreviewItems)
+		prepared.VantageSuffix = p.reportingNodesSuffix(first, maxPreviewItems)
 	case entry.hasSingleCheck():
 		prepared.VantageSuffix = fmt.Sprintf("%s and %d more like it",
-			p.vantageSuffix(first, maxPreviewItems), len(entry.lines)-1)
+			p.reportingNodesSuffix(first, maxPreviewItems), len(entry.lines)-1)
 	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
 		prepared.Heading = first.message
 		prepared.Check = ""
@@ -96,11 +96,11 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 
 	if len(entry.lines) > 1 {
 		prepared.Lines = listItemsUpTo(entry.lines, maxPreviewItems, "", func(line *entryLine) htmlListItem {
-			return p.lineItem(entry, line)
+			return p.listItemForLine(entry, line)
 		})
 	}
-	if entry.blockedCount() > 0 {
-		prepared.BlockedChecks = entry.describeBlocked()
+	if entry.blockedResultCount() > 0 {
+		prepared.BlockedChecks = entry.describeBlockedChecks()
 	}
 
 	p.addRemedies(prepared, results)
@@ -117,7 +117,7 @@ func (p *htmlPage) addRemedies(entry *htmlEntry, results []Result) {
 
 	entry.Remedy = remedies[0]
 	entry.FixCount = len(remedies)
-	entry.AllFixes = p.fixText(results)
+	entry.AllFixes = p.formatRemedies(results)
 }
 
 // addDetails fills in the collapsed part of an entry, which lists its findings if there are several.
@@ -126,7 +126,7 @@ func (p *htmlPage) addDetails(entry *htmlEntry, results []Result, sharedEvidence
 	if len(results) > 1 {
 		counts = append(counts, english.Count(len(results), "finding"))
 		entry.Findings = listItemsUpTo(results, maxFindingsPerEntry, ": -o json has them",
-			func(result Result) htmlListItem { return p.resultItem(result, sharedEvidence) })
+			func(result Result) htmlListItem { return p.listItemForResult(result, sharedEvidence) })
 	}
 
 	counts = append(counts, english.Count(len(entry.Sources), "source"))
@@ -143,16 +143,17 @@ func listItemsUpTo[T any](values []T, limit int, hint string, toItem func(T) htm
 	return items
 }
 
-// lineItem returns the list item for one of several lines of an entry.
-func (p *htmlPage) lineItem(entry *problemEntry, line *entryLine) htmlListItem {
+// listItemForLine returns the list item for one of several lines of an entry.
+func (p *htmlPage) listItemForLine(entry *problemEntry, line *entryLine) htmlListItem {
 	if entry.hasSingleCheck() {
 		return htmlListItem{Text: p.describeLine(line, maxNamesInList)}
 	}
 	return htmlListItem{Check: line.check, Text: p.describeLine(line.withTargetsOnly(maxNamesInList), maxNamesInList)}
 }
 
-// resultItem returns the list item for one of an entry's results. It omits the evidence that all of the results share.
-func (p *htmlPage) resultItem(result Result, sharedEvidence map[string]string) htmlListItem {
+// listItemForResult returns the list item for one of an entry's results.
+// It omits the evidence that all of the results share.
+func (p *htmlPage) listItemForResult(result Result, sharedEvidence map[string]string) htmlListItem {
 	item := htmlListItem{
 		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}}, 1),
 		Evidence: newHTMLEvidence(evidenceExcept(result.Evidence, sharedEvidence)),

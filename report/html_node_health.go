@@ -79,7 +79,7 @@ func (p *htmlPage) assignEntryToNodes(entry *htmlEntry) {
 	}
 }
 
-func (h *nodeHealth) countOwnProblems(status checks.Status) int {
+func (h *nodeHealth) countProblemsOnNode(status checks.Status) int {
 	return len(xslices.Filter(h.OwnProblems, func(entry *htmlEntry) bool { return entry.Status == status }))
 }
 
@@ -111,11 +111,11 @@ var nodeStatesWorstFirst = []nodeState{
 // State returns the worst state that applies to the node.
 func (h *nodeHealth) State() nodeState {
 	switch {
-	case h.countOwnProblems(checks.Fail) > 0:
+	case h.countProblemsOnNode(checks.Fail) > 0:
 		return nodeStateFaulty
 	case len(h.AffectedBy) > 0:
 		return nodeStateAffected
-	case h.countOwnProblems(checks.Unknown) > 0:
+	case h.countProblemsOnNode(checks.Unknown) > 0:
 		return nodeStateUnknown
 	case len(h.OwnProblems) > 0:
 		return nodeStateWarning
@@ -128,9 +128,9 @@ func (h *nodeHealth) State() nodeState {
 // Description returns everything that applies to the node, such as "1 fault, 2 warnings".
 func (h *nodeHealth) Description() string {
 	parts := []string{
-		english.Count(h.countOwnProblems(checks.Fail), "fault"),
-		fmt.Sprintf("%d unknown", h.countOwnProblems(checks.Unknown)),
-		english.Count(h.countOwnProblems(checks.Warn), "warning"),
+		english.Count(h.countProblemsOnNode(checks.Fail), "fault"),
+		fmt.Sprintf("%d unknown", h.countProblemsOnNode(checks.Unknown)),
+		english.Count(h.countProblemsOnNode(checks.Warn), "warning"),
 	}
 
 	if len(h.AffectedBy) > 0 {

@@ -23,18 +23,18 @@ var noDataCell = tableCell{"soft", "–"}
 // MemberCells returns a cell for each member of the cluster, with its name, its role and its replication lag.
 func (p *htmlPage) MemberCells(cluster Cluster) []tableCell {
 	return xslices.Map(cluster.Members, func(node string) tableCell {
-		cell := memberRoleCell(cluster, node)
+		cell := clusterMemberStatusCell(cluster, node)
 		cell.Text = strings.TrimSpace(p.ShortName(node) + " " + cell.Text)
-		if lag, ok := p.replicationLags[subjectOnNode{subjectOf(cluster.Check), node}]; ok {
+		if lag, ok := p.replicationLags[moduleAndNodeKey{moduleNameOf(cluster.Check), node}]; ok {
 			cell.Text += ", " + FormatAmount(lag.metric, lag.value) + " behind"
 		}
 		return cell
 	})
 }
 
-// memberRoleCell returns a cell with a cluster member's state: "unknown", "not ready" or "leader".
+// clusterMemberStatusCell returns a cell with a cluster member's state: "unknown", "not ready" or "leader".
 // The text is empty for any other member.
-func memberRoleCell(cluster Cluster, node string) tableCell {
+func clusterMemberStatusCell(cluster Cluster, node string) tableCell {
 	switch {
 	case slices.Contains(cluster.Unseen, node):
 		return tableCell{"unknown", "unknown"}
@@ -46,8 +46,8 @@ func memberRoleCell(cluster Cluster, node string) tableCell {
 	return tableCell{"pass", ""}
 }
 
-// toleranceCell returns the cell that says how many more members the cluster can lose.
-func toleranceCell(cluster Cluster) tableCell {
+// failureToleranceCell returns the cell that says how many more members the cluster can lose.
+func failureToleranceCell(cluster Cluster) tableCell {
 	switch {
 	case cluster.Spare < 0 && len(cluster.Unseen) > 0:
 		return tableCell{"unknown", "may have stopped"}
@@ -60,25 +60,25 @@ func toleranceCell(cluster Cluster) tableCell {
 }
 
 // MeasuredGauges returns the metric columns of the node table for which at least one node has a value.
-func (p *htmlPage) MeasuredGauges() []nodeGauge {
-	return xslices.Filter(nodeGauges, func(gauge nodeGauge) bool {
+func (p *htmlPage) MeasuredGauges() []nodeMetricColumn {
+	return xslices.Filter(nodeMetricColumns, func(gauge nodeMetricColumn) bool {
 		return slices.ContainsFunc(p.Platform.Nodes, func(node Node) bool {
-			_, ok := p.worstReadings[metricOnNode{gauge.metric, node.Name}]
+			_, ok := p.worstReadings[metricAndNodeKey{gauge.metric, node.Name}]
 			return ok
 		})
 	})
 }
 
 // GaugeCells returns the node's cells in the node table, with its worst value for each of the given metrics.
-func (p *htmlPage) GaugeCells(node Node, gauges []nodeGauge) []tableCell {
-	return xslices.Map(gauges, func(gauge nodeGauge) tableCell {
-		result, ok := p.worstReadings[metricOnNode{gauge.metric, node.Name}]
+func (p *htmlPage) GaugeCells(node Node, gauges []nodeMetricColumn) []tableCell {
+	return xslices.Map(gauges, func(gauge nodeMetricColumn) tableCell {
+		result, ok := p.worstReadings[metricAndNodeKey{gauge.metric, node.Name}]
 		if !ok {
 			return noDataCell
 		}
 
 		value := result.Measured[gauge.metric]
-		return tableCell{measurementClass(result.Status, gauge.metric, value), FormatAmount(gauge.metric, value)}
+		return tableCell{measurementCSSClass(result.Status, gauge.metric, value), FormatAmount(gauge.metric, value)}
 	})
 }
 
@@ -121,7 +121,7 @@ func (p *htmlPage) PathCell(from, to Node) tableCell {
 		return tableCell{"warned", FormatAmount("_ratio", path.lossRatio)}
 	case path.rttSeconds > 0:
 		milliseconds := checks.FormatNumber(1000*path.rttSeconds, 2)
-		return tableCell{measurementClass(path.worstStatus, rttMetric, path.rttSeconds), milliseconds}
+		return tableCell{measurementCSSClass(path.worstStatus, rttMetric, path.rttSeconds), milliseconds}
 	case path.worstStatus == checks.Pass:
 		return tableCell{"h0", statusSymbol(checks.Pass).Text}
 	}
@@ -145,9 +145,9 @@ func (p *htmlPage) brokenPaths() []nodePair {
 	return pairs
 }
 
-// measurementClass returns the CSS class for a measured value. A failure or a warning has its own colour.
+// measurementCSSClass returns the CSS class for a measured value. A failure or a warning has its own colour.
 // Otherwise clock offsets and round trips are shaded by size, from "h0" below 1 ms to "h3" from 100 ms on.
-func measurementClass(status checks.Status, metric string, value float64) string {
+func measurementCSSClass(status checks.Status, metric string, value float64) string {
 	switch {
 	case status == checks.Fail:
 		return "failed"

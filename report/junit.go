@@ -41,15 +41,15 @@ type (
 		Value string `xml:"value,attr"`
 	}
 	junitCase struct {
-		Class   string        `xml:"classname,attr"`
-		Name    string        `xml:"name,attr"`
-		Time    string        `xml:"time,attr"`
-		Failure *junitOutcome `xml:"failure"`
-		Error   *junitOutcome `xml:"error"`
-		Skipped *junitOutcome `xml:"skipped"`
-		Out     *junitText    `xml:"system-out"`
+		Class   string               `xml:"classname,attr"`
+		Name    string               `xml:"name,attr"`
+		Time    string               `xml:"time,attr"`
+		Failure *junitOutcomeElement `xml:"failure"`
+		Error   *junitOutcomeElement `xml:"error"`
+		Skipped *junitOutcomeElement `xml:"skipped"`
+		Out     *junitText           `xml:"system-out"`
 	}
-	junitOutcome struct {
+	junitOutcomeElement struct {
 		Type    string `xml:"type,attr"`
 		Message string `xml:"message,attr"`
 		junitText
@@ -60,8 +60,8 @@ type (
 	}
 )
 
-// platformSuiteName is the name and hostname of the test suite for findings that belong to no node.
-const platformSuiteName = "platform"
+// junitPlatformSuiteName is the name and hostname of the test suite for findings that belong to no node.
+const junitPlatformSuiteName = "platform"
 
 // WriteJUnit writes the report as JUnit XML, with one test suite for each node.
 //
@@ -132,7 +132,7 @@ func newJUnitSuite(run RunInfo, vantage checks.Vantage) *junitSuite {
 		{"os", cmp.Or(vantage.OS.Pretty, strings.TrimSpace(vantage.OS.ID+" "+vantage.OS.Version))},
 	}
 
-	name := cmp.Or(vantage.Node, platformSuiteName)
+	name := cmp.Or(vantage.Node, junitPlatformSuiteName)
 	return &junitSuite{
 		Name:     name,
 		Hostname: name,

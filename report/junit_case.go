@@ -22,7 +22,7 @@ type testCaseResults struct {
 // testCaseName returns the check and target that name the result's test case.
 // It drops the line number from a target such as "/etc/hosts:2", so that editing the file does not rename the test.
 func testCaseName(result Result) Ref {
-	if result.checkTraits().Lines {
+	if result.checkDefinition().Lines {
 		return Ref{Check: result.Check, Target: withoutLineNumber(result.Target)}
 	}
 	return result.ref()
@@ -114,8 +114,8 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 		element.Name += "[" + c.name.Target + "]"
 	}
 
-	newOutcome := func(message, text string) *junitOutcome {
-		return &junitOutcome{Type: deciding.Check, Message: message, junitText: newJUnitText(text)}
+	newOutcome := func(message, text string) *junitOutcomeElement {
+		return &junitOutcomeElement{Type: deciding.Check, Message: message, junitText: newJUnitText(text)}
 	}
 
 	outcome := caseOutcomeOf(deciding)
@@ -128,7 +128,7 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 	case caseInapplicable:
 		element.Skipped = newOutcome(deciding.Message, deciding.Message)
 	case caseConsequence:
-		text := "a consequence of " + deciding.rootCause().String() + "\n" + seenFromLine(c.relevantResults())
+		text := "a consequence of " + deciding.rootCause().String() + "\n" + formatReportingNodesLine(c.relevantResults())
 		element.Skipped = newOutcome(deciding.beforeGrouping().Message, text)
 	case caseWaived:
 		waiver := deciding.Waived.String()
@@ -151,8 +151,9 @@ func (c *testCaseResults) relevantResults() []Result {
 	return xslices.Filter(c.results, func(result Result) bool { return caseOutcomeOf(result) >= threshold })
 }
 
-// seenFromLine returns a line that names the nodes that reported the results, or "" if all results are platform-wide.
-func seenFromLine(results []Result) string {
+// formatReportingNodesLine returns a line that names the nodes that reported the results, or "" if all results are
+// platform-wide.
+func formatReportingNodesLine(results []Result) string {
 	var vantages []string
 	for _, result := range results {
 		if result.Vantage != "" {
@@ -171,7 +172,7 @@ func seenFromLine(results []Result) string {
 func (c *testCaseResults) detailsText() string {
 	var text strings.Builder
 
-	lines := collapseVantages(c.relevantResults())
+	lines := mergeAcrossNodes(c.relevantResults())
 	for _, line := range lines[:min(len(lines), maxNamesInList)] {
 		c.writeLineDetails(&text, line)
 	}
@@ -191,12 +192,12 @@ func (c *testCaseResults) writeLineDetails(text *strings.Builder, line *entryLin
 	if result.Target != c.name.Target {
 		fmt.Fprintf(text, "%s: ", result.Target)
 	}
-	fmt.Fprintf(text, "%s\n%s", result.Message, seenFromLine(line.results))
+	fmt.Fprintf(text, "%s\n%s", result.Message, formatReportingNodesLine(line.results))
 
 	for _, name := range slices.Sorted(maps.Keys(result.Evidence)) {
 		fmt.Fprintf(text, "%s: %s\n", name, result.Evidence[name])
 	}
-	if fix := c.fixText(line.results); fix != "" {
+	if fix := c.formatRemedies(line.results); fix != "" {
 		fmt.Fprintf(text, "fix: %s\n", fix)
 	}
 }
@@ -207,7 +208,7 @@ func (c *testCaseResults) writeConsequences(text *strings.Builder) {
 	isListed := map[string]bool{}
 	for _, consequence := range c.consequences {
 		if !consequence.Stopped {
-			blocked.countBlocked(consequence.Check)
+			blocked.recordBlockedResult(consequence.Check)
 			continue
 		}
 
@@ -217,7 +218,7 @@ func (c *testCaseResults) writeConsequences(text *strings.Builder) {
 		}
 	}
 
-	if blocked.blockedCount() > 0 {
-		fmt.Fprintln(text, blocked.describeBlocked())
+	if blocked.blockedResultCount() > 0 {
+		fmt.Fprintln(text, blocked.describeBlockedChecks())
 	}
 }

@@ -36,8 +36,8 @@ func withoutLineNumber(target string) string { return lineNumberPattern.ReplaceA
 func (r Result) faultKey() faultKey {
 	switch {
 	case r.isSelfReported:
-		return faultKey{r.Check, r.targetWithoutNode(), r.messageForm}
-	case r.isLocalCheck() && r.hasPathTarget() && lineNumberPattern.MatchString(r.Target):
+		return faultKey{r.Check, r.targetServiceOrPort(), r.messageForm}
+	case r.isAboutProbingNode() && r.hasFilePathTarget() && lineNumberPattern.MatchString(r.Target):
 		// The line number is dropped, because the same faulty line of a file may have a different number on each node.
 		return faultKey{r.Check, withoutLineNumber(r.Target), r.messageForm}
 	}
@@ -55,9 +55,9 @@ func countFaults(results []Result, include func(Result) bool) int {
 	return len(faults)
 }
 
-// markSelfReported sets isSelfReported on each problem that a node reports about itself, unless another node reports a
-// problem for the same check and target. It also sets parsedTarget for every problem.
-func markSelfReported(results []Result) {
+// markSelfReportedProblems sets isSelfReported on each problem that a node reports about itself, unless another node
+// reports a problem for the same check and target. It also sets parsedTarget for every problem.
+func markSelfReportedProblems(results []Result) {
 	reportedByOthers := map[Ref]bool{}
 	for i := range results {
 		result := &results[i]
@@ -77,25 +77,25 @@ func markSelfReported(results []Result) {
 	}
 }
 
-// targetWithoutNode returns the service or port that the result's target names, or "" if it names neither.
+// targetServiceOrPort returns the service or port that the result's target names, or "" if it names neither.
 // It is meant for a problem that a node reports about itself.
-func (r Result) targetWithoutNode() string { return r.parsedTarget.Service + r.parsedTarget.Port }
+func (r Result) targetServiceOrPort() string { return r.parsedTarget.Service + r.parsedTarget.Port }
 
-func (r Result) hasPathTarget() bool { return strings.HasPrefix(r.Target, "/") }
+func (r Result) hasFilePathTarget() bool { return strings.HasPrefix(r.Target, "/") }
 
-// isLocalCheck reports whether the result is about the node that ran the probe, whatever its target is called.
-func (r Result) isLocalCheck() bool {
+// isAboutProbingNode reports whether the result is about the node that ran the probe, whatever its target is called.
+func (r Result) isAboutProbingNode() bool {
 	if r.Vantage == "" {
 		return false
 	}
 
-	module := r.moduleTraits()
-	return module.Local || r.checkTraits().Local || r.hasPathTarget() && !module.SharedFiles
+	module := r.moduleDefinition()
+	return module.Local || r.checkDefinition().Local || r.hasFilePathTarget() && !module.SharedFiles
 }
 
 // isLocalFault reports whether the nodes that reported the line's problem are themselves at fault.
 func (l *entryLine) isLocalFault() bool {
-	return l.results[0].isSelfReported || l.results[0].isLocalCheck()
+	return l.results[0].isSelfReported || l.results[0].isAboutProbingNode()
 }
 
 // summarizeLocalFaults shortens the lines for a fault that several nodes each find on themselves. If such a fault has
@@ -113,15 +113,15 @@ func summarizeLocalFaults(lines []*entryLine) []*entryLine {
 		case len(sameFault.lines) == 1 || !line.isLocalFault() || sameFault.resultCount() <= maxDetailedItems:
 			summarized = append(summarized, line)
 		case line == sameFault.lines[0]:
-			summarized = append(summarized, sameFault.asExample()...)
+			summarized = append(summarized, sameFault.collapseToExampleLine()...)
 		}
 	}
 	return summarized
 }
 
-// asExample returns one line that shows the entry's first result as an example for all of them.
+// collapseToExampleLine returns one line that shows the entry's first result as an example for all of them.
 // If all results come from one node, it returns the entry's lines unchanged.
-func (e *problemEntry) asExample() []*entryLine {
+func (e *problemEntry) collapseToExampleLine() []*entryLine {
 	results := e.results()
 	nodes := map[string]bool{}
 	for _, result := range results {
@@ -131,7 +131,7 @@ func (e *problemEntry) asExample() []*entryLine {
 		return e.lines
 	}
 
-	example := collapseVantages(results[:1])[0]
+	example := mergeAcrossNodes(results[:1])[0]
 	example.results = results
 	example.evidence = e.sharedEvidence()
 	example.similarNodes = slices.Sorted(maps.Keys(nodes))

@@ -52,7 +52,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 func TestRemediesOfSeveralNodes(t *testing.T) {
 	fix := func(remedy func(string) checks.Remedy) string {
 		r := localFaultScenario(remedy).report(Options{})
-		return newDescriber(r).fixText(r.Findings[:2])
+		return newDescriber(r).formatRemedies(r.Findings[:2])
 	}
 
 	assert.Equal(t, "# on svc1 and svc2\nreboot",

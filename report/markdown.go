@@ -29,7 +29,7 @@ type markdownWriter struct {
 
 func (w *markdownWriter) writeHeader(report Report) {
 	fmt.Fprintf(w, "**%s**%s: %s\n\ncarbonio-check %s",
-		verdictHeadline(report), escapeMarkdown(verdictQualifier(report)), describeCounts(report),
+		verdictHeadline(report), escapeMarkdown(partialRunSuffix(report)), describeCounts(report),
 		escapeMarkdown(report.Run.Tool))
 
 	for _, fact := range headerFacts(report) {
@@ -66,7 +66,7 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 	if entry.isConsequence() {
 		fmt.Fprintf(w, "\nCause: %s\n", escapeMarkdown(strings.Join(entry.rootCauses, ", ")))
 	} else {
-		w.writeCodeBlock("fix", w.fixText(entry.results()))
+		w.writeCodeBlock("fix", w.formatRemedies(entry.results()))
 	}
 }
 

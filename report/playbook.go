@@ -47,8 +47,8 @@ func WritePlaybook(w io.Writer, report Report) error {
 // Ansible would stop as soon as all hosts of one play had failed.
 type ansiblePlay struct {
 	Run           RunInfo
-	InventoryArgs string       // the -i arguments for the commands that the playbook suggests
-	Problems      [][]playItem // the tasks and comments for each problem
+	InventoryArgs string                // the -i arguments for the commands that the playbook suggests
+	Problems      [][]playTaskOrComment // the tasks and comments for each problem
 
 	describer describer
 	// exclusionReasons maps each node of the inventory to the reason why it gets no tasks, or to "" if it may get
@@ -57,8 +57,8 @@ type ansiblePlay struct {
 	hasTask          map[string]bool // the set of nodes that have at least one task
 }
 
-// A playItem is one element of the playbook: a task if Hosts is set, and a YAML comment otherwise.
-type playItem struct {
+// A playTaskOrComment is one element of the playbook: a task if Hosts is set, and a YAML comment otherwise.
+type playTaskOrComment struct {
 	Heading string // the heading of a YAML comment; omitted if the previous item has the same heading
 	Comment string
 
@@ -103,7 +103,7 @@ func entriesInPlayOrder(results []Result) []*problemEntry {
 	positions := map[string]int{} // maps a check ID to its sort position
 	for i, result := range results {
 		positions[result.Check] = i
-		if result.checkTraits().FixFirst {
+		if result.checkDefinition().FixFirst {
 			positions[result.Check] = -1
 		}
 	}
@@ -128,10 +128,11 @@ func (p *ansiblePlay) addProblem(entry *problemEntry) {
 	results := entry.results()
 	status := strings.ToUpper(string(results[0].Status))
 
-	items := xslices.Map(entry.lines, func(line *entryLine) playItem {
-		return playItem{Comment: status + " " + line.check + ": " + p.describer.describeLine(line, maxNamesInList)}
+	items := xslices.Map(entry.lines, func(line *entryLine) playTaskOrComment {
+		return playTaskOrComment{Comment: status + " " + line.check + ": " + p.describer.describeLine(line,
+			maxNamesInList)}
 	})
-	for _, remedy := range findSharedRemedies(results) {
+	for _, remedy := range groupNodesByRemedy(results) {
 		items = append(items, p.remedyItems(results[0], remedy)...)
 	}
 
@@ -140,8 +141,8 @@ func (p *ansiblePlay) addProblem(entry *problemEntry) {
 
 // remedyItems returns the tasks and comments for one remedy.
 // Once a command must be run by hand, all later steps become comments too, because they may depend on that command.
-func (p *ansiblePlay) remedyItems(result Result, remedy *sharedRemedy) []playItem {
-	var items []playItem
+func (p *ansiblePlay) remedyItems(result Result, remedy *remedyWithNodes) []playTaskOrComment {
+	var items []playTaskOrComment
 	var manualSteps checks.Remedy
 	heading := "Not a task: " + manualFixReason(result, remedy.steps)
 
@@ -174,17 +175,17 @@ func (p *ansiblePlay) remedyItems(result Result, remedy *sharedRemedy) []playIte
 
 // taskItems returns one task that runs the step on the nodes that Ansible may change, and a comment for each other
 // node.
-func (p *ansiblePlay) taskItems(result Result, step checks.Step, nodes []string) []playItem {
+func (p *ansiblePlay) taskItems(result Result, step checks.Step, nodes []string) []playTaskOrComment {
 	if !step.Here {
 		nodes = []string{step.Node}
 	}
-	task := playItem{
+	task := playTaskOrComment{
 		Name: result.Check + ": " + result.checkTitle,
 		Tags: []string{result.Subject(), result.Check},
 		Step: step,
 	}
 
-	var items []playItem
+	var items []playTaskOrComment
 	for _, node := range nodes {
 		if reason, isInInventory := p.exclusionReasons[node]; reason != "" || !isInInventory {
 			heading := "Not a task: " + cmp.Or(reason, "the node is not in the inventory")
@@ -202,10 +203,10 @@ func (p *ansiblePlay) taskItems(result Result, step checks.Step, nodes []string)
 }
 
 // commentItem returns a comment with steps that a person must carry out on the nodes.
-func (p *ansiblePlay) commentItem(heading string, steps checks.Remedy, nodes []string) playItem {
-	rows := remedyRows(p.describer.addressRemedy(steps, nodes, false))
+func (p *ansiblePlay) commentItem(heading string, steps checks.Remedy, nodes []string) playTaskOrComment {
+	rows := remedyRows(p.describer.assignRemedyToNodes(steps, nodes, false))
 	lines := xslices.Map(rows, func(row detailRow) string { return "  " + row.text })
-	return playItem{Heading: heading, Comment: strings.Join(lines, "\n")}
+	return playTaskOrComment{Heading: heading, Comment: strings.Join(lines, "\n")}
 }
 
 // manualFixReason returns why the steps of the result's remedy are left to a person.
@@ -217,7 +218,7 @@ func manualFixReason(result Result, steps checks.Remedy) string {
 		return "somebody has to look at it and decide"
 	}
 
-	switch result.moduleTraits().RemedyScope {
+	switch result.moduleDefinition().RemedyScope {
 	case checks.RemedyOutsideNode:
 		return "a node cannot fix this by itself"
 	case checks.RemedyInNetwork:

@@ -14,16 +14,16 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// A sharedRemedy is a remedy together with all the nodes that need it.
-type sharedRemedy struct {
+// A remedyWithNodes is a remedy together with all the nodes that need it.
+type remedyWithNodes struct {
 	steps checks.Remedy // the remedy's steps, without the name of the node that reported the problem
 	nodes []string      // the nodes that need the remedy, sorted
 }
 
-// findSharedRemedies returns the distinct remedies of the results, each with the nodes that need it.
-func findSharedRemedies(results []Result) []*sharedRemedy {
-	var remedies []*sharedRemedy
-	remediesByKey := map[string]*sharedRemedy{}
+// groupNodesByRemedy returns the distinct remedies of the results, each with the nodes that need it.
+func groupNodesByRemedy(results []Result) []*remedyWithNodes {
+	var remedies []*remedyWithNodes
+	remediesByKey := map[string]*remedyWithNodes{}
 	for _, result := range results {
 		steps := nodeNeutralRemedy(result)
 		if len(steps) == 0 {
@@ -34,7 +34,7 @@ func findSharedRemedies(results []Result) []*sharedRemedy {
 		// some nodes.
 		key := fmt.Sprint([]checks.Step(steps))
 		if remediesByKey[key] == nil {
-			remediesByKey[key] = &sharedRemedy{steps: steps}
+			remediesByKey[key] = &remedyWithNodes{steps: steps}
 			remedies = append(remedies, remediesByKey[key])
 		}
 		remediesByKey[key].nodes = append(remediesByKey[key].nodes, result.Vantage)
@@ -63,15 +63,15 @@ func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 		return result.Vantage != results[0].Vantage
 	})
 
-	return xslices.Map(findSharedRemedies(results), func(remedy *sharedRemedy) checks.Remedy {
-		return d.addressRemedy(remedy.steps, remedy.nodes, hasSeveralVantages)
+	return xslices.Map(groupNodesByRemedy(results), func(remedy *remedyWithNodes) checks.Remedy {
+		return d.assignRemedyToNodes(remedy.steps, remedy.nodes, hasSeveralVantages)
 	})
 }
 
-// addressRemedy assigns the given nodes to the remedy's steps that are marked Step.Here, in place, and returns the
-// remedy. With preferAnsible, it turns the steps into Ansible commands if that is safe, which saves a login on each
+// assignRemedyToNodes assigns the given nodes to the remedy's steps that are marked Step.Here, in place, and returns
+// the remedy. With preferAnsible, it turns the steps into Ansible commands if that is safe, which saves a login on each
 // node.
-func (d describer) addressRemedy(remedy checks.Remedy, nodes []string, preferAnsible bool) checks.Remedy {
+func (d describer) assignRemedyToNodes(remedy checks.Remedy, nodes []string, preferAnsible bool) checks.Remedy {
 	useAnsible := preferAnsible && d.canRunWithAnsible(remedy, nodes)
 
 	for i := range remedy {
@@ -87,7 +87,7 @@ func (d describer) addressRemedy(remedy checks.Remedy, nodes []string, preferAns
 		case len(nodes) == 1:
 			step.Node = nodes[0]
 		default:
-			step.Node = d.listVantages(nodes, len(nodes))
+			step.Node = d.formatReportingNodes(nodes, len(nodes))
 		}
 	}
 	return remedy
@@ -179,8 +179,8 @@ func remedyRows(remedies ...checks.Remedy) []detailRow {
 	return rows
 }
 
-// fixText returns the remedies of the results as one text that can be pasted into a shell.
-func (d describer) fixText(results []Result) string {
+// formatRemedies returns the remedies of the results as one text that can be pasted into a shell.
+func (d describer) formatRemedies(results []Result) string {
 	rows := remedyRows(d.distinctRemedies(results)...)
 	return strings.Join(xslices.Map(rows, func(row detailRow) string { return row.text }), "\n")
 }

@@ -79,7 +79,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	}
 
 	for i, finding := range judgement.Findings {
-		result := newResult(finding, modules[subjectOf(finding.Check.ID)])
+		result := newResult(finding, modules[moduleNameOf(finding.Check.ID)])
 		report.Findings[i] = result
 		report.Summary.add(result)
 		for _, measurement := range finding.Measurements {
@@ -87,7 +87,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 		}
 	}
 
-	markSelfReported(report.Findings)
+	markSelfReportedProblems(report.Findings)
 	report.Summary.Causes = countFaults(report.Findings, Result.isRootCause)
 	return report
 }

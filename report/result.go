@@ -51,7 +51,7 @@ type Result struct {
 	Took time.Duration `json:"-"`
 
 	// liveCheck and liveModule are the definitions of the result's check and module. They are nil for a result that was
-	// read from a file, so read them through the methods checkTraits and moduleTraits.
+	// read from a file, so read them through the methods checkDefinition and moduleDefinition.
 	liveCheck  *checks.Check
 	liveModule *checks.Module
 
@@ -61,16 +61,16 @@ type Result struct {
 	messageForm string
 	// ungrouped holds the original status and message of a finding that was merged into a summary finding.
 	// Otherwise it is nil.
-	ungrouped *ownVerdict
+	ungrouped *ungroupedVerdict
 
 	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
-	// The function markSelfReported sets it, together with parsedTarget.
+	// The function markSelfReportedProblems sets it, together with parsedTarget.
 	isSelfReported bool
 	parsedTarget   checks.TargetName
 }
 
-// An ownVerdict is the original status and message of a finding, before it was merged into a summary finding.
-type ownVerdict struct {
+// An ungroupedVerdict is the original status and message of a finding, before it was merged into a summary finding.
+type ungroupedVerdict struct {
 	status  checks.Status
 	message string
 }
@@ -138,7 +138,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 
 	if result.hasProblemStatus() {
 		result.Fingerprint = computeFingerprint(finding)
-		result.Pattern = messagePattern(finding)
+		result.Pattern = messageWithTargetPlaceholder(finding)
 		result.messageForm = finding.Message.WithoutValues()
 	}
 	if waived := finding.Waived; waived != nil {
@@ -174,13 +174,14 @@ func (r *Result) setRootCause(finding checks.Finding) {
 	if original := finding.Original; original != nil {
 		r.OwnStatus = original.Status
 		if original.Grouped {
-			r.ungrouped = &ownVerdict{original.Status, original.Message.String()}
+			r.ungrouped = &ungroupedVerdict{original.Status, original.Message.String()}
 		}
 	}
 }
 
-// messagePattern returns the finding's text with a placeholder for the target's name, for the field Result.Pattern.
-func messagePattern(finding checks.Finding) string {
+// messageWithTargetPlaceholder returns the finding's text with a placeholder for the target's name, for the field
+// Result.Pattern.
+func messageWithTargetPlaceholder(finding checks.Finding) string {
 	text := finding.Message
 	if finding.Reason.String() != "" {
 		text = finding.Reason
@@ -204,9 +205,9 @@ func computeFingerprint(finding checks.Finding) string {
 
 // Subject returns the module of the result's check, which is the part of its ID before the dot: "dns" for
 // "dns.forward".
-func (r Result) Subject() string { return subjectOf(r.Check) }
+func (r Result) Subject() string { return moduleNameOf(r.Check) }
 
-func subjectOf(checkID string) string {
+func moduleNameOf(checkID string) string {
 	subject, _, _ := strings.Cut(checkID, ".")
 	return subject
 }
@@ -246,17 +247,19 @@ func (r Result) beforeGrouping() Result {
 	return r
 }
 
-// checkTraits returns the definition of the result's check.
+// checkDefinition returns the definition of the result's check.
 // For a result that was read from a file, it returns a stand-in with only the flags that reports need, such as Local.
-func (r Result) checkTraits() *checks.Check { return cmp.Or(r.liveCheck, storedCheckTraits(r.Check)) }
+func (r Result) checkDefinition() *checks.Check {
+	return cmp.Or(r.liveCheck, lookUpStoredCheckTraits(r.Check))
+}
 
-// moduleTraits returns the definition of the result's module.
+// moduleDefinition returns the definition of the result's module.
 // For a result that was read from a file, it returns a stand-in with only the flags that reports need, such as Local.
-func (r Result) moduleTraits() *checks.Module {
+func (r Result) moduleDefinition() *checks.Module {
 	if r.liveModule != nil {
 		return r.liveModule
 	}
-	return storedModuleTraits(r.Subject())
+	return lookUpStoredModuleTraits(r.Subject())
 }
 
 // severityOf returns the rank of a status, from 0 for a pass up to the highest for a failure.

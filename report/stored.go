@@ -27,7 +27,7 @@ func Read(name string, content []byte) (Report, error) {
 	for i, result := range stored.Findings {
 		stored.Findings[i] = result.UpgradeStored()
 	}
-	markSelfReported(stored.Findings)
+	markSelfReportedProblems(stored.Findings)
 
 	nodes := make([]Node, len(stored.Platform.Nodes))
 	for i, node := range stored.Platform.Nodes {
@@ -50,7 +50,7 @@ func (r Result) UpgradeStored() Result {
 	// original status, such as "fail". Restore both.
 	for _, status := range checks.Statuses {
 		if message := r.Evidence[string(status)]; message != "" && r.BlockedBy != nil {
-			r.ungrouped = &ownVerdict{status, message}
+			r.ungrouped = &ungroupedVerdict{status, message}
 		}
 	}
 
@@ -74,10 +74,10 @@ func refWithCurrentNames(ref *Ref) *Ref {
 	return &Ref{Check: check, Target: target}
 }
 
-// storedModules holds the module flags that reports need, such as Local, for results that are read from a file.
-// The released formats do not record these flags, and the real modules are not at hand when a file is read.
+// moduleTraitsForStoredResults holds the module flags that reports need, such as Local, for results that are read from
+// a file. The released formats do not record these flags, and the real modules are not at hand when a file is read.
 // Results of the current run never use this table. TestStoredTraitsMatchTheCatalogue keeps it in step with the modules.
-var storedModules = map[string]*checks.Module{
+var moduleTraitsForStoredResults = map[string]*checks.Module{
 	"backup":     {Local: true},
 	"clock":      {Local: true},
 	"hosts":      {Local: true},
@@ -92,8 +92,9 @@ var storedModules = map[string]*checks.Module{
 	"upgrade":    {Local: true},
 }
 
-// storedChecks holds the check flags that reports need, such as Local, for results that are read from a file.
-var storedChecks = map[string]*checks.Check{
+// checkTraitsForStoredResults holds the check flags that reports need, such as Local, for results that are read from a
+// file.
+var checkTraitsForStoredResults = map[string]*checks.Check{
 	checks.NetworkOutboundID: {Local: true},
 }
 
@@ -102,10 +103,10 @@ var (
 	checkWithoutTraits  = &checks.Check{}
 )
 
-func storedModuleTraits(subject string) *checks.Module {
-	return cmp.Or(storedModules[subject], moduleWithoutTraits)
+func lookUpStoredModuleTraits(subject string) *checks.Module {
+	return cmp.Or(moduleTraitsForStoredResults[subject], moduleWithoutTraits)
 }
 
-func storedCheckTraits(checkID string) *checks.Check {
-	return cmp.Or(storedChecks[checkID], checkWithoutTraits)
+func lookUpStoredCheckTraits(checkID string) *checks.Check {
+	return cmp.Or(checkTraitsForStoredResults[checkID], checkWithoutTraits)
 }

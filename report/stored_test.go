@@ -14,14 +14,14 @@ func TestStoredTraitsMatchTheCatalogue(t *testing.T) {
 	const hint = "update storedModules or storedChecks in stored.go for %s"
 
 	for _, module := range catalogue().Modules() {
-		stored := storedModuleTraits(module.Name)
+		stored := lookUpStoredModuleTraits(module.Name)
 		assert.Equal(t, module.Local, stored.Local, hint, module.Name)
 		assert.Equal(t, module.SharedFiles, stored.SharedFiles, hint, module.Name)
 		assert.Equal(t, module.ChecksPaths, stored.ChecksPaths, hint, module.Name)
 		assert.Equal(t, module.BlamesNoNode, stored.BlamesNoNode, hint, module.Name)
 
 		for _, check := range module.Checks {
-			assert.Equal(t, check.Local, storedCheckTraits(check.ID).Local, hint, check.ID)
+			assert.Equal(t, check.Local, lookUpStoredCheckTraits(check.ID).Local, hint, check.ID)
 		}
 	}
 }
@@ -34,7 +34,7 @@ func TestLiveResultUsesTheTraitsOfItsModule(t *testing.T) {
 			Findings: []checks.Finding{finding},
 			Modules:  []*checks.Module{{Name: "custom", Local: isLocal}},
 		}
-		assert.Equal(t, isLocal, New(RunInfo{}, nil, judgement, Options{}).Findings[0].isLocalCheck())
+		assert.Equal(t, isLocal, New(RunInfo{}, nil, judgement, Options{}).Findings[0].isAboutProbingNode())
 	}
 }
 

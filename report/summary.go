@@ -28,8 +28,8 @@ func verdictHeadline(report Report) string {
 	return strings.ToUpper(strings.ReplaceAll(string(report.Verdict), "-", " "))
 }
 
-// verdictQualifier returns a suffix such as " (only dns)" if the verdict does not cover all checks and nodes.
-func verdictQualifier(report Report) string {
+// partialRunSuffix returns a suffix such as " (only dns)" if the verdict does not cover all checks and nodes.
+func partialRunSuffix(report Report) string {
 	observedCount, nodeCount := len(report.platformVantages()), len(report.Platform.Nodes)
 	requested, skipped := report.Run.Asked, report.Run.Skipped
 
@@ -94,15 +94,15 @@ func describeCauseCount(summary Summary) string {
 
 // explainNothingChecked returns the two most frequent reasons for which checks were skipped.
 func explainNothingChecked(skipCounts map[string]int) string {
-	reasons := reasonsByFrequency(skipCounts)
+	reasons := skipReasonsByFrequency(skipCounts)
 	if len(reasons) == 0 {
 		return "nothing was requested"
 	}
 	return strings.Join(reasons[:min(len(reasons), 2)], "; ")
 }
 
-// reasonsByFrequency returns the skip reasons, the most frequent first.
-func reasonsByFrequency(skipCounts map[string]int) []string {
+// skipReasonsByFrequency returns the skip reasons, the most frequent first.
+func skipReasonsByFrequency(skipCounts map[string]int) []string {
 	return slices.SortedStableFunc(maps.Keys(skipCounts), func(a, b string) int {
 		return cmp.Or(cmp.Compare(skipCounts[b], skipCounts[a]), cmp.Compare(a, b))
 	})
@@ -134,7 +134,7 @@ func headerFacts(report Report) []string {
 		facts = append(facts, nodeCount)
 	}
 	if len(vantages) > 0 {
-		facts = append(facts, describePhase(vantages))
+		facts = append(facts, describeInstallationPhase(vantages))
 	}
 	if release := report.Run.Release; release != "" {
 		facts = append(facts, "Carbonio "+release+releaseSuffix(release, vantages))
@@ -162,8 +162,8 @@ func releaseSuffix(release string, vantages []checks.Vantage) string {
 	return ""
 }
 
-// describePhase returns a text that says on how many of the probing nodes Carbonio is installed.
-func describePhase(vantages []checks.Vantage) string {
+// describeInstallationPhase returns a text that says on how many of the probing nodes Carbonio is installed.
+func describeInstallationPhase(vantages []checks.Vantage) string {
 	installed := 0
 	for _, vantage := range vantages {
 		if vantage.Phase == checks.Health {
@@ -189,9 +189,9 @@ func describeDuration(run RunInfo) string {
 	return text
 }
 
-// restartPlan returns a summary of the order in which to restart the nodes, followed by one item for each step.
+// describeRestartPlan returns a summary of the order in which to restart the nodes, followed by one item for each step.
 // It returns nil unless an upgrade was checked, or the check of the restart order was requested by name.
-func restartPlan(report Report) []string {
+func describeRestartPlan(report Report) []string {
 	isOrderRequested := slices.ContainsFunc(report.Run.Asked, func(name string) bool {
 		return strings.HasPrefix(checks.ResilienceOrderID, name)
 	})
@@ -219,8 +219,8 @@ type resultTotals struct {
 	passMessages []string        // for a check, the message of each pass
 }
 
-// totalsBySubject returns the totals of each module (such as dns), in the order in which the modules first appear.
-func totalsBySubject(results []Result) []*resultTotals {
+// totalsByModule returns the totals of each module (such as dns), in the order in which the modules first appear.
+func totalsByModule(results []Result) []*resultTotals {
 	totalsByName := map[string]*resultTotals{}
 	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {
 		if totalsByName[name] == nil {

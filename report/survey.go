@@ -10,23 +10,23 @@ import (
 	"carbonio-check/checks"
 )
 
-// A platformSurvey indexes a report's results by node and by network path.
+// A nodeAndPathIndex indexes a report's results by node and by network path.
 // Its exported fields are used by the HTML templates.
-type platformSurvey struct {
+type nodeAndPathIndex struct {
 	isNode    map[string]bool // the set of the platform's node names
 	IsVantage map[string]bool // the set of the nodes that ran probes
 
-	worstReadings   map[metricOnNode]Result // the result with the worst value, for each node and displayed metric
-	replicationLags map[subjectOnNode]replicationLag
+	worstReadings   map[metricAndNodeKey]Result // the result with the worst value, for each node and displayed metric
+	replicationLags map[moduleAndNodeKey]replicationLag
 
-	Paths            map[nodePair]*pathState
+	Paths            map[nodePair]*networkPathSummary
 	isReachable      map[string]bool // the set of the nodes that at least one other node reached
 	hasCountedPasses map[string]bool // the set of the nodes that report only a count of their working connections
 }
 
 type (
-	metricOnNode  struct{ metric, node string }
-	subjectOnNode struct{ subject, node string }
+	metricAndNodeKey struct{ metric, node string }
+	moduleAndNodeKey struct{ subject, node string }
 )
 
 // A replicationLag is the largest value of a lag metric for one cluster member.
@@ -38,8 +38,8 @@ type replicationLag struct {
 // A nodePair identifies the network path from one node to another.
 type nodePair struct{ from, to string }
 
-// A pathState summarises the results of the network checks for one path.
-type pathState struct {
+// A networkPathSummary summarises the results of the network checks for one path.
+type networkPathSummary struct {
 	worstStatus     checks.Status
 	rttSeconds      float64  // 0 if the round trip was not measured
 	lossRatio       float64  // 1 if no packet came back
@@ -53,27 +53,27 @@ const (
 	rttMetric         = "network_rtt_seconds"
 )
 
-// A nodeGauge is a column of the table of nodes. It shows each node's worst value of one metric.
-type nodeGauge struct {
+// A nodeMetricColumn is a column of the table of nodes. It shows each node's worst value of one metric.
+type nodeMetricColumn struct {
 	Title   string
 	metric  string
 	isWorse func(a, b float64) bool
 }
 
-var nodeGauges = []nodeGauge{
+var nodeMetricColumns = []nodeMetricColumn{
 	{"Clock", clockOffsetMetric, func(a, b float64) bool { return math.Abs(a) > math.Abs(b) }},
 	{"Free space", "storage_free_ratio", func(a, b float64) bool { return a < b }},
 	{"Certificate", "certificate_remaining_seconds", func(a, b float64) bool { return a < b }},
 	{"Deferred mail", "mail_deferred_messages", func(a, b float64) bool { return a > b }},
 }
 
-func newPlatformSurvey(report Report) *platformSurvey {
-	survey := &platformSurvey{
+func newNodeAndPathIndex(report Report) *nodeAndPathIndex {
+	survey := &nodeAndPathIndex{
 		isNode:           map[string]bool{},
 		IsVantage:        map[string]bool{},
-		worstReadings:    map[metricOnNode]Result{},
-		replicationLags:  map[subjectOnNode]replicationLag{},
-		Paths:            map[nodePair]*pathState{},
+		worstReadings:    map[metricAndNodeKey]Result{},
+		replicationLags:  map[moduleAndNodeKey]replicationLag{},
+		Paths:            map[nodePair]*networkPathSummary{},
 		isReachable:      map[string]bool{},
 		hasCountedPasses: map[string]bool{},
 	}
@@ -86,7 +86,7 @@ func newPlatformSurvey(report Report) *platformSurvey {
 
 	for _, result := range report.Findings {
 		survey.addMeasurements(result)
-		if result.moduleTraits().ChecksPaths {
+		if result.moduleDefinition().ChecksPaths {
 			survey.addPathResult(result.beforeGrouping())
 		}
 	}
@@ -98,16 +98,17 @@ func newPlatformSurvey(report Report) *platformSurvey {
 }
 
 // addMeasurements records the result's node metrics and replication lags, where they are the worst so far.
-func (s *platformSurvey) addMeasurements(result Result) {
+func (s *nodeAndPathIndex) addMeasurements(result Result) {
 	for metric, value := range result.Measured {
-		if i := slices.IndexFunc(nodeGauges, func(gauge nodeGauge) bool { return gauge.metric == metric }); i >= 0 {
-			key := metricOnNode{metric, result.Vantage}
-			if worst, ok := s.worstReadings[key]; !ok || nodeGauges[i].isWorse(value, worst.Measured[metric]) {
+		showsMetric := func(gauge nodeMetricColumn) bool { return gauge.metric == metric }
+		if i := slices.IndexFunc(nodeMetricColumns, showsMetric); i >= 0 {
+			key := metricAndNodeKey{metric, result.Vantage}
+			if worst, ok := s.worstReadings[key]; !ok || nodeMetricColumns[i].isWorse(value, worst.Measured[metric]) {
 				s.worstReadings[key] = result
 			}
 		}
 
-		member := subjectOnNode{result.Subject(), result.Target}
+		member := moduleAndNodeKey{result.Subject(), result.Target}
 		if strings.Contains(metric, "_lag_") && value > s.replicationLags[member].value {
 			s.replicationLags[member] = replicationLag{metric, value}
 		}
@@ -115,7 +116,7 @@ func (s *platformSurvey) addMeasurements(result Result) {
 }
 
 // addPathResult records a result about the network path from the probing node to the node that its target names.
-func (s *platformSurvey) addPathResult(result Result) {
+func (s *nodeAndPathIndex) addPathResult(result Result) {
 	if result.Passes > 0 {
 		s.hasCountedPasses[result.Vantage] = true
 		return
@@ -128,12 +129,12 @@ func (s *platformSurvey) addPathResult(result Result) {
 
 	pair := nodePair{result.Vantage, destinations[0]}
 	if s.Paths[pair] == nil {
-		s.Paths[pair] = &pathState{worstStatus: checks.Pass}
+		s.Paths[pair] = &networkPathSummary{worstStatus: checks.Pass}
 	}
 	s.Paths[pair].add(result)
 }
 
-func (p *pathState) add(result Result) {
+func (p *networkPathSummary) add(result Result) {
 	if severityOf(result.Status) > severityOf(p.worstStatus) {
 		p.worstStatus = result.Status
 	}
@@ -147,16 +148,16 @@ func (p *pathState) add(result Result) {
 }
 
 // pathBetween returns the state of the path from one node to another, or nil if it was not checked.
-func (s *platformSurvey) pathBetween(from, to string) *pathState {
+func (s *nodeAndPathIndex) pathBetween(from, to string) *networkPathSummary {
 	path := s.Paths[nodePair{from, to}]
 	if path == nil && from != to && s.hasCountedPasses[from] {
-		return &pathState{worstStatus: checks.Pass}
+		return &networkPathSummary{worstStatus: checks.Pass}
 	}
 	return path
 }
 
 // hasFailingPath reports whether a check fails on the path from a node to any of the given nodes.
-func (s *platformSurvey) hasFailingPath(from Node, nodes []Node) bool {
+func (s *nodeAndPathIndex) hasFailingPath(from Node, nodes []Node) bool {
 	return slices.ContainsFunc(nodes, func(to Node) bool {
 		path := s.pathBetween(from.Name, to.Name)
 		return path != nil && path.worstStatus == checks.Fail
@@ -165,13 +166,13 @@ func (s *platformSurvey) hasFailingPath(from Node, nodes []Node) bool {
 
 // isPathBroken reports whether a check fails on the path although its destination is up.
 // If no node reaches the destination, that node is at fault and not the path.
-func (s *platformSurvey) isPathBroken(pair nodePair) bool {
+func (s *nodeAndPathIndex) isPathBroken(pair nodePair) bool {
 	path := s.Paths[pair]
 	return path != nil && len(path.failureMessages) > 0 && s.isReachable[pair.to]
 }
 
 // nodesNamedIn returns the nodes of the platform whose names occur as words in the text.
-func (s *platformSurvey) nodesNamedIn(text string) []string {
+func (s *nodeAndPathIndex) nodesNamedIn(text string) []string {
 	var nodes []string
 	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" :,()", c) }) {
 		if s.isNode[word] {
@@ -183,11 +184,11 @@ func (s *platformSurvey) nodesNamedIn(text string) []string {
 
 // nodesAtFault returns the nodes that have the result's problem.
 // A node that merely reports a problem of a cluster, a bucket or a DNS zone is not among them.
-func (s *platformSurvey) nodesAtFault(result Result) []string {
+func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
 	switch {
-	case result.isLocalCheck():
+	case result.isAboutProbingNode():
 		return []string{result.Vantage}
-	case result.moduleTraits().BlamesNoNode:
+	case result.moduleDefinition().BlamesNoNode:
 		return nil
 	}
 	if nodes := s.nodesNamedIn(result.Target); nodes != nil {
@@ -207,8 +208,8 @@ func (s *platformSurvey) nodesAtFault(result Result) []string {
 
 // nodesAffected returns the nodes that suffer from the result's problem.
 // For a broken network path, that is the node that tried to connect.
-func (s *platformSurvey) nodesAffected(result Result) []string {
-	if !result.moduleTraits().ChecksPaths || result.isLocalCheck() {
+func (s *nodeAndPathIndex) nodesAffected(result Result) []string {
+	if !result.moduleDefinition().ChecksPaths || result.isAboutProbingNode() {
 		return s.nodesAtFault(result)
 	}
 

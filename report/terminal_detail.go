@@ -51,9 +51,9 @@ var detailLevels = []detailLevel{
 
 func leastDetail() detailLevel { return detailLevels[len(detailLevels)-1] }
 
-// drawFittedPage returns the report drawn at the highest level of detail that fits into maxPageLines.
+// drawPageToFitScreen returns the report drawn at the highest level of detail that fits into maxPageLines.
 // Any remaining room is used for the fixes of further entries.
-func drawFittedPage(report Report, sections []collapsedSection, term terminal.Terminal) *terminalPage {
+func drawPageToFitScreen(report Report, sections []collapsedSection, term terminal.Terminal) *terminalPage {
 	draw := func(detail detailLevel, lineBudget, guaranteedFixes int) *terminalPage {
 		page := newTerminalPage(report, term, detail)
 		page.lineBudget = lineBudget
@@ -68,7 +68,7 @@ func drawFittedPage(report Report, sections []collapsedSection, term terminal.Te
 
 	for _, detail := range detailLevels {
 		page := draw(detail, maxPageLines, 1)
-		if page.isOverBudget() {
+		if page.exceedsLineBudget() {
 			continue
 		}
 

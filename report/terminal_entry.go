@@ -24,11 +24,11 @@ func (p *terminalPage) drawSection(section collapsedSection) {
 
 	for i, entry := range section.entries {
 		// Stop early if the page is already too long, because it will be drawn again with less detail.
-		if p.isOverBudget() {
+		if p.exceedsLineBudget() {
 			return
 		}
 		if i == maxEntries {
-			p.drawOmitted(2, 6, len(section.entries)-i)
+			p.drawOmittedCount(2, 6, len(section.entries)-i)
 			return
 		}
 
@@ -89,13 +89,13 @@ func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryL
 	shared := entry.sharedEvidence()
 	for i, line := range entry.lines {
 		if i == p.detail.maxLines {
-			p.drawOmitted(6, 8, len(entry.lines)-i)
+			p.drawOmittedCount(6, 8, len(entry.lines)-i)
 			return
 		}
 
 		p.WriteParagraph(6, 8, plainSpan(describe(line)))
 		if len(entry.lines) <= maxDetailedItems && p.detail.showEvidence {
-			p.drawRows(8, mainEvidenceRows(evidenceExcept(line.evidence, shared)))
+			p.drawRows(8, gotAndWantRows(evidenceExcept(line.evidence, shared)))
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []de
 	}
 
 	if p.detail.showEvidence {
-		evidenceRows := mainEvidenceRows
+		evidenceRows := gotAndWantRows
 		if status == checks.Fail {
 			evidenceRows = allEvidenceRows
 		}
@@ -129,8 +129,8 @@ func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []de
 		return rows
 	}
 
-	if entry.blockedCount() > 0 {
-		label, text, _ := strings.Cut(entry.describeBlocked(), " ")
+	if entry.blockedResultCount() > 0 {
+		label, text, _ := strings.Cut(entry.describeBlockedChecks(), " ")
 		rows = append(rows, detailRow{label: label, text: text})
 	}
 	if !entry.isConsequence() {
@@ -145,8 +145,8 @@ const (
 	evidenceWant = "want"
 )
 
-// mainEvidenceRows returns the rows for the observed value and the expected value, as far as they are present.
-func mainEvidenceRows(evidence map[string]string) []detailRow {
+// gotAndWantRows returns the rows for the observed value and the expected value, as far as they are present.
+func gotAndWantRows(evidence map[string]string) []detailRow {
 	var rows []detailRow
 	for _, name := range []string{evidenceGot, evidenceWant} {
 		if text, ok := evidence[name]; ok {
@@ -156,9 +156,9 @@ func mainEvidenceRows(evidence map[string]string) []detailRow {
 	return rows
 }
 
-// allEvidenceRows returns the rows of mainEvidenceRows, followed by the other evidence sorted by name.
+// allEvidenceRows returns the rows of gotAndWantRows, followed by the other evidence sorted by name.
 func allEvidenceRows(evidence map[string]string) []detailRow {
-	rows := mainEvidenceRows(evidence)
+	rows := gotAndWantRows(evidence)
 	for _, name := range slices.Sorted(maps.Keys(evidence)) {
 		if name != evidenceGot && name != evidenceWant {
 			rows = append(rows, detailRow{label: name, text: evidence[name]})
@@ -181,7 +181,7 @@ func (p *terminalPage) fixRows(remedies []checks.Remedy) []detailRow {
 	case p.guaranteedFixes > 0:
 		shown = 1
 	}
-	for shown < len(remedies) && estimateHeight(remedyRows(remedies[:shown+1]...)) <= p.detail.maxFixLines+1 {
+	for shown < len(remedies) && estimateRowsHeight(remedyRows(remedies[:shown+1]...)) <= p.detail.maxFixLines+1 {
 		shown++
 	}
 
@@ -200,9 +200,9 @@ func (p *terminalPage) fixRows(remedies []checks.Remedy) []detailRow {
 	return rows
 }
 
-// estimateHeight returns how many lines the rows take at maxPageWidth.
+// estimateRowsHeight returns how many lines the rows take at maxPageWidth.
 // A single command can take many, if it names a hundred nodes.
-func estimateHeight(rows []detailRow) int {
+func estimateRowsHeight(rows []detailRow) int {
 	height := 0
 	for _, row := range rows {
 		height += 1 + len(row.text)/maxPageWidth

@@ -12,7 +12,7 @@ import (
 // drawNetworkMatrix draws the status of the path from each node to each other one, if any path fails.
 // Only the rows of nodes with a failing path have cells.
 func (p *terminalPage) drawNetworkMatrix(report Report) {
-	survey := newPlatformSurvey(report)
+	survey := newNodeAndPathIndex(report)
 	nodes := report.Platform.Nodes
 	hasFailingPath := func(from Node) bool { return survey.hasFailingPath(from, nodes) }
 	if len(report.Run.Vantages) < 2 || !slices.ContainsFunc(nodes, hasFailingPath) {
@@ -44,7 +44,7 @@ func (p *terminalPage) drawNetworkMatrix(report Report) {
 		if hasFailingPath(from) {
 			row = append(row, paddingSpan(nameWidth-p.TextWidth(name)+1))
 			for _, to := range nodes {
-				row = append(row, paddingSpan(numberWidth), pathSymbol(survey.pathBetween(from.Name, to.Name)))
+				row = append(row, paddingSpan(numberWidth), networkPathSymbol(survey.pathBetween(from.Name, to.Name)))
 			}
 		}
 		p.WriteLine(indent, row...)
@@ -53,8 +53,8 @@ func (p *terminalPage) drawNetworkMatrix(report Report) {
 
 func paddingSpan(width int) terminal.Span { return plainSpan(fmt.Sprintf("%*s", width, "")) }
 
-// pathSymbol returns the symbol for the status of a network path. A nil path means that it was not checked.
-func pathSymbol(path *pathState) terminal.Span {
+// networkPathSymbol returns the symbol for the status of a network path. A nil path means that it was not checked.
+func networkPathSymbol(path *networkPathSummary) terminal.Span {
 	if path == nil {
 		return statusSymbol(checks.Skip)
 	}

@@ -19,7 +19,7 @@ func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 		sections[i] = collapsedSection{section.title, section.status, section.entries(report.Findings)}
 	}
 
-	page := drawFittedPage(report, sections, term)
+	page := drawPageToFitScreen(report, sections, term)
 	output := page.Bytes()
 	if !page.fitsOn(term) {
 		output = append(output, drawRecap(report, sections, term).Bytes()...)
@@ -67,7 +67,9 @@ func (p *terminalPage) fitsOn(term terminal.Terminal) bool {
 	return term.Height == 0 || p.RowCount(term.Width) < term.Height
 }
 
-func (p *terminalPage) isOverBudget() bool { return p.lineBudget > 0 && p.LineCount() > p.lineBudget }
+func (p *terminalPage) exceedsLineBudget() bool {
+	return p.lineBudget > 0 && p.LineCount() > p.lineBudget
+}
 
 func (p *terminalPage) isVerbose() bool { return p.detail == verboseDetail }
 
@@ -97,7 +99,7 @@ func (p *terminalPage) drawReport(report Report, sections []collapsedSection) {
 	p.drawVerdictLine(report)
 	p.drawSkipHint(report)
 	p.drawNotes()
-	p.drawOverview(report.Findings)
+	p.drawModuleOverview(report.Findings)
 
 	for _, section := range sections {
 		p.drawSection(section)
@@ -118,8 +120,8 @@ func (p *terminalPage) drawHeading(title string, rest ...terminal.Span) {
 	p.WriteParagraph(0, 0, append([]terminal.Span{boldSpan(title)}, rest...)...)
 }
 
-// drawOmitted draws "and N more" in place of items that the level of detail has no room for.
-func (p *terminalPage) drawOmitted(indent, hangingIndent, count int) {
+// drawOmittedCount draws "and N more" in place of items that the level of detail has no room for.
+func (p *terminalPage) drawOmittedCount(indent, hangingIndent, count int) {
 	p.hasOmissions = true
 	p.WriteParagraph(indent, hangingIndent, dimSpan(english.AndMore(count)))
 }
@@ -161,7 +163,7 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 
 	p.WriteParagraph(0, 2,
 		terminal.Span{Text: verdictHeadline(report), Style: style, Whole: true},
-		plainSpan(verdictQualifier(report)+": "+describeCounts(report)),
+		plainSpan(partialRunSuffix(report)+": "+describeCounts(report)),
 		terminal.Span{Text: "   " + describeDuration(report.Run), Style: terminal.StyleDim, Whole: true},
 	)
 }
@@ -191,15 +193,15 @@ func (p *terminalPage) drawNotes() {
 	}
 }
 
-// drawOverview draws a grid of the check modules (such as dns), each with its worst status.
+// drawModuleOverview draws a grid of the check modules (such as dns), each with its worst status.
 // Below the grid, one line names the modules that other failures blocked entirely, and another those that do not apply.
-func (p *terminalPage) drawOverview(results []Result) {
+func (p *terminalPage) drawModuleOverview(results []Result) {
 	var cells [][]terminal.Span
 	var blocked, inapplicable []string
-	for _, subject := range totalsBySubject(results) {
+	for _, subject := range totalsByModule(results) {
 		switch {
 		case !subject.hasOnlySkips():
-			cells = append(cells, overviewCell(subject.Name, subject.Summary))
+			cells = append(cells, moduleOverviewCell(subject.Name, subject.Summary))
 		case subject.Blocked > 0:
 			blocked = append(blocked, subject.Name)
 		default:
@@ -219,8 +221,8 @@ func (p *terminalPage) drawOverview(results []Result) {
 	}
 }
 
-// overviewCell returns a module's cell in the overview, with its worst status and how many findings have it.
-func overviewCell(subject string, summary Summary) []terminal.Span {
+// moduleOverviewCell returns a module's cell in the overview, with its worst status and how many findings have it.
+func moduleOverviewCell(subject string, summary Summary) []terminal.Span {
 	worst := summary.worstStatus()
 	cell := []terminal.Span{statusSymbol(worst), plainSpan(" " + subject)}
 
@@ -253,7 +255,7 @@ func (p *terminalPage) drawWaived(results []Result) {
 
 		for i, line := range section.lines {
 			if i == p.detail.maxLines {
-				p.drawOmitted(4, 6, len(section.lines)-i)
+				p.drawOmittedCount(4, 6, len(section.lines)-i)
 				break
 			}
 			p.WriteParagraph(4, 8, statusSymbol(line.status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
@@ -264,7 +266,7 @@ func (p *terminalPage) drawWaived(results []Result) {
 // drawRestartPlan draws the order in which to restart the nodes.
 // That order comes from a passing check, but the administrator still needs to see it.
 func (p *terminalPage) drawRestartPlan(report Report) {
-	plan := restartPlan(report)
+	plan := describeRestartPlan(report)
 	if plan == nil {
 		return
 	}

@@ -309,7 +309,7 @@ func TestHeaderCountsTheNodesItDescribes(t *testing.T) {
 	}
 
 	for want, vantages := range tests {
-		require.Equal(t, want, describePhase(vantages)+releaseSuffix("25.6", vantages))
+		require.Equal(t, want, describeInstallationPhase(vantages)+releaseSuffix("25.6", vantages))
 	}
 }
 

@@ -121,9 +121,9 @@ func (c collection) validatesInventory() bool {
 	return isCarbonioCollection(c.Name) && err == nil && release.Requires(platform.GateLowerCaseNames)
 }
 
-// declaredAndImplicitDependencies returns the declared dependencies plus those that the playbooks use without declaring them. The
-// 26.6.0 installer collection omits ansible.utils, the 26.3 upgrade collection omits community.general, and a copy of
-// the source repository has no manifest at all.
+// declaredAndImplicitDependencies returns the declared dependencies plus those that the playbooks use without declaring
+// them. The 26.6.0 installer collection omits ansible.utils, the 26.3 upgrade collection omits community.general, and a
+// copy of the source repository has no manifest at all.
 func (c collection) declaredAndImplicitDependencies() map[string]string {
 	dependencies := map[string]string{}
 	if c.validatesInventory() {

@@ -27,8 +27,8 @@ type ansibleConfig struct {
 // userCollectionsDir is the default directory for a user's collections, relative to the home directory.
 const userCollectionsDir = "/.ansible/collections"
 
-// ansibleConfigEnvOverrides lists the environment variables that override a key of ansible.cfg (see "ansible-config list").
-// If two variables set the same key, the later one in this list wins.
+// ansibleConfigEnvOverrides lists the environment variables that override a key of ansible.cfg (see "ansible-config
+// list"). If two variables set the same key, the later one in this list wins.
 var ansibleConfigEnvOverrides = []struct{ variable, section, key string }{
 	{"ANSIBLE_COLLECTIONS_PATHS", "defaults", "collections_path"},
 	{"ANSIBLE_COLLECTIONS_PATH", "defaults", "collections_path"},

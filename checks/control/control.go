@@ -106,8 +106,9 @@ var FleetNodesCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{fleetVisitProbe},
 }
 
-// ansibleInstallCommandsByOSFamily holds the commands that install the complete Ansible next to the distribution's package,
-// which may be too old. The new version takes precedence because /usr/local/bin comes first in the search path.
+// ansibleInstallCommandsByOSFamily holds the commands that install the complete Ansible next to the distribution's
+// package, which may be too old. The new version takes precedence because /usr/local/bin comes first in the search
+// path.
 var ansibleInstallCommandsByOSFamily = map[string]string{
 	"ubuntu": "apt-get install -y python3-venv\npython3 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
 	"rhel":   "dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,

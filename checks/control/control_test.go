@@ -24,7 +24,7 @@ const (
 		"mbox1.example.com\n" +
 		"mbox2.example.com ansible_host=10.0.0.22 ansible_port=2222 ansible_user=admin\n"
 	passwd = "root:x:0:0:root:/root:/bin/bash\nansible:x:1000:1000::/home/ansible:/bin/bash\n"
-	// sampleVersionsOutput is the output of versionsScript for a complete Ansible.
+	// sampleVersionsOutput is the output of printVersionsPythonScript for a complete Ansible.
 	sampleVersionsOutput = `{"python": "3.12.3", "core": "2.16.3", "bundle": "9.2.0", "virtual": false, ` +
 		`"netaddr": true, "folders": ["/usr/lib/python3/dist-packages"]}`
 )

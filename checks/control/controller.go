@@ -161,7 +161,7 @@ print(json.dumps({
     "folders": [p for p in sys.path if p and os.path.isdir(os.path.join(p, "ansible_collections"))],
 }))`
 
-// queryAnsibleVersions runs versionsScript with the Python interpreter that the given ansible-playbook uses.
+// queryAnsibleVersions runs printVersionsPythonScript with the Python interpreter that the given ansible-playbook uses.
 func queryAnsibleVersions(ctx context.Context, host checks.Host, program, home string) (ansibleVersions, error) {
 	script, err := host.ReadFile(program)
 	if err != nil {

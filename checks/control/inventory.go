@@ -21,7 +21,7 @@ type ansibleInventory struct {
 	Absent bool `json:"absent,omitempty"`
 	// Refused is set if Ansible could not parse the inventory.
 	Refused bool `json:"refused,omitempty"`
-	// Groups holds the sorted host names of each group in comparedGroups.
+	// Groups holds the sorted host names of each group in comparedInventoryGroups.
 	Groups map[string][]string `json:"groups,omitempty"`
 }
 

@@ -86,8 +86,8 @@ func (m controllerResult) explainMissingLogins() []checks.Finding {
 	return nil
 }
 
-// collectControllerResults returns the state of each observed machine by name, and decides which ones are control nodes.
-// After "carbonio-check fleet", only the machine that ran that command counts as a control node.
+// collectControllerResults returns the state of each observed machine by name, and decides which ones are control
+// nodes. After "carbonio-check fleet", only the machine that ran that command counts as a control node.
 func collectControllerResults(scope checks.Scope, observations checks.Observations) map[string]controllerResult {
 	fleetVantage := ""
 	for result := range fleetVisitProbe.Results(observations) {
@@ -229,8 +229,8 @@ func (m controllerResult) reinstallAnsibleRemedy() checks.Remedy {
 	return checks.RunHere(commands)
 }
 
-// needsNetaddrPackage reports whether an upcoming playbook stops if Ansible's virtual environment lacks the netaddr package.
-// Outside a virtual environment, the playbook installs netaddr itself.
+// needsNetaddrPackage reports whether an upcoming playbook stops if Ansible's virtual environment lacks the netaddr
+// package. Outside a virtual environment, the playbook installs netaddr itself.
 func (m controllerResult) needsNetaddrPackage() bool {
 	return slices.ContainsFunc(m.requiredCollections(), func(name string) bool {
 		active, _ := m.findCollectionCopies(name)

@@ -60,7 +60,8 @@ func (m controllerResult) requiredCollections() []string {
 	// A control node outside the platform may have the upgrade collection but not the installer.
 	// The platform was then installed by hand.
 	_, isPlatformNode := m.scope.Topology.Node(m.Vantage)
-	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollectionName) && !m.hasCollection(installerCollectionName)
+	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollectionName) &&
+		!m.hasCollection(installerCollectionName)
 
 	switch {
 	case !m.scope.Upgrade.IsZero():

@@ -16,9 +16,13 @@ import (
 // FleetVisits holds the outcome of carbonio-check fleet on each node, by node name.
 var FleetVisits = checks.Input[map[string]Visit]{Name: "fleet"}
 
-// fleetVisitProbe performs no I/O. It records whether "carbonio-check fleet" could run on each node (FleetVisits), so that
-// this is stored like any other observation.
-var fleetVisitProbe = &checks.Probe[Visit, checks.NoParams]{Kind: "visit", Targets: fleetVisitTargets, Observe: observeFleetVisit}
+// fleetVisitProbe performs no I/O. It records whether "carbonio-check fleet" could run on each node (FleetVisits), so
+// that this is stored like any other observation.
+var fleetVisitProbe = &checks.Probe[Visit, checks.NoParams]{
+	Kind:    "visit",
+	Targets: fleetVisitTargets,
+	Observe: observeFleetVisit,
+}
 
 // A Visit is the outcome of Ansible's attempt to run carbonio-check on one node.
 type Visit struct {

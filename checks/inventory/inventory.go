@@ -21,7 +21,8 @@ var Module = &checks.Module{
 }
 
 var catalogue = []*checks.Check{
-	groupsCheck, groupSizesCheck, replicationRolesCheck, kafkaBrokerIDsCheck, hostNamesCheck, variableValuesCheck, groupConflictsCheck,
+	groupsCheck, groupSizesCheck, replicationRolesCheck, kafkaBrokerIDsCheck, hostNamesCheck, variableValuesCheck,
+	groupConflictsCheck,
 	secretFilesCheck, redundancyCheck,
 }
 

@@ -41,7 +41,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	l.judgeBrokers()
 	l.runRulesOrAddPass(l.judgeHosts, hostNamesCheck, "every host name is fully qualified (%s)",
 		formatHostCount(len(scope.Topology.Nodes)))
-	l.runRulesOrAddPass(l.judgeVariableValues, variableValuesCheck, "every variable that the playbooks read has a valid value")
+	l.runRulesOrAddPass(l.judgeVariableValues, variableValuesCheck,
+		"every variable that the playbooks read has a valid value")
 	l.runRulesOrAddPass(l.judgeGroupConflicts, groupConflictsCheck, "no host is in two groups that exclude each other")
 	for _, result := range results {
 		l.judgeSecrets(result)
@@ -120,7 +121,8 @@ type verdictFunc func(basis checks.Basis, target, format string, args ...any) ch
 
 func (l *linter) addFinding(finding checks.Finding) { l.findings = append(l.findings, finding) }
 
-// runRulesOrAddPass runs the rules of a check, and adds a passing finding with the given message if they report nothing.
+// runRulesOrAddPass runs the rules of a check, and adds a passing finding with the given message if they report
+// nothing.
 func (l *linter) runRulesOrAddPass(rules func(), check *checks.Check, format string, args ...any) {
 	before := len(l.findings)
 	rules()
@@ -176,7 +178,8 @@ func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) 
 		file := l.fileOrMainInventory(duplicate.File)
 		target := fmt.Sprintf("%s:%d %s", file, duplicate.First, duplicate.Key)
 		advice := fmt.Sprintf("in %s, make one entry of those at lines %d and %d", file, duplicate.First, duplicate.Line)
-		l.addFinding(check.Warn(l, target, "%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
+		l.addFinding(check.Warn(l, target,
+			"%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
 			Got("lines %d and %d", duplicate.First, duplicate.Line).
 			WithRemedy(checks.Advise(advice)))
 	}

@@ -45,7 +45,8 @@ func (l *linter) judgeGroups() {
 	// Observations up to version 0.2.0 record the mark for YAML too.
 	if l.inventory.BOM && !l.inventory.YAML {
 		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
-		l.addFinding(groupsCheck.Fail(l, file, "%s begins with a byte order mark, and Ansible cannot read its first line", file).
+		l.addFinding(groupsCheck.Fail(l, file,
+			"%s begins with a byte order mark, and Ansible cannot read its first line", file).
 			WithRemedy(checks.Run(mark.FixCommand(file))))
 	}
 
@@ -92,14 +93,16 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 			"%s is missing, and %s is not a Carbonio group: is it misspelled?", target, sectionHeader(misspelling)).
 			WithRemedy(checks.Run(renameCommand)))
 	case misspelling != "":
-		l.addFinding(groupsCheck.Warn(l, target, "%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
+		l.addFinding(groupsCheck.Warn(l, target,
+			"%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
 			target).
 			WithRemedy(checks.Run(renameCommand)))
 	case required:
 		l.addFinding(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
 			WithRemedy(placement.Then(checks.Run(declaration + "   # and its hosts below it, if it has any"))))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
-		l.addFinding(groupsCheck.Warn(l, target, "%s is missing: the manual keeps it, empty, for older playbooks", target).
+		l.addFinding(groupsCheck.Warn(l, target,
+			"%s is missing: the manual keeps it, empty, for older playbooks", target).
 			WithRemedy(placement.Then(checks.Run(declaration))).
 			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}

@@ -68,7 +68,8 @@ func (l *linter) judgeHostListedTwice(
 
 func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine int) {
 	section := sectionHeader(group)
-	l.addFinding(hostNamesCheck.Warn(l, host+" in "+section, "%s is listed twice in %s: should one of them be another host?", host, section).
+	l.addFinding(hostNamesCheck.Warn(l, host+" in "+section,
+		"%s is listed twice in %s: should one of them be another host?", host, section).
 		Got("lines %d and %d", firstLine, secondLine))
 }
 

@@ -15,7 +15,8 @@ import (
 // judgeReplicationRoles judges the leader and follower roles of the PostgreSQL and LDAP servers.
 func (l *linter) judgeReplicationRoles() {
 	if l.isStandardInstall() {
-		l.addFinding(replicationRolesCheck.Skip(l, l.inventory.File, "this is a standard inventory: one database and one directory server need no role"))
+		l.addFinding(replicationRolesCheck.Skip(l, l.inventory.File,
+			"this is a standard inventory: one database and one directory server need no role"))
 		return
 	}
 	l.addFinding(l.judgeGroupRoles(platform.ComponentDatabase, "patroni_role", "primary", "secondary"))
@@ -56,7 +57,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
 	default:
-		return replicationRolesCheck.Pass(l, target, "%s is the %s and the first host in %s", hosts[0], leaderRole, target).
+		return replicationRolesCheck.Pass(l, target,
+			"%s is the %s and the first host in %s", hosts[0], leaderRole, target).
 			Got("%s", actual)
 	}
 
@@ -79,7 +81,9 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 
 // findValueOnlyAnsibleCanRead looks for a host on which only Ansible can evaluate the variable named by key.
 // If there is one, it returns a finding with the status unknown, and true.
-func (l *linter) findValueOnlyAnsibleCanRead(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
+func (l *linter) findValueOnlyAnsibleCanRead(
+	check *checks.Check, hosts []string, key, target string,
+) (checks.Finding, bool) {
 	byHost := l.inventory.VarByHost(key)
 	for _, host := range hosts {
 		if opaque := byHost[host].Opaque; opaque != "" {
@@ -119,7 +123,8 @@ func (l *linter) judgeBrokers() {
 	case l.isStandardInstall():
 		l.addFinding(kafkaBrokerIDsCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
 	case len(l.hostsIn(platform.ComponentKafka)) == 0:
-		l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentKafka, "without Kafka no mailbox has a replica",
+		l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentKafka,
+			"without Kafka no mailbox has a replica",
 			formatHostCount(3)))
 	case !l.usesKRaft():
 		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentKafka, "broker_id", false))
@@ -146,7 +151,8 @@ func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ord
 	actual := cmp.Or(formatHostLines(hosts, key, ids), noHostsPhrase)
 
 	if len(hosts) != 3 {
-		return kafkaBrokerIDsCheck.Fail(l, target, "%s has %s: the playbook configures exactly three", target, formatHostCount(len(hosts))).
+		return kafkaBrokerIDsCheck.Fail(l, target,
+			"%s has %s: the playbook configures exactly three", target, formatHostCount(len(hosts))).
 			Got("%s", actual).
 			Want("%s", formatHostCount(3))
 	}

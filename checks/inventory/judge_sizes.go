@@ -67,7 +67,8 @@ func (l *linter) judgeGroupSizes() {
 	}
 	l.judgeDBConnectorPlacement()
 	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
-		l.addFinding(l.groupSizeFinding(groupSizesCheck.Warn, platform.ComponentSyslog, "the platform logs only to the first",
+		l.addFinding(l.groupSizeFinding(groupSizesCheck.Warn, platform.ComponentSyslog,
+			"the platform logs only to the first",
 			formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
@@ -75,7 +76,8 @@ func (l *linter) judgeGroupSizes() {
 		return
 	}
 
-	finding := l.withRedundancyReason(groupSizesCheck.Pass(l, l.inventory.File, "every group has as many hosts as the playbooks expect"))
+	finding := l.withRedundancyReason(groupSizesCheck.Pass(l, l.inventory.File,
+		"every group has as many hosts as the playbooks expect"))
 	if l.isRedundant() && l.isFreshInstall {
 		finding = finding.WithEvidence("note",
 			"the standard playbook runs first and stops on a redundant inventory: it expects one database, one directory server, and no hosts in [dbsConnectorServers]")
@@ -100,7 +102,8 @@ func (l *linter) judgeDBConnectorPlacement() {
 
 	switch {
 	case l.isStandardInstall() && l.isFreshInstall && !isOldSingleServer:
-		l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, platform.ComponentDBConnector, "the standard playbook stops unless it is empty", noHostsPhrase).
+		l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, platform.ComponentDBConnector,
+			"the standard playbook stops unless it is empty", noHostsPhrase).
 			WithSources(installerSources("dbconnectors_checks")...).
 			WithRemedy(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
 	case l.isRedundant() && !onMailstores:

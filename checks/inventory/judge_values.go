@@ -67,7 +67,8 @@ func (l *linter) requireVariable(group platform.Component, key, reason string, s
 	valueByHost := l.inventory.VarByHost(key)
 	for _, host := range l.hostsIn(group) {
 		if _, ok := valueByHost[host]; !ok {
-			l.addFinding(variableValuesCheck.Fail(l, host+" "+key, "%s has no %s: %s", host, key, reason).WithSources(sources...))
+			l.addFinding(variableValuesCheck.Fail(l, host+" "+key,
+				"%s has no %s: %s", host, key, reason).WithSources(sources...))
 		}
 	}
 }
@@ -122,7 +123,8 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 
 	switch {
 	case !known:
-		l.addFinding(variableValuesCheck.Unknown(l, target, "the value of %s is %s, which only Ansible can read", key, variable.Opaque))
+		l.addFinding(variableValuesCheck.Unknown(l, target,
+			"the value of %s is %s, which only Ansible can read", key, variable.Opaque))
 	case commentMatch != nil && inVarsSection:
 		advice := "in " + l.fileOrMainInventory(variable.File) + ", move the comment after " + key + " to a line of its own"
 		l.addFinding(variableValuesCheck.Fail(l, target, "the comment after %s becomes part of its value", key).
@@ -131,7 +133,8 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 			WithSources(trailingCommentSource).
 			WithRemedy(checks.Advise(advice)))
 	case slices.Contains(documentationPlaceholders, value):
-		l.addFinding(variableValuesCheck.Fail(l, target, "%s is still the manual's placeholder, %s", key, value).Got("%s", value))
+		l.addFinding(variableValuesCheck.Fail(l, target,
+			"%s is still the manual's placeholder, %s", key, value).Got("%s", value))
 	case problem != "":
 		l.addFinding(verdict(l, target, "%s %s", key, problem).Got("%s", value))
 	}
@@ -170,7 +173,8 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryV
 	case inVarsSection && strings.Contains(variable.Value, " #"):
 		l.addFinding(variableValuesCheck.Warn(l, target, "the comment after %s becomes part of its value", variable.Key))
 	case intended != "":
-		l.addFinding(variableValuesCheck.Warn(l, target, "the playbooks do not read %s: did you mean %s?", variable.Key, intended).
+		l.addFinding(variableValuesCheck.Warn(l, target,
+			"the playbooks do not read %s: did you mean %s?", variable.Key, intended).
 			WithRemedy(checks.Advise("rename it to " + intended)))
 	}
 }

@@ -104,9 +104,11 @@ func (l *linter) judgeSecrets(result secretFilesResult) {
 	case data.StatErr.Code != "":
 		l.addFinding(secretFilesCheck.CouldNotCheck(result, name, "%s", data.StatErr))
 	case !data.InventoryExists:
-		l.addFinding(secretFilesCheck.Skip(result, name, "neither the inventory nor the files next to it are on this machine"))
+		l.addFinding(secretFilesCheck.Skip(result, name,
+			"neither the inventory nor the files next to it are on this machine"))
 	case hasNoFiles && !installed:
-		l.addFinding(secretFilesCheck.Skip(result, name, "no secret files yet: the first run of the standard playbook creates them"))
+		l.addFinding(secretFilesCheck.Skip(result, name,
+			"no secret files yet: the first run of the standard playbook creates them"))
 	case hasNoFiles && isPlatformNode:
 		l.addFinding(secretFilesCheck.Skip(result, name,
 			"there are no secret files next to this copy of the inventory: they belong where the playbooks run"))

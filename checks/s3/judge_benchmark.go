@@ -85,7 +85,8 @@ func verdictToFinding(
 	return withLeftoverObjects(finding, run.Left)
 }
 
-// withLeftoverObjects returns the finding with evidence that lists the objects that could not be deleted, if there are any.
+// withLeftoverObjects returns the finding with evidence that lists the objects that could not be deleted, if there are
+// any.
 func withLeftoverObjects(finding checks.Finding, leftovers []string) checks.Finding {
 	if len(leftovers) == 0 {
 		return finding

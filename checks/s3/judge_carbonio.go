@@ -152,7 +152,8 @@ func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
 	case !ok:
 		return []checks.Finding{carbonioConnectionCheck.UnknownFromProbe(result, node)}
 	case data.ListErr != "":
-		return []checks.Finding{carbonioConnectionCheck.Unknown(result, node, "the buckets could not be listed: %s", data.ListErr)}
+		return []checks.Finding{carbonioConnectionCheck.Unknown(result, node,
+			"the buckets could not be listed: %s", data.ListErr)}
 	case len(data.Buckets) == 0:
 		return []checks.Finding{carbonioConnectionCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
@@ -167,18 +168,21 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 
 	switch {
 	case test == nil:
-		return carbonioConnectionCheck.Unknown(result, target, "not tested: there are more than %d buckets", maxTestedBuckets)
+		return carbonioConnectionCheck.Unknown(result, target,
+			"not tested: there are more than %d buckets", maxTestedBuckets)
 	case test.RunErr != "":
 		return carbonioConnectionCheck.Unknown(result, target, "could not be tested: %s", test.RunErr)
 	case !test.OK:
 		command := "su - zextras -c 'carbonio core testS3Connection " + bucket.UUID +
 			"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"
-		return carbonioConnectionCheck.Fail(result, target, "Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
+		return carbonioConnectionCheck.Fail(result, target,
+			"Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).
 			Want("connection ok").
 			WithRemedy(checks.RunHere(command), bucket.UUID)
 	}
 
 	// A successful test is conclusive even if the probe was cut short afterwards.
-	return carbonioConnectionCheck.Pass(result.Proof().AcceptPartial(), target, "Carbonio can write, read and delete in its bucket %s", bucket.Name)
+	return carbonioConnectionCheck.Pass(result.Proof().AcceptPartial(), target,
+		"Carbonio can write, read and delete in its bucket %s", bucket.Name)
 }

@@ -237,8 +237,8 @@ func (e endpointResult) isValidForPathStyle(cert peer.Certificate) bool {
 	return isVirtualHost && !bucket.PathStyle && coversEndpoint
 }
 
-// clockEvidenceFromSignedRequests reports whether the server rejected a signed request because of clock skew, or accepted one.
-// The result basis names the probe results that show this, for use in a finding.
+// clockEvidenceFromSignedRequests reports whether the server rejected a signed request because of clock skew, or
+// accepted one. The result basis names the probe results that show this, for use in a finding.
 func (e endpointResult) clockEvidenceFromSignedRequests() (basis checks.Provenance, rejected, accepted bool) {
 	for _, bucket := range e.buckets {
 		rejected = len(bucket.Steps) > 0 && bucket.Steps[0].Code == codeRequestTimeTooSkewed
@@ -269,7 +269,8 @@ func (e endpointResult) judgeClock() checks.Finding {
 
 	switch {
 	case skew == nil && rejected:
-		return clockSkewCheck.Fail(basis, target, "the object storage rejects requests because the clocks are more than 15 minutes apart").
+		return clockSkewCheck.Fail(basis, target,
+			"the object storage rejects requests because the clocks are more than 15 minutes apart").
 			Got("%s", codeRequestTimeTooSkewed).
 			Want("less than 15 minutes apart")
 	case !ok:
@@ -288,11 +289,13 @@ func (e endpointResult) judgeClock() checks.Finding {
 			Got("%s", description).
 			Want("the same time")
 	case skew.Abs() >= clockSkewFailLimit || rejected:
-		return clockSkewCheck.Fail(basis, target, "the clock of the object storage is %s: it rejects requests signed here", description).
+		return clockSkewCheck.Fail(basis, target,
+			"the clock of the object storage is %s: it rejects requests signed here", description).
 			Got("%s", description).
 			Want("less than 15 minutes apart")
 	case skew.Abs() >= clockSkewWarnLimit:
-		return clockSkewCheck.Warn(e, target, "the clock of the object storage is %s; at 15 minutes it rejects every request", description).
+		return clockSkewCheck.Warn(e, target,
+			"the clock of the object storage is %s; at 15 minutes it rejects every request", description).
 			Got("%s", description).
 			Want("the same time")
 	}

@@ -84,7 +84,8 @@ const (
 	lifecycleHarmCertain // The objects are deleted, or must be restored before they can be read.
 )
 
-// assessLifecycleRule returns a description of a lifecycle rule's actions, and how much they harm the mail that they apply to.
+// assessLifecycleRule returns a description of a lifecycle rule's actions, and how much they harm the mail that they
+// apply to.
 func assessLifecycleRule(rule store.LifecycleRule) (effect string, harm lifecycleHarm) {
 	var actions []string
 	if rule.Deletes != "" {
@@ -136,8 +137,8 @@ func formatRuleName(rule store.LifecycleRule) string {
 	return "rule " + rule.ID
 }
 
-// removeLifecycleRulesRemedy returns a remedy that deletes all lifecycle rules, or that lets the administrator edit them.
-// The given shell comment is appended to the last command.
+// removeLifecycleRulesRemedy returns a remedy that deletes all lifecycle rules, or that lets the administrator edit
+// them. The given shell comment is appended to the last command.
 func (b bucketResult) removeLifecycleRulesRemedy(deleteAll bool, comment string) checks.Remedy {
 	s3api := b.awsCommand() + " s3api "
 	name := b.Target.Ask.Bucket

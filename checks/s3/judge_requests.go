@@ -162,7 +162,8 @@ func (b bucketResult) judgePermissions() checks.Finding {
 			Want("all allowed").
 			WithRemedy(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
 	case b.unsafeToWriteReason() != "":
-		return withLeftoverObjects(permissionsCheck.Skip(b, target, "nothing was written: %s", b.unsafeToWriteReason()), b.Leftovers)
+		return withLeftoverObjects(permissionsCheck.Skip(b, target,
+			"nothing was written: %s", b.unsafeToWriteReason()), b.Leftovers)
 	case len(audit.untested) > 0:
 		finding = permissionsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
 			CausedBy(operationsCheck.Ref(target))

@@ -130,8 +130,8 @@ func findPairsWithDifferentBuckets(groups [][]sharedBucketResult) []string {
 	return lines
 }
 
-// differentBucketsReason returns the proof that two mailstores use different buckets, or "" if they may use the same one.
-// It assumes that neither read the other's marker object.
+// differentBucketsReason returns the proof that two mailstores use different buckets, or "" if they may use the same
+// one. It assumes that neither read the other's marker object.
 func (m sharedBucketResult) differentBucketsReason(other sharedBucketResult) string {
 	sameObjects := m.seesSameObjectsAs(other)
 	shouldHaveMet := m.Failed == nil && other.Failed == nil && m.markerOverlap(other) >= minMarkerOverlap
@@ -155,7 +155,9 @@ func (m sharedBucketResult) markerOverlap(other sharedBucketResult) time.Duratio
 }
 
 // groupLinkedMailstores splits the mailstores into groups whose members are linked, directly or through other members.
-func groupLinkedMailstores(results []sharedBucketResult, linked func(a, b sharedBucketResult) bool) [][]sharedBucketResult {
+func groupLinkedMailstores(
+	results []sharedBucketResult, linked func(a, b sharedBucketResult) bool,
+) [][]sharedBucketResult {
 	var groups [][]sharedBucketResult
 	for _, result := range results {
 		merged := []sharedBucketResult{result}

@@ -99,8 +99,8 @@ func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[chec
 
 var connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
 
-// runCarbonioConnectionTest runs Carbonio's own test of a bucket, which passes if it prints "connection ok" and exits with 0.
-// The Carbonio manual documents no other output, so the output is recorded as it is, without the secrets.
+// runCarbonioConnectionTest runs Carbonio's own test of a bucket, which passes if it prints "connection ok" and exits
+// with 0. The Carbonio manual documents no other output, so the output is recorded as it is, without the secrets.
 func runCarbonioConnectionTest(ctx context.Context, host checks.Host, uuid string, secrets []string) *connectionTest {
 	output, err := carbonio.Run(ctx, host, "core", "testS3Connection", uuid)
 	output = redactSecrets(truncateOutput(output), secrets)

@@ -10,9 +10,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// acceptsSignatureWithoutPort reports whether the server accepts a request that is signed for the host name without its port.
-// An nginx proxy that forwards $host drops the port from the Host header, which otherwise looks like a wrong secret key.
-// The request still goes to the configured port.
+// acceptsSignatureWithoutPort reports whether the server accepts a request that is signed for the host name without its
+// port. An nginx proxy that forwards $host drops the port from the Host header, which otherwise looks like a wrong
+// secret key. The request still goes to the configured port.
 func acceptsSignatureWithoutPort(ctx context.Context, host checks.Host, bucket platform.Bucket) bool {
 	endpoint, err := url.Parse(bucket.Endpoint)
 	if err != nil || endpoint.Port() == "" {

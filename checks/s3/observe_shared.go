@@ -77,7 +77,9 @@ type markerExchange struct {
 	awaited []string
 }
 
-func observeSharedBucket(ctx context.Context, host checks.Host, target checks.Target[sharedBucketParams]) (sharedBucketData, error) {
+func observeSharedBucket(
+	ctx context.Context, host checks.Host, target checks.Target[sharedBucketParams],
+) (sharedBucketData, error) {
 	params := target.Ask
 	if len(params.Others) == 0 {
 		return sharedBucketData{}, nil

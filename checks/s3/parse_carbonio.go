@@ -56,8 +56,8 @@ func findSecrets(object map[string]any) []string {
 	return secrets
 }
 
-// isSecretWorthRedacting reports whether a credential's value should be redacted. It is false for a mask such as the "xxxxx" in
-// the Carbonio manual, and for a very short value, whose redaction would garble unrelated text.
+// isSecretWorthRedacting reports whether a credential's value should be redacted. It is false for a mask such as the
+// "xxxxx" in the Carbonio manual, and for a very short value, whose redaction would garble unrelated text.
 func isSecretWorthRedacting(value string) bool {
 	return len(value) >= 4 && strings.Trim(value, "x*") != ""
 }

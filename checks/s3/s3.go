@@ -59,7 +59,8 @@ var (
 		Targets: bucketTargets,
 		Observe: observeBucket,
 	}
-	// sharedBucketProbe waits for the other mailstores' marker objects. Its timeout also covers a few ordinary requests.
+	// sharedBucketProbe waits for the other mailstores' marker objects.
+	// Its timeout also covers a few ordinary requests.
 	sharedBucketProbe = &checks.Probe[sharedBucketParams, sharedBucketData]{
 		Kind:    "shared",
 		Timeout: markerWaitTime + 15*time.Second,

@@ -45,8 +45,8 @@ func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, err
 	return bucketTargets(scope, host)
 }
 
-// sharedBucketTargets returns a target for each configured bucket, with the names of the mailstores that should share the
-// bucket.
+// sharedBucketTargets returns a target for each configured bucket, with the names of the mailstores that should share
+// the bucket.
 func sharedBucketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedBucketParams], error) {
 	self := scope.Self().Node
 	others := xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })
