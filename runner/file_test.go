@@ -121,7 +121,7 @@ func TestReadRefuses(t *testing.T) {
 }
 
 // Damage to one node's section is reported, and does not affect other nodes.
-func TestAFaultCostsItsNode(t *testing.T) {
+func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 	intact := writeFile(t, newNodeRun("n1"))
 	lines := strings.SplitAfter(strings.TrimSuffix(intact, "\n"), "\n")
 	head := strings.Join(lines[:3], "")
@@ -374,7 +374,7 @@ func TestUnknownProbeKindsAreNoted(t *testing.T) {
 }
 
 // The beginning of a file must not pass for a healthy platform.
-func TestWhatACutFileLacksIsUnknown(t *testing.T) {
+func TestObservationsMissingFromACutFileAreUnknown(t *testing.T) {
 	probe := newProbe(0, observeConstant)
 	check := newCheck("m.a", probe)
 
@@ -443,7 +443,7 @@ func TestMerge(t *testing.T) {
 }
 
 // A node with another inventory or upgrade target is unknown. The others are judged by the majority's.
-func TestWhoWasToldOtherwiseIsUnknown(t *testing.T) {
+func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 	probe := newProbe(0, observeConstant)
 	check := newCheck("m.a", probe)
 	judge := func(_ checks.Scope, observations checks.Observations) (findings []checks.Finding, _ []checks.Cluster) {

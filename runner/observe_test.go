@@ -77,7 +77,7 @@ func TestObserveLimitsConcurrency(t *testing.T) {
 	assert.Equal(t, 2, peakPerHost, "in flight at one host")
 }
 
-func TestALookThatIgnoresItsContextIsLeftBehind(t *testing.T) {
+func TestProbeThatIgnoresItsContextIsAbandoned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		probe := newProbe(1, func(context.Context, fakeTarget) (any, error) {
@@ -514,7 +514,7 @@ func TestWritingProbeIsNotRetried(t *testing.T) {
 	assert.EqualValues(t, 1, attempts.Load())
 }
 
-func TestNoMoreLooksThanThereAreDescriptorsFor(t *testing.T) {
+func TestConcurrencyIsLimitedByDescriptors(t *testing.T) {
 	assert.Equal(t, 252, capParallelismByDescriptors(256, 1024, descriptorsPerProbe))
 	assert.Equal(t, 12, capParallelismByDescriptors(256, 64, descriptorsPerProbe))
 	assert.Equal(t, 4, capParallelismByDescriptors(256, 32, descriptorsPerProbe))
@@ -562,7 +562,7 @@ func TestManySmallDelaysCountAsOverload(t *testing.T) {
 }
 
 // A probe that timed out while this machine's timers were late proves nothing, and is retried.
-func TestATimeoutWhileWeWereLateIsLookedAtAgain(t *testing.T) {
+func TestTimeoutDuringOverloadIsRetried(t *testing.T) {
 	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
 	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -619,7 +619,7 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 }
 
 // After a freeze all goroutines wake at once, so a caller may query the monitor before it has recorded the delay.
-func TestLatenessBeforeTheWatchIsWoken(t *testing.T) {
+func TestOngoingDelayCounts(t *testing.T) {
 	begin := time.Now().Add(-time.Minute)
 	monitor := &timerDelayMonitor{nextWakeUp: begin}
 	assert.Greater(t, monitor.longestDelay(begin, time.Now()), 59*time.Second)

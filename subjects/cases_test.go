@@ -80,8 +80,9 @@ func judgeAllCases(t *testing.T, suite checks.Suite, module *checks.Module) []ch
 // judgeInventory returns the findings of running a module on a control node that has an inventory,
 // and beside it one password file that everybody can read.
 func judgeInventory(t *testing.T, module *checks.Module, text string) []checks.Finding {
-	inventory, err := platform.ParseInventory("/inventory", strings.NewReader(text))
+	inventory, err := platform.ParseInventory("inventory", strings.NewReader(text))
 	require.NoError(t, err)
+	inventory.Path = "/inventory"
 
 	scope := checks.Scope{
 		Topology: inventory.Topology(),
