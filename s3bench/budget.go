@@ -9,7 +9,7 @@ type byteBudget struct {
 	parent *byteBudget // If parent is not nil, bytes spent from this budget are charged to the parent too.
 }
 
-// equalShare returns a budget for one of n steps, which share the remaining bytes equally.
+// equalShare returns a budget for one of n benchmark steps, which share the remaining bytes equally.
 func (b *byteBudget) equalShare(n int) *byteBudget {
 	return &byteBudget{limit: b.remaining() / int64(max(n, 1)), parent: b}
 }

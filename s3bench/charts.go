@@ -75,7 +75,7 @@ func buildCharts(result Result, group []StepResult) []svgChart {
 
 	charts := []svgChart{buildRateChart(group, rateLimit)}
 	for i, kind := range latencyKindsForGroup(group) {
-		// For reads, the first kind of latency is the time to first byte, which is the only one with a limit.
+		// Only the time to first byte has a policy limit. For reads, it is the first latency chart.
 		limit := 0.0
 		if i == 0 {
 			limit = ttfbLimit

@@ -9,11 +9,12 @@ import (
 type MetricChange struct {
 	Step     string  // Step names the step, such as "GET 1 MiB, 4 threads".
 	What     string  // What names the metric, such as "MB/s" or "TTFB ms".
-	Old, New float64 // Old and New are the two values. They are 0 if Only is set.
+	// Old and New are the metric's values in the two results. Both are 0 if only one result has the metric.
+	Old, New float64
 	Percent  float64
 
-	// Real is true if the change is more than noise: the two confidence intervals do not overlap,
-	// and the values differ by more than two settled runs may differ.
+	// Real is true if the change is more than noise: the two confidence intervals do not overlap, and the values differ
+	// by more than the normal variation between runs.
 	Real bool
 
 	Better bool
@@ -99,7 +100,8 @@ func compareEstimates(step, metric string, older, newer intervalEstimate, lowerI
 		change.Percent = (newer.value - older.value) / older.value * 100
 	}
 
-	// An interval of zero width comes from a single window, so it does not show how much the value varies.
+	// A confidence interval of zero width comes from a single sample of the rate, so it does not show how much the
+	// value varies.
 	haveIntervals := older.high > older.low && newer.high > newer.low
 	areDisjoint := newer.low > older.high || newer.high < older.low
 	change.Real = haveIntervals && areDisjoint && math.Abs(change.Percent) > 100*maxSettledSpread

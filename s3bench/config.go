@@ -145,7 +145,8 @@ func (c Config) sharedStepSlot() time.Duration { return maxWarmUp + c.Duration +
 func (c Config) stepCount() int {
 	combinations := len(c.Threads) * max(1, len(c.Sizes))
 	if c.Workload == WorkloadLadder {
-		return 2 * combinations // The ladder has a write step and a read step for each combination.
+		// The ladder workload has a write step and a read step for each combination of object size and thread count.
+		return 2 * combinations
 	}
 	return combinations
 }

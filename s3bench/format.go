@@ -65,7 +65,7 @@ func (s StepResult) formatRate() string {
 	return formatMeasurement(s.Rate)
 }
 
-// formatSpread returns the uncertainty of the step's rate, such as " ±3%", or "" if there were too few windows.
+// formatSpread returns the uncertainty of the step's rate, such as " ±3%", or "" if the rate was sampled too few times.
 func (s StepResult) formatSpread() string {
 	if !s.hasRateInterval() {
 		return ""
@@ -73,7 +73,7 @@ func (s StepResult) formatSpread() string {
 	return fmt.Sprintf(" ±%.0f%%", min(s.relativeSpread()*100, 99))
 }
 
-// groupTitle returns the heading for the group of steps that s belongs to.
+// groupTitle returns the report heading for all steps with this step's operation and object size.
 func (s StepResult) groupTitle() string {
 	switch {
 	case s.Op == OpList:
@@ -125,7 +125,8 @@ func latencyKindsForGroup(group []StepResult) []latencyKind {
 	return []latencyKind{{"time to first byte", firstByte}, {"time to last byte", lastByte}}
 }
 
-// earlyEndExplanations maps each value of StepResult.Ended to the explanation for a rate that has not settled.
+// earlyEndExplanations maps each reason for ending a step (StepResult.Ended) to the text that explains why the step's
+// rate has not settled.
 var earlyEndExplanations = map[string]string{
 	EndedDurationLimit: "the time was up",
 	EndedObjectLimit:   "the limit of objects was reached",
@@ -136,8 +137,8 @@ var earlyEndExplanations = map[string]string{
 	EndedAllFailed:     "nothing succeeded",
 }
 
-// describeGroupProblems returns the remarks to print below the table of a group: first each step's failed requests,
-// and then the steps that ended before their rate had settled.
+// describeGroupProblems returns the remarks to print below the table of steps with one operation and object size: first
+// each step's failed requests, and then the steps that ended before their rate had settled.
 func describeGroupProblems(group []StepResult) []string {
 	var remarks, explanations []string
 	threadCountsByExplanation := map[string][]int{}

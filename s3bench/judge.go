@@ -48,9 +48,9 @@ type Verdict struct {
 // The good example in the Carbonio manual's S3 benchmark itself grows from 6 to 10 ms between 2 and 6 threads.
 const alwaysStableTTFBMillis = 10
 
-// Judge returns a verdict on throughput, time to first byte and stability. Like the Carbonio manual, it considers
-// only reads. It ignores steps whose rate has not settled.
-// For any workload but the ladder it returns no verdicts, because the manual sets no limits for those.
+// Judge returns a verdict on throughput, time to first byte and stability.
+// Like the Carbonio manual, it considers only reads. It ignores steps whose rate has not settled.
+// It returns verdicts only for the workload "ladder", because the manual sets no limits for the others.
 func Judge(result Result, limits Limits) []Verdict {
 	if result.Config.Workload != WorkloadLadder {
 		return []Verdict{}
@@ -110,8 +110,9 @@ func okOrBelowPolicy(meetsLimit bool) string {
 	return VerdictBelowPolicy
 }
 
-// judgeThroughput judges the fastest settled read of the largest objects. Small objects would measure the time per
-// request instead. One fast step is enough to pass, but a failure requires that all steps have settled.
+// judgeThroughput judges the fastest read of the largest objects, among the steps whose rate has settled.
+// Small objects would measure the time per request instead.
+// One fast step is enough to pass, but a failure requires that all steps have settled.
 func judgeThroughput(result Result, settledReads []StepResult, minRate float64) Verdict {
 	verdict := Verdict{Name: CriterionThroughput, Want: fmt.Sprintf("at least %g MB/s", minRate)}
 
@@ -246,8 +247,9 @@ func throughputDegradation(fewer, more StepResult) scalingDegradation {
 	}
 }
 
-// ttfbDegradation returns how much the time to first byte grows from the step with fewer threads to the step with
-// more. The factor is 0 if a time is missing or if the later time is within alwaysStableTTFBMillis.
+// ttfbDegradation returns how much the time to first byte grows from the step with fewer threads to the step with more.
+// The result's growth factor is 0 if either step lacks that time, or if the step with more threads is still fast enough
+// (at most alwaysStableTTFBMillis).
 func ttfbDegradation(fewer, more StepResult) scalingDegradation {
 	if fewer.TTFB == nil || more.TTFB == nil || more.TTFB.Avg <= alwaysStableTTFBMillis {
 		return scalingDegradation{}

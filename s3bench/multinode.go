@@ -91,8 +91,8 @@ func sumRatesOverNodes(nodes []NodeResults) []StepTotal {
 	return totals
 }
 
-// findStepPair returns the node's counterparts of a step from its separate run and from the simultaneous run.
-// A missing counterpart is returned as an unmeasured step.
+// findStepPair returns this node's measurements of the given step, from its run alone and from its run together with
+// the other nodes. A missing measurement is returned as an unmeasured step.
 func (n NodeResults) findStepPair(step StepResult) (alone, together StepResult) {
 	return n.Alone.findStep(step.Op, step.Size, step.Threads), n.Together.findStep(step.Op, step.Size, step.Threads)
 }

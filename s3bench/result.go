@@ -41,7 +41,8 @@ type Result struct {
 	Verdicts []Verdict `json:"verdicts"`
 	Notes    []string  `json:"notes,omitempty"`
 	Left     []string  `json:"left"`             // Left lists the objects and uploads that could not be deleted.
-	Remove   string    `json:"remove,omitempty"` // Remove is the command that deletes the objects listed in Left.
+	// Remove is the command that deletes the objects that the run left in the bucket.
+	Remove   string    `json:"remove,omitempty"`
 }
 
 // These are the operations that a step can measure, as stored in StepResult.Op.
@@ -118,7 +119,7 @@ func (s StepResult) isSettled() bool {
 	return s.isMeasured() && (s.Ended == EndedSettled || ranLongEnough && hasNarrowInterval)
 }
 
-// hasRateInterval reports whether the step had enough windows to yield a confidence interval for its rate.
+// hasRateInterval reports whether the step's rate was sampled often enough to yield a confidence interval.
 func (s StepResult) hasRateInterval() bool { return s.High > s.Low }
 
 // relativeSpread returns half the width of the rate's confidence interval, as a fraction of the median rate.

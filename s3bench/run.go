@@ -141,8 +141,8 @@ func newEmptyResult(runID string, started time.Time, s *store.Store, config Conf
 	}
 }
 
-// preflight verifies that objects can be written to the bucket and deleted again. It tries that with the manifest and
-// a single byte, which do no harm if they have to stay, before the run writes gigabytes.
+// preflight verifies that objects can be written to the bucket and deleted again. Before the run writes gigabytes, it
+// tests this with the run's small manifest object and a one-byte object, which do no harm if they cannot be deleted.
 func (r *benchmarkRun) preflight(ctx context.Context) error {
 	if err := retryPreflightRequest(ctx, r.store.VerifyAccess); err != nil {
 		return err
@@ -157,7 +157,8 @@ func (r *benchmarkRun) preflight(ctx context.Context) error {
 		return ErrObjectLock
 	}
 	if err != nil {
-		// Most policies do not let the mailbox's user read the object lock setting. The test write reveals a lock too.
+		// This is only a note, because most bucket policies do not let Carbonio's S3 user read the object lock setting.
+		// A lock is also detected when the first test object is written and deleted.
 		r.addNote("whether the bucket has object lock could not be read: %v", err)
 	}
 

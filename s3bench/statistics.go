@@ -11,7 +11,7 @@ const (
 	// It is long enough to contain several requests, and short enough for a step to have many windows.
 	RateWindow = 200 * time.Millisecond
 
-	// minSettledWindows is the number of windows, two seconds in total, needed before a rate can count as settled.
+	// minSettledWindows is the number of rate samples, two seconds in total, needed before a rate can count as settled.
 	// A shorter sample is too small to estimate a rate per second.
 	minSettledWindows = 10
 
@@ -40,8 +40,8 @@ func medianWithInterval(rates []float64) (median, low, high float64) {
 	return median, sorted[max(lowRank, 0)], sorted[min(highRank, n-1)]
 }
 
-// hasSettled reports whether more windows would hardly change the median of the rates. That is the case if the
-// confidence interval is narrow and the second half of the windows is about as fast as the first.
+// hasSettled reports whether more samples would hardly change the median of the rates. That is the case if the
+// confidence interval is narrow and the second half of the samples is about as fast as the first.
 func hasSettled(rates []float64) bool {
 	if len(rates) < minSettledWindows {
 		return false

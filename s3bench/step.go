@@ -42,10 +42,11 @@ const (
 
 // A stepPlan describes one step before it runs: which requests its workers send, and within which limits.
 type stepPlan struct {
-	// headline holds the operation, object size, thread count and unit of the step as a whole, as shown in progress.
+	// headline describes the whole step for progress reports: its operation, object size, thread count and unit.
 	headline StepResult
 
-	// operations holds an unmeasured result for each operation of the step. Only the mail workload has several.
+	// operations describes each operation of the step, as a result whose measurements are still empty.
+	// Only the mail workload has several.
 	operations []StepResult
 
 	sendRequest sendRequestFunc
@@ -100,7 +101,8 @@ type activeStep struct {
 	abandonedRequest atomic.Bool // abandonedRequest is true if the run cancelled a request that had no response yet.
 	requestsStarted  atomic.Int64
 
-	// inFlightSince holds, for each worker, the start of its current request plus one nanosecond, or 0 if it is idle.
+	// inFlightSince holds, for each worker, the start of its current request, or 0 if it is idle.
+	// One nanosecond is added to each start, so that it is never 0.
 	inFlightSince []atomic.Int64
 
 	mu              sync.Mutex
@@ -327,7 +329,7 @@ func (s *activeStep) recordFailure(recorder *opRecorder, err error) {
 	}
 }
 
-// pollStatus returns the window rates so far, and the reason why the step should end now, or "" if it should continue.
+// pollStatus returns the rates sampled so far, and the reason why the step should end now, or "" if it should continue.
 func (s *activeStep) pollStatus() (rates []float64, endReason string) {
 	elapsed := time.Since(s.started)
 

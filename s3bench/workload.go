@@ -70,7 +70,7 @@ func (r *benchmarkRun) deleteWrittenObjects() {
 	}
 }
 
-// sizesLeft returns the number of object sizes from the given one, inclusive, to the end of the run.
+// sizesLeft returns the number of object sizes that remain to be benchmarked, including the given one.
 func (r *benchmarkRun) sizesLeft(size int64) int {
 	return len(r.config.Sizes) - slices.Index(r.config.Sizes, size)
 }

@@ -13,12 +13,13 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// csnPattern matches a change sequence number: a timestamp, a counter, a server ID of three hexadecimal digits, and a
-// modification number. Every part has a fixed width, so CSNs with the same server ID sort as strings by their age.
+// csnPattern matches a change sequence number (CSN): a timestamp, a counter, a server ID of three hexadecimal digits,
+// and a modification number.
+// Every part has a fixed width, so CSNs with the same server ID sort as strings by their age.
 var csnPattern = regexp.MustCompile(`^(\d{14})\.(\d{6})Z#[0-9a-f]{6}#([0-9a-f]{3})#[0-9a-f]{6}$`)
 
-// unsetServerID marks the changes that a server made before it had an ID. Such changes are meaningless between
-// masters, and zmreplchk ignores them.
+// unsetServerID is the server ID on the changes that an LDAP server made before it was given an ID.
+// Such changes are irrelevant when masters are compared, and Carbonio's tool zmreplchk ignores them.
 const unsetServerID = "000"
 
 // csnServerID returns the three-digit server ID in a CSN, or "" if csn is not a valid CSN.
@@ -42,7 +43,8 @@ func formatServerID(serverID string) string {
 	return strconv.FormatUint(number, 10)
 }
 
-// A csnVector maps each server ID to the last CSN that a server has with that ID.
+// A csnVector maps each master's server ID to the newest change sequence number (CSN) received from that master.
+// It describes how far one LDAP server has replicated.
 type csnVector map[string]string
 
 // format returns the CSNs in ascending order, one on each line.
@@ -50,8 +52,8 @@ func (v csnVector) format() checks.Amount {
 	return checks.Amount(strings.Join(slices.Sorted(maps.Values(v)), "\n"))
 }
 
-// parseCSNs returns the vector for the values of contextCSN, which may come in any order.
-// It ignores invalid values. If two values have the same server ID, the later one wins.
+// parseCSNs returns the change sequence numbers by server ID, from the values of the attribute contextCSN, which may
+// come in any order. It ignores invalid values. If two values have the same server ID, the later one wins.
 func (s directorySnapshot) parseCSNs(values []string) csnVector {
 	isMultiMaster := len(s.masters()) >= 2
 
@@ -66,13 +68,13 @@ func (s directorySnapshot) parseCSNs(values []string) csnVector {
 	return vector
 }
 
-// latestCSNs returns the vector of the server's last reading.
+// latestCSNs returns the change sequence numbers that the server had when the probe last read it.
 func (s directorySnapshot) latestCSNs(server *serverState) csnVector {
 	return s.parseCSNs(server.Last.CSNs)
 }
 
-// convergenceTarget returns the newest CSN of each server ID that any server had at its first reading.
-// Every server must have these changes by its last reading.
+// convergenceTarget returns, for each server ID, the newest change sequence number that any server had when the probe
+// first read it. Every server must have received these changes by the time that the probe last reads it.
 func (s directorySnapshot) convergenceTarget() csnVector {
 	var csns []string
 	for _, server := range s.Members {
@@ -83,18 +85,18 @@ func (s directorySnapshot) convergenceTarget() csnVector {
 	return s.parseCSNs(csns)
 }
 
-// A csnGap records that a server lacks changes that were made with one server ID.
+// A csnGap records that an LDAP server lacks some of the changes that one master, identified by its server ID, made.
 type csnGap struct {
 	serverID string
-	// lastCSN is the last CSN that the server has with this ID. It is empty if the server has none.
+	// lastCSN is the newest change that the lagging server has from this master. It is empty if the server has none.
 	lastCSN string
 	// isShrinking is set if the server received some of the missing changes while the probe ran.
 	isShrinking bool
-	// sources holds the servers that have more of these changes.
+	// sources holds the other servers that already have some of the missing changes.
 	sources []*serverState
 }
 
-// findGaps returns the changes of target that the server lacked at its last reading, sorted by server ID.
+// findGaps returns the changes in target that the server still lacked when it was last read, sorted by server ID.
 func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csnGap {
 	first := s.parseCSNs(server.First.CSNs)
 	last := s.latestCSNs(server)
@@ -118,8 +120,9 @@ func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csn
 
 func (g csnGap) isStuck() bool { return !g.isShrinking }
 
-// isOnlyOnOrigin reports whether the changes exist only on the server that made them. They then date from that server's
-// setup, or were never replicated. If the only source's IDs are unknown, it is assumed to have made the changes.
+// isOnlyOnOrigin reports whether the missing changes exist only on the server that made them.
+// Such changes date from that server's setup, or were never replicated.
+// If only one server has the changes and its server IDs are unknown, that server is assumed to have made them.
 func (g csnGap) isOnlyOnOrigin() bool {
 	if g.lastCSN != "" || len(g.sources) != 1 {
 		return false
@@ -160,7 +163,8 @@ func (s *serverState) hasNeverSynced() bool {
 }
 
 // isRefreshing reports whether the server is comparing all of its entries with a provider's, and fetching those that
-// differ. Its CSNs do not change until that is done, but the time of the link's last contact does.
+// differ.
+// During such a refresh the server's CSNs stay the same, while the replication link's last-contact time advances.
 func (s *serverState) isRefreshing() bool {
 	return slices.ContainsFunc(s.Last.Links, func(link replicationLink) bool {
 		changedSinceFirstReading := !slices.Contains(s.First.Links, link)

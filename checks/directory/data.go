@@ -56,7 +56,7 @@ type serverState struct {
 	LoginError checks.ProbeError `json:"no_login,omitzero"`
 
 	First *replicationReading `json:"first,omitempty"`
-	// Last is the last reading that succeeded. It is the same as First if no later one did.
+	// Last is the replication state from the last successful read. It equals First if only the first read succeeded.
 	Last *replicationReading `json:"last,omitempty"`
 
 	Config      *replicationConfig `json:"config,omitempty"`
@@ -70,7 +70,7 @@ type serverState struct {
 	// StartTime is the LDAP timestamp of the server's start, or empty if that is unknown.
 	StartTime string `json:"started,omitempty"`
 
-	// session is set only while the probe runs, and only if the connection succeeded.
+	// session is the open LDAP connection. It is set only while the probe runs, and only if the connection succeeded.
 	session *ldapSession
 }
 
@@ -121,12 +121,13 @@ func (s *serverState) entryCount() (count int64, isExact bool) {
 // A portResult is the outcome of connecting to one port of an LDAP server.
 type portResult struct {
 	Contact peer.Contact `json:"contact,omitzero"`
-	// ProbeError is the reason why the port could not be tried. It is not the server's fault.
+	// ProbeError is the reason why the probing node could not attempt a connection. The server is not at fault.
 	ProbeError  checks.ProbeError `json:"unseen,omitzero"`
 	Certificate *peer.Certificate `json:"certificate,omitempty"`
 }
 
-// setOutcome stores the result of peer.ClassifyDialError or peer.ClassifyIOError.
+// setOutcome stores how a connection attempt ended.
+// Its arguments are the results of peer.ClassifyDialError or peer.ClassifyIOError.
 func (p *portResult) setOutcome(contact peer.Contact, err error) {
 	p.Contact = contact
 	if err != nil {
@@ -141,9 +142,10 @@ type replicationReading struct {
 	CSNs     []string          `json:"csns,omitempty"`
 	CSNError checks.ProbeError `json:"no_csn,omitzero"`
 	Links    []replicationLink `json:"links,omitempty"`
-	// Entries counts the entries in the main database, which has the empty suffix. Canary entries are not counted.
+	// Entries counts the entries in the main database, which has the empty suffix.
+	// The test entries of the option --canary are not counted.
 	Entries *int64 `json:"entries,omitempty"`
-	// Canaries holds the DNs of the entries that --canary wrote and that are still on the server.
+	// Canaries holds the DNs of the test entries that the option --canary wrote and that are still on the server.
 	Canaries     []string          `json:"canaries,omitempty"`
 	Databases    []databaseUsage   `json:"databases,omitempty"`
 	MonitorError checks.ProbeError `json:"no_monitor,omitzero"`
@@ -155,7 +157,7 @@ type replicationReading struct {
 type databaseUsage struct {
 	Suffix string `json:"suffix"`
 	Max    int64  `json:"max"`
-	// Used counts the pages up to the highest one that was ever used, so it includes the Free pages.
+	// Used counts the database pages up to the highest one that was ever used, including pages that are free again.
 	Used     int64 `json:"used"`
 	Free     int64 `json:"free,omitempty"`
 	ReadOnly bool  `json:"read_only,omitempty"`
@@ -170,7 +172,7 @@ type replicationLink struct {
 	Phase       string `json:"phase,omitempty"`
 	LastContact string `json:"last_contact,omitempty"`
 	NextConnect string `json:"next_connect,omitempty"`
-	// LastConnect is the time of the last attempt to connect. It is recorded only while the link is down.
+	// LastConnect is the time of the last attempt to connect. It is recorded only while the replication link is down.
 	LastConnect string `json:"last_connect,omitempty"`
 }
 

@@ -94,7 +94,8 @@ var (
 	usageFailSetting = newUsageSetting("policy.directory_used_fail", 98, "the check fails")
 )
 
-// newUsageSetting returns a setting for how full an LDAP database may be. consequence ends its description.
+// newUsageSetting returns a setting for how full an LDAP database may be.
+// The argument consequence becomes the end of the setting's description.
 func newUsageSetting(key string, defaultPercent float64, consequence string) *checks.Setting[float64] {
 	return &checks.Setting[float64]{
 		Key:     key,
@@ -111,13 +112,15 @@ var (
 
 	// serverComponents limits a check to the LDAP servers, because only they know the login for cn=config and cn=monitor.
 	serverComponents = []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}
-	// clientComponents adds the mailstores, for the checks that also work with anonymous LDAP access.
+	// clientComponents lists the LDAP servers and the mailstores.
+	// Their nodes run the checks that also work with anonymous LDAP access.
 	clientComponents = append(slices.Clone(serverComponents), platform.ComponentMailstore)
 
 	dependsOnReachable = []*checks.Check{reachableCheck}
 )
 
-// rootForLocalLogin explains why a probe needs root. It does not apply if logins.directory is set.
+// rootForLocalLogin is the message that explains why a probe must run as root.
+// Root is not needed if the setting logins.directory provides the LDAP login.
 const rootForLocalLogin = "the login of the directory is read from Carbonio's local configuration"
 
 // serversProbe reads all LDAP servers in one probe, because they can only be compared at the same moment.

@@ -9,7 +9,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeDirectory returns the findings of all LDAP checks, and the clusters as observed from each vantage.
+// judgeDirectory returns the findings of all LDAP checks, and the state of the LDAP cluster as observed from each
+// probing node.
 func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var clusters []checks.Cluster
@@ -31,7 +32,7 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	return findings, clusters
 }
 
-// judgeAllChecks returns the findings and clusters that are based on the servers probe.
+// judgeAllChecks returns the findings and clusters that are based on the probe that reads all LDAP servers.
 func (d directoryState) judgeAllChecks() ([]checks.Finding, []checks.Cluster) {
 	if len(d.Members) == 0 {
 		return nil, nil
@@ -56,7 +57,7 @@ func (d directoryState) judgeReplication() []checks.Finding {
 		for _, check := range []*checks.Check{serverIDCheck, agreementsCheck, csnCheck, entriesCheck} {
 			findings = append(findings, d.skipForSingleServer(check, server))
 		}
-		// Without an inventory, the server's links can still show that it replicates from unknown servers.
+		// Even without an inventory, cn=monitor can show that the server replicates from servers that were not probed.
 		return append(findings, d.judgeMonitor(server))
 	}
 
@@ -77,7 +78,8 @@ func unknownWithoutInventory(check *checks.Check, basis checks.Basis, target str
 }
 
 // skipForOnlyOne returns the finding for a check that does not apply because the server is the only one of its kind.
-// description ends the message. Without an inventory there may be other servers, so the check is unknown.
+// The argument description names that kind in the message.
+// Without an inventory there may be other servers, so the check is unknown.
 func (d directoryState) skipForOnlyOne(check *checks.Check, server *serverState, description string) checks.Finding {
 	if !d.hasInventory {
 		return unknownWithoutInventory(check, d, server.Name)
@@ -90,7 +92,7 @@ func (d directoryState) skipForSingleServer(check *checks.Check, server *serverS
 }
 
 // unknownForServer returns the finding for a check whose data could not be read from the server.
-// Its reason is the server's connection error or, without one, the first of the reasons that is set.
+// Its reason is the server's connection error or, without one, the first non-empty error in the argument reasons.
 func (d directoryState) unknownForServer(
 	check *checks.Check, server *serverState, reasons ...checks.ProbeError,
 ) checks.Finding {

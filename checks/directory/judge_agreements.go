@@ -28,7 +28,8 @@ func (d directoryState) judgeAgreements(server *serverState) checks.Finding {
 	return d.compareAgreementsWithMasters(server).Got("%s", evidence)
 }
 
-// compareAgreementsWithMasters returns the verdict on a server's agreements, without the agreements as evidence.
+// compareAgreementsWithMasters returns a finding on whether a server replicates from the expected masters.
+// The caller adds the evidence.
 func (d directoryState) compareAgreementsWithMasters(server *serverState) checks.Finding {
 	node := server.Name
 	config := server.Config
@@ -41,7 +42,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	})
 	duplicateRID := config.findDuplicateRID()
 
-	// Without an inventory, the provider of an unexpected agreement may be a master that was not probed.
+	// Without an inventory, an unexpected replication agreement may point to a valid master that was not probed.
 	mayHaveUnknownMaster := len(unexpected) > 0 && !d.hasInventory
 
 	switch {
@@ -75,7 +76,8 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 }
 
 // reportUnexpectedAgreements returns a warning about agreements whose provider is not another master of the platform.
-// If a link to a server outside the platform is down, it returns a failure, which then is the cause of that link's.
+// If the replication link to a server outside the platform is down, it returns a failure instead, which is reported as
+// the cause of the broken link.
 func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpected []syncAgreement) checks.Finding {
 	var providers []string
 	commands := []string{showAgreementsCommand}
@@ -107,7 +109,8 @@ func (c replicationConfig) findDuplicateRID() string {
 	return ""
 }
 
-// unusedRIDs returns count replication IDs that no agreement has. Like zmldapenable-mmr, it starts at 100.
+// unusedRIDs returns the requested number of replication IDs that no agreement uses.
+// Like Carbonio's tool zmldapenable-mmr, it starts at 100.
 func (c replicationConfig) unusedRIDs(count int) []int {
 	var rids []int
 	for rid := 100; len(rids) < count; rid++ {

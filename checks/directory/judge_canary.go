@@ -26,7 +26,8 @@ func judgeCanary(scope checks.Scope, result canaryResult) []checks.Finding {
 	}
 
 	return xslices.Map(writes, func(write canaryWrite) checks.Finding {
-		// A skip means that no other server is known, but without an inventory there may be some.
+		// The check is skipped if no other server is known.
+		// Without an inventory there may be others, so a skipped finding is changed to unknown.
 		finding := judgeCanaryWrite(result, write)
 		if finding.Status == checks.Skip && scope.Topology.Inventory == nil {
 			return unknownWithoutInventory(canaryCheck, result, write.Node)

@@ -31,7 +31,7 @@ func (d directoryState) judgeClock() checks.Finding {
 		return clockCheck.Pass(d, directoryTarget, "no change is dated in the future")
 	}
 
-	// A future CSN is harmless once no master uses its server ID any more.
+	// A change that is dated in the future affects only the masters that still use the server ID of that change.
 	affected := xslices.Filter(d.masters(), func(master *serverState) bool {
 		return slices.ContainsFunc(d.bestKnownState(master).serverIDs(), func(id string) bool { return future[id] != "" })
 	})
@@ -42,7 +42,8 @@ func (d directoryState) judgeClock() checks.Finding {
 	return d.reportFutureCSNs(future, affected, readable[0].Last.At)
 }
 
-// futureCSNs returns the newest CSN of each server ID that is dated too far after the reading in which it was found.
+// futureCSNs returns the change sequence numbers that lay too far in the future when they were read.
+// It keeps the newest one of each server ID.
 func (d directoryState) futureCSNs(servers []*serverState) csnVector {
 	tolerance := time.Duration(futureToleranceSetting.Value(d.scope))
 
@@ -69,7 +70,7 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 		evidence = append(evidence, checks.Textf("server ID %s: %s UTC", id, date))
 	}
 
-	// The wrong clock may be the probing node's, or that of a master.
+	// A change can appear to be in the future because the probing node's clock is wrong, or because a master's is.
 	causes := []checks.FindingRef{checks.ClockOffsetRef(d.Vantage)}
 	var remedy checks.Remedy
 	for _, master := range affected {

@@ -12,7 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeCSN checks that a server has every change in target, which holds the changes that any server had at first.
+// judgeCSN checks that a server has received every change that any server had when the probe began.
+// The argument target holds those changes.
 func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.Finding {
 	node := server.Name
 	if server.isResponding() != cluster.Yes || !server.hasReadableCSNs() {
@@ -77,7 +78,8 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 	return csnCheck.Unknown(d, node, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", node)
 }
 
-// willCloseOnReconnect reports whether every gap can be filled over a link that only waits for its next attempt.
+// willCloseOnReconnect reports whether the server can get all of its missing changes over replication links that are
+// merely waiting to reconnect.
 func (d directoryState) willCloseOnReconnect(server *serverState, gaps []csnGap) bool {
 	return xslices.All(gaps, func(gap csnGap) bool {
 		return slices.ContainsFunc(server.Last.Links, func(link replicationLink) bool {
@@ -91,12 +93,12 @@ func (d directoryState) canFillGap(link replicationLink, gap csnGap) bool {
 	return slices.Contains(gap.sources, d.serverAtURL(link.Provider))
 }
 
-// judgeLaggingServer returns the finding for a server that lacks changes.
-// The server fails if any gap is stuck. Otherwise the verdict depends on how far behind it is.
+// judgeLaggingServer returns the finding for a server that lacks changes. The finding is a failure if the changes of
+// some master have stopped arriving. Otherwise the verdict depends on how far behind the server is.
 func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) checks.Finding {
 	node := server.Name
 
-	// A brief lag is normal, so a verdict needs two readings that are far enough apart.
+	// A brief replication lag is normal, so the server is judged only if its first and last read are far enough apart.
 	waited := server.Last.At.Sub(server.First.At)
 	if waited < settleDuration/2 {
 		reason := newProbeError("it lacks changes that others have, and could not be read again")
@@ -133,7 +135,8 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	return finding.WithRemedy(showSyncreplLogRemedy(node))
 }
 
-// addLagDetails returns finding with the server's distance from each other server, and the possible causes of its gaps.
+// addLagDetails returns the finding with two additions: how far the server is behind or ahead of each other server, and
+// the possible causes of its missing changes.
 func (d directoryState) addLagDetails(finding checks.Finding, server *serverState, gaps []csnGap) checks.Finding {
 	node := server.Name
 	csns := d.latestCSNs(server)
@@ -155,13 +158,14 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 
 	finding = finding.CausedBy(serverIDCheck.Ref(node), agreementsCheck.Ref(node), spaceCheck.Ref(node))
 	for _, gap := range gaps {
-		// A source cannot pass on its changes if its access log is full.
+		// A server that has the missing changes cannot pass them on if its access log database is full.
 		finding = cluster.CausedByMembers(finding, spaceCheck, gap.sources)
 	}
 	return finding.WithEvidence("lag", "%s", distances)
 }
 
-// maxLag returns the longest time by which a CSN in csns is older than another server's CSN with the same server ID.
+// maxLag returns how far a server with the given change sequence numbers is behind the other servers.
+// It compares the changes of each master separately, and returns the largest time difference.
 func (d directoryState) maxLag(csns csnVector) time.Duration {
 	lag := time.Duration(0)
 	for _, other := range xslices.Filter(d.Members, (*serverState).hasReadableCSNs) {
@@ -174,8 +178,9 @@ func (d directoryState) maxLag(csns csnVector) time.Duration {
 	return lag
 }
 
-// describeDistance returns, for each server ID, how far csns is behind (-) or ahead of (+) the other server.
-// The times come from the clocks of the writing masters. It returns "" if there is no difference or no data.
+// describeDistance returns, for each server ID, how far a server with the given CSNs is behind (-) or ahead of (+) the
+// other server. The times come from the clocks of the writing masters.
+// It returns "" if there is no difference or no data.
 func (d directoryState) describeDistance(csns csnVector, other *serverState) checks.Amount {
 	if !other.hasReadableCSNs() {
 		return ""
@@ -202,7 +207,8 @@ func (d directoryState) describeDistance(csns csnVector, other *serverState) che
 	return checks.Amount(strings.Join(differences, ", "))
 }
 
-// findDivergedSource returns a server that has changes from the gaps but itself lacks changes in csns, or nil.
+// findDivergedSource returns a server that has diverged from the lagging server, or nil if there is none.
+// Two servers have diverged if each has changes that the other lacks. csns and gaps describe the lagging server.
 func (d directoryState) findDivergedSource(csns csnVector, gaps []csnGap) *serverState {
 	for _, gap := range gaps {
 		for _, source := range gap.sources {

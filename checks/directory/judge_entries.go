@@ -10,7 +10,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeEntries checks that all servers hold the same number of entries, and that none has placeholders.
+// judgeEntries checks that all servers hold the same number of entries, and that none has placeholder (glue) entries.
 // The counts are comparable only if the servers have the same CSNs and received no change while they were counted.
 func (d directoryState) judgeEntries() checks.Finding {
 	var counted, uncounted []*serverState
@@ -44,7 +44,7 @@ func (d directoryState) judgeEntries() checks.Finding {
 	return finding
 }
 
-// compareEntryCounts returns the verdict on the servers' entry counts, without the counts as evidence.
+// compareEntryCounts returns a finding on whether the servers' entry counts agree. The caller adds the evidence.
 func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) checks.Finding {
 	if withGlue := xslices.Filter(counted, func(s *serverState) bool { return len(s.GlueEntries) > 0 }); len(withGlue) > 0 {
 		return entriesCheck.Fail(d, directoryTarget,
@@ -54,7 +54,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 			WithRemedy(d.restoreEntriesRemedy(withGlue), cluster.NodeNames(d.Members)...)
 	}
 
-	// If a count may include the root entry, a difference of one proves nothing.
+	// A server's count may be too high by one if it is unknown whether the server stores the root entry (the empty DN).
 	inexact := xslices.Filter(counted, func(server *serverState) bool { return server.StoresRootEntry == nil })
 	allowedDifference := int64(min(1, len(inexact)))
 

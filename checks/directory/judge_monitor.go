@@ -11,7 +11,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxReconnectDelay is how soon a link must be due for its next attempt to count as waiting.
+// maxReconnectDelay is the longest time for which a disconnected replication link counts as waiting to reconnect.
 // Carbonio's agreements retry every minute (ldapenable-mmr.pl), and the rest is a margin.
 const maxReconnectDelay = 70 * time.Second
 
@@ -88,8 +88,8 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	return finding.Want("connected, Persist")
 }
 
-// hasOnlySetupChanges reports whether consumer has changes of its own, and has never received any of provider's.
-// slapd refuses to start replicating if the consumer has a state of its own and the provider has none (LDAP result 53).
+// hasOnlySetupChanges reports whether the consumer holds changes that it made itself, but none from the provider. slapd
+// refuses to start replicating (LDAP result 53) if the consumer has a replication state and the provider has none.
 // One write on the provider resolves that.
 func (d directoryState) hasOnlySetupChanges(consumer, provider *serverState) bool {
 	gaps := d.findGaps(consumer, d.convergenceTarget())
@@ -98,8 +98,9 @@ func (d directoryState) hasOnlySetupChanges(consumer, provider *serverState) boo
 	})
 }
 
-// isAwaitingReconnect reports whether a link is down, has not been tried since its provider started, and is due soon.
-// A pending attempt alone proves nothing, because a link with a wrong password always has one too.
+// isAwaitingReconnect reports whether a replication link is down only because its provider restarted: the last
+// connection attempt was before the provider's start, and the next is due soon.
+// A pending attempt alone is not enough, because a link with a wrong password also keeps retrying.
 func (d directoryState) isAwaitingReconnect(consumer *serverState, link replicationLink) bool {
 	provider := d.serverAtURL(link.Provider)
 	if link.Connected || provider == nil {
@@ -122,10 +123,11 @@ func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
 		return []checks.FindingRef{agreementsCheck.Ref(consumer.Name)}
 	}
 
-	// A provider closes the connection if its access log is full.
+	// A lack of space is a possible cause, because a provider with a full access log closes replication connections.
 	causes := []checks.FindingRef{reachableCheck.Ref(provider.Name), spaceCheck.Ref(provider.Name)}
 
-	// A server without any CSN breaks its links in both directions, because it has no changes to offer.
+	// Either end can be the cause. A server without any change sequence number (CSN) has no changes to offer, which
+	// breaks its replication links in both directions.
 	for _, server := range []*serverState{consumer, provider} {
 		if server.hasNeverSynced() {
 			causes = append(causes, csnCheck.Ref(server.Name))

@@ -41,8 +41,8 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 		WithRemedy(setPasswordsRemedy(data.Refused...), data.Refused...)
 }
 
-// mostImportantAccount returns the first of serviceAccounts that has one of the password keys.
-// If all keys are unknown, it returns an account with a generic impact.
+// mostImportantAccount returns the most important service account whose password is stored under one of the given
+// configuration keys. If no account matches, it returns a placeholder with a generic description of the impact.
 func mostImportantAccount(passwordKeys []string) serviceAccount {
 	for _, account := range serviceAccounts {
 		if slices.Contains(passwordKeys, account.passwordKey) {

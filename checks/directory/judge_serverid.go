@@ -49,7 +49,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	return serverIDCheck.Pass(d, node, "%s has server ID %s, and no other master has it", node, formatServerID(id))
 }
 
-// reportDuplicateServerID returns the failure for a master that shares its ID with other.
+// reportDuplicateServerID returns the failure for a master that has the same server ID as another master.
 // The master that comes first in the inventory keeps the ID, so that the two findings have one cause and one remedy.
 func (d directoryState) reportDuplicateServerID(server, other *serverState, id string) checks.Finding {
 	finding := serverIDCheck.Fail(d, server.Name,
@@ -74,7 +74,8 @@ func (d directoryState) renumberAndMergeRemedy(master *serverState) checks.Remed
 }
 
 // renumberRemedy returns the command that gives a master an ID that no known master or CSN uses.
-// The candidates start at the master's position and advance by the number of servers, so two masters never get the same.
+// The search starts at the master's position in the server list and advances by the number of servers, so two masters
+// are never given the same ID.
 func (d directoryState) renumberRemedy(master *serverState) checks.Remedy {
 	usedIDs := slices.Collect(maps.Keys(d.convergenceTarget()))
 	for _, server := range d.Members {

@@ -19,7 +19,7 @@ func (u databaseUsage) displayName() string {
 	return "the database " + u.Suffix
 }
 
-// availablePages returns the pages that slapd can still use. It cannot yet reuse the pages that its last few changes
+// availablePages returns the pages that slapd can still use. slapd cannot yet reuse the pages that its last few changes
 // freed, so those do not count.
 func (u databaseUsage) availablePages() int64 {
 	neverUsed := max(u.Max-u.Used, 0)

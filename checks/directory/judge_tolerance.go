@@ -8,8 +8,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeTolerance checks that the directory can lose one more server, and returns the clusters that show it.
-// Reads need one working server, and writes need one working master.
+// judgeTolerance checks that the directory can lose one more server, and also returns the cluster summaries on which
+// the verdict is based. Reads need one working server, and writes need one working master.
 func (d directoryState) judgeTolerance() (checks.Finding, []checks.Cluster) {
 	readers := cluster.Poll(d.Members, d.canServeReads)
 	writers := cluster.Poll(d.masters(), d.canAcceptWrites)
@@ -37,7 +37,8 @@ func (d directoryState) judgeTolerance() (checks.Finding, []checks.Cluster) {
 	return cluster.CausedByMembers(finding, csnCheck, readers.No), clusters
 }
 
-// toClusters returns the cluster for reads and, if it differs, the cluster for writes.
+// toClusters returns a summary of the servers that can serve reads and, if they differ, one of those that can accept
+// writes. Failure tolerance is computed from these summaries.
 // It returns nil without an inventory, because the known servers may be only a part of the directory.
 func (d directoryState) toClusters(readers, writers cluster.PollResult[*serverState]) []checks.Cluster {
 	if !d.hasInventory {
@@ -88,8 +89,8 @@ func (d directoryState) describeAvailability(readers cluster.PollResult[*serverS
 	return checks.JoinTexts(facts, "; "), remedy
 }
 
-// judgeSpareServers returns the verdict on how many servers are left for reads and for writes.
-// Without an inventory, two working masters still pass. With fewer, unknown servers might make up the difference.
+// judgeSpareServers returns the verdict on how many servers are left for reads and for writes. Without an inventory,
+// the check passes if two masters work. If fewer work, servers that were not probed might still provide a spare.
 func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*serverState]) checks.Finding {
 	masterCount := len(d.masters())
 	hasSpareReader := readers.AtLeast(2)
@@ -149,7 +150,8 @@ func (d directoryState) isIsolated(server *serverState) bool {
 	case d.isOnlyMaster(server):
 		return false
 	case !d.hasInventory:
-		// Without an inventory, any agreement may be with a valid server that was not probed.
+		// Without an inventory, only a server with no replication agreement at all is known to be isolated.
+		// Any agreement may point to a valid server that was not probed.
 		return len(known.Config.Agreements) == 0
 	}
 
@@ -191,7 +193,7 @@ func (d directoryState) explainUnusableServer(server *serverState) (checks.Findi
 		return checks.Finding{}, false
 	}
 
-	// In this copy of the state, the server is replaced by the version whose configuration could be read.
+	// Use the server's data from a probing node that could read the server's configuration.
 	known := d.bestKnownState(server)
 	d.Members = slices.Clone(d.Members)
 	d.Members[slices.Index(d.Members, server)] = known

@@ -41,7 +41,7 @@ func judgeTools(scope checks.Scope, result toolsResult) []checks.Finding {
 	return findings
 }
 
-// judgeReplchk checks that zmreplchk knows every expected master, and reports every server as in sync.
+// judgeReplchk checks that Carbonio's tool zmreplchk lists every expected master, and reports every server as in sync.
 func judgeReplchk(result toolsResult, data toolsData, expected directorySnapshot) checks.Finding {
 	output := data.Replchk
 	if isError(output.RunError) {
@@ -110,7 +110,7 @@ func judgeReplchkCodes(result toolsResult, data toolsData, expected directorySna
 		return finding
 	}
 
-	// directory.csn judges how far behind such a server may be.
+	// A server that is catching up passes here. The check directory.csn judges whether its lag is too large.
 	if len(catchingUp) > 0 {
 		return toolsCheck.Pass(result, replchkTarget,
 			"zmreplchk reports %s behind, and receiving changes", ldapURLHost(catchingUp[0].URL))
@@ -118,8 +118,8 @@ func judgeReplchkCodes(result toolsResult, data toolsData, expected directorySna
 	return toolsCheck.Pass(result, replchkTarget, "zmreplchk reports every server in sync")
 }
 
-// statusText returns the status as zmreplchk printed it.
-// For a server that is out of sync, the status is its lag, which is marked as an amount because it changes in each run.
+// statusText returns the status as zmreplchk printed it. For a server that is out of sync, the status is its lag, which
+// is marked as a varying value (checks.Amount) because it changes in each run.
 func (s replchkStatus) statusText() checks.Text {
 	if s.isOutOfSync() {
 		return checks.Textf("%s", checks.Amount(s.Status))

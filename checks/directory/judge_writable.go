@@ -12,8 +12,8 @@ import (
 // judgeWritable checks that a master is not set to read-only.
 //
 // It reads the configuration instead of trying a write, which only --canary does. A write in every run would fill the
-// change log, and must not happen on some servers. A vantage without a login assumes that a responding master accepts
-// writes, unless another vantage found that it does not.
+// change log, and must not happen on some servers. If the probing node has no LDAP login, a responding master is
+// assumed to accept writes, unless another probing node found it read-only.
 func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 	node := server.Name
 	if server.Replica {

@@ -42,7 +42,8 @@ func loadRootCredentials(host checks.Host) (ldapCredentials, error) {
 	return ldapCredentials{}, errors.New("the local configuration has no ldap_root_password")
 }
 
-// logIn binds the server's session, but only if the server has a valid certificate. It sets either User or LoginError.
+// logIn binds the server's session, but only if the server has a valid certificate.
+// It records the login in s.User, or the reason for not logging in in s.LoginError.
 func (s *serverState) logIn(loadLogin func() (ldapCredentials, error)) {
 	login, err := loadLogin()
 	if err == nil {
@@ -61,7 +62,7 @@ func (s *serverState) logIn(loadLogin func() (ldapCredentials, error)) {
 }
 
 // verifyIdentity returns an error unless the session is encrypted with a valid certificate for this server.
-// No password may be sent to a server for which it fails.
+// Passwords may be sent only after this verification has succeeded.
 func (s *serverState) verifyIdentity() error {
 	certificate := s.LDAP.Certificate
 	if certificate == nil {

@@ -30,11 +30,12 @@ const (
 func observeServers(
 	ctx context.Context, host checks.Host, target checks.Target[serversParams],
 ) (directorySnapshot, error) {
-	// An unresponsive server uses up this fraction of the time. It is long enough for the runner to retry the probe
-	// if this machine was overloaded, and short enough to leave time for the other servers to settle.
+	// Connecting may take this fraction of the probe's time, all of which an unresponsive server uses up.
+	// The wait is long enough for the runner to retry the probe if the probing node was overloaded.
+	// It is short enough to leave time for the other servers to finish replicating.
 	connectFraction := 0.45
 	if target.Ask.HasLocalLogin && target.Ask.Login.User == "" {
-		connectFraction = 0.5 // The time must also cover a run of zmlocalconfig.
+		connectFraction = 0.5 // Connecting needs more time if zmlocalconfig must first be run to read the password.
 	}
 	connectCtx, cancel := checks.WithTimeFraction(ctx, connectFraction)
 	defer cancel()
@@ -65,7 +66,7 @@ type sessionPool struct {
 	// loadLogin returns the LDAP login. It reads the password only once, when the first server needs it.
 	loadLogin func() (ldapCredentials, error)
 
-	// sessionCtx closes all sessions when it ends.
+	// All LDAP sessions are closed when sessionCtx ends.
 	sessionCtx context.Context
 	// connectCtx limits the time for opening a session.
 	connectCtx context.Context
@@ -133,7 +134,8 @@ func (p *sessionPool) connect(server *serverState) bool {
 	return true
 }
 
-// probeLDAP connects to port 389, takes the first reading, and reads the data that is needed only once.
+// probeLDAP connects to port 389, reads the replication state for the first time, and reads the data that is needed
+// only once.
 func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 	defer recordPanic(&server.LDAP.ProbeError)
 	if !p.connect(server) {
@@ -189,8 +191,9 @@ func (p *sessionPool) rereadUntilSettled(ctx context.Context) {
 	}
 }
 
-// isSettled reports whether another reading is unnecessary. That requires that every server has all changes, that every
-// link to a responding server is up, and that all servers hold the same number of entries.
+// isSettled reports whether replication has caught up, so that the servers need not be read again.
+// That requires that every server has all changes, that every link to a responding server is up, and that all servers
+// hold the same number of entries.
 func (s directorySnapshot) isSettled() bool {
 	target := s.convergenceTarget()
 	mayStillComeUp := func(link replicationLink) bool {
@@ -210,8 +213,8 @@ func (s directorySnapshot) isSettled() bool {
 	return len(entryCounts) == 0 || slices.Max(entryCounts) == slices.Min(entryCounts)
 }
 
-// hasStalledServer reports whether a server with all links connected lacks changes of some server ID, and has received
-// none of them since its first reading.
+// hasStalledServer reports whether replication has stalled on some server. Such a server is connected to all of its
+// providers and lacks changes of one master, but has received none of them since it was first read.
 func (s directorySnapshot) hasStalledServer() bool {
 	target := s.convergenceTarget()
 	return slices.ContainsFunc(s.Members, func(server *serverState) bool {

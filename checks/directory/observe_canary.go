@@ -88,7 +88,8 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 		}
 	})
 
-	// The writes are returned even after an interrupt, because they name the entries that could not be deleted.
+	// The records of the test writes are returned even after an interrupt, because they name any test entries that
+	// could not be deleted.
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return writes, ctx.Err()
 	}
@@ -111,7 +112,7 @@ func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, 
 	if err != nil {
 		w.WriteError = master.session.toProbeError(err)
 		w.ResultCode = serverResultCode(err)
-		// After a refusal there is nothing to delete. After any other error the entry may exist.
+		// If the server refused the write, there is no test entry to delete. After any other error the entry may exist.
 		if isServerRefusal(err) {
 			w.DN = ""
 		}
@@ -172,7 +173,8 @@ func (w *canaryWrite) deleteEntry(master *serverState, others []*serverState) {
 		return
 	}
 
-	// On another master, "no such object" is not a success, because the entry may still arrive there.
+	// Try to delete the entry on the other masters.
+	// There, "no such object" does not count as deleted, because the entry may still arrive by replication.
 	for _, server := range others {
 		if server.User != "" && server.isMaster() && server.session.deleteEntry(w.DN) == nil {
 			return

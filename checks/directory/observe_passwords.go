@@ -17,7 +17,7 @@ import (
 
 // A serviceAccount is an LDAP account that one of Carbonio's services logs in with.
 type serviceAccount struct {
-	// passwordKey is the key of the account's password in Carbonio's local configuration.
+	// passwordKey is the name of the setting that holds the account's password in Carbonio's local configuration.
 	passwordKey string
 	dn          string
 	// usedBy lists the components that log in with the account. Other nodes may have any value for its password.
@@ -57,7 +57,8 @@ var serviceAccounts = []serviceAccount{
 		isMinor:     true,
 	},
 	{
-		// Existing replication agreements keep working, because each has its own copy of the password.
+		// If this password is wrong, existing replication agreements keep working, because each has its own copy of the
+		// password.
 		passwordKey: "ldap_replication_password",
 		dn:          "uid=zmreplica,cn=admins,cn=zimbra",
 		usedBy:      serverComponents,
@@ -66,7 +67,8 @@ var serviceAccounts = []serviceAccount{
 	},
 }
 
-// passwordParams holds a node's components, which decide the passwords to try, and the masters to try them on.
+// passwordParams holds the input of the password probe: the node with its components, which determine the passwords to
+// try, and the LDAP masters on which to try them.
 type passwordParams struct {
 	Masters    []ldapServer         `json:"masters,omitempty"`
 	Components []platform.Component `json:"components,omitempty"`
@@ -74,7 +76,7 @@ type passwordParams struct {
 
 // passwordData records which of a node's passwords one master accepted. It lists their keys, never their values.
 type passwordData struct {
-	// Master is empty if the node has no LDAP passwords.
+	// Master is the LDAP master on which the passwords were tried. It is empty if the node has no LDAP passwords.
 	Master   string   `json:"master,omitempty"`
 	Accepted []string `json:"accepted,omitempty"`
 	Refused  []string `json:"refused,omitempty"`
@@ -106,7 +108,8 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 	return passwordData{}, cmp.Or(ctx.Err(), firstErr, errors.New("no directory master is known"))
 }
 
-// readLocalPasswords returns, by key, the LDAP passwords that the node's components use and its configuration has.
+// readLocalPasswords returns the LDAP passwords of the node's components from Carbonio's local configuration, keyed by
+// setting name.
 func readLocalPasswords(host checks.Host, node platform.Node) (map[string]string, error) {
 	passwords := map[string]string{}
 	for _, account := range serviceAccounts {
@@ -168,7 +171,7 @@ func tryPasswords(
 		case err == nil:
 			data.Accepted = append(data.Accepted, account.passwordKey)
 		case serverResultCode(err) == ldap.LDAPResultInvalidCredentials:
-			// The server returns this code for a wrong password and also for an unknown user.
+			// The server returns "invalid credentials" for a wrong password and also for an unknown user.
 			data.Refused = append(data.Refused, account.passwordKey)
 		default:
 			return passwordData{}, fmt.Errorf("login as %s failed: %s", account.dn, server.session.toProbeError(err))

@@ -20,8 +20,8 @@ const maxRecordedValues = 64
 // limitValues returns the first maxRecordedValues values.
 func limitValues(values []string) []string { return values[:min(len(values), maxRecordedValues)] }
 
-// takeReading reads the server's replication state into First and Last.
-// If a later reading fails, the server keeps its previous one.
+// takeReading reads the server's replication state into s.Last and, on the first call, also into s.First.
+// If a later call fails, the previous state is kept.
 func (s *serverState) takeReading() {
 	session := s.session
 	reading := &replicationReading{At: time.Now().UTC()}
@@ -35,7 +35,8 @@ func (s *serverState) takeReading() {
 	if reading.Entries != nil {
 		reading.subtractCanaries(session)
 
-		// The entries were counted after the CSNs were read, so the count matches them only if they have not changed.
+		// Read the change sequence numbers (CSNs) again. If they differ from the first read, changes arrived while the
+		// entries were counted, and the count is unreliable.
 		csnsAfterCount, _ := session.readCSNs()
 		reading.Busy = !slices.Equal(csnsAfterCount, reading.CSNs)
 	}
@@ -93,7 +94,8 @@ func (r *replicationReading) readMonitor(session *ldapSession) {
 	slices.SortStableFunc(r.Databases, func(a, b databaseUsage) int { return strings.Compare(a.Suffix, b.Suffix) })
 }
 
-// parseReplicationLink returns the link that an entry of cn=monitor describes. Provider is empty for other entries.
+// parseReplicationLink returns the link that an entry of cn=monitor describes.
+// If the entry does not describe a link, the result's Provider field is empty.
 func parseReplicationLink(entry *ldap.Entry) replicationLink {
 	link := replicationLink{
 		Provider:    entry.GetAttributeValue("olmSRProviderURIList"),
@@ -117,8 +119,9 @@ func parsePageCount(entry *ldap.Entry, attribute string) int64 {
 	return max(count, 0)
 }
 
-// subtractCanaries removes the entries that --canary wrote from the entry count. A server that catches up from two
-// masters at once may apply the addition of a canary after its deletion, and so keep it. That is no loss of data.
+// subtractCanaries removes the entries that --canary wrote from the entry count.
+// A server that catches up from two masters at once may apply the addition of such a test entry after its deletion, and
+// so keep the entry. That is no loss of data.
 func (r *replicationReading) subtractCanaries(session *ldapSession) {
 	canaries, _ := session.search(canaryParentDN, ldap.ScopeSingleLevel, "(cn="+canaryNamePrefix+"*)", "cn")
 
@@ -153,7 +156,7 @@ func (s *serverState) readGlueEntries() {
 	if err != nil && !ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) {
 		return
 	}
-	// For any login except rootDN, an empty result may mean that the entries are hidden.
+	// Only the root DN may read everything. For any other login, an empty result may mean that entries are hidden.
 	if s.User != rootDN && len(result.Entries) == 0 {
 		return
 	}
@@ -184,7 +187,8 @@ func isStoredRootEntry(entry *ldap.Entry) bool {
 	return csnPosition >= 0 && csnPosition < position("entryDN")
 }
 
-// readConfig reads the replication settings from cn=config. It sets either Config or ConfigError.
+// readConfig reads the replication settings from cn=config.
+// It stores them in s.Config, or the reason for a failure in s.ConfigError.
 func (s *serverState) readConfig() {
 	if s.User == "" {
 		s.ConfigError = s.LoginError

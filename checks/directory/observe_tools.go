@@ -134,7 +134,8 @@ func parseReplchk(text string) []replchkStatus {
 		line = strings.TrimSpace(line)
 
 		if match := replchkStatusPattern.FindStringSubmatch(line); match != nil && len(statuses) < maxRecordedValues {
-			// A number that is out of range becomes the largest int, which is not a known code either.
+			// The error is ignored.
+			// A number that is out of range becomes the largest int, which counts as an unknown code.
 			code, _ := strconv.Atoi(match[4])
 			statuses = append(statuses, replchkStatus{
 				Role:     match[1],

@@ -92,8 +92,8 @@ func exportRemedy(servers []*serverState) checks.Remedy {
 // mergeRemedy returns the commands that reload each of the servers in toReload with the entries of all exported servers.
 // The servers are reloaded one at a time, so that the directory stays available.
 //
-// A server is never loaded from just one other, because the entry counts show which server has more, but not which has
-// all. An entry that was deleted on only one server comes back, so the commands print every entry that they add.
+// All exports are merged, because even the server with the most entries may lack some.
+// An entry that was deleted on only one server comes back, so the commands print every entry that they add.
 func (d directoryState) mergeRemedy(toReload, exported []*serverState) checks.Remedy {
 	var remedy checks.Remedy
 	for _, server := range toReload {

@@ -51,7 +51,8 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 		c.remainingBytes -= n
 	}
 
-	// net.ErrClosed means that this program closed the connection, so it is not the original problem.
+	// net.ErrClosed means that this program closed the connection, so that error is not recorded as the cause of a
+	// failure.
 	if err != nil && !errors.Is(err, net.ErrClosed) {
 		c.firstReadError.CompareAndSwap(nil, &err)
 	}

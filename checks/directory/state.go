@@ -11,7 +11,7 @@ import (
 
 type serversResult = checks.ProbeResult[serversParams, directorySnapshot]
 
-// nothingReadError is the reason given for missing data when the observation records no more specific one.
+// nothingReadError is the fallback reason for missing data. It is used if the probe recorded no error of its own.
 var nothingReadError = newProbeError("nothing was read")
 
 // A directoryState is the state of all LDAP servers as observed from one node.
@@ -26,7 +26,7 @@ type directoryState struct {
 	serversFromAllVantages []*serverState
 }
 
-// buildDirectoryStates returns one state for each node that ran the servers probe.
+// buildDirectoryStates returns one state for each node that probed the LDAP servers.
 func buildDirectoryStates(scope checks.Scope, observations checks.Observations) []directoryState {
 	var states []directoryState
 	var allServers []*serverState
@@ -42,7 +42,7 @@ func buildDirectoryStates(scope checks.Scope, observations checks.Observations) 
 	return states
 }
 
-// newDirectoryState returns the state for one probe result, in which every server has a Last reading.
+// newDirectoryState returns the state for one probe result, and ensures that each server's Last field is not nil.
 // If the probe returned no servers, the state holds the platform's servers, each with the probe's error.
 func newDirectoryState(scope checks.Scope, result serversResult) directoryState {
 	snapshot, _ := result.Data()
@@ -86,7 +86,8 @@ func (s *serverState) hasMonitorData() bool {
 	return s.isResponding() == cluster.Yes && s.User != "" && !isError(s.Last.MonitorError)
 }
 
-// reasonForMissingData returns the server's connection error or, without one, the first of the candidates that is set.
+// reasonForMissingData returns the server's connection error or, without one, the first non-empty error among the
+// candidates.
 func (s *serverState) reasonForMissingData(candidates ...checks.ProbeError) checks.ProbeError {
 	return cmp.Or(s.connectionError(), cmp.Or(candidates...), nothingReadError)
 }
@@ -107,8 +108,8 @@ func (d directoryState) hasAgreementWith(consumer, provider *serverState) bool {
 	})
 }
 
-// bestKnownState returns the server's state from a node that could read its configuration.
-// It returns server itself if this node could, or if no node could.
+// bestKnownState returns the server's state as observed from a probing node that could read the server's configuration.
+// It returns the argument unchanged if that already has the configuration, or if no node could read it.
 func (d directoryState) bestKnownState(server *serverState) *serverState {
 	if server.Config != nil {
 		return server

@@ -80,7 +80,7 @@ func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversP
 	return []checks.Target[serversParams]{{Name: directoryTarget, Ask: params}}, nil
 }
 
-// canaryTargets returns the same target as serversTargets if --canary is given, and nothing otherwise.
+// canaryTargets returns a single target that covers all LDAP servers if --canary is given, and nothing otherwise.
 func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[serversParams], error) {
 	if !canarySetting.Value(scope) {
 		return nil, nil

@@ -18,13 +18,13 @@ type brokerParams struct {
 
 // brokerData is one broker's description of itself and of its cluster.
 type brokerData struct {
-	// Contact records how the connection ended if the broker returned no metadata.
+	// Contact is the connection failure, such as a refusal or a timeout, if the broker returned no metadata.
 	// All other fields except RequiredSecurity are then empty.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// RequiredSecurity is ["TLS"], or "SASL" followed by the mechanisms, if the port rejects plain connections.
 	RequiredSecurity []string `json:"requires,omitempty"`
 
-	// ClusterID is empty if the broker returned no metadata.
+	// ClusterID identifies the broker's cluster. It is empty if the broker returned no metadata.
 	ClusterID string `json:"cluster,omitempty"`
 	// ID is the broker's own ID, or -1 if that is unknown.
 	ID int32 `json:"id,omitempty"`

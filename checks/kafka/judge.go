@@ -35,7 +35,8 @@ func (c clusterState) judgeEachBroker() []checks.Finding {
 	for _, broker := range c.Members {
 		finding := c.judgeBroker(broker)
 		if c.mode != modeKRaft {
-			// A broker is configured to use only the ZooKeeper server on its own node.
+			// The ZooKeeper server on the broker's node is a possible cause, because the broker is configured to use no
+			// other.
 			finding = finding.CausedBy(checks.ZooKeeperRef(broker.Node()))
 		}
 		findings = append(findings, finding, c.judgeAdvertised(broker))
@@ -87,7 +88,8 @@ func (c clusterState) unknownWithStaleMetadata(check *checks.Check) checks.Findi
 		CausedBy(quorumCheck.Ref(clusterTarget), controllerCheck.Ref(clusterTarget))
 }
 
-// asOutageIfCertain returns the failure marked as an outage, unless a lost broker may merely be unreachable from here.
+// asOutageIfCertain returns the failure marked as an outage, unless a broker that seems down may merely be unreachable
+// from the probing node.
 func (c clusterState) asOutageIfCertain(finding checks.Finding) checks.Finding {
 	if len(cluster.Poll(c.lost, c.isAlive).Unseen) > 0 {
 		return finding

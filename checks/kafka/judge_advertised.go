@@ -147,7 +147,7 @@ func showResolutionRemedy(node string) checks.Remedy {
 }
 
 // wrongEndpointFailures returns, by node, the failures of the brokers that advertise a wrong address to every client.
-// Other brokers cannot fetch from such a broker, so they drop out of the ISR of the partitions that it leads.
+// Other brokers cannot fetch from such a broker, so their replicas of the partitions that it leads fall out of sync.
 func (c clusterState) wrongEndpointFailures() map[string]checks.Finding {
 	failures := map[string]checks.Finding{}
 	for _, broker := range c.responding {

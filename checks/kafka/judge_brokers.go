@@ -47,7 +47,8 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 			Got("%s", id).
 			WithRemedy(cluster.RunOnEach(append(duplicates, broker), command).Repeatable())
 
-		// If the inventory confirms this broker's ID, the fault lies with the brokers that should have another.
+		// Several brokers use the same ID. If the inventory gives that ID to this broker, the others are at fault,
+		// unless the inventory gives it to them too.
 		culprits := xslices.Filter(duplicates, func(b brokerState) bool { return wantID != "" && b.Target.Ask.ID != id })
 		return cluster.CausedByMembers(finding, brokersCheck, culprits)
 	}
@@ -76,11 +77,12 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 			WithRemedy(showResolutionRemedy(node).Then(showAddresses), node)
 
 	case !broker.Contact.ReachedHost():
-		// The broker may be working and merely unreachable from here, so the remedy changes nothing.
+		// The broker may be working and merely unreachable from the probing node, so the remedy only shows its status.
 		return finding.WithRemedy(showStatusRemedy(node))
 
 	case broker.Contact.State == peer.Refused:
-		// A firewall can also refuse connections. Unlike a restart, a start does not disturb a working broker.
+		// The remedy starts the broker instead of restarting it. The refused connection may come from a firewall, and a
+		// start does not disturb a broker that is already running.
 		return finding.WithRemedy(checks.RunOn(node, startCommand+"; "+showJournalCommand))
 
 	case len(broker.RequiredSecurity) > 0:

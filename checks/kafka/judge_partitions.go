@@ -12,7 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// partitionProblemFormats holds, for each unhealthy condition, the format that counts the partitions in it.
+// partitionProblemFormats holds, for each kind of partition problem, the format string of the message that states how
+// many partitions have it.
 var partitionProblemFormats = []string{
 	partitionUnderReplicated: "%d with replicas out of sync",
 	partitionUnwritable:      "%d with too few in-sync replicas to be written",
@@ -56,7 +57,7 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 		Got("%s", formatTopicCounts(unhealthy)).
 		Want("every replica in sync")
 
-	// An unwritable transaction log is reported as an outage by kafka.transactions instead.
+	// An unwritable transaction log does not count as an outage here, because the check kafka.transactions reports it.
 	isOutage := slices.ContainsFunc(unhealthy, func(p partitionState) bool {
 		return p.health() == partitionLeaderless || p.health() == partitionUnwritable && p.topic != transactionLogTopic
 	})
@@ -68,8 +69,8 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 	return c.addPartitionCauses(finding, unhealthy)
 }
 
-// addOutOfSyncBrokers returns finding with the brokers that are missing from the ISR of the partitions, and a remedy
-// for each. If a partition's leader advertises a wrong address, that leader is named instead of its followers.
+// addOutOfSyncBrokers returns the finding with the brokers whose replicas of the partitions are out of sync, and a
+// remedy for each. If a partition's leader advertises a wrong address, that leader is named instead of its followers.
 func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []partitionState) checks.Finding {
 	wrongEndpoints := c.wrongEndpointFailures()
 
@@ -106,8 +107,8 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 	return finding
 }
 
-// addPartitionCauses returns finding with the lost brokers, and the leaders that advertise a wrong address, as its
-// causes. If they do not explain every unhealthy partition, it returns finding unchanged.
+// addPartitionCauses returns the finding with its causes added: the brokers that are down, and the partition leaders
+// that advertise a wrong address. If these do not explain every unhealthy partition, it returns the finding unchanged.
 func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []partitionState) checks.Finding {
 	lostNodes := cluster.NodeNames(c.lost)
 	wrongEndpoints := c.wrongEndpointFailures()
@@ -121,7 +122,8 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 
 		outOfSync := partition.outOfSyncNodes()
 		lost := xslices.Filter(outOfSync, func(node string) bool { return slices.Contains(lostNodes, node) })
-		// A live replica that lags although another one is in sync has a problem of its own.
+		// If a replica on a running broker lags while another replica is in sync, the brokers that are down do not
+		// explain it.
 		liveReplicaLags := len(lost) < len(outOfSync) && len(partition.liveISR) > 0
 		if len(lost) == 0 || liveReplicaLags {
 			return finding
@@ -133,7 +135,8 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 	return cluster.CausedByMembers(finding, brokersCheck, brokersOnNodes(c.lost, lostReplicas))
 }
 
-// addOfflineLogDirs returns finding with the offline log directories of the brokers, and a remedy that inspects them.
+// addOfflineLogDirs returns the finding with the offline log directories of the brokers, and a remedy that inspects
+// them.
 func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Finding {
 	if len(brokers) == 0 {
 		return finding

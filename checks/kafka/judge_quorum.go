@@ -52,7 +52,8 @@ func (c clusterState) judgeController() checks.Finding {
 
 	switch {
 	case len(controllers) > 1 && c.mode == modeKRaft:
-		// With KRaft each broker reports the newest controller that it knows, and they were not queried at once.
+		// With KRaft, differing controllers are only a warning. Each broker reports the newest controller that it
+		// knows, and the brokers were not queried at the same instant.
 		return withReports(controllerCheck.Warn(c, clusterTarget,
 			"the controller is changing: the brokers report %d", len(controllers)))
 	case len(controllers) > 1:
@@ -116,7 +117,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 			Got("%s", strings.Join(c.voterNodes(), ", ")).
 			Want("%s", strings.Join(cluster.NodeNames(c.Members), ", ")).
 			WithRemedy(cluster.RunOnEach(c.Members, command).Repeatable())
-		// A broker that runs with another broker's ID would explain the mismatch.
+		// A broker that runs with the wrong ID would explain why the voters differ from the inventory.
 		return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 	}
 	return c.judgeVoters()
@@ -150,8 +151,9 @@ func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks
 	return remedy.Repeatable()
 }
 
-// judgeQuorumWithoutKRaft returns the quorum finding when no broker is known to use KRaft. ZooKeeper on a new release
-// is only a warning. Kafka is not installed as a package, so an upgrade of Carbonio leaves the old, working one.
+// judgeQuorumWithoutKRaft returns the quorum finding when no broker is known to use KRaft.
+// ZooKeeper on a new release is only a warning.
+// Kafka is not installed as a package, so an upgrade of Carbonio leaves the old, working Kafka in place.
 func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	if modes, _ := collectReports(c.responding, brokerState.electionMode); len(modes) == 0 {
 		return quorumCheck.Unknown(c, clusterTarget,

@@ -11,7 +11,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// baseServiceName is the name of the service that covers the brokers and all topics that need one in-sync replica.
+// baseServiceName is the name under which failure tolerance is reported for the brokers and for all topics that need
+// only one in-sync replica.
 const baseServiceName = "Kafka"
 
 // serviceName returns the name of the service that stops if the partition cannot be written.
@@ -31,7 +32,7 @@ func (c clusterState) toClusters() []checks.Cluster {
 	base := c.baseCluster()
 	partitions := c.partitions
 
-	// If topics or their requirements are hidden, any broker may be essential, also for transactions.
+	// If some topics or their min.insync.replicas are unknown, any broker may be essential, including for transactions.
 	if !c.listsAllTopics() || c.hasUnknownMinISR() {
 		base.Unseen = append(base.Unseen, base.Able...)
 		base.Able = nil
@@ -56,7 +57,8 @@ func (c clusterState) toClusters() []checks.Cluster {
 		service := &services[i]
 		service.Least = max(service.Least, partition.minISR)
 
-		// The ISR is recorded as reported, because Able and Unseen already show which of its brokers work.
+		// Record each distinct set of in-sync replicas once, as the broker reported it.
+		// Brokers that are down stay in the set, because the service records separately which brokers work.
 		isKnownSet := slices.ContainsFunc(service.Together, func(set []string) bool {
 			return slices.Equal(set, partition.reportedISR)
 		})
@@ -67,7 +69,8 @@ func (c clusterState) toClusters() []checks.Cluster {
 	return services
 }
 
-// baseCluster returns the cluster of Kafka itself, without the requirements of its partitions.
+// baseCluster returns the failure-tolerance summary of the brokers alone, without the replica requirements of any
+// partition.
 func (c clusterState) baseCluster() checks.Cluster {
 	working := cluster.Poll(c.Members, c.isWorking)
 	extraNodes, workingExtraNodes := c.nodesOutsideInventory()
@@ -105,7 +108,8 @@ func (c clusterState) baseCluster() checks.Cluster {
 func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
 	voters := c.voterNodes()
 
-	// A listed broker works, except that a voter must also keep up with the quorum's leader.
+	// A broker counts as working if the cluster lists it as alive.
+	// A KRaft voter must also keep up with the quorum's leader.
 	isWorking := map[string]bool{}
 	for _, broker := range c.responding {
 		for _, endpoint := range broker.LiveBrokers {

@@ -56,7 +56,8 @@ const (
 const (
 	processRolesConfig           = "process.roles"         // Only brokers that run with KRaft have process roles.
 	authorizerConfig             = "authorizer.class.name" // Carbonio's setup configures no authorizer.
-	minISRConfig                 = "min.insync.replicas"   // A broker's value is the default for its topics.
+	// When set on a broker, this key is the default for all topics.
+	minISRConfig                 = "min.insync.replicas"
 	defaultReplicationConfig     = "default.replication.factor"
 	transactionReplicationConfig = "transaction.state.log.replication.factor"
 	transactionMinISRConfig      = "transaction.state.log.min.isr"

@@ -266,8 +266,8 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 
 // requestTopicConfigs requests min.insync.replicas of every topic. The returned function reads the response into b.
 //
-// It must not be used without KRaft. A broker that has lost ZooKeeper blocks one of its eight threads on each such
-// request, until it responds to no client at all (observed with Kafka 3.1.1).
+// Call requestTopicConfigs only for brokers that use KRaft. A broker that has lost ZooKeeper blocks one of its eight
+// threads on each such request, until it responds to no client at all (observed with Kafka 3.1.1).
 func (b *brokerData) requestTopicConfigs(client *brokerClient) (receive func()) {
 	names := xslices.Map(b.Topics, func(topic topicMetadata) string { return topic.Name })
 	wait := requestConfigs(client, kmsg.ConfigResourceTypeTopic, names, []string{minISRConfig})
@@ -303,7 +303,8 @@ func requestConfigs(
 		configs := configsByResource{}
 		for _, resource := range response.Resources {
 			if resourceErr := kerr.ErrorForCode(resource.ErrorCode); resourceErr != nil {
-				// InvalidRequest is expected. It means that the ID belongs to another broker.
+				// The error InvalidRequest is expected.
+				// It means that the requested broker ID belongs to another broker.
 				if !errors.Is(resourceErr, kerr.InvalidRequest) {
 					err = resourceErr
 				}
@@ -391,7 +392,8 @@ func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.C
 
 		err := readFirstResponse()
 		for (kerr.IsRetriable(err) || b.hasJustElectedLeader()) && checks.WaitBeforeRetry(quorumCtx) {
-			// If the deadline cuts a retry short, the previous outcome stands.
+			// Send the request again.
+			// If the deadline cuts this retry short, the result of the previous attempt is kept.
 			readRetry := send()
 			if retryErr := readRetry(); quorumCtx.Err() == nil {
 				err = retryErr

@@ -42,7 +42,7 @@ func (b brokerState) Node() string { return b.Target.Node }
 func (b brokerState) hasResponded() bool { return b.ClusterID != "" }
 
 // isDown reports whether the probe's connection failed or gave no usable response.
-// A broker whose probe could not run is not down, and has not responded either.
+// It returns false if the probe could not run at all, because the broker's state is then unknown.
 func (b brokerState) isDown() bool { return b.Contact != peer.Contact{} }
 
 func (b brokerState) isFullyObserved() bool { return b.Proof().IsComplete() }
@@ -67,7 +67,7 @@ type clusterState struct {
 	responding []brokerState
 	// foreign holds the brokers that responded with any other cluster ID.
 	foreign []brokerState
-	// lost holds the brokers that do not work, as far as this node can tell.
+	// lost holds the brokers that do not work, as far as the probing node can tell.
 	lost []brokerState
 
 	// mode is modeKRaft or modeZooKeeper, or empty if the mode is unknown.
@@ -104,7 +104,7 @@ func newClusterState(scope checks.Scope, view cluster.View[brokerState]) cluster
 		c.mode = modeKRaft
 	}
 
-	// Each of the following fields is computed from the ones before it.
+	// The order of these assignments matters, because each may read the fields that were set before it.
 	c.nodeByID = c.mapIDsToNodes()
 	c.lost = xslices.Filter(c.Members, func(broker brokerState) bool {
 		return c.isAlive(broker) == cluster.No || broker.isDown() && c.quorum == nil
@@ -171,8 +171,9 @@ func (c clusterState) sortedNodeNames(ids []int32) []string {
 	return names
 }
 
-// Proof returns the provenance of findings about the whole cluster. The responding brokers are enough for a verdict,
-// so it prefers those that were fully observed, then any that responded, and then all brokers.
+// Proof returns the provenance (which probes ran, where and when) for findings about the whole cluster.
+// The responding brokers are enough for a verdict, so it prefers those that were fully observed, then any that
+// responded, and then all brokers.
 func (c clusterState) Proof() checks.Provenance {
 	if complete := xslices.Filter(c.responding, brokerState.isFullyObserved); len(complete) > 0 {
 		return checks.Combine(complete...)
@@ -247,8 +248,9 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 	return alive
 }
 
-// isElecting reports whether no controller responds although a majority may be available. After one controller is
-// lost, the brokers either elect another, or keep querying the lost one. That lasts most of a minute if it hangs.
+// isElecting reports whether no controller responds although a majority may be available.
+// After a controller is lost, the brokers either elect another or keep querying the lost one.
+// They keep querying for most of a minute if the lost controller hangs.
 func (c clusterState) isElecting() bool {
 	hasMajority := 2*len(c.responding) > len(c.Members)
 	return c.quorum == nil && c.controllerUnreachable && hasMajority && len(c.lost) > 0
@@ -292,8 +294,9 @@ func (c clusterState) hasStaleMetadata() bool {
 
 // listsAllTopics reports whether the topic list is known to be complete.
 //
-// A broker that has an authorizer, or denies access to its configuration or quorum, may silently omit topics. The list
-// is complete if one broker does neither, or if no broker stores a partition that it does not list.
+// A broker that has an authorizer, or denies access to its configuration or quorum, may silently omit topics.
+// The list is complete if at least one broker has no such restriction, or if every broker lists all the partitions that
+// it stores.
 func (c clusterState) listsAllTopics() bool {
 	isDenied := func(err *checks.ProbeError) bool { return err != nil && err.Code == checks.CodePermissionDenied }
 	accessible := xslices.Filter(c.responding, func(b brokerState) bool {
@@ -309,7 +312,7 @@ func (c clusterState) listsAllTopics() bool {
 	return len(hidingNothing) == len(c.Members)
 }
 
-// collectReports returns the distinct values that report yields for the brokers, sorted, and a line "node: value" for
+// collectReports calls report for each broker. It returns the distinct values, sorted, and a line "node: value" for
 // each broker. Brokers with an empty value are left out.
 func collectReports(brokers []brokerState, report func(brokerState) string) (values, lines []string) {
 	for _, broker := range brokers {

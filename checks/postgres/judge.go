@@ -9,12 +9,14 @@ import (
 	"carbonio-check/checks/systemd"
 )
 
-// judgePostgres returns the findings of all PostgreSQL checks, and the clusters as observed from each vantage.
+// judgePostgres returns the findings of all PostgreSQL checks, and the state of the database cluster as observed from
+// each probing node.
 func judgePostgres(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var clusters []checks.Cluster
 
-	// If any node found a leader that accepts writes, the cluster has no outage.
+	// There is one state for each probing node.
+	// The cluster is reported as down only if none of them has a leader that accepts writes.
 	states := buildClusterStates(scope, observations)
 	writable := slices.ContainsFunc(slices.Collect(maps.Values(states)), clusterState.acceptsWrites)
 	isOutageRefuted := func(*checks.Check) bool { return writable }
@@ -42,7 +44,8 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	}
 
 	for result := range haproxyProbe.Results(observations) {
-		// The state is empty if this node did not run the Patroni probe, but the HAProxy judge needs its scope.
+		// Look up the cluster as the HAProxy node observed it. The state is empty if that node did not probe Patroni,
+		// so the scope that the HAProxy check needs is set explicitly.
 		state := states[result.Vantage]
 		state.scope = scope
 		for _, port := range expectedHAProxyPorts(scope, result.Target.Name) {
@@ -96,15 +99,16 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	return append(findings, c.judgeTolerance(clusters[0], readiness)), clusters
 }
 
-// judgeWithoutCluster returns the findings for a platform with fewer than two known database nodes. If Patroni is
-// installed on the vantage, there is a cluster whose members are unknown, so the checks are unknown and not skipped.
+// judgeWithoutCluster returns the findings for a platform with fewer than two known database nodes.
+// If Patroni is installed on the probing node, there is a cluster whose members are unknown, so the checks are unknown
+// and not skipped.
 func judgeWithoutCluster(scope checks.Scope, vantage string, observations checks.Observations) []checks.Finding {
 	hasPatroni := isPatroniInstalled(vantage, observations)
 	unobserved := checks.Unobserved(vantage)
 
 	var findings []checks.Finding
 	for _, check := range allChecks {
-		// The checks that are based on a login also work without Patroni.
+		// Leave out the checks that are based on a PostgreSQL login, because they also work without Patroni.
 		if check == versionCheck || check.Wants != nil {
 			continue
 		}
@@ -148,7 +152,8 @@ func (c clusterState) Unknown(check *checks.Check, format string, args ...any) c
 	return cluster.CausedByMembers(finding, agreementCheck, c.filterMembers(clusterMember.lacksStatus))
 }
 
-// causedByLostDCS returns finding with the members that have lost the DCS as possible causes.
+// causedByLostDCS returns the finding with possible causes added: the members that cannot reach Patroni's distributed
+// configuration store (DCS).
 func (c clusterState) causedByLostDCS(finding checks.Finding) checks.Finding {
 	return cluster.CausedByMembers(finding, unlockedCheck, c.filterMembers(c.hasLostDCS))
 }

@@ -47,7 +47,8 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 			Got("not among the members").
 			Want("a member %s", member.patroniName).
 			WithRemedy(remedy)
-		// A member's entry in the DCS expires when the member can no longer renew it.
+		// A member that cannot reach Consul (Patroni's DCS) cannot renew its registration, and so drops off the member
+		// list.
 		if c.hasLostDCS(member) {
 			return finding.CausedBy(unlockedCheck.Ref(node))
 		}
@@ -130,8 +131,8 @@ func duplicateNames(sortedNames []string) []string {
 	return slices.Compact(duplicates)
 }
 
-// judgeDCSAccess checks that a member can reach the DCS, and finds a holder of the leader lock there.
-// A free lock in a healthy DCS is reported as a consequence of the missing leader.
+// judgeDCSAccess checks that a member can reach Patroni's distributed configuration store (DCS), and that some member
+// holds the leader lock there. A free lock in a healthy DCS is reported as a consequence of the missing leader.
 func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	node := member.Node()
 	if member.lacksStatus() {

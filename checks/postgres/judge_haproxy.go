@@ -69,7 +69,8 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 	_, hasStatsListener := data.Ports[haproxyStatsPort]
 	switch {
 	case !result.Proof().IsComplete():
-		// The probe reads the statistics last, so an incomplete result lacks them.
+		// The probe reads HAProxy's statistics last, so a probe that was cut short lacks them and the verdict is
+		// unknown.
 		return haproxyCheck.UnknownFromProbe(result, target)
 	case port == haproxyStatsPort && data.StatsError != "":
 		return haproxyCheck.Unknown(result, target, "the statistics cannot be read: %s", data.StatsError)
@@ -83,7 +84,8 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 	return c.judgeBackends(result, data, target, port)
 }
 
-// judgeBackends checks that HAProxy knows every server behind the PostgreSQL or LDAP port, and uses the right ones.
+// judgeBackends checks that HAProxy is configured with every PostgreSQL or LDAP server that belongs behind the port,
+// and forwards connections to the right ones.
 func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, target string, port int) checks.Finding {
 	component := platform.ComponentDatabase
 	noun := "database node"

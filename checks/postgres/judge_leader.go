@@ -11,8 +11,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeLeader checks that exactly one member leads and accepts writes. It relies on each member's own status,
-// because the lock in the DCS may belong to a dead member until it expires.
+// judgeLeader checks that exactly one member leads and accepts writes. It relies on each member's own status, because
+// the leader lock in Consul may belong to a dead member until it expires.
 func (c clusterState) judgeLeader() checks.Finding {
 	leaders := c.pollLeaders()
 	if len(leaders.Yes) == 0 {

@@ -15,8 +15,8 @@ var carbonioDatabases = []string{
 	"carbonio_adm", "core", "ha", "powerstore",
 }
 
-// judgeLogins returns the findings that are based on the logins from one vantage.
-// All nodes hold the same databases, so the owners are judged only on the first node that accepted the login.
+// judgeLogins returns the findings that are based on the PostgreSQL logins from one probing node.
+// All nodes hold the same databases, so the database owners are judged only on the first node that accepted the login.
 func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observations checks.Observations) []checks.Finding {
 	var findings, unknownOwners []checks.Finding
 	ownersJudged := false
@@ -55,7 +55,7 @@ func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observatio
 	return findings
 }
 
-// judgeFailedLogin returns the finding of postgres.connections for a node on which the login did not succeed.
+// judgeFailedLogin returns the finding of the check postgres.connections for a node on which the login did not succeed.
 func (c clusterState) judgeFailedLogin(result loginResult, data sqlData) checks.Finding {
 	node := result.Target.Node
 	notAcceptingYet := data.Contact.State == peer.Refused || data.Refusal.Code == sqlStateCannotConnectNow

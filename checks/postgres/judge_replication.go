@@ -21,7 +21,7 @@ func (m clusterMember) hasJustStarted() bool {
 // judgeReplica checks that a member that does not lead is running, streams from the leader and keeps up with it.
 func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	node := replica.Node()
-	// The catalogue makes this check depend on postgres.agreement, which reports why the status is missing.
+	// This check depends on the check postgres.agreement, which reports why a replica returned no status.
 	if replica.lacksStatus() {
 		return replicasCheck.Unknown(replica, node, "%s does not report its WAL position", node)
 	}
@@ -54,7 +54,8 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
-	// The replica's latest position is compared with the leader's first, so that write load alone causes no lag.
+	// Compare the replica's last probed WAL position with the leader's first probed one.
+	// Writes that happen between the requests then do not count as lag.
 	lag := max(0, leader.Status.WAL.Written-replica.latestStatus().WAL.Replayed)
 	finding := c.judgeStreaming(replica, leader, lag)
 	if leader.Status.WAL.Written != 0 {
@@ -63,7 +64,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	return finding.Got("%s", describeWALPositions(replica, leader))
 }
 
-// warnOfTransition returns the warning for a replica that is in one of the transitionalStates.
+// warnOfTransition returns the warning for a replica that is changing its state, for example starting or being copied.
 func warnOfTransition(replica clusterMember) checks.Finding {
 	node := replica.Node()
 	state := replica.latestStatus().State

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// playbookSettings holds the cluster-wide Patroni settings from the playbook's patroni.config.yaml.
+// playbookSettings holds the cluster-wide Patroni settings from patroni.config.yaml in Carbonio's Ansible playbook.
 // Times are in seconds, and the lag is in bytes.
 var playbookSettings = map[string]int64{
 	"ttl":                     30,
@@ -21,7 +21,7 @@ var playbookSettings = map[string]int64{
 	"maximum_lag_on_failover": playbookMaxLagBytes,
 }
 
-// judgeConfiguration compares Patroni's cluster-wide settings with the playbook's.
+// judgeConfiguration compares Patroni's cluster-wide settings with those in Carbonio's Ansible playbook.
 func (c clusterState) judgeConfiguration() checks.Finding {
 	if !c.hasMemberWith(func(m clusterMember) bool { return m.Config != nil }) {
 		return c.causedByLostDCS(c.Unknown(configurationCheck, "no member reports the settings of the cluster"))

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// recentFailoverWindow is how long a failover causes a warning. With this policy a daily run reports each one once.
+// recentFailoverWindow is how long a failover causes a warning. A daily run thus reports each failover once.
 const recentFailoverWindow = 24 * time.Hour
 
 // judgeTimeline checks that the leader is on the newest known timeline, and that there was no recent failover.
@@ -103,8 +103,8 @@ func (c clusterState) describeRecentFailovers(history []failoverEvent) checks.Te
 	return lines
 }
 
-// formatFailoverCount returns the number of recent failovers. It adds "or more" if they fill the recorded history,
-// because the probe then may have dropped others.
+// formatFailoverCount returns the number of recent failovers. It adds "or more" if recent failovers fill the whole
+// recorded history, because the probe records only a limited number.
 func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
 	dated := xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() })
 	if len(history) >= maxRecordedFailovers && recentCount == len(dated) {

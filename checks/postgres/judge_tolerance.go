@@ -7,7 +7,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// A failoverReadiness records whether a member that does not lead could take over now.
+// A failoverReadiness records whether a replica could take over as the leader now.
 type failoverReadiness struct {
 	canTakeOver cluster.Tristate
 	// reason explains why the member cannot or may not take over. It is empty if the member can.
@@ -25,8 +25,9 @@ func maybeReady(reason any) failoverReadiness {
 	return failoverReadiness{canTakeOver: cluster.Unknown, reason: checks.Textf("%s", reason)}
 }
 
-// assessReadiness returns whether Patroni would promote the member. replication is the member's postgres.replicas
-// finding. The rules follow is_healthiest_node in https://github.com/patroni/patroni/blob/v4.0.4/patroni/ha.py, and
+// assessReadiness returns whether Patroni would promote the member.
+// The argument replication is the member's finding from the check postgres.replicas.
+// The rules follow is_healthiest_node in https://github.com/patroni/patroni/blob/v4.0.4/patroni/ha.py, and
 // fixtures/real/patroni_promise_test.go verifies them against real servers. The first rule that applies decides.
 func (c clusterState) assessReadiness(member clusterMember, replication checks.Finding) failoverReadiness {
 	leader, _ := c.soleLeader()
@@ -68,7 +69,8 @@ func (c clusterState) assessReadiness(member clusterMember, replication checks.F
 	return c.assessReplicaData(member, leader, replication)
 }
 
-// assessReplicaData returns the readiness of a replica that no rule excludes, based on how current its data is.
+// assessReplicaData returns whether a replica's data is recent enough for it to take over as the leader.
+// It is called for replicas that are otherwise eligible.
 func (c clusterState) assessReplicaData(replica, leader clusterMember, replication checks.Finding) failoverReadiness {
 	status := replica.latestStatus()
 	failed := replication.Status == checks.Fail
@@ -79,7 +81,7 @@ func (c clusterState) assessReplicaData(replica, leader clusterMember, replicati
 	case c.exceedsFailoverLag(replica, leader):
 		return notReady("it is further behind than maximum_lag_on_failover")
 	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
-		// The replica is close enough to take over now, but it may not be in a minute.
+		// The replica's lag is small enough for a failover now, but without streaming it may soon be too large.
 		return maybeReady("it does not stream")
 	case failed:
 		return notReady(replication.Message)
@@ -91,9 +93,9 @@ func (c clusterState) assessReplicaData(replica, leader clusterMember, replicati
 	return failoverReadiness{canTakeOver: cluster.Yes}
 }
 
-// assessUnreachableReplica returns the readiness of a replica whose Patroni returned no status, from the leader's data.
-// If the replica streams and its host was not reached, only the path from the probing node may be broken.
-// If its host was reached, its Patroni hangs.
+// assessUnreachableReplica returns whether a replica could take over although its Patroni returned no status. It relies
+// on the leader's report. If the replica streams and the probe could not connect to it, only the network path from the
+// probing node may be broken. If the probe did reach the host, the replica's Patroni hangs.
 func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) failoverReadiness {
 	isStreaming := c.replicationState(replica) == stateStreaming
 	lag := leader.listingOf(replica.Target).Lag
@@ -120,7 +122,8 @@ func (c clusterState) promotesOnlySynchronous() bool {
 // ever been synchronous (https://patroni.readthedocs.io/en/latest/releases.html#version-3-1-1).
 const lastLenientPatroniVersion = "3.1.0"
 
-// mayPromoteAnyReplica reports whether synchronous mode has no standby, on a Patroni that may then promote any replica.
+// mayPromoteAnyReplica reports whether Patroni may promote an asynchronous replica despite synchronous mode.
+// Old Patroni versions do so if there is no synchronous standby.
 func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 	version := leader.latestStatus().Patroni.Version
 	isLenient := newerVersion(version, lastLenientPatroniVersion) == lastLenientPatroniVersion
@@ -129,8 +132,9 @@ func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 
 // exceedsFailoverLag reports whether the replica is too far behind for Patroni to promote it.
 //
-// Patroni measures the lag from the position that the leader last wrote to the DCS. A busy leader also writes between
-// the probe's requests, which is not real lag. The probed positions and Patroni's own figure must therefore agree.
+// Patroni measures the lag from the position that the leader last wrote to the DCS.
+// A busy leader also writes between the probe's requests, which is not real lag.
+// The lag must therefore exceed the limit both by the probed positions and by Patroni's own figure.
 func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
 	limit := c.numericSetting("maximum_lag_on_failover")
 	wal := replica.latestStatus().WAL
@@ -143,7 +147,7 @@ func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
 }
 
 // toClusters returns PostgreSQL in the form from which failure tolerance is computed.
-// available sorts the members by whether they lead or can take over.
+// The argument available groups the members by whether they lead or can take over.
 func (c clusterState) toClusters(available cluster.PollResult[clusterMember]) []checks.Cluster {
 	service := checks.Cluster{
 		Check:   toleranceCheck,

@@ -65,7 +65,8 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 		return finding
 	}
 
-	// If the reference member's version is too old, that member fails instead of this one.
+	// Compare with the version of the leader or, without a leader, of most members.
+	// If that version is too old for Carbonio, the members that run it fail instead of this one.
 	reference := c.referenceStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
 	if majorDiffers && !isTooOldFor(reference, c.scope.Vantage(node).Release) {
@@ -109,8 +110,8 @@ func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, 
 	return warning, true
 }
 
-// judgePostgresVersion checks that a node runs the supported major version of PostgreSQL, and is not behind newest,
-// the highest version that any node runs within the same major version.
+// judgePostgresVersion checks that a node runs the supported major version of PostgreSQL, and has the latest minor
+// version in use. The argument newest is the highest version that any node runs within the same major version.
 func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, version, newest int) checks.Finding {
 	release := scope.Vantage(node).Release
 	got, supported := formatVersion(version), strconv.Itoa(supportedMajorVersion)

@@ -31,9 +31,9 @@ type loginParams struct {
 type loginResult = checks.ProbeResult[loginParams, sqlData]
 
 // sqlData is the state that PostgreSQL on one node reports in a session.
-// If Contact, UnverifiedReason or Refusal is set, there was no session and all other fields are empty.
+// If the login failed, the field Contact, UnverifiedReason or Refusal gives the reason, and all other fields are empty.
 type sqlData struct {
-	// Contact records how the attempt to connect failed.
+	// Contact is the connection failure, such as a refusal or a timeout, if there was one.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// UnverifiedReason explains why the server's identity could not be verified, in which case no login was sent.
 	UnverifiedReason string       `json:"insecure,omitempty"`
@@ -128,7 +128,8 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 		}
 		data, err = transport.logInAndQuery(ctx, &trackingDialer{Network: network}, target, password)
 
-		// Only a problem of the transport leads to another attempt. A rejected password is never sent again.
+		// The next transport (Unix socket, TLS or plain TCP) is tried only if this one is unusable.
+		// A rejected password is never sent again.
 		socketUnusable := isSocket &&
 			(err != nil || data.Contact.State != "" || data.Refusal.Code == sqlStateInvalidAuthorization)
 		tryNext := socketUnusable || data.UnverifiedReason != ""
@@ -181,7 +182,8 @@ func (t loginTransport) logInAndQuery(
 		return t.describeFailedLogin(ctx, dialer, err)
 	}
 	defer func() {
-		// Without the cancellation, pgconn's cleanup would take a long time after an error.
+		// Cancel the context first.
+		// Otherwise the pgconn library takes a long time to close a connection after an error.
 		cancel()
 		<-conn.CleanupDone()
 	}()

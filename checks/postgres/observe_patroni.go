@@ -45,24 +45,26 @@ var recordedConfigKeys = []string{
 
 // patroniData is everything that Patroni on one node reports.
 type patroniData struct {
-	// Contact records how the status request failed. Patroni gets its status from PostgreSQL,
-	// so the other requests may still succeed when PostgreSQL hangs.
+	// Contact is the connection failure of the status request, if there was one.
+	// Patroni gets its status from PostgreSQL, so the other requests may still succeed when PostgreSQL hangs.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// PostgresContact records whether PostgreSQL itself responds. It is set only if Patroni returned no status.
 	PostgresContact peer.Contact `json:"database,omitzero"`
 
 	Status *memberStatus `json:"status,omitempty"`
-	// LaterStatus is the last repeated status. The probe repeats the request only if the cluster was changing.
+	// LaterStatus is the member's status from the last repeated request.
+	// The probe repeats the request only if the cluster was changing.
 	LaterStatus *memberStatus   `json:"later,omitempty"`
 	Cluster     *clusterListing `json:"cluster,omitempty"`
 	// History is the end of the response to GET /history. See parseFailovers for its format.
 	History [][]any `json:"history,omitempty"`
-	// Config holds the recordedConfigKeys from GET /config. It is nil if the request failed.
+	// Config holds the cluster-wide settings that the checks need, from GET /config. It is nil if the request failed.
 	Config map[string]json.RawMessage `json:"config,omitempty"`
 	// Date is the time on the member's own clock when it returned its status.
 	Date time.Time `json:"date,omitzero"`
 
-	// ClusterError and HistoryError explain why a member that returned its status did not return the rest.
+	// ClusterError and HistoryError are the reasons why a member that returned its status did not return the member
+	// list or the failover history.
 	ClusterError *checks.ProbeError `json:"cluster_unseen,omitempty"`
 	HistoryError *checks.ProbeError `json:"history_unseen,omitempty"`
 }
@@ -72,8 +74,8 @@ func (d patroniData) latestStatus() memberStatus {
 	return *cmp.Or(d.LaterStatus, d.Status, &memberStatus{})
 }
 
-// listingOf returns the target node's entry in this member's list of the cluster, or an empty entry if there is none.
-// It matches by name, because the playbook names members after the inventory, and otherwise by address.
+// listingOf returns the target node's entry in the member list that this Patroni returned, or an empty entry if there
+// is none. It matches by name, because the playbook names members after the inventory, and otherwise by address.
 func (d patroniData) listingOf(target nodeTarget) listedMember {
 	if d.Cluster == nil {
 		return listedMember{}
@@ -90,7 +92,7 @@ func (d patroniData) listingOf(target nodeTarget) listedMember {
 	return members[i]
 }
 
-// isElecting reports whether the member and the DCS do not yet agree on the leader.
+// isElecting reports whether the member's own status and the member list in Consul still disagree about the leader.
 // That is normal for a few seconds when the leader changes.
 func (d patroniData) isElecting(self nodeTarget) bool {
 	status := d.latestStatus()
@@ -124,8 +126,8 @@ func (d patroniData) seemsToLag(self nodeTarget) bool {
 	return replayLag > playbookMaxLagBytes || d.listingOf(self).Lag > playbookMaxLagBytes
 }
 
-// observePatroni queries Patroni's REST API on one node. It sends all requests at once, so that a hanging DCS cannot
-// hide the member's own status.
+// observePatroni queries Patroni's REST API on one node.
+// It sends all requests at once, so that a request that hangs on Consul cannot hide the member's own status.
 func observePatroni(ctx context.Context, host checks.Host, target nodeTarget) (patroniData, error) {
 	if target.Address == "" {
 		return patroniData{}, checks.ErrNoAddress
@@ -223,7 +225,7 @@ func (c httpClient) fetchStatus(ctx context.Context) (*memberStatus, time.Time, 
 	return status, date, nil
 }
 
-// fetchCluster returns the cluster as the member reads it from the DCS.
+// fetchCluster returns the cluster as the member reads it from Consul, Patroni's distributed configuration store.
 func (c httpClient) fetchCluster(ctx context.Context) (*clusterListing, error) {
 	listing, _, err := fetchJSON[*clusterListing](ctx, c, "/cluster")
 	if err != nil {
@@ -239,8 +241,8 @@ func (c httpClient) fetchCluster(ctx context.Context) (*clusterListing, error) {
 	return listing, nil
 }
 
-// fetchConfig returns the recordedConfigKeys of Patroni's cluster-wide configuration, or nil if the request fails.
-// It drops all other keys, because they may hold anything, including secrets.
+// fetchConfig returns the settings that the checks need from Patroni's cluster-wide configuration, or nil if the
+// request fails. It drops all other keys, because they may hold anything, including secrets.
 func (c httpClient) fetchConfig(ctx context.Context) map[string]json.RawMessage {
 	config, _, _ := fetchJSON[map[string]json.RawMessage](ctx, c, "/config")
 
@@ -255,7 +257,8 @@ func (c httpClient) fetchConfig(ctx context.Context) map[string]json.RawMessage 
 // accept writes. It sends an SSLRequest, the only message that needs no login
 // (https://www.postgresql.org/docs/16/protocol-flow.html#PROTOCOL-FLOW-SSL).
 //
-// It first waits up to half of the remaining time for gotStatus, and returns an empty contact if that is true.
+// It first waits up to half of the remaining time for Patroni's status.
+// If the channel gotStatus reports that the status arrived, it does not connect and returns the zero value.
 func contactPostgres(
 	ctx context.Context, gotStatus <-chan bool, network checks.Network, patroniAddress string,
 ) peer.Contact {
@@ -275,7 +278,8 @@ func contactPostgres(
 	}
 	conn, err := network.Dial(ctx, "tcp", joinHostPort(host, postgresPort))
 	if err != nil {
-		// A local problem, such as too many open files, yields an empty contact.
+		// The discarded error describes a problem on the probing node, such as too many open files.
+		// In that case contact is the zero value, which means that nothing is known about PostgreSQL.
 		contact, _ := peer.ClassifyDialError(ctx, err)
 		return contact
 	}

@@ -25,7 +25,8 @@ type memberStatus struct {
 	Unlocked       bool `json:"cluster_unlocked,omitempty"`
 	FailsafeActive bool `json:"failsafe_mode_is_active,omitempty"`
 	Paused         bool `json:"pause,omitempty"`
-	// DCSLastSeen is the Unix time, in seconds, at which the member last reached the DCS.
+	// DCSLastSeen is the Unix time, in seconds, at which the member last reached the distributed configuration store
+	// (DCS), which in Carbonio is Consul.
 	DCSLastSeen      int64  `json:"dcs_last_seen,omitempty"`
 	SystemID         string `json:"database_system_identifier,omitempty"`
 	WatchdogFailed   bool   `json:"watchdog_failed,omitempty"`
@@ -90,7 +91,7 @@ func (s memberStatus) hasOtherSystemID(reference memberStatus) bool {
 	return reference.SystemID != "" && s.SystemID != "" && s.SystemID != reference.SystemID
 }
 
-// isForeignTo reports whether the member belongs to another cluster, or holds another database, than reference.
+// isForeignTo reports whether the member's cluster or database differs from that of the reference member.
 func (s memberStatus) isForeignTo(reference memberStatus) bool {
 	return s.Patroni.Scope != reference.Patroni.Scope || s.hasOtherSystemID(reference)
 }
@@ -112,7 +113,7 @@ type walSender struct {
 	SyncState string `json:"sync_state,omitempty"`
 }
 
-// A clusterListing is the cluster as one member reads it from the DCS, from GET /cluster.
+// A clusterListing is the cluster as one member reads it from Consul. It is the response to GET /cluster.
 type clusterListing struct {
 	Members    []listedMember       `json:"members"`
 	Paused     bool                 `json:"pause,omitempty"`

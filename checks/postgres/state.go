@@ -20,7 +20,8 @@ type clusterMember struct {
 	patroniData
 	// patroniName is the member's name in Patroni, which may differ from the node name.
 	patroniName string
-	// sql is empty if no login is configured or PostgreSQL did not respond.
+	// sql is the state read in a PostgreSQL session.
+	// It is empty if no login is configured or PostgreSQL did not respond.
 	sql           sqlData
 	sqlProvenance checks.Provenance
 }
@@ -40,7 +41,8 @@ func (m clusterMember) hasSQLData() bool { return m.sql.Version > 0 }
 // hasResponded reports whether Patroni returned the member's status or its list of the cluster.
 func (m clusterMember) hasResponded() bool { return m.Status != nil || m.Cluster != nil }
 
-// postgresVersion returns PostgreSQL's version number, or 0 if it is unknown, and the provenance of that number.
+// postgresVersion returns PostgreSQL's version number, or 0 if it is unknown, and the probe from which that number
+// comes.
 func (m clusterMember) postgresVersion() (int, checks.Provenance) {
 	if m.hasStatus() && m.Status.ServerVersion > 0 {
 		return m.Status.ServerVersion, m.Proof()
@@ -68,7 +70,8 @@ func (m clusterMember) timeSinceDCSContact() (time.Duration, bool) {
 type clusterState struct {
 	cluster.View[clusterMember]
 	scope checks.Scope
-	// provenance is the basis of findings about the whole cluster. It combines every probe that returned data.
+	// provenance records where and when the data behind cluster-wide findings was observed.
+	// It combines every probe that returned data.
 	provenance checks.Provenance
 }
 
@@ -112,7 +115,8 @@ func findPatroniName(member clusterMember, members []clusterMember) string {
 	return member.Node()
 }
 
-// combineProvenance returns the combined provenance of the probes that returned data, or of all if none did.
+// combineProvenance merges the records of where and when the members were probed.
+// It uses only the probes that returned data or, if none did, all of them.
 func combineProvenance(members []clusterMember) checks.Provenance {
 	var withData []checks.Provenance
 	for _, member := range members {
@@ -143,7 +147,8 @@ func (c clusterState) membersWithListing() []clusterMember {
 	return c.filterMembers(func(m clusterMember) bool { return m.Cluster != nil })
 }
 
-// isMissingFromListings reports whether at least one member lists the cluster, and no list includes this member.
+// isMissingFromListings reports whether the member is absent from every member list that Patroni returned.
+// It returns false if there are no lists.
 func (c clusterState) isMissingFromListings(member clusterMember) bool {
 	listsMember := func(reporter clusterMember) bool {
 		return slices.ContainsFunc(reporter.Cluster.Members, func(listed listedMember) bool {
@@ -157,8 +162,8 @@ func (c clusterState) isMissingFromListings(member clusterMember) bool {
 
 // isLeader reports whether the member is a leader, according to its Patroni or its PostgreSQL.
 //
-// A member may still accept writes when its Patroni does not respond, or got no response from PostgreSQL. It is known
-// not to lead only if PostgreSQL is in recovery, refuses connections, or streams from another member.
+// A member may still accept writes when its Patroni does not respond, or got no response from PostgreSQL. A member is
+// ruled out as a leader only if its PostgreSQL is in recovery, refuses connections, or streams from another member.
 func (c clusterState) isLeader(member clusterMember) cluster.Tristate {
 	status := member.latestStatus()
 	if status.isRunningLeader() || member.hasSQLData() && !member.sql.InRecovery {
@@ -176,7 +181,7 @@ func (c clusterState) isLeader(member clusterMember) cluster.Tristate {
 	return cluster.No
 }
 
-// pollLeaders returns the members sorted by whether they are leaders.
+// pollLeaders returns the members grouped by whether they are leaders.
 func (c clusterState) pollLeaders() cluster.PollResult[clusterMember] {
 	return cluster.Poll(c.Members, c.isLeader)
 }
@@ -207,7 +212,7 @@ func (c clusterState) lockHolder() (clusterMember, bool) {
 	return holders[0], true
 }
 
-// referenceStatus returns the status that the members are compared with to find foreign ones.
+// referenceStatus returns the status with which each member is compared, to find members of another cluster.
 // That is the leader's status or, without one, the status that most members agree with.
 func (c clusterState) referenceStatus() memberStatus {
 	if leader, _ := c.soleLeader(); leader.hasStatus() {
@@ -264,9 +269,9 @@ func (c clusterState) areCommitsBlocked() bool {
 	})
 }
 
-// listsSynchronousStandby reports whether the DCS lists at least one synchronous standby.
+// listsSynchronousStandby reports whether the member list in Consul has at least one synchronous standby.
 func (c clusterState) listsSynchronousStandby() bool {
-	// All members read the same DCS, so the first list is enough.
+	// All members read the member list from the same Consul, so the first member's copy is enough.
 	reporters := c.membersWithListing()
 	return len(reporters) > 0 && slices.ContainsFunc(reporters[0].Cluster.Members, listedMember.isSynchronousStandby)
 }
@@ -305,7 +310,8 @@ func (c clusterState) replicationState(member clusterMember) string {
 	return state
 }
 
-// hasLostDCS reports whether the member cannot reach the DCS, or reads outdated data from it.
+// hasLostDCS reports whether the member cannot reach the distributed configuration store (DCS), or reads outdated data
+// from it.
 func (c clusterState) hasLostDCS(member clusterMember) bool {
 	if c.staleLockHolder(member) != "" {
 		return true
@@ -357,7 +363,7 @@ func (c clusterState) isModeEnabled(key string) bool {
 	})
 }
 
-// isFailsafeActive reports whether the members currently run without the DCS, in Patroni's failsafe mode.
+// isFailsafeActive reports whether the members currently run without Consul, in Patroni's failsafe mode.
 func (c clusterState) isFailsafeActive() bool {
 	return c.hasMemberWith(func(m clusterMember) bool { return m.latestStatus().FailsafeActive })
 }

@@ -20,13 +20,13 @@ const maxClusterMembers = 200
 
 // A platformState holds the clustered services of the platform and the findings of their modules.
 type platformState struct {
-	// services has one merged cluster for each service.
+	// services has one cluster for each service, merged from the observations of all probing nodes.
 	services serviceSet
-	// reportedClusters holds the clusters before merging, one for each service and vantage.
+	// reportedClusters holds the clusters as the other modules reported them, one for each service and probing node.
 	reportedClusters []checks.Cluster
 	// moduleFindings holds the findings of the other modules in this run.
 	moduleFindings []checks.Finding
-	// alreadyStopped lists the services that are stopped even if every unchecked member works.
+	// alreadyStopped lists the services that are stopped even if every cluster member that could not be checked works.
 	alreadyStopped lossImpact
 	provenance     checks.Provenance
 }
@@ -81,7 +81,8 @@ func commonVantage(clusters []checks.Cluster) string {
 	return ""
 }
 
-// placeholderClusters returns a cluster for each tolerance check that failed or is unknown and returned no cluster.
+// placeholderClusters returns a stand-in cluster for each service whose module reported no cluster, and whose
+// failure-tolerance check failed or is unknown.
 // Every node that may run the service becomes a member whose state is unknown.
 func placeholderClusters(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Cluster {
 	var placeholders []checks.Cluster
@@ -141,10 +142,10 @@ func (p platformState) judgeCurrentState() checks.Finding {
 	return finding.Got("%s", p.services.describeTolerances())
 }
 
-// addCausesOfUncheckedMembers returns finding with the other modules' findings that explain why members of the
-// clusters could not be checked.
+// addCausesOfUncheckedMembers returns the finding with causes added.
+// The causes are the other modules' findings that explain why some cluster members could not be checked.
 func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clusters []checks.Cluster) checks.Finding {
-	// Every vantage reports the same clusters, so each check is handled only once.
+	// Every probing node reports the same clusters, so remember which checks are done to avoid duplicates.
 	handled := map[*checks.Check]bool{}
 	for _, service := range clusters {
 		if len(service.Unseen) == 0 || handled[service.Check] {
@@ -165,9 +166,9 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 
 // reportStoppedServices returns the finding that services have stopped.
 //
-// A stopped service's own module describes the problem better, so this finding is a consequence of that module's
-// failures, and is only a warning if that module only warns. A service that stops because of a dependency is
-// reported nowhere else, so that case is an outage.
+// The module that checks a stopped service describes the problem better.
+// This finding therefore names that module's failures as its causes, and is only a warning if that module only warns.
+// A service that stops because of a dependency is reported nowhere else, so that case is marked as an outage.
 func (p platformState) reportStoppedServices() checks.Finding {
 	finding := toleranceCheck.Fail(p.provenance, platformTarget, "stopped: %s", p.alreadyStopped)
 
@@ -198,7 +199,7 @@ func (p platformState) reportStoppedServices() checks.Finding {
 	return finding
 }
 
-// judgeNodeLoss checks that losing the node stops no more than it would on a healthy platform.
+// judgeNodeLoss checks that losing the node would stop no more services now than on a fully healthy platform.
 //
 // A service that stops with the node even on a healthy platform does so by design, which is reported as a pass.
 // Carbonio's Kafka transactions are an example: they require both of their two replicas. If a cluster on the node
@@ -242,8 +243,8 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		WithEvidence("by design", "%s", certain)
 }
 
-// addRepairRemedy returns finding with the failed nodes as evidence, and the advice to repair them before any work
-// on node. If no node has failed, it returns finding unchanged.
+// addRepairRemedy returns the finding with the failed nodes as evidence, and with the advice to repair them before any
+// work on the given node. If no node has failed, it returns the finding unchanged.
 func (p platformState) addRepairRemedy(finding checks.Finding, node string) checks.Finding {
 	failed := p.services.describeFailedNodes()
 	if len(failed) == 0 {

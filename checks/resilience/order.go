@@ -55,8 +55,9 @@ func (s serviceSet) planRestartRounds(nodes []platform.Node) [][]platform.Node {
 	return rounds
 }
 
-// canRestartTogether reports whether the nodes of round can be down at the same time. Together they must stop no
-// service that survives the loss of each one alone, and every component that runs on several nodes must keep one.
+// canRestartTogether reports whether the nodes in round can be down at the same time.
+// Losing them together must not stop more services than losing each of them separately.
+// Every component that runs on several nodes must also keep at least one node.
 func (s serviceSet) canRestartTogether(allNodes, round []platform.Node) bool {
 	for _, info := range platform.Components {
 		holders := xslices.Filter(round, func(node platform.Node) bool { return node.Has(info.Component) })

@@ -14,8 +14,8 @@ import (
 // A serviceSet holds the clustered services of a platform, with one merged cluster for each service.
 type serviceSet []checks.Cluster
 
-// possiblyWorkingNodes returns the sorted members that work or could not be checked.
-// The loss of any other node changes nothing.
+// possiblyWorkingNodes returns the sorted nodes whose services work or could not be checked.
+// All other nodes have already failed, so losing them changes nothing.
 func (s serviceSet) possiblyWorkingNodes() []string {
 	var nodes []string
 	for _, service := range s {
@@ -64,7 +64,7 @@ func (s serviceSet) servicesOn(node string) []string {
 	return names
 }
 
-// partlyCheckedServicesOn returns the names of the node's services of which some member could not be checked.
+// partlyCheckedServicesOn returns the names of the services that run on the node and have an unchecked member.
 func (s serviceSet) partlyCheckedServicesOn(node string) []string {
 	partlyChecked := xslices.Filter(s, func(service checks.Cluster) bool { return len(service.Unseen) > 0 })
 	return serviceSet(partlyChecked).servicesOn(node)
@@ -81,7 +81,7 @@ func (s serviceSet) modulesWithFailedMembers() []string {
 	return xslices.SortedUnique(modules)
 }
 
-// assumingUncheckedWork returns a copy of the services in which every member that could not be checked works.
+// assumingUncheckedWork returns a copy of the services in which every unchecked member counts as working.
 func (s serviceSet) assumingUncheckedWork() serviceSet {
 	optimistic := slices.Clone(s)
 	for i, service := range optimistic {
@@ -92,8 +92,8 @@ func (s serviceSet) assumingUncheckedWork() serviceSet {
 
 // assumingAllHealthy returns a copy of the services as they were designed, with every member working.
 //
-// A replica set that is smaller than the service's largest one has lost replicas. Its original members are unknown,
-// so it is left out. So is a set of one, because no design keeps only one copy.
+// A replica set that is smaller than the service's largest one has lost replicas. Its original members are unknown, so
+// it is left out. A set with a single replica is left out too, because no design keeps only one copy.
 func (s serviceSet) assumingAllHealthy() serviceSet {
 	healthy := slices.Clone(s)
 	for i, service := range healthy {
@@ -112,7 +112,7 @@ func (s serviceSet) assumingAllHealthy() serviceSet {
 
 // A lossImpact lists the services that stop when some nodes are lost.
 type lossImpact struct {
-	// direct holds the services that have too few members left.
+	// direct holds the services that stop because they have too few members left.
 	direct []string
 	// indirect holds the services that stop because they depend on a stopped service.
 	indirect []string
@@ -131,7 +131,7 @@ func (i lossImpact) String() string {
 	return text
 }
 
-// excluding returns the impact without the services that also stop in other.
+// excluding returns a copy of the impact without the services that the other impact also lists.
 func (i lossImpact) excluding(other lossImpact) lossImpact {
 	excluded := other.stoppedServices()
 	return lossImpact{
@@ -191,8 +191,8 @@ func (s serviceSet) describeTolerances() checks.TextLines {
 	})
 }
 
-// describeTolerance returns the report line for a service that can lose spare more nodes.
-// uncertain is set if a member of the service, or of one of its dependencies, could not be checked.
+// describeTolerance returns the report line for a service. spare is the number of further nodes that the service can
+// lose. uncertain is set if a member of the service, or of one of its dependencies, could not be checked.
 func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks.Text {
 	name := service.Service
 	dependencies := strings.Join(service.Rests, ", ")

@@ -35,7 +35,8 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 	for _, state := range states {
 		summary := state.toCluster()
 		for _, finding := range state.judgeAllChecks(summary) {
-			// The finding belongs to this vantage, even if it is based on a result from the server's own node.
+			// Attribute the finding to the probing node being judged, even if some data came from a probe on another
+			// node.
 			finding.Vantage = state.Vantage
 			findings = append(findings, finding)
 		}
@@ -44,7 +45,7 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 		}
 	}
 
-	// If any node found a leader, the ensemble has no outage.
+	// The ensemble is reported as down only if none of the probing nodes found a leader.
 	leaderFound := slices.ContainsFunc(states, ensembleState.hasOneLeader)
 	findings = cluster.ClearRefutedOutages(findings, func(*checks.Check) bool { return leaderFound })
 
@@ -158,7 +159,8 @@ func (e ensembleState) judgeLeader() checks.Finding {
 	case e.isSingleServer():
 		return modeCheck.Pass(e, ensembleTarget, "a single server needs no leader")
 	case e.hasOneLeader():
-		// A leader has the majority, so a server that could not be checked cannot be a second leader.
+		// The check passes even if some servers were not checked.
+		// A leader needs a majority, so there cannot be a second one.
 		return modeCheck.Pass(e, ensembleTarget, "%s is the leader", leaderNames)
 	case len(e.working.Unseen) > 0:
 		finding := modeCheck.Unknown(e, ensembleTarget,
@@ -283,7 +285,8 @@ func (e ensembleState) judgeBrokers() checks.Finding {
 			Want("%d brokers", len(idByNode)).
 			WithRemedy(restartRemedy("carbonio-kafka.service", missingNodes...))
 		for _, node := range missingNodes {
-			// A broker registers through the ZooKeeper server on its own node.
+			// A Kafka broker can be missing because it is down or because its ZooKeeper is.
+			// It registers through the ZooKeeper server on its own node.
 			finding = finding.CausedBy(checks.KafkaBrokerRef(node), modeCheck.Ref(node))
 		}
 		return finding

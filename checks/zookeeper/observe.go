@@ -32,7 +32,8 @@ const (
 
 // serverData is the state that one ZooKeeper server reports.
 type serverData struct {
-	// Contact records how the connection ended if the server reported no state. All other fields are then empty.
+	// Contact is the connection failure, such as a refusal or a timeout, if the server reported no state.
+	// All other fields are then empty.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// Withheld is set if the server runs, but its command whitelist does not allow reading its state.
 	Withheld bool `json:"withheld,omitempty"`

@@ -47,14 +47,15 @@ func (m ensembleMember) isWorking() cluster.Tristate {
 type ensembleState struct {
 	cluster.View[ensembleMember]
 	scope checks.Scope
-	// working sorts the servers by whether they are part of a working ensemble.
+	// working groups the servers by whether they are part of a working ensemble.
 	working cluster.PollResult[ensembleMember]
 	// leaders holds the servers that claim to be the leader.
 	leaders []ensembleMember
 }
 
-// buildEnsembleStates returns one state for each node that ran the probe. A server's result from its own node replaces
-// the remote result, provenance included, if the remote result is inconclusive or the local one shows a working server.
+// buildEnsembleStates returns one state for each node that ran the probe. A server may have been probed both remotely
+// and from its own node. The local result is used, with its origin, if the remote result is inconclusive or the local
+// one shows a working server.
 func buildEnsembleStates(scope checks.Scope, observations checks.Observations) []ensembleState {
 	localResults := map[string]ensembleMember{}
 	for result := range serverProbe.Results(observations) {
@@ -84,8 +85,8 @@ func buildEnsembleStates(scope checks.Scope, observations checks.Observations) [
 	return states
 }
 
-// Proof returns the provenance of findings about the whole ensemble. Servers for which the probe returned no data
-// are left out, because the results of the others are enough for a verdict.
+// Proof returns the provenance (which probes ran, where and when) for findings about the whole ensemble. Servers for
+// which the probe returned no data are left out, because the results of the others are enough for a verdict.
 func (e ensembleState) Proof() checks.Provenance {
 	observed := xslices.Filter(e.Members, func(m ensembleMember) bool {
 		_, ok := m.Data()
@@ -114,8 +115,9 @@ func (e ensembleState) voterHosts() []string {
 	return e.leaders[0].Voters
 }
 
-// isVoter reports whether a working server votes in this ensemble. Observers do not, nor do servers that the leader
-// does not list. A server in a later epoch than the leader follows another leader, so it does not vote here either.
+// isVoter reports whether a working server votes in this ensemble.
+// Observers have no vote, and neither have servers that are missing from the leader's list of voters.
+// A server in a later epoch than the leader follows another leader, so it does not vote here either.
 func (e ensembleState) isVoter(member ensembleMember) bool {
 	followsOtherLeader := e.hasOneLeader() && e.leaders[0].HasZxid && member.zxidEpoch() > e.leaders[0].zxidEpoch()
 	if member.Mode == modeObserver || followsOtherLeader {

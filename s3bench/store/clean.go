@@ -63,7 +63,7 @@ func (n *Namespace) cleanPhases(ctx context.Context, phases ...cleanupPhase) (le
 	return nil, nil
 }
 
-// cleanPhase deletes the keys of one phase, retrying for as long as that is promising.
+// cleanPhase deletes the keys of one phase, and retries as long as a retry may succeed.
 // It returns an error if any of them may remain.
 func (n *Namespace) cleanPhase(ctx context.Context, phase cleanupPhase) error {
 	previousRemaining := 0
@@ -156,7 +156,8 @@ func (n *Namespace) untrackKeys(phase cleanupPhase) {
 	maps.DeleteFunc(n.keys, func(key string, _ *keyState) bool { return n.phaseOfKey(key) == phase })
 }
 
-// deleteRequests returns one function for each key of a cleanup phase, which deletes all that may be under the key.
+// deleteRequests returns one function for each key of a cleanup phase.
+// Each function deletes everything that may be stored under its key.
 // The versions of one key are deleted in sequence, because some servers fail if they are deleted concurrently.
 func (n *Namespace) deleteRequests(phase cleanupPhase) []requestFunc {
 	n.mu.Lock()

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// contentChunkBytes is the amount of random content that is generated from one pair of offsets into the pools.
+	// contentChunkBytes is the amount of random content that is generated at a time, by XORing one stretch from each of
+	// two pools of random bytes.
 	contentChunkBytes = 32 << 10
 
 	// randomPoolBytes is the size of each of the two pools of random bytes. Together they fit into a CPU's L2 cache.

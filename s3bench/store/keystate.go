@@ -5,7 +5,7 @@ import "slices"
 // nullVersionID is the version ID of an object in a bucket whose versioning is off or suspended.
 const nullVersionID = "null"
 
-// A keyState records everything that may be stored under a key that a Namespace has used.
+// A keyState records the versions, delete markers and uploads that may exist under one object key of a Namespace.
 type keyState struct {
 	// versionIDs lists the object versions and delete markers that must be deleted by their version ID.
 	versionIDs []string
@@ -22,7 +22,7 @@ type keyState struct {
 	// mayHaveUnknownUpload is true if the server may have opened a multipart upload without our receiving its ID.
 	mayHaveUnknownUpload bool
 
-	// hiddenMarkerRecorded is true once a delete marker that cannot be listed has been scheduled for deletion.
+	// hiddenMarkerRecorded is true once an S3 delete marker that our user cannot list has been scheduled for deletion.
 	hiddenMarkerRecorded bool
 }
 

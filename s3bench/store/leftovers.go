@@ -47,7 +47,8 @@ type Leftover struct {
 // NeedsRunID reports whether the leftover is kept only because the user has not named its run.
 func (l Leftover) NeedsRunID() bool { return l.Foreign == keepReasonNeedsRunID }
 
-// isAttributable reports whether the leftover is ours, or would be if the user named its run.
+// isAttributable reports whether the leftover counts as written by carbonio-check, or would if the user gave its run
+// ID.
 func (l Leftover) isAttributable() bool { return l.Foreign == "" || l.NeedsRunID() }
 
 func (l Leftover) isManifest() bool { return l.Run != "" && l.Key == manifestKey(l.Run) }
@@ -96,7 +97,8 @@ func ListLeftovers(ctx context.Context, s *Store, runID string) ([]Leftover, err
 	return leftovers, nil
 }
 
-// acceptLegacyLeftovers marks as ours the leftovers that were kept only because their run had not been named.
+// acceptLegacyLeftovers marks the objects of carbonio-check 0.1.0 as removable.
+// Such objects are otherwise kept until the user gives their run ID.
 func acceptLegacyLeftovers(leftovers []Leftover) {
 	for i := range leftovers {
 		if leftovers[i].NeedsRunID() {
@@ -148,7 +150,8 @@ func (s *Store) listLeftoverUploads(ctx context.Context, prefix string) ([]liste
 		return nil, err
 	}
 
-	// A refusal to list uploads is not an error, because then there are no uploads that we could remove.
+	// If the server refuses to list uploads, the error is dropped, because we cannot remove uploads that we cannot
+	// find.
 	if err != nil || len(uploads) > 0 {
 		return uploads, nil
 	}
@@ -170,7 +173,8 @@ func runIDInKey(key string) string {
 	return runID
 }
 
-// determineOwnership sets Foreign on each leftover: to "" if it is ours, and otherwise to the reason for keeping it.
+// determineOwnership decides which leftovers carbonio-check wrote.
+// It clears their Foreign field, and sets that field of all others to the reason for keeping them.
 func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) error {
 	manifests, err := s.readManifests(ctx, leftovers)
 	if err != nil {
@@ -189,7 +193,8 @@ func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) er
 			leftover.Foreign = keepReasonFromKey(manifests, *leftover)
 		}
 
-		// Delete markers and uploads have no metadata. For an upload, the key is proof enough, as nobody can guess it.
+		// Delete markers and uploads have no metadata.
+		// An upload's key is enough proof that we wrote it, because the key ends in a tag that nobody can guess.
 		hasMetadata := !leftover.Marker && leftover.UploadID == ""
 		if hasMetadata && leftover.isAttributable() {
 			metadataChecks = append(metadataChecks, func(ctx context.Context) error {
@@ -205,8 +210,8 @@ func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) er
 	return nil
 }
 
-// keepMarkersOverForeignVersions sets Foreign on each delete marker that shares its key with someone else's object.
-// Removing such a marker would bring the older version back.
+// keepMarkersOverForeignVersions protects from removal each delete marker that shares its key with someone else's
+// object. Removing such a marker would bring the older version back.
 func keepMarkersOverForeignVersions(leftovers []Leftover) {
 	hasForeignVersion := map[string]bool{}
 	for _, leftover := range leftovers {
@@ -259,7 +264,8 @@ func (s *Store) readManifests(ctx context.Context, leftovers []Leftover) (map[st
 	return manifests, nil
 }
 
-// keepReasonFromKey returns the reason why the leftover's key is not ours, or "" if its run's manifest produces it.
+// keepReasonFromKey returns the reason to keep a leftover whose key carbonio-check did not generate.
+// It returns "" if the key matches the manifest of the leftover's run.
 func keepReasonFromKey(manifests map[string]runManifest, leftover Leftover) string {
 	manifest, hasManifest := manifests[leftover.Run]
 	switch {
@@ -273,7 +279,7 @@ func keepReasonFromKey(manifests map[string]runManifest, leftover Leftover) stri
 	return ""
 }
 
-// verifyLeftoverMetadata sets leftover.Foreign if the object's metadata contradicts its key.
+// verifyLeftoverMetadata marks the leftover as someone else's if the object's metadata contradicts its key.
 // It returns an error only if the server gave no definite reply.
 func (s *Store) verifyLeftoverMetadata(ctx context.Context, leftover *Leftover) error {
 	var object minio.ObjectInfo
@@ -285,7 +291,7 @@ func (s *Store) verifyLeftoverMetadata(ctx context.Context, leftover *Leftover) 
 		return err
 	}
 	if err != nil {
-		// A refusal means that the object is kept, not that the whole search has failed.
+		// If the server refuses to return the metadata, this object is kept and the search continues.
 		leftover.Foreign = "its metadata could not be read: " + err.Error()
 		return nil
 	}
@@ -313,7 +319,8 @@ func RemoveLeftovers(ctx context.Context, s *Store, leftovers []Leftover) (left 
 		return slices.DeleteFunc(slices.Clone(leftovers), isForeign), err
 	}
 
-	// A legacy leftover is deleted below only if the caller passed it as ours, which means that its run was named.
+	// It is safe to accept all objects of carbonio-check 0.1.0 here. Only those that the caller had already marked as
+	// removable are deleted, and that required the user to give their run ID.
 	acceptLegacyLeftovers(current)
 
 	var objects, manifests []Leftover
@@ -344,7 +351,7 @@ func RemoveLeftovers(ctx context.Context, s *Store, leftovers []Leftover) (left 
 	return left, cmp.Or(objectsErr, manifestsErr)
 }
 
-// deleteLeftovers deletes the leftovers that are ours. It returns all that remain, and the first error.
+// deleteLeftovers deletes the leftovers that carbonio-check wrote. It returns all that remain, and the first error.
 func (s *Store) deleteLeftovers(ctx context.Context, leftovers []Leftover) (left []Leftover, err error) {
 	indexesByKey := map[string][]int{}
 	for i, leftover := range leftovers {
@@ -375,7 +382,7 @@ func (s *Store) deleteLeftovers(ctx context.Context, leftovers []Leftover) (left
 }
 
 // deleteLeftover deletes one leftover, including any delete marker that this creates.
-// It returns an error if the leftover is not ours.
+// It returns an error if the leftover belongs to someone else.
 func (s *Store) deleteLeftover(ctx context.Context, leftover Leftover) error {
 	if leftover.Foreign != "" {
 		return fmt.Errorf("%s is kept: %s", s.Scrub(leftover.Key), leftover.Foreign)

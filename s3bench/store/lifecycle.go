@@ -51,7 +51,7 @@ type lifecycleRuleXML struct {
 	}
 
 	// These actions are harmless, because they only affect incomplete uploads, old versions and delete markers.
-	// They are declared so that they do not end up in Others.
+	// They are declared so that they are not reported as unknown actions.
 	AbortIncompleteMultipartUpload struct{}
 	NoncurrentVersionExpiration    struct{}
 	NoncurrentVersionTransition    struct{}

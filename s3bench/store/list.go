@@ -131,8 +131,9 @@ func truncationError(objects []ListedObject) error {
 	return nil
 }
 
-// hidesDeleteMarkers reports whether a deletion may leave a delete marker that a user who cannot list versions
-// never learns of. MinIO does not mention the marker in its response if versioning is suspended.
+// hidesDeleteMarkers reports whether a deletion may create a delete marker without the server reporting it.
+// MinIO omits the marker from its response if versioning is suspended.
+// A user who cannot list versions then has no way to find the marker.
 func (s *Store) hidesDeleteMarkers(ctx context.Context) bool {
 	versioning, err := s.Versioning(ctx)
 	return err == nil && versioning == "Suspended"

@@ -71,7 +71,7 @@ func (m runManifest) objectKey(name string) string {
 	return RootPrefix + m.Run + "/" + name + "-" + tag
 }
 
-// producesKey reports whether key is exactly the key that this manifest gives to some object name.
+// producesKey reports whether the object key belongs to this manifest's run, with the correct tag at its end.
 func (m runManifest) producesKey(key string) bool {
 	_, name, ok := ParseKey(key)
 	return ok && hmac.Equal([]byte(m.objectKey(name)), []byte(key))

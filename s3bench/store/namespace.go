@@ -121,7 +121,8 @@ func (n *Namespace) prepareWrite(ctx context.Context, name string, markPending f
 		return "", fmt.Errorf("object name %q: want lower-case letters, digits and single separators", name)
 	}
 
-	// The key is tracked first, so that Delete accepts it even if the manifest cannot be written.
+	// The key is recorded before the run's manifest is written, so that Delete accepts the key even if that write
+	// fails.
 	key := n.Key(name)
 	n.trackKey(key)
 
@@ -134,7 +135,7 @@ func (n *Namespace) prepareWrite(ctx context.Context, name string, markPending f
 }
 
 // ensureManifestWritten writes the manifest unless it is already in the bucket.
-// Nothing else may be written without it, because it could not be identified and removed after a crash.
+// The manifest must come first, because without it the run's objects could not be identified and removed after a crash.
 func (n *Namespace) ensureManifestWritten(ctx context.Context) error {
 	n.manifestMu.Lock()
 	defer n.manifestMu.Unlock()
@@ -248,7 +249,7 @@ func (n *Namespace) writeAndRecord(
 	return trace.objectInfo(size, uploaded.ETag, uploaded.VersionID, time.Time{}), nil
 }
 
-// putOptions returns the options for every write. They put the run ID into the object's metadata.
+// putOptions returns the options for every write, which put the run ID into the object's metadata.
 func (n *Namespace) putOptions() minio.PutObjectOptions {
 	return minio.PutObjectOptions{
 		ContentType:  "application/octet-stream",

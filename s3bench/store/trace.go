@@ -20,7 +20,9 @@ type callTrace struct {
 	versionID      string
 	isDeleteMarker bool
 	serverError    *Error // serverError is the error in the most recent response, or nil if it was successful.
-	lastBody       []byte // lastBody is the body of the most recent response, unless that was streamed.
+	// lastBody is the body of the most recent response, unless that body was object content, which is streamed to the
+	// caller.
+	lastBody       []byte
 
 	// successfulResponses counts all responses of the call that were not errors.
 	successfulResponses int
@@ -54,7 +56,7 @@ func (t *callTrace) beginRequest(req *http.Request) error {
 		)
 	}
 
-	// Forget the previous response, which may belong to a region lookup.
+	// Clear the previous response's error, which may come from the library's lookup of the bucket's region.
 	t.serverError = nil
 	t.lastBody = nil
 	return nil

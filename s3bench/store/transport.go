@@ -31,7 +31,8 @@ const (
 	dialTimeout         = 10 * time.Second
 	tlsHandshakeTimeout = 10 * time.Second
 
-	// writeBufferBytes is the size of each write of a request body. The library's 32 KiB cost a sixth more CPU per PUT.
+	// writeBufferBytes is the size of each write of a request body.
+	// The S3 library's default of 32 KiB costs a sixth more CPU per PUT.
 	//
 	// The socket buffers are left to the kernel, because its automatic tuning goes up to 6 MiB,
 	// while a size set by hand is capped at net.core.rmem_max.
