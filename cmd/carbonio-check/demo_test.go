@@ -25,7 +25,7 @@ func runDemoCommand(t *testing.T, commandLine string, want app.ExitStatus, patte
 	t.Helper()
 	var stdout, stderr strings.Builder
 	var code app.ExitStatus
-	demotest.RunInBubble(t, func(t *testing.T) {
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
 		root := newRootCommand(assembleSuite(t))
 		root.SetArgs(strings.Fields(commandLine))
 		root.SetOut(&stdout)

@@ -32,7 +32,7 @@ func TestSlowFilesOfFifteenNodes(t *testing.T) {
 
 			suite := assembleSuite(t)
 			dir, args := t.TempDir(), []string{"judge", "-o", "json"}
-			for _, n := range demotest.ObserveOnce(t, suite, singles[i].Options).CompletedFrom(demotest.ObserveOnce(t, suite, singles[i].HealthyOptions())) {
+			for _, n := range demotest.ObserveOnce(t, suite, singles[i].Options).WithMissingNodesFrom(demotest.ObserveOnce(t, suite, singles[i].HealthyOptions())) {
 				var b bytes.Buffer
 				require.NoError(t, runner.WriteObservations(&b, n)) // This is the format of carbonio-check observe.
 				args = append(args, n.Name()+".json")

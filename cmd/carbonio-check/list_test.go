@@ -17,7 +17,7 @@ func TestSlowListAgreesWithARun(t *testing.T) {
 	suite := assembleSuite(t)
 	for _, o := range []demo.Options{{}, {Installed: true}} {
 		nodes := demotest.ObserveOnce(t, suite, o).Nodes
-		demotest.RunInBubble(t, func(t *testing.T) {
+		demotest.RunInSynctestBubble(t, func(t *testing.T) {
 			p := demotest.Start(t, o)
 			for _, n := range nodes {
 				reasons, err := runner.PredictSkipReasons(t.Context(), suite, n.Asked, n.Scope, p.Host(n.Name()), runner.Options{})

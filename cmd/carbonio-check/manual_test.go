@@ -24,13 +24,13 @@ site: [{name: own, command: [hostname], components: ["*"]}]
 
 // Each command in the manual checks something on a mailstore of the healthy demo, and finds no failure.
 func TestManualOnTheDemo(t *testing.T) {
-	commands, err := manual.FindCommands(os.DirFS(repositoryRoot), manual.OnDemo)
+	commands, err := manual.FindCommands(os.DirFS(repositoryRoot), manual.EnvironmentDemo)
 	require.NoError(t, err)
 	require.NotEmpty(t, commands)
 	suite := assembleSuite(t)
 	t.Chdir(t.TempDir())
 	t.Cleanup(func() { newLocalHost = machine.Local })
-	demotest.RunInBubble(t, func(t *testing.T) {
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true, Upgrade: true})
 		newLocalHost = func(string, time.Duration) (checks.Host, error) { return p.Host("mbox2.example.com"), nil }
 		require.NoError(t, os.WriteFile("inventory", []byte(p.Inventory()), 0o600))
@@ -56,7 +56,7 @@ func TestManualOnTheDemo(t *testing.T) {
 // The manual's commands for real servers take minutes and run in fixtures/real. This test only parses their flags.
 func TestManualOptions(t *testing.T) {
 	suite := assembleSuite(t)
-	for _, place := range []manual.TestEnvironment{manual.OnServer, manual.OnControlNode} {
+	for _, place := range []manual.TestEnvironment{manual.EnvironmentServer, manual.EnvironmentControlNode} {
 		commands, err := manual.FindCommands(os.DirFS(repositoryRoot), place)
 		require.NoError(t, err)
 		for _, c := range commands {

@@ -52,7 +52,7 @@ func injectEightFaults(node int, o *checks.Observation) {
 func observeHundredNodes(t *testing.T, fault func(int, *checks.Observation)) []runner.Node {
 	t.Helper()
 	var templates []runner.Node
-	demotest.RunInBubble(t, func(t *testing.T) {
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
 		templates = demotest.Start(t, demo.Options{}).ObserveFrom(t.Context(), assembleSuite(t), []string{"mbox1.example.com"}, runner.Options{})
 	})
 

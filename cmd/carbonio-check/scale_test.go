@@ -236,7 +236,7 @@ func testCountingMatchesListing(t *testing.T, name string) {
 	t.Helper()
 	suite := assembleSuite(t)
 	var templates []runner.Node
-	demotest.RunInBubble(t, func(t *testing.T) {
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{})
 		templates = p.ObserveFrom(t.Context(), suite, []string{"mbox1.example.com"}, runner.Options{})
 	})

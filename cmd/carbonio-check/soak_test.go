@@ -27,7 +27,7 @@ func TestSoak(t *testing.T) {
 	for i := range *soakRuns {
 		at := i % len(options)
 		var record runner.MergedRun
-		demotest.RunInBubble(t, func(t *testing.T) {
+		demotest.RunInSynctestBubble(t, func(t *testing.T) {
 			var err error
 			record, err = demo.Observe(t.Context(), suite, options[at], runner.Options{})
 			require.NoError(t, err)
