@@ -248,7 +248,7 @@ func TestFindingRefs(t *testing.T) {
 		"hosts.self svc1":            checks.HostsSelfRef("svc1"),
 		"dns.forward svc1":           checks.DNSForwardRef("svc1"),
 		"dns.resolvers svc1":         checks.ResolversRef("svc1"),
-		"system.os svc1":             checks.OSRef("svc1"),
+		"system.os svc1":             checks.SupportedOSRef("svc1"),
 		"kafka.brokers svc1":         checks.KafkaBrokerRef("svc1"),
 		"zookeeper.mode svc1":        checks.ZooKeeperRef("svc1"),
 		"mesh.agent svc1":            checks.MeshAgentRef("svc1"),
@@ -384,7 +384,7 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	assert.Nil(t, suite.Check("m.x"))
 	assert.Same(t, moduleM, suite.Module(checkA))
 	assert.Nil(t, suite.Module(portCheck))
-	assert.Equal(t, []checks.AnySetting{setting, checks.Waivers, checks.MaintenanceWindows}, suite.Settings(),
+	assert.Equal(t, []checks.AnySetting{setting, checks.Waivers, checks.MaintenanceWindowsSetting}, suite.Settings(),
 		"a shared setting is listed once")
 	assert.Len(t, moduleM.Probes(), 1)
 
@@ -462,8 +462,8 @@ func TestSettings(t *testing.T) {
 	}
 
 	assert.Equal(t, "0 to 100", share.About().Bounds)
-	require.NoError(t, checks.SizingProfiles.Check(platform.DefaultSizingProfiles))
-	require.Error(t, checks.SizingProfiles.Check([]platform.Profile{{MemoryGB: math.NaN()}}))
+	require.NoError(t, checks.SizingProfilesSetting.Check(platform.DefaultSizingProfiles))
+	require.Error(t, checks.SizingProfilesSetting.Check([]platform.Profile{{MemoryGB: math.NaN()}}))
 }
 
 func TestScope(t *testing.T) {

@@ -79,8 +79,8 @@ const Failed = CodeOther
 // Deprecated: Use [ClassifyError].
 func Why(err error) ProbeError { return ClassifyError(err) }
 
-// Deprecated: Use [TruncateDetail].
-func Shortened(text string) string { return TruncateDetail(text) }
+// Deprecated: Use [TruncateErrorDetail].
+func Shortened(text string) string { return TruncateErrorDetail(text) }
 
 // Deprecated: Use [IsResourceExhausted].
 func Ours(err error) bool { return IsResourceExhausted(err) }
@@ -319,8 +319,8 @@ func PublicNameOf(name string) FindingRef { return PublicNameRef(name) }
 // Deprecated: Use [ResolversRef].
 func ResolversOf(node string) FindingRef { return ResolversRef(node) }
 
-// Deprecated: Use [OSRef].
-func OSOf(node string) FindingRef { return OSRef(node) }
+// Deprecated: Use [SupportedOSRef].
+func OSOf(node string) FindingRef { return SupportedOSRef(node) }
 
 // Deprecated: Use [KafkaBrokerRef].
 func BrokerOf(node string) FindingRef { return KafkaBrokerRef(node) }
@@ -355,8 +355,8 @@ func ClockOf(node string) FindingRef { return ClockOffsetRef(node) }
 // Deprecated: Use [AddressRefs].
 func AddressOf(node string) []FindingRef { return AddressRefs(node) }
 
-// Deprecated: Use [DirectoryRef].
-func DirectoryOf(node string) FindingRef { return DirectoryRef(node) }
+// Deprecated: Use [LDAPReachableRef].
+func DirectoryOf(node string) FindingRef { return LDAPReachableRef(node) }
 
 // Deprecated: Use [DirectoryPasswordsRef].
 func PasswordsOf(node string) FindingRef { return DirectoryPasswordsRef(node) }
@@ -415,8 +415,8 @@ func (r Remedy) Mends(state string) Remedy { return r.Automatable(state) }
 // Deprecated: Use [Remedy.ForVantage].
 func (r Remedy) From(vantage string) Remedy { return r.ForVantage(vantage) }
 
-// Deprecated: Use [CurrentName].
-func Today(check, target string) (string, string) { return CurrentName(check, target) }
+// Deprecated: Use [TranslateOldCheckName].
+func Today(check, target string) (string, string) { return TranslateOldCheckName(check, target) }
 
 // Deprecated: Use [SetHostnameRemedy].
 func SetHostname(v Vantage, current string) Remedy { return SetHostnameRemedy(v, current) }
@@ -462,11 +462,11 @@ type About = SettingInfo
 // Deprecated: Use [FormatSetting].
 func Written(value any) string { return FormatSetting(value) }
 
-// Deprecated: Use [SizingProfiles].
-var Profiles = SizingProfiles
+// Deprecated: Use [SizingProfilesSetting].
+var Profiles = SizingProfilesSetting
 
-// Deprecated: Use [MaintenanceWindows].
-var Windows = MaintenanceWindows
+// Deprecated: Use [MaintenanceWindowsSetting].
+var Windows = MaintenanceWindowsSetting
 
 // Deprecated: Use [MaintenanceWindow].
 type Window = MaintenanceWindow
@@ -521,8 +521,8 @@ func (t Text) Form() string { return t.WithoutValues() }
 // Deprecated: Use [Text.WithoutName].
 func (t Text) Around(name string) string { return t.WithoutName(name) }
 
-// Deprecated: Use [Placeholder].
-const Gap = Placeholder
+// Deprecated: Use [MessagePlaceholder].
+const Gap = MessagePlaceholder
 
 // Deprecated: Use [JoinTexts].
 func Join(texts []Text, separator string) Text { return JoinTexts(texts, separator) }
@@ -553,20 +553,20 @@ type Neighbouring = NeighbourTable
 // Deprecated: Use [MaxFileSize].
 const MaxFile = MaxFileSize
 
-// Deprecated: Use [StopLocalFirewall].
-const OwnFirewall = StopLocalFirewall
+// Deprecated: Use [StopReasonLocalFirewall].
+const OwnFirewall = StopReasonLocalFirewall
 
-// Deprecated: Use [StopBlackholeRoute].
-const BlackholeRoute = StopBlackholeRoute
+// Deprecated: Use [StopReasonBlackholeRoute].
+const BlackholeRoute = StopReasonBlackholeRoute
 
-// Deprecated: Use [StopProhibitRoute].
-const ProhibitRoute = StopProhibitRoute
+// Deprecated: Use [StopReasonProhibitRoute].
+const ProhibitRoute = StopReasonProhibitRoute
 
 // Deprecated: Use [OutOfRangeError].
 type OutOfRange = OutOfRangeError
 
-// Deprecated: Use [TransientCheckIDs].
-var Restless = TransientCheckIDs
+// Deprecated: Use [ClusterTransitionCheckIDs].
+var Restless = ClusterTransitionCheckIDs
 
 // settingsNotesKey is the key under which Settings.Note stores its notes. No setting has an empty name.
 const settingsNotesKey = ""

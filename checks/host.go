@@ -36,7 +36,7 @@ type Host struct {
 	// Learned receives each credential that a probe found on its own. It may be nil; call [Host.RegisterSecret].
 	Learned func(secret string)
 	// Owner returns the name of the user whose process is at the other end of a local connection.
-	// It is nil in tests. See peer.LocalServiceNetwork.
+	// It is nil in tests. See peer.OwnerVerifyingLocalDialer.
 	Owner func(net.Conn) (string, error)
 }
 

@@ -66,9 +66,9 @@ func (e *RejectedError) Unwrap() error { return e.Err }
 // These are the reasons why the local kernel refuses to send a packet.
 // Observations store these strings, so they must not change.
 const (
-	StopLocalFirewall  = "blocked by the local firewall"
-	StopBlackholeRoute = "blackhole route"
-	StopProhibitRoute  = "prohibited by the local kernel"
+	StopReasonLocalFirewall  = "blocked by the local firewall"
+	StopReasonBlackholeRoute = "blackhole route"
+	StopReasonProhibitRoute  = "prohibited by the local kernel"
 )
 
 // Echo summarises the replies to a few ICMP echo requests (pings).

@@ -153,7 +153,7 @@ func (p *Probe[Params, Data]) Plan(scope Scope, host Host) ([]PlannedProbe, erro
 			err = validateTarget(key, params, listed)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s %s: %w", p.Kind, TruncateDetail(target.Name), err)
+			return nil, fmt.Errorf("%s %s: %w", p.Kind, TruncateErrorDetail(target.Name), err)
 		}
 
 		listed[key] = true

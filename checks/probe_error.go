@@ -94,11 +94,11 @@ func errorDetail(err error) string {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok && fs.ValidPath(pathErr.Path) {
 		detail = strings.Replace(detail, pathErr.Path, "/"+pathErr.Path, 1)
 	}
-	return TruncateDetail(detail)
+	return TruncateErrorDetail(detail)
 }
 
-// TruncateDetail returns text shortened to the size that a [ProbeError] may hold.
-func TruncateDetail(text string) string {
+// TruncateErrorDetail returns text shortened to the size that a [ProbeError] may hold.
+func TruncateErrorDetail(text string) string {
 	if len(text) <= maxErrorDetailBytes {
 		return text
 	}

@@ -74,9 +74,9 @@ const (
 	ResilienceOrderID     = "resilience.order"
 )
 
-// TransientCheckIDs lists the checks whose warnings describe a cluster in transition, such as a replica that is
+// ClusterTransitionCheckIDs lists the checks whose warnings describe a cluster in transition, such as a replica that is
 // catching up or a pending setup. An upgrade should wait until those warnings are gone.
-var TransientCheckIDs = []string{
+var ClusterTransitionCheckIDs = []string{
 	"directory.csn", "directory.monitor", "kafka.partitions", "kafka.quorum", "mesh.autopilot", MeshMembersID,
 	"mesh.pending", "postgres.paused", "postgres.pending", "postgres.replicas", ZooKeeperModeID,
 }
@@ -105,8 +105,8 @@ func PublicNameRef(name string) FindingRef { return FindingRef{DNSPublicID, name
 // ResolversRef returns a reference to the finding that the node has a working DNS resolver.
 func ResolversRef(node string) FindingRef { return FindingRef{DNSResolversID, node} }
 
-// OSRef returns a reference to the finding that the node's operating system is supported.
-func OSRef(node string) FindingRef { return FindingRef{SystemOSID, node} }
+// SupportedOSRef returns a reference to the finding that the node's operating system is supported.
+func SupportedOSRef(node string) FindingRef { return FindingRef{SystemOSID, node} }
 
 // InstallationRef returns a reference to the finding that the node's installation was completed.
 func InstallationRef(node string) FindingRef { return FindingRef{SystemInstallationID, node} }
@@ -138,8 +138,8 @@ func MeshLDAPRef(node string) FindingRef { return FindingRef{MeshLDAPID, node} }
 // MeshLeaderRef returns a reference to the finding that Consul has a leader.
 func MeshLeaderRef(mesh string) FindingRef { return FindingRef{MeshLeaderID, mesh} }
 
-// DirectoryRef returns a reference to the finding that the node's LDAP server responds.
-func DirectoryRef(node string) FindingRef { return FindingRef{DirectoryReachableID, node} }
+// LDAPReachableRef returns a reference to the finding that the node's LDAP server responds.
+func LDAPReachableRef(node string) FindingRef { return FindingRef{DirectoryReachableID, node} }
 
 // DirectoryPasswordsRef returns a reference to the finding that LDAP accepts the passwords stored on the node.
 func DirectoryPasswordsRef(node string) FindingRef { return FindingRef{DirectoryPasswordsID, node} }

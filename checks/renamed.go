@@ -9,10 +9,10 @@ var currentRefByOldRef = map[FindingRef]FindingRef{
 	{"repository.mixed", "the platform"}: {"repository.mixed", "all nodes"},
 }
 
-// CurrentName translates a module name or check ID, and a target that may be empty, from an earlier release's names to
-// this release's.
+// TranslateOldCheckName translates a module name or check ID, and a target that may be empty, from an earlier release's
+// names to this release's.
 // Call it right after reading names from users or stored files, so that all other code sees only current names.
-func CurrentName(check, target string) (string, string) {
+func TranslateOldCheckName(check, target string) (string, string) {
 	if current, found := currentRefByOldRef[FindingRef{check, target}]; found {
 		return current.check, current.target
 	}

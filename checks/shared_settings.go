@@ -6,9 +6,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// SizingProfiles is the setting for the minimum hardware of each kind of node.
+// SizingProfilesSetting is the setting for the minimum hardware of each kind of node.
 // The modules "system" and "storage" both use it.
-var SizingProfiles = &Setting[[]platform.Profile]{
+var SizingProfilesSetting = &Setting[[]platform.Profile]{
 	Key:     "policy.profiles",
 	Default: platform.DefaultSizingProfiles,
 	Doc: "The minimum size of a node with any of these components (Ansible groups); without components, of a " +

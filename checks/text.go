@@ -35,8 +35,8 @@ func Textf(format string, args ...any) Text {
 // An Amount is a formatted quantity, such as "3.2 GB". See [Textf].
 type Amount string
 
-// Placeholder replaces the values that differ between similar messages.
-const Placeholder = "…"
+// MessagePlaceholder replaces the values that differ between similar messages.
+const MessagePlaceholder = "…"
 
 // String returns the formatted message.
 func (t Text) String() string { return fmt.Sprintf(t.format, t.args...) }
@@ -52,24 +52,24 @@ func (t Text) WithoutAmounts() string {
 	}).String()
 }
 
-// WithoutValues returns the message with a [Placeholder] for each argument, so that it is the same for the same fault
-// on different targets. If that would leave no letters, it returns the result of [Text.WithoutAmounts] instead.
+// WithoutValues returns the message with a [MessagePlaceholder] for each argument, so that it is the same for the same
+// fault on different targets. If that would leave no letters, it returns the result of [Text.WithoutAmounts] instead.
 func (t Text) WithoutValues() string {
-	template := t.mapArgs(func(any) any { return verbIgnoringString(Placeholder) }).String()
+	template := t.mapArgs(func(any) any { return verbIgnoringString(MessagePlaceholder) }).String()
 	if strings.ContainsFunc(template, unicode.IsLetter) {
 		return template
 	}
 	return t.WithoutAmounts()
 }
 
-// WithoutName returns the message with a [Placeholder] wherever an argument contains the name.
+// WithoutName returns the message with a [MessagePlaceholder] wherever an argument contains the name.
 // Names of one or two characters are not replaced, because they would also match inside other words.
 func (t Text) WithoutName(name string) string {
 	return t.mapArgs(func(arg any) any {
 		switch arg.(type) {
 		case string, fmt.Stringer, error:
 			if !isQuantityArg(arg) && len(name) > 2 {
-				return verbIgnoringString(strings.ReplaceAll(fmt.Sprint(arg), name, Placeholder))
+				return verbIgnoringString(strings.ReplaceAll(fmt.Sprint(arg), name, MessagePlaceholder))
 			}
 		}
 		return arg

@@ -27,8 +27,8 @@ var Waivers = &Setting[[]Waiver]{
 		"  until: 2027-01-31",
 }
 
-// MaintenanceWindows is the setting that lists the nodes under maintenance.
-var MaintenanceWindows = &Setting[[]MaintenanceWindow]{
+// MaintenanceWindowsSetting is the setting that lists the nodes under maintenance.
+var MaintenanceWindowsSetting = &Setting[[]MaintenanceWindow]{
 	Key: "maintenance",
 	Doc: "Nodes that are being worked on: what is found by or about them, and its consequences, is shown and " +
 		"does not count; what has stopped always does. Without from, the maintenance has begun.",
@@ -40,7 +40,7 @@ var MaintenanceWindows = &Setting[[]MaintenanceWindow]{
 
 // globalSettingsModule holds the settings that apply to the findings of all modules.
 // It has the form of a module so that it can be validated like one.
-var globalSettingsModule = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindows}}
+var globalSettingsModule = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindowsSetting}}
 
 // A Waiver accepts the findings of one check until a date. It cannot cover all checks of a module, because that would
 // hide new faults. Target and Vantage are patterns of [path.Match], in which * also matches a slash. An empty pattern
@@ -64,7 +64,7 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 	}
 
 	w.Line = node.Line
-	w.Check, w.Target = CurrentName(w.Check, w.Target)
+	w.Check, w.Target = TranslateOldCheckName(w.Check, w.Target)
 
 	_, targetErr := path.Match(w.Target, "")
 	_, vantageErr := path.Match(w.Vantage, "")

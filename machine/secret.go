@@ -51,7 +51,7 @@ func readSecretFile(path string) (string, error) {
 		return "", err
 	}
 	content = text.DecodeToUTF8(content)
-	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
+	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
 		return "", flaw.AsFileError(path)
 	}
 

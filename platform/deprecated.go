@@ -425,14 +425,14 @@ const Templated = OpaqueTemplated
 // Deprecated: Use [OpaqueVaulted].
 const Vaulted = OpaqueVaulted
 
-// Deprecated: Use [KeyKindGroup].
-const GroupKey = KeyKindGroup
+// Deprecated: Use [KeyKindGroupName].
+const GroupKey = KeyKindGroupName
 
-// Deprecated: Use [KeyKindHost].
-const HostKey = KeyKindHost
+// Deprecated: Use [KeyKindHostName].
+const HostKey = KeyKindHostName
 
-// Deprecated: Use [KeyKindVariable].
-const VarKey = KeyKindVariable
+// Deprecated: Use [KeyKindVariableName].
+const VarKey = KeyKindVariableName
 
 // Deprecated: Use [ChildGroup].
 type Child = ChildGroup
@@ -449,8 +449,8 @@ type Var = InventoryVar
 // Deprecated: Use [PublicMailExchanger].
 const MailProvider = PublicMailExchanger
 
-// Deprecated: Use [AreUsualSSHArgs].
-func UsualSSH(arguments string) bool { return AreUsualSSHArgs(arguments) }
+// Deprecated: Use [SSHArgsOnlyTuneConnection].
+func UsualSSH(arguments string) bool { return SSHArgsOnlyTuneConnection(arguments) }
 
 // Deprecated: Use [TopologyWithoutInventory].
 func WithoutInventory(self string, installed []Component, hosts []HostsLine) Topology {

@@ -46,9 +46,9 @@ type KeyKind string
 
 // These are the kinds of keys in a YAML inventory.
 const (
-	KeyKindGroup    KeyKind = "group" // KeyKindGroup also covers a group's keys "hosts", "children" and "vars".
-	KeyKindHost     KeyKind = "host"
-	KeyKindVariable KeyKind = "variable"
+	KeyKindGroupName    KeyKind = "group" // KeyKindGroupName also covers a group's keys "hosts", "children" and "vars".
+	KeyKindHostName     KeyKind = "host"
+	KeyKindVariableName KeyKind = "variable"
 )
 
 // An InventoryGroup is an Ansible group with the contents of all its sections, in file order.

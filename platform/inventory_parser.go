@@ -79,7 +79,7 @@ func newInventoryParser(firstFile string) *inventoryParser {
 
 // parseFile adds the content of one inventory file, in either format, to the inventory.
 func (p *inventoryParser) parseFile(file, content string) error {
-	problem, hasByteOrderMark := text.FindFileEncodingProblem(content)
+	problem, hasByteOrderMark := text.FindWrongEncodingOrBOM(content)
 	if problem.Encoding != "" {
 		return problem.AsFileError(file)
 	}

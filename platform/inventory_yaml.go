@@ -55,7 +55,7 @@ func (p *inventoryParser) recordIfDuplicate(entry yamlMappingEntry, kind KeyKind
 		First: entry.overriddenLine,
 		Line:  entry.line,
 	}
-	if kind == KeyKindHost {
+	if kind == KeyKindHostName {
 		duplicate.Group = p.groupName
 	}
 
@@ -75,7 +75,7 @@ func (p *inventoryParser) parseYAMLGroup(walker *yamlWalker, group yamlMappingEn
 	case !groupNameLinePattern.MatchString(group.key):
 		return errors.New("expected the name of a group")
 	}
-	p.recordIfDuplicate(group, KeyKindGroup)
+	p.recordIfDuplicate(group, KeyKindGroupName)
 
 	p.sectionKind = hostsSection
 	if err := p.enterGroup(group.key); err != nil {
@@ -107,7 +107,7 @@ func (p *inventoryParser) parseYAMLSection(
 	if section.key != hostsSection && section.key != childrenSection && section.key != varsSection {
 		return fmt.Errorf("expected hosts, children or vars in the group %s, found %.80q", groupName, section.key)
 	}
-	p.recordIfDuplicate(section, KeyKindGroup)
+	p.recordIfDuplicate(section, KeyKindGroupName)
 
 	entries, err := walker.sectionEntries(section.value)
 	if err != nil {
@@ -150,7 +150,7 @@ func (p *inventoryParser) parseYAMLHost(walker *yamlWalker, host yamlMappingEntr
 	if !host.isStringKey {
 		return errYAMLKeyNotString
 	}
-	p.recordIfDuplicate(host, KeyKindHost)
+	p.recordIfDuplicate(host, KeyKindHostName)
 
 	names, portVars, err := p.expandAndCountHosts(host.key)
 	if err != nil {
@@ -191,7 +191,7 @@ func (p *inventoryParser) parseYAMLVars(walker *yamlWalker, entries []yamlMappin
 	var vars []InventoryVar
 	for _, entry := range entries {
 		p.line = entry.line
-		p.recordIfDuplicate(entry, KeyKindVariable)
+		p.recordIfDuplicate(entry, KeyKindVariableName)
 
 		if entry.value == nil {
 			vars = append(vars, p.newVar(entry.key, pythonNone))

@@ -20,7 +20,7 @@ var ansibleVarsReadByChecks = []string{
 }
 
 // sshArgumentVars lists the Ansible variables that hold ssh arguments. Checks only need to know whether the arguments
-// merely tune the connection (see [AreUsualSSHArgs]), so any other arguments are hidden.
+// merely tune the connection (see [SSHArgsOnlyTuneConnection]), so any other arguments are hidden.
 var sshArgumentVars = []string{"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"}
 
 // WithOnlyNeededValues returns a copy of the inventory that keeps only the values that a probe or a judge reads.
@@ -30,7 +30,7 @@ func (inv *Inventory) WithOnlyNeededValues() *Inventory {
 	needed := inv.varNamesReadByChecks()
 
 	return inv.mapVars(func(variable InventoryVar) InventoryVar {
-		isHarmlessSSHArgs := slices.Contains(sshArgumentVars, variable.Key) && AreUsualSSHArgs(variable.Value)
+		isHarmlessSSHArgs := slices.Contains(sshArgumentVars, variable.Key) && SSHArgsOnlyTuneConnection(variable.Value)
 		if needed[variable.Key] || isHarmlessSSHArgs {
 			return variable
 		}
@@ -95,9 +95,9 @@ func cloneAndMap[T any](elements []T, convert func(T) T) []T {
 	return converted
 }
 
-// AreUsualSSHArgs reports whether ssh arguments only tune the connection, and so change neither the user,
+// SSHArgsOnlyTuneConnection reports whether ssh arguments only tune the connection, and so change neither the user,
 // nor the destination, nor the route to it.
-func AreUsualSSHArgs(arguments string) bool {
+func SSHArgsOnlyTuneConnection(arguments string) bool {
 	options := strings.Fields(strings.ReplaceAll(arguments, "-o ", "-o"))
 
 	return xslices.All(options, func(option string) bool {

@@ -37,7 +37,7 @@ type YAMLDocument struct {
 // ParseYAMLDocuments returns the non-empty documents in the content of a YAML file, which must be UTF-8.
 // On a syntax error, it returns the preceding documents and an error that names the file and the line.
 func ParseYAMLDocuments(file, content string) ([]YAMLDocument, error) {
-	if problem, _ := text.FindFileEncodingProblem(content); problem.Encoding != "" {
+	if problem, _ := text.FindWrongEncodingOrBOM(content); problem.Encoding != "" {
 		return nil, problem.AsFileError(file)
 	}
 

@@ -69,7 +69,7 @@ func (d describer) describeLine(line *entryLine, maxNames int) string {
 func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
 	if len(line.targets) > 1 {
 		targets := formatTargetList(line.targets, maxNames)
-		if strings.Contains(line.message, checks.Placeholder) {
+		if strings.Contains(line.message, checks.MessagePlaceholder) {
 			return line.message + ": " + targets
 		}
 		return targets + ": " + line.message

@@ -60,7 +60,7 @@ func (r Result) UpgradeStored() Result {
 // WithCurrentNames returns the result with the check IDs and targets of an earlier release translated to the
 // current ones.
 func (r Result) WithCurrentNames() Result {
-	r.Check, r.Target = checks.CurrentName(r.Check, r.Target)
+	r.Check, r.Target = checks.TranslateOldCheckName(r.Check, r.Target)
 	r.BlockedBy = refWithCurrentNames(r.BlockedBy)
 	r.CausedBy = refWithCurrentNames(r.CausedBy)
 	return r
@@ -70,7 +70,7 @@ func refWithCurrentNames(ref *Ref) *Ref {
 	if ref == nil {
 		return nil
 	}
-	check, target := checks.CurrentName(ref.Check, ref.Target)
+	check, target := checks.TranslateOldCheckName(ref.Check, ref.Target)
 	return &Ref{Check: check, Target: target}
 }
 

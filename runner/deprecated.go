@@ -33,8 +33,8 @@ func (s Selection) Again(ids []string) Selection { return s.ForRetry(ids) }
 // Deprecated: Use [Selection.RequestedNames].
 func (s Selection) Asked() []string { return s.RequestedNames() }
 
-// Deprecated: Use [Selection.HasOnlySubjects].
-func (s Selection) Only(subjects ...string) bool { return s.HasOnlySubjects(subjects...) }
+// Deprecated: Use [Selection.HasOnlyModules].
+func (s Selection) Only(subjects ...string) bool { return s.HasOnlyModules(subjects...) }
 
 // Deprecated: Use [Selection.RunsAnywhere].
 func (s Selection) Anywhere() bool { return s.RunsAnywhere() }
@@ -51,8 +51,8 @@ func (s Selection) AskedFor(checkID string) bool { return s.IsRequested(checkID)
 // Deprecated: Use [Selection.SkippedNames].
 func (s Selection) Skipped() []string { return s.SkippedNames() }
 
-// Deprecated: Use [AllSubjects].
-const All = AllSubjects
+// Deprecated: Use [AllChecksKeyword].
+const All = AllChecksKeyword
 
 // Deprecated: Use [Node.ApplyRetry].
 func (n *Node) Retried(later Node) { n.ApplyRetry(later) }

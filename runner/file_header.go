@@ -82,12 +82,12 @@ func (h FileHeader) validate() error {
 func (h FileHeader) selection() Selection {
 	for _, names := range [][]string{h.Asked, h.With, h.Skipped} {
 		for i := range names {
-			names[i], _ = checks.CurrentName(names[i], "")
+			names[i], _ = checks.TranslateOldCheckName(names[i], "")
 		}
 	}
 
 	selection := Selection{requested: h.Asked, dependencies: h.With, skipped: h.Skipped}
-	selection.runsAnywhere = selection.HasOnlySubjects(offPlatformModuleNames...)
+	selection.runsAnywhere = selection.HasOnlyModules(offPlatformModuleNames...)
 	return selection
 }
 

@@ -38,7 +38,7 @@ func TestSelect(t *testing.T) {
 	require.NoError(t, err)
 	assert.True(t, selection.Has("m.mx"))
 	assert.False(t, selection.Has("m.forward"))
-	assert.True(t, selection.HasOnlySubjects("m"))
+	assert.True(t, selection.HasOnlyModules("m"))
 	assert.False(t, selection.RunsAnywhere())
 	assert.False(t, Selection{}.RunsAnywhere(), "all")
 	assert.True(t, FileHeader{Asked: []string{"inventory", "control.ssh"}}.selection().RunsAnywhere())

@@ -19,27 +19,27 @@ type Selection struct {
 	runsAnywhere bool     // whether all selected checks also work on a machine outside the platform
 }
 
-// AllSubjects is the name that selects every module on the command line.
-const AllSubjects = "all"
+// AllChecksKeyword is the name that selects every module on the command line.
+const AllChecksKeyword = "all"
 
 // Select parses names such as "all", "dns" or "dns.forward". It also selects the checks whose findings the named checks
 // are derived from. The error for an unknown name suggests the nearest known one.
 func Select(suite checks.Suite, names []string) (Selection, error) {
 	names, err := resolveModuleAndCheckNames(suite, names)
-	if err != nil || len(names) == 0 || slices.Contains(names, AllSubjects) {
+	if err != nil || len(names) == 0 || slices.Contains(names, AllChecksKeyword) {
 		return Selection{}, err
 	}
 
 	selection := Selection{requested: names}
 	selection.dependencies = findDependencies(suite, selection)
-	selection.runsAnywhere = selection.HasOnlySubjects(listOffPlatformModules(suite)...)
+	selection.runsAnywhere = selection.HasOnlyModules(listOffPlatformModules(suite)...)
 	return selection, nil
 }
 
 // resolveModuleAndCheckNames translates module names and check IDs of earlier releases to the current ones.
 // It returns an error for a name that the suite does not have.
 func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, error) {
-	known := []string{AllSubjects}
+	known := []string{AllChecksKeyword}
 	for _, module := range suite.Modules() {
 		known = append(known, module.Name)
 		for _, check := range module.Checks {
@@ -49,7 +49,7 @@ func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, e
 
 	var resolved []string
 	for _, name := range names {
-		name, _ = checks.CurrentName(name, "")
+		name, _ = checks.TranslateOldCheckName(name, "")
 		if !slices.Contains(known, name) {
 			return nil, unknownNameError(name, known)
 		}
@@ -124,8 +124,8 @@ func (s Selection) SkippedNames() []string { return s.skipped }
 // IsAll reports whether every check is selected, apart from the skipped ones.
 func (s Selection) IsAll() bool { return len(s.requested) == 0 }
 
-// HasOnlySubjects reports whether every selected check belongs to one of the given modules.
-func (s Selection) HasOnlySubjects(subjects ...string) bool {
+// HasOnlyModules reports whether every selected check belongs to one of the given modules.
+func (s Selection) HasOnlyModules(subjects ...string) bool {
 	isInSubjects := func(name string) bool { return slices.Contains(subjects, moduleNameOfCheck(name)) }
 	return !s.IsAll() && xslices.All(s.requested, isInSubjects) && xslices.All(s.dependencies, isInSubjects)
 }

@@ -23,7 +23,7 @@ func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
 		case finding.Status == checks.Pass && finding.Check.ID == checks.ControlNodesID:
 			// The command "fleet" adds the check control.nodes to every run.
 			// A pass of that check counts as "something was checked" only if the user requested no other module.
-			anyChecked = anyChecked || run.Asked.HasOnlySubjects(moduleNameOfCheck(finding.Check.ID))
+			anyChecked = anyChecked || run.Asked.HasOnlyModules(moduleNameOfCheck(finding.Check.ID))
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
 			anyChecked = true
 		case finding.Status == checks.Fail:

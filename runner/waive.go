@@ -62,7 +62,7 @@ func (c *findingCollector) applyWaivers() []checks.Finding {
 func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
 	var active []checks.Waived
 	for _, node := range c.run.Scope.Topology.Nodes {
-		for _, window := range checks.MaintenanceWindows.Value(c.run.Scope) {
+		for _, window := range checks.MaintenanceWindowsSetting.Value(c.run.Scope) {
 			if window.AppliesTo(node.Name) && window.IsActive(now) {
 				active = append(active, checks.Waived{Until: window.Until, Reason: window.Reason, Node: node.Name})
 			}
@@ -136,7 +136,7 @@ func (m MergedRun) UnknownMaintenanceNodeNotes() []string {
 	nodeNames := xslices.Map(m.Scope.Topology.Nodes, func(node platform.Node) string { return node.Name })
 
 	var notes []string
-	for _, window := range checks.MaintenanceWindows.Value(m.Scope) {
+	for _, window := range checks.MaintenanceWindowsSetting.Value(m.Scope) {
 		if !window.IsActive(m.Run.Started) || slices.ContainsFunc(nodeNames, window.AppliesTo) {
 			continue
 		}

@@ -240,7 +240,7 @@ func TestWaive(t *testing.T) {
 			scope := checks.Scope{Settings: checks.Settings{}, Vantages: []checks.Vantage{{Node: "n1"}, {Node: "n2"}}}
 			scope.Topology.Nodes = []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "blind"}}
 			checks.Waivers.Set(scope.Settings, test.waivers)
-			checks.MaintenanceWindows.Set(scope.Settings, test.windows)
+			checks.MaintenanceWindowsSetting.Set(scope.Settings, test.windows)
 			suite := newSuite(t, newModule(constantJudge(test.findings...), ping, port, cluster))
 			got := Judge(suite, withAllProbesPlanned(suite, MergedRun{Scope: scope, Run: RunInfo{Started: now}}))
 

@@ -184,9 +184,9 @@ func observeLDAPDump(ctx context.Context, host checks.Host, _ targetWithoutParam
 	var reply json.RawMessage
 	err := carbonio.RunJSON(ctx, host, &reply, "backup", "check-ldap-dump")
 	if refused, ok := errors.AsType[*carbonio.RefusedError](err); ok {
-		return ldapDumpData{Refusal: checks.TruncateDetail(refused.Words)}, nil
+		return ldapDumpData{Refusal: checks.TruncateErrorDetail(refused.Words)}, nil
 	}
-	return ldapDumpData{Output: checks.TruncateDetail(string(reply))}, err
+	return ldapDumpData{Output: checks.TruncateErrorDetail(string(reply))}, err
 }
 
 // bucketUsage records whether an S3 bucket holds mail, the backup, or both.

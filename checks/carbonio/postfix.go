@@ -55,7 +55,7 @@ func RelayHost(host checks.Host) (parameter, value string, err error) {
 
 	for _, name := range []string{"relayhost", "smtp_fallback_relay", "sender_dependent_relayhost_maps"} {
 		if values[name] != "" {
-			return name, checks.TruncateDetail(values[name]), nil
+			return name, checks.TruncateErrorDetail(values[name]), nil
 		}
 	}
 	return "", "", err

@@ -73,7 +73,7 @@ func readPEMFile(host checks.Host, name string) (*pemFile, error) {
 func parsePEMFile(content string) *pemFile {
 	file := &pemFile{format: formatUnknown, content: content}
 	blocks, skipped := parsePEMBlocks(content)
-	encodingFlaw, _ := text.FindFileEncodingProblem(content)
+	encodingFlaw, _ := text.FindWrongEncodingOrBOM(content)
 
 	switch {
 	case text.TrimBlanks(content) == "":

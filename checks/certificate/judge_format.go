@@ -107,7 +107,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 		return pemCheck.Fail(basis, name, "%s is empty", name).
 			WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
 	case file.format == formatByteOrderMark:
-		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
+		mark, _ := text.FindWrongEncodingOrBOM(text.ByteOrderMark)
 		return pemCheck.Fail(basis, name, "%s begins with a byte order mark, which some programs reject", name).
 			WithRemedy(checks.RunHere(mark.FixCommand(name)), name)
 	case file.pemDamageLocation != pemDamageLocation{}:

@@ -207,7 +207,7 @@ func (d *certFilesData) observeChainFile(
 	}
 
 	// OpenSSL 3 accepts a byte order mark but keytool does not, so the mark is an error only in the chain file.
-	if _, hasMark := text.FindFileEncodingProblem(chainFile.content); hasMark && chainFile.format == formatPEM {
+	if _, hasMark := text.FindWrongEncodingOrBOM(chainFile.content); hasMark && chainFile.format == formatPEM {
 		chainFile.format = formatByteOrderMark
 	}
 

@@ -93,7 +93,7 @@ func (l pemLines) trimmedLine(i int) string {
 
 // faultAt returns a fault for line i, including any invisible or look-alike character in that line.
 func (l pemLines) faultAt(i int, damage pemDamage) pemDamageLocation {
-	flaw, _ := text.FindProblemInLine(i+1, strings.TrimRight(l[i], "\r"))
+	flaw, _ := text.FindEncodingProblemInLine(i+1, strings.TrimRight(l[i], "\r"))
 	return pemDamageLocation{Damage: damage, Line: i + 1, Flaw: flaw}
 }
 

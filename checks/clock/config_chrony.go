@@ -180,7 +180,7 @@ var chronyDirectives = text.Fields(`
 // comment is recorded as a possible error only, because a newer chronyd may accept it. A directive with an invisible or
 // look-alike character is an error in every version.
 func (p *chronyParser) validateOtherDirective(file string, line int, directive string, args []string) {
-	_, hasFlaw := text.FindProblemInLine(line, directive)
+	_, hasFlaw := text.FindEncodingProblemInLine(line, directive)
 	hasComment := slices.ContainsFunc(args, func(arg string) bool { return arg[0] == '#' })
 
 	switch {
@@ -251,7 +251,7 @@ func (c *timeServiceConfig) validateWithChronyd(ctx context.Context, host checks
 
 	if exit, exited := errors.AsType[*checks.ExitError](err); exited {
 		if _, message, isFatal := strings.Cut(exit.Stderr, "Fatal error : "); isFatal {
-			c.SyntaxError = checks.TruncateDetail(text.TrimBlanks(message))
+			c.SyntaxError = checks.TruncateErrorDetail(text.TrimBlanks(message))
 		}
 	}
 }

@@ -100,7 +100,7 @@ func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 	var lines checks.TextLines
 	for _, group := range groups {
 		servers := strings.Join(cluster.NodeNames(group[0].trusted), ", ")
-		members := checks.TruncateDetail(strings.Join(cluster.NodeNames(group), ", "))
+		members := checks.TruncateErrorDetail(strings.Join(cluster.NodeNames(group), ", "))
 		lines = append(lines, checks.Textf("%s: %s", servers, members))
 	}
 
@@ -191,7 +191,7 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 		finding = offsetCheck.Pass(basis, allNodesTargetName,
 			"the clocks of %d nodes are within %v of each other according to %s", len(offsets), roundDuration(spread), server)
 		if len(notCompared) > 0 {
-			names := checks.TruncateDetail(strings.Join(cluster.NodeNames(notCompared), ", "))
+			names := checks.TruncateErrorDetail(strings.Join(cluster.NodeNames(notCompared), ", "))
 			finding = finding.WithEvidence("not compared", "%s, which follow other sources", names)
 		}
 	}

@@ -109,9 +109,9 @@ func parseManifest(content string) (version string, dependencies map[string]stri
 		if dependencies == nil {
 			dependencies = map[string]string{}
 		}
-		dependencies[name] = checks.TruncateDetail(constraint)
+		dependencies[name] = checks.TruncateErrorDetail(constraint)
 	}
-	return checks.TruncateDetail(manifest.Info.Version), dependencies
+	return checks.TruncateErrorDetail(manifest.Info.Version), dependencies
 }
 
 // validatesInventory reports whether c is a Carbonio collection whose playbooks validate the inventory's values, which

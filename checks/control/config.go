@@ -151,5 +151,5 @@ func resolveConfigPath(name, dir, home string) string {
 // isHarmlessConnectionValue reports whether a connection setting's value has no effect on whether a login succeeds.
 // That holds for Ansible's defaults, and for ssh options that only enable compression or connection sharing.
 func isHarmlessConnectionValue(value string) bool {
-	return slices.Contains([]string{"ssh", "smart", "22"}, value) || platform.AreUsualSSHArgs(value)
+	return slices.Contains([]string{"ssh", "smart", "22"}, value) || platform.SSHArgsOnlyTuneConnection(value)
 }

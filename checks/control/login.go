@@ -277,18 +277,18 @@ func classifySSHExit(status int, stdout, stderr string) loginOutcome {
 	if status != sshErrorExitStatus && !strings.HasPrefix(stderr, sshCannotOpenLogMessage) {
 		// The node ran a forced command instead of ours, and that command's output explains why.
 		nodeOutput := strings.Join(strings.Fields(stdout), " ")
-		return loginOutcome{State: loginCommandRefused, Message: checks.TruncateDetail(cmp.Or(nodeOutput, stderr))}
+		return loginOutcome{State: loginCommandRefused, Message: checks.TruncateErrorDetail(cmp.Or(nodeOutput, stderr))}
 	}
 
 	for _, failure := range sshFailureMessages {
 		for line := range strings.Lines(stdout) {
 			if strings.Contains(line, failure.message) {
-				return loginOutcome{State: failure.state, Message: checks.TruncateDetail(strings.Trim(line, "@ \t\r\n"))}
+				return loginOutcome{State: failure.state, Message: checks.TruncateErrorDetail(strings.Trim(line, "@ \t\r\n"))}
 			}
 		}
 	}
 
 	output := strings.TrimSpace(stdout)
 	lastLine := strings.TrimSpace(output[strings.LastIndexByte(output, '\n')+1:])
-	return loginOutcome{State: loginOtherError, Message: checks.TruncateDetail(cmp.Or(lastLine, stderr))}
+	return loginOutcome{State: loginOtherError, Message: checks.TruncateErrorDetail(cmp.Or(lastLine, stderr))}
 }

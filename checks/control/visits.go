@@ -75,12 +75,12 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 	switch {
 	case oldPythonErrorPattern.MatchString(visit.Why):
 		return FleetNodesCheck.Unknown(result, node, "the Python of %s is too old for the Ansible of the control node", node).
-			Got("%s", checks.TruncateDetail(visit.Why)).
+			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			Want("ansible-core %s to 2.16, which works with the Python 3.6 of RHEL 8", minAnsibleCoreVersion).
 			WithRemedy(checks.RunHere(installAnsibleCommands(scope.Vantage(result.Vantage))))
 	case strings.Contains(visit.Why, "No python interpreters found"):
 		return FleetNodesCheck.Unknown(result, node, "%s has no Python, which Ansible needs", node).
-			Got("%s", checks.TruncateDetail(visit.Why)).
+			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			WithRemedy(checks.RunOn(node, "apt-get install -y python3 || dnf install -y python3"))
 
 	case strings.Contains(visit.Why, "Platform unknown on host"):
@@ -89,7 +89,7 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 			Then(checks.Advise("remove what prints this from ~/.bashrc on the node, or set ansible_python_interpreter"))
 		return FleetNodesCheck.Unknown(result, node,
 			"Ansible cannot find the Python of %s, as happens when the shell prints something at login", node).
-			Got("%s", checks.TruncateDetail(visit.Why)).
+			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			WithRemedy(remedy, node)
 	case visit.Silent > 0:
 		finding = FleetNodesCheck.Unknown(result, node, "%s did not answer for %s, in the task %q", node, visit.Silent,

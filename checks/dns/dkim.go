@@ -163,7 +163,7 @@ func findDKIMProblem(record, signingKey string) string {
 	case slices.Contains(strings.Split(tags["t"], ":"), "y"):
 		return "says that the key is only being tested (t=y): receivers treat the mail as unsigned"
 	case !coversMail:
-		return "is not for mail: s=" + checks.TruncateDetail(tags["s"])
+		return "is not for mail: s=" + checks.TruncateErrorDetail(tags["s"])
 	}
 
 	switch keyType := tags["k"]; keyType {
@@ -175,7 +175,7 @@ func findDKIMProblem(record, signingKey string) string {
 		}
 		return ""
 	default:
-		return "has a key of a kind that receivers do not know: k=" + checks.TruncateDetail(keyType)
+		return "has a key of a kind that receivers do not know: k=" + checks.TruncateErrorDetail(keyType)
 	}
 }
 
@@ -221,7 +221,7 @@ func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 			"su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server",
 			domain, data.Selector))
 		return dkimCheck.Warn(result, domain,
-			"mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateDetail(data.Domain)).
+			"mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateErrorDetail(data.Domain)).
 			Want("d=%s", domain).
 			WithRemedy(replaceKey, data.Selector)
 	}
@@ -230,7 +230,7 @@ func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 
 // judgeDKIMRecord judges the key's TXT record from the first conclusive answer, in the order of the servers' addresses.
 func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Finding {
-	name := checks.TruncateDetail(data.recordName())
+	name := checks.TruncateErrorDetail(data.recordName())
 	showRecord := checks.RunHere(fmt.Sprintf(
 		"su - zextras -c 'carbonio prov gd %s DKIMPublicKey'   # on the DNS server, this record", domain)).Repeatable()
 	if data.FromSetting {
@@ -260,7 +260,7 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 				Got("%s", answer.Values[0]).
 				WithRemedy(showRecord)
 		}
-		return dkimCheck.Pass(result, domain, "the key %s of %s is in DNS", checks.TruncateDetail(data.Selector), domain)
+		return dkimCheck.Pass(result, domain, "the key %s of %s is in DNS", checks.TruncateErrorDetail(data.Selector), domain)
 	}
 
 	return dkimCheck.Unknown(result, domain, "the record of %s could not be looked up", name).

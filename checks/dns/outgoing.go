@@ -134,7 +134,7 @@ func judgeOutgoingMail(result outgoingMailResult) []checks.Finding {
 		return []checks.Finding{outgoingMailCheck.UnknownFromProbe(result, mta)}
 	case data.Relay != "":
 		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
-			"%s sends through %s, whose address receivers see", mta, checks.TruncateDetail(data.Relay))}
+			"%s sends through %s, whose address receivers see", mta, checks.TruncateErrorDetail(data.Relay))}
 	case len(data.Addresses) == 0:
 		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
 			"%s has no public address of its own, and mail_addresses is not set", mta)}

@@ -186,7 +186,7 @@ func parseResolvConf(content string) resolvConf {
 		switch {
 		case !valid:
 			if len(conf.BadLines) < maxValuesPerAnswer {
-				conf.BadLines = append(conf.BadLines, fmt.Sprintf("line %d: %s", i+1, checks.TruncateDetail(line)))
+				conf.BadLines = append(conf.BadLines, fmt.Sprintf("line %d: %s", i+1, checks.TruncateErrorDetail(line)))
 			}
 		case validLines >= maxNameservers:
 			if isNew && !slices.Contains(conf.SurplusServers, server) && len(conf.SurplusServers) < maxValuesPerAnswer {

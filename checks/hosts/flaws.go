@@ -17,7 +17,7 @@ var commentWithBareCRPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
 // findFileEncodingProblem returns an encoding problem that hides lines from the system and that would be lost when the
 // comments are stripped. It returns the zero value if there is none.
 func findFileEncodingProblem(content string) text.EncodingProblem {
-	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
+	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
 		return flaw
 	}
 
@@ -28,7 +28,7 @@ func findFileEncodingProblem(content string) text.EncodingProblem {
 
 	lineStart := strings.LastIndex(content[:match[0]], "\n") + 1
 	lineNumber := strings.Count(content[:lineStart], "\n") + 1
-	flaw, _ := text.FindProblemInLine(lineNumber, content[lineStart:match[1]])
+	flaw, _ := text.FindEncodingProblemInLine(lineNumber, content[lineStart:match[1]])
 	return flaw
 }
 
@@ -42,7 +42,7 @@ func visibleFields(line platform.HostsLine) []string {
 // one.
 func findLineEncodingProblem(line platform.HostsLine) (text.EncodingProblem, bool) {
 	entry, _, _ := strings.Cut(line.Raw, "#")
-	return text.FindProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
+	return text.FindEncodingProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
 }
 
 // encodingProblemHidingName returns the encoding problem in /etc/hosts that keeps the system from finding the given

@@ -170,7 +170,7 @@ func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) 
 		if duplicate.Kind != kind {
 			continue
 		}
-		if kind == platform.KeyKindHost {
+		if kind == platform.KeyKindHostName {
 			l.reportHostListedTwice(duplicate.Key, duplicate.Group, duplicate.First, duplicate.Line)
 			continue
 		}

@@ -32,7 +32,7 @@ func isStandardInstallGroup(group string) bool {
 // judgeGroups reports groups that are missing, misspelled or unknown to Carbonio.
 func (l *linter) judgeGroups() {
 	file := l.inventory.File
-	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroup)
+	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroupName)
 
 	if l.hasNoCarbonioGroup() {
 		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group: is it the right file?", file).
@@ -44,7 +44,7 @@ func (l *linter) judgeGroups() {
 	// A byte order mark is reported only for INI, because it is harmless in YAML.
 	// Observations up to version 0.2.0 record the mark for YAML too.
 	if l.inventory.BOM && !l.inventory.YAML {
-		mark, _ := text.FindFileEncodingProblem(text.ByteOrderMark)
+		mark, _ := text.FindWrongEncodingOrBOM(text.ByteOrderMark)
 		l.addFinding(groupsCheck.Fail(l, file,
 			"%s begins with a byte order mark, and Ansible cannot read its first line", file).
 			WithRemedy(checks.Run(mark.FixCommand(file))))

@@ -44,7 +44,7 @@ func (l *linter) judgeHosts() {
 		}
 	}
 
-	l.judgeDuplicateKeys(hostNamesCheck, platform.KeyKindHost)
+	l.judgeDuplicateKeys(hostNamesCheck, platform.KeyKindHostName)
 	l.judgeDomainTypos(hostsByDomain)
 	l.judgeSharedAddresses()
 }

@@ -21,7 +21,7 @@ var documentationPlaceholders = []string{
 
 // judgeVariableValues reports variables that are invalid, misspelled or missing.
 func (l *linter) judgeVariableValues() {
-	l.judgeDuplicateKeys(variableValuesCheck, platform.KeyKindVariable)
+	l.judgeDuplicateKeys(variableValuesCheck, platform.KeyKindVariableName)
 
 	// A host range such as mbox[1:3] gives one variable to several hosts, but each line is judged only once.
 	judged := map[string]bool{}
@@ -146,10 +146,10 @@ func (l *linter) reportInvisibleCharacter(target string, variable platform.Inven
 	value, _, _ := strings.Cut(variable.Value, " #")
 
 	part, verdict := "value", variableValuesCheck.Fail
-	flaw, found := text.FindProblemInLine(variable.Line, value)
+	flaw, found := text.FindEncodingProblemInLine(variable.Line, value)
 	if !found {
 		part, verdict = "name", variableValuesCheck.Warn
-		flaw, found = text.FindProblemInLine(variable.Line, variable.Key)
+		flaw, found = text.FindEncodingProblemInLine(variable.Line, variable.Key)
 	}
 	if !found {
 		return false

@@ -132,7 +132,7 @@ func (b brokerState) describeProblem() string {
 	switch {
 	case len(b.RequiredSecurity) > 1:
 		mechanisms := strings.Join(b.RequiredSecurity[1:], ", ")
-		return "requires a login on port 9092: SASL (" + checks.TruncateDetail(mechanisms) + ")"
+		return "requires a login on port 9092: SASL (" + checks.TruncateErrorDetail(mechanisms) + ")"
 	case len(b.RequiredSecurity) == 1:
 		return "requires " + b.RequiredSecurity[0] + " on port 9092"
 	}

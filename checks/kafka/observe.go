@@ -341,7 +341,7 @@ func (b *brokerData) requestLogDirs(client *brokerClient) (receive func()) {
 		for _, dir := range response.Dirs {
 			dirErr := kerr.ErrorForCode(dir.ErrorCode)
 			if errors.Is(dirErr, kerr.KafkaStorageError) {
-				b.OfflineLogDirs = append(b.OfflineLogDirs, checks.TruncateDetail(dir.Dir))
+				b.OfflineLogDirs = append(b.OfflineLogDirs, checks.TruncateErrorDetail(dir.Dir))
 			} else if err == nil {
 				err = dirErr
 			}

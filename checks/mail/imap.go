@@ -207,7 +207,7 @@ func (s *imapSession) runCommand(command string) (string, error) {
 		}
 		if status, done := strings.CutPrefix(line, tag); done {
 			if !strings.HasPrefix(status, "OK") {
-				return "", imapRefusedError(checks.TruncateDetail(status))
+				return "", imapRefusedError(checks.TruncateErrorDetail(status))
 			}
 			return response.String(), nil
 		}

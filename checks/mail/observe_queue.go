@@ -141,7 +141,7 @@ func parseQueueListing(listing string) (queueData, error) {
 		if err != nil || message.Queue == "" || len(data.Queues) > maxQueueNames {
 			data.Reasons = mostFrequentReasons(reasons)
 			return data, fmt.Errorf("postqueue printed a line that cannot be read: %s",
-				checks.TruncateDetail(strings.TrimSpace(line)))
+				checks.TruncateErrorDetail(strings.TrimSpace(line)))
 		}
 
 		arrival := time.Unix(message.Arrival, 0).UTC()

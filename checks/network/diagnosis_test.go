@@ -108,7 +108,7 @@ func TestWaiversOfEdgesAndCauses(t *testing.T) {
 		"from one node": {"port", waiver("svc2.example.com:389/tcp", "mta1.example.com", never), 1},
 		"expired":       {"port", waiver("svc2.example.com:389/tcp", "", past), 5},
 		"the sender":    {"sender", waiver("", "mta1.example.com", never), 0},
-		"maintenance":   {"unplugged", checks.Settings{checks.MaintenanceWindows.Key: []checks.MaintenanceWindow{{Node: "mbox1", Until: never}}}, 0},
+		"maintenance":   {"unplugged", checks.Settings{checks.MaintenanceWindowsSetting.Key: []checks.MaintenanceWindow{{Node: "mbox1", Until: never}}}, 0},
 	} {
 		found := onlyProblems(judgeRecording(t, readRecording(t, c.recording), c.settings))
 		require.Equal(t, c.left, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))

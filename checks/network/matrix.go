@@ -27,9 +27,9 @@ func (b packetBlocker) isOnSender() bool { return b >= blockerSenderFirewall }
 // another. "Host unreachable" from the sender itself is not a block, because it only means that ARP got no reply.
 func (o portOutcome) blocker(from, to netip.Addr) packetBlocker {
 	switch {
-	case o.Words == checks.StopLocalFirewall:
+	case o.Words == checks.StopReasonLocalFirewall:
 		return blockerSenderFirewall
-	case o.Words == checks.StopBlackholeRoute, o.Words == checks.StopProhibitRoute:
+	case o.Words == checks.StopReasonBlackholeRoute, o.Words == checks.StopReasonProhibitRoute:
 		return blockerSenderRoute
 	case !o.By.IsValid():
 		return blockerUnknown
@@ -45,7 +45,7 @@ func (o portOutcome) blocker(from, to netip.Addr) packetBlocker {
 
 // pingBlocker returns the place that blocked the pings from one address to another.
 func pingBlocker(ping checks.Echo, from, to netip.Addr) packetBlocker {
-	if ping.Stop != "" && ping.Stop != checks.StopLocalFirewall && !ping.By.IsValid() {
+	if ping.Stop != "" && ping.Stop != checks.StopReasonLocalFirewall && !ping.By.IsValid() {
 		return blockerSenderRoute
 	}
 	return portOutcome{Contact: peer.Contact{State: peer.Rejected, By: ping.By, Words: ping.Stop}}.blocker(from, to)

@@ -125,11 +125,11 @@ func kernelSendRefusalReason(err error) string {
 
 	switch {
 	case syscallErr.Syscall == "connect" && errors.Is(err, syscall.EINVAL):
-		return checks.StopBlackholeRoute
+		return checks.StopReasonBlackholeRoute
 	case syscallErr.Syscall == "connect" && errors.Is(err, syscall.EACCES):
-		return checks.StopProhibitRoute
+		return checks.StopReasonProhibitRoute
 	case syscallErr.Syscall == "write" && errors.Is(err, syscall.EPERM):
-		return checks.StopLocalFirewall
+		return checks.StopReasonLocalFirewall
 	}
 	return ""
 }

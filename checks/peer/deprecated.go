@@ -31,8 +31,8 @@ const XMPP = XMPPGreeting
 // Deprecated: Use [SelfSignedRoots].
 func Anchors(h checks.Host) *x509.CertPool { return SelfSignedRoots(h) }
 
-// Deprecated: Use [LocalServiceNetwork].
-func Own(host checks.Host, user string) checks.Network { return LocalServiceNetwork(host, user) }
+// Deprecated: Use [OwnerVerifyingLocalDialer].
+func Own(host checks.Host, user string) checks.Network { return OwnerVerifyingLocalDialer(host, user) }
 
 // Deprecated: Use [TrustedRoots].
 func Roots(h checks.Host) (roots *x509.CertPool, carbonio int) { return TrustedRoots(h) }

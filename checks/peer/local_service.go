@@ -8,9 +8,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// LocalServiceNetwork returns a dialer for sending a secret to a service on this machine. It connects only to processes
-// of root or of the given user, because any user could listen on the port while the service is down.
-func LocalServiceNetwork(host checks.Host, user string) checks.Network {
+// OwnerVerifyingLocalDialer returns a dialer for sending a secret to a service on this machine. It connects only to
+// processes of root or of the given user, because any user could listen on the port while the service is down.
+func OwnerVerifyingLocalDialer(host checks.Host, user string) checks.Network {
 	if host.Owner == nil {
 		return host.Network
 	}

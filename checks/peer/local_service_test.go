@@ -36,7 +36,7 @@ func TestLocalServiceNetwork(t *testing.T) {
 			},
 		}
 
-		conn, err := LocalServiceNetwork(host, "service-discover").Dial(t.Context(), "tcp", address)
+		conn, err := OwnerVerifyingLocalDialer(host, "service-discover").Dial(t.Context(), "tcp", address)
 		if wantErr == "" {
 			require.NoError(t, err)
 			conn.Close()

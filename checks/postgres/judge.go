@@ -136,7 +136,9 @@ func judgeWithoutCluster(scope checks.Scope, vantage string, observations checks
 
 // isPatroniInstalled reports whether the node has Patroni's systemd unit.
 func isPatroniInstalled(node string, observations checks.Observations) bool {
-	isPatroni := func(unit systemd.Unit) bool { return unit.Name == patroniUnit && unit.Load != systemd.LoadNotFound }
+	isPatroni := func(unit systemd.Unit) bool {
+		return unit.Name == patroniUnit && unit.Load != systemd.LoadStateNotFound
+	}
 	for result := range unitsProbe.Results(observations) {
 		if units, _ := result.Data(); result.Vantage == node && slices.ContainsFunc(units, isPatroni) {
 			return true

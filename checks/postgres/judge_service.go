@@ -17,7 +17,7 @@ func judgeService(result checks.ProbeResult[checks.NoParams, []systemd.Unit]) ch
 	}
 
 	var lines, competingUnits []string
-	patroni := systemd.Unit{Load: systemd.LoadNotFound}
+	patroni := systemd.Unit{Load: systemd.LoadStateNotFound}
 	for _, unit := range units {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s: %s %s (%s)", unit.Name, unit.File, unit.Active, unit.Sub)))
 		if unit.Name == patroniUnit {
@@ -37,7 +37,7 @@ func judgeService(result checks.ProbeResult[checks.NoParams, []systemd.Unit]) ch
 		want = "disabled, and not running"
 		command = "systemctl disable --now " + strings.Join(competingUnits, " ") +
 			"   # Patroni's PostgreSQL is not a unit, and keeps running"
-	case patroni.Load == systemd.LoadNotFound:
+	case patroni.Load == systemd.LoadStateNotFound:
 		failure = serviceCheck.Fail(result, node, "%s is not installed on %s", patroniUnit, node)
 		want = "enabled, running"
 		command = "apt-get install -y patroni   # RHEL: dnf install patroni; then run the playbook carbonio_patroni_install again"

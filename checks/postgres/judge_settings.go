@@ -102,7 +102,7 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 
 		switch {
 		case status.ScheduledRestart != nil:
-			at := checks.Amount(checks.TruncateDetail(status.ScheduledRestart.Schedule))
+			at := checks.Amount(checks.TruncateErrorDetail(status.ScheduledRestart.Schedule))
 			lines = append(lines, checks.Textf("PostgreSQL on %s will be restarted at %s", node, at))
 			remedy = remedy.Then(checks.RunOn(node,
 				patronictlPrefix+"flush carbonio-psql-cluster "+node+" restart"+rhelConfigHint))
@@ -132,9 +132,9 @@ func (c clusterState) describeScheduledSwitchover(members []clusterMember) (chec
 	switchover := members[i].Cluster.Switchover
 
 	lines := checks.TextLines{checks.Textf("a switchover is scheduled for %s: from %s to %s",
-		checks.Amount(checks.TruncateDetail(switchover.At)),
-		checks.TruncateDetail(cmp.Or(switchover.From, "any")),
-		checks.TruncateDetail(cmp.Or(switchover.To, "any")),
+		checks.Amount(checks.TruncateErrorDetail(switchover.At)),
+		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any")),
+		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any")),
 	)}
 	remedy := checks.Run(patronictlPrefix + "flush carbonio-psql-cluster switchover" + rhelConfigHint)
 

@@ -102,7 +102,7 @@ func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, 
 	}
 
 	node := member.Node()
-	got, want := checks.TruncateDetail(status.Patroni.Version), checks.TruncateDetail(newest)
+	got, want := checks.TruncateErrorDetail(status.Patroni.Version), checks.TruncateErrorDetail(newest)
 	warning := versionCheck.Warn(member, node, "%s runs Patroni %s, another node runs %s", node, got, want).
 		Got("%s", got).
 		Want("%s", want).

@@ -124,7 +124,7 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 		isSocket := transport.socketPath != ""
 		network := host.Network
 		if isSocket {
-			network = peer.LocalServiceNetwork(host, "postgres")
+			network = peer.OwnerVerifyingLocalDialer(host, "postgres")
 		}
 		data, err = transport.logInAndQuery(ctx, &trackingDialer{Network: network}, target, password)
 
@@ -203,7 +203,7 @@ func (t loginTransport) logInAndQuery(
 // describeFailedLogin converts an error of pgconn.ConnectConfig into the probe's data or error.
 func (t loginTransport) describeFailedLogin(ctx context.Context, dialer *trackingDialer, err error) (sqlData, error) {
 	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return sqlData{Refusal: loginRefusal{Code: pgErr.Code, Message: checks.TruncateDetail(pgErr.Message)}}, nil
+		return sqlData{Refusal: loginRefusal{Code: pgErr.Code, Message: checks.TruncateErrorDetail(pgErr.Message)}}, nil
 	}
 	if !dialer.accepted.Load() {
 		contact, err := peer.ClassifyDialError(ctx, err)
@@ -216,7 +216,7 @@ func (t loginTransport) describeFailedLogin(ctx context.Context, dialer *trackin
 	// The outer error contains the user name, which must not be recorded.
 	cause := errors.Unwrap(err)
 	if t.tlsConfig != nil {
-		return sqlData{UnverifiedReason: checks.TruncateDetail(cause.Error())}, nil
+		return sqlData{UnverifiedReason: checks.TruncateErrorDetail(cause.Error())}, nil
 	}
 	return sqlData{}, cause
 }

@@ -301,7 +301,7 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 	targets, err := unitTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
-	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadNotFound: checks.Skip} {
+	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadStateNotFound: checks.Skip} {
 		findings, _ := judgePostgres(scope, singleObservation(t, node, "service", node, []systemd.Unit{{Name: patroniUnit, Load: load}}))
 		require.NotEmpty(t, findings)
 		for _, f := range findings {

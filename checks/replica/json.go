@@ -35,7 +35,7 @@ func (b *lenientBool) UnmarshalJSON(raw []byte) error {
 	case "false", "null":
 		*b = false
 	default:
-		return fmt.Errorf("%s is neither true nor false", checks.TruncateDetail(string(raw)))
+		return fmt.Errorf("%s is neither true nor false", checks.TruncateErrorDetail(string(raw)))
 	}
 	return nil
 }
@@ -70,5 +70,5 @@ func (d *licenceDate) UnmarshalJSON(raw []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no date that is known", checks.TruncateDetail(text))
+	return fmt.Errorf("%q is no date that is known", checks.TruncateErrorDetail(text))
 }

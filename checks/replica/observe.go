@@ -121,7 +121,7 @@ func observeReplicationService(
 	if module.Running == nil {
 		return replicationServiceData{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", target.Ask.Command)
 	}
-	return replicationServiceData{Running: *module.Running, StartError: checks.TruncateDetail(module.StartError)}, nil
+	return replicationServiceData{Running: *module.Running, StartError: checks.TruncateErrorDetail(module.StartError)}, nil
 }
 
 // brokersData lists the Kafka brokers in Carbonio's configuration.
@@ -180,7 +180,7 @@ func parseBrokers(setting string) ([]string, error) {
 		_, portErr := strconv.ParseUint(port, 10, 16)
 		if splitErr != nil || portErr != nil {
 			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s",
-				checks.TruncateDetail(strings.TrimSpace(setting)))
+				checks.TruncateErrorDetail(strings.TrimSpace(setting)))
 		}
 	}
 
@@ -210,7 +210,7 @@ func searchLDAPAccounts(ctx context.Context, host checks.Host, filter string) (m
 			continue
 		}
 		if !strings.Contains(name, "@") || strings.ContainsAny(name, " \t") {
-			return nil, errors.New("carbonio prov sa printed something else than accounts: " + checks.TruncateDetail(name))
+			return nil, errors.New("carbonio prov sa printed something else than accounts: " + checks.TruncateErrorDetail(name))
 		}
 		names[name] = true
 	}

@@ -110,7 +110,7 @@ func (r replicaStatus) position() replicaPosition {
 func observeAccounts(ctx context.Context, host checks.Host, target checks.Target[accountsParams]) (accountsData, error) {
 	mailstore, params := target.Name, target.Ask
 	if !platform.IsValidFQDN(mailstore) { // Validate the name, because it becomes a part of an LDAP filter.
-		return accountsData{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateDetail(mailstore))
+		return accountsData{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateErrorDetail(mailstore))
 	}
 
 	var inLDAP, exempt map[string]bool

@@ -16,7 +16,7 @@ var judgedDeb822Fields = []string{
 // findSourceFlaw returns the first invisible character or encoding problem that changes how the package manager reads
 // a source file. It ignores a flaw in a comment, a description or a disabled entry.
 func findSourceFlaw(file, content string) text.EncodingProblem {
-	if flaw, _ := text.FindFileEncodingProblem(content); flaw.Encoding != "" {
+	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
 		return flaw
 	}
 	if isRepoFile(file) {
@@ -25,14 +25,14 @@ func findSourceFlaw(file, content string) text.EncodingProblem {
 
 	// If the lines end with carriage returns alone, the package manager reads the whole file as one line.
 	if trimmed := text.TrimBlanks(content); strings.Contains(trimmed, "\r") && !strings.Contains(trimmed, "\n") {
-		flaw, _ := text.FindProblemInLine(1, trimmed)
+		flaw, _ := text.FindEncodingProblemInLine(1, trimmed)
 		return flaw
 	}
 
 	entries := parseSourceFile(file, content)
 	for i, line := range strings.Split(content, "\n") {
 		line = cutSourceComment(file, line)
-		flaw, found := text.FindProblemInLine(i+1, line)
+		flaw, found := text.FindEncodingProblemInLine(i+1, line)
 		if !found || len(entries) == 0 || text.IsBlank(flaw.Char) {
 			continue
 		}
@@ -104,13 +104,13 @@ var (
 // findConfigFlaw returns a configuration file's wrong encoding, or its first invisible character outside quotes and
 // comments.
 func findConfigFlaw(content string) text.EncodingProblem {
-	if flaw, found := text.FindFileEncodingProblem(content); found {
+	if flaw, found := text.FindWrongEncodingOrBOM(content); found {
 		return flaw
 	}
 
 	blanked := quoteOrCommentPattern.ReplaceAllStringFunc(content, func(match string) string {
 		return nonNewlinePattern.ReplaceAllString(match, " ")
 	})
-	flaw, _ := text.FindProblem(blanked)
+	flaw, _ := text.FindEncodingProblem(blanked)
 	return flaw
 }

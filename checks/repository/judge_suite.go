@@ -24,7 +24,7 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 			Want("%s", want).
 			WithRemedy(checks.Advise("reinstall the node with " + want)).
 			WithSources(platform.SourceManualRequirements).
-			CausedBy(checks.OSRef(n.Vantage))
+			CausedBy(checks.SupportedOSRef(n.Vantage))
 		return []checks.Finding{finding}
 
 	case n.usesApt:

@@ -224,7 +224,7 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 	info := serviceForUnit(unit.Name)
 
 	switch {
-	case unit.Load == systemd.LoadNotFound, unit.Load == "masked" && !d.isServiceRequired(info):
+	case unit.Load == systemd.LoadStateNotFound, unit.Load == "masked" && !d.isServiceRequired(info):
 		return runStateNotNeeded, ""
 	case unit.Load == "masked":
 		return runStateDown, problemMasked

@@ -189,7 +189,7 @@ func parseCarbonioDependencies(response peer.HTTPResponse) []serviceDependency {
 
 		isOptionalForChats := entry.Type == "" && !slices.Contains(chatsRequiredDependencies, entry.Name)
 		dependencies = append(dependencies, serviceDependency{
-			Name:     checks.TruncateDetail(entry.Name),
+			Name:     checks.TruncateErrorDetail(entry.Name),
 			Optional: strings.EqualFold(entry.Type, "OPTIONAL") || isOptionalForChats,
 			Down:     !*isUp,
 		})

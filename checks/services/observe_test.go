@@ -147,7 +147,7 @@ func TestControlTargets(t *testing.T) {
 
 // Every Carbonio unit that has a file is queried exactly once, in a single systemctl call.
 func TestObserveUnits(t *testing.T) {
-	showCommand := "systemctl show --property=" + systemd.DetailProperties +
+	showCommand := "systemctl show --property=" + systemd.UnitDetailPropertyNames +
 		" carbonio-files.service service-discover.service"
 
 	host := checks.Host{

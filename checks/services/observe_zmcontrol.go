@@ -57,7 +57,7 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 // lastLine returns the last non-empty line of a command's output, truncated for a message.
 func lastLine(output string) string {
 	output = strings.TrimSpace(output)
-	return checks.TruncateDetail(output[strings.LastIndexByte(output, '\n')+1:])
+	return checks.TruncateErrorDetail(output[strings.LastIndexByte(output, '\n')+1:])
 }
 
 // zmcontrolStatusPattern matches a line such as "\tmta   Running". configd, the successor of zmcontrol, appends
@@ -80,7 +80,7 @@ func parseZmcontrolStatus(output string) []zmcontrolService {
 			continue
 		}
 		if last := &services[len(services)-1]; !last.Running && last.Detail == "" {
-			last.Detail = checks.TruncateDetail(strings.TrimSpace(detail))
+			last.Detail = checks.TruncateErrorDetail(strings.TrimSpace(detail))
 		}
 	}
 	return services

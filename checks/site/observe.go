@@ -94,7 +94,7 @@ var performanceDataPattern = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-
 
 // toSingleLine returns text as one line of valid UTF-8, truncated if it is too long.
 func toSingleLine(text string) string {
-	return checks.TruncateDetail(strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " "))
+	return checks.TruncateErrorDetail(strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " "))
 }
 
 var (

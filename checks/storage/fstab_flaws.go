@@ -19,7 +19,7 @@ func findFstabFlaws(fstab string) map[string]text.EncodingProblem {
 		}
 	}
 
-	if flaw, _ := text.FindFileEncodingProblem(fstab); flaw.Encoding != "" {
+	if flaw, _ := text.FindWrongEncodingOrBOM(fstab); flaw.Encoding != "" {
 		record(flaw, fstab)
 		return flaws
 	}

@@ -119,7 +119,7 @@ type sizeRequirement struct {
 // judgeSize returns the findings on whether the disks are large enough for the node's sizing profile and, on a
 // mailstore, for its users. If /opt is on the root file system, that disk must hold both the system and the mail.
 func (l nodeLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult) []checks.Finding {
-	profile := platform.SizingProfileFor(checks.SizingProfiles.Value(scope), scope.Node(l.Vantage), scope.Topology)
+	profile := platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), scope.Node(l.Vantage), scope.Topology)
 	system := sizeRequirement{profile.DiskGB, fmt.Sprintf("%g GB for the system (profile %s)", profile.DiskGB, profile.Name)}
 
 	var mail sizeRequirement

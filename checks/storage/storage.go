@@ -21,7 +21,7 @@ import (
 var Module = &checks.Module{
 	Name:        "storage",
 	Checks:      catalogue,
-	Settings:    []checks.AnySetting{spaceFreeSetting, inodesFreeSetting, checks.SizingProfiles, usersSetting, quotaSetting},
+	Settings:    []checks.AnySetting{spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, usersSetting, quotaSetting},
 	Judge:       judge,
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,

@@ -447,7 +447,7 @@ func TestSpareLVMSpace(t *testing.T) {
 // A configured list of sizing profiles replaces the built-in list.
 func TestProfiles(t *testing.T) {
 	scope := singleNodeScope(platform.ComponentMailstore)
-	checks.SizingProfiles.Set(scope.Settings, []platform.Profile{{Name: "large", Components: []platform.Component{platform.ComponentMailstore}, DiskGB: 500}})
+	checks.SizingProfilesSetting.Set(scope.Settings, []platform.Profile{{Name: "large", Components: []platform.Component{platform.ComponentMailstore}, DiskGB: 500}})
 	room := checks.Usage{Total: 100 * bytesPerGB, Free: 90 * bytesPerGB}
 
 	for _, f := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{

@@ -160,7 +160,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrapCommands)
 
 	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:
-		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateDetail(data.Stage),
+		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateErrorDetail(data.Stage),
 			bootstrapCommands)
 	}
 	return installationCheck.Pass(result, node, "the installation on %s was completed", node)

@@ -61,7 +61,7 @@ const (
 
 // sizingProfile returns the minimum size of a machine for the node's components.
 func sizingProfile(scope checks.Scope, node string) platform.Profile {
-	return platform.SizingProfileFor(checks.SizingProfiles.Value(scope), scope.Node(node), scope.Topology)
+	return platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), scope.Node(node), scope.Topology)
 }
 
 func judgeCPU(result nodeResult[int]) checks.Finding {

@@ -28,7 +28,7 @@ import (
 var Module = &checks.Module{
 	Name:     "system",
 	Checks:   catalogue,
-	Settings: []checks.AnySetting{checks.SizingProfiles},
+	Settings: []checks.AnySetting{checks.SizingProfilesSetting},
 	Judge:    judge,
 	Local:    true,
 }

@@ -53,7 +53,7 @@ func observeUnattendedUpgrades(ctx context.Context, host checks.Host) (autoUpdat
 		return p.Name == carbonioCorePackage && p.Want == "hold"
 	})
 	if !isCoreHeld {
-		data.UpgradeSetting = checks.TruncateDetail(origins[i])
+		data.UpgradeSetting = checks.TruncateErrorDetail(origins[i])
 	}
 	return data, err
 }

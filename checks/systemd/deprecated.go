@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// Deprecated: Use [LoadNotFound].
-const Missing = LoadNotFound
+// Deprecated: Use [LoadStateNotFound].
+const Missing = LoadStateNotFound
 
 // Deprecated: Use [SystemctlIfExists].
 func Command(verb, unit string) string { return SystemctlIfExists(verb, unit) }
@@ -22,5 +22,5 @@ func Histories(ctx context.Context, host checks.Host, names ...string) ([]UnitDe
 	return ShowDetails(ctx, host, names...)
 }
 
-// Deprecated: Use [DetailProperties].
-const HistoryProperties = DetailProperties
+// Deprecated: Use [UnitDetailPropertyNames].
+const HistoryProperties = UnitDetailPropertyNames

@@ -32,14 +32,14 @@ type UnitDetails struct {
 	Skipped bool `json:"skipped,omitempty"`
 }
 
-// DetailProperties lists the properties that [ShowDetails] requests from systemctl.
-const DetailProperties = unitStatePropertyNames + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic," +
+// UnitDetailPropertyNames lists the properties that [ShowDetails] requests from systemctl.
+const UnitDetailPropertyNames = unitStatePropertyNames + ",Type,Result,NRestarts,ActiveEnterTimestampMonotonic," +
 	"WantedBy,RequiredBy,TriggeredBy,MainPID,Job,ConditionResult,ConditionTimestampMonotonic"
 
 // ShowDetails returns the details of the named units.
 func ShowDetails(ctx context.Context, host checks.Host, names ...string) ([]UnitDetails, error) {
 	uptime := readUptime(host)
-	units, err := queryProperties(ctx, host, DetailProperties, names)
+	units, err := queryProperties(ctx, host, UnitDetailPropertyNames, names)
 	return xslices.Map(units, func(unit unitProperties) UnitDetails { return parseUnitDetails(unit, uptime) }), err
 }
 

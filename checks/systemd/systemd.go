@@ -20,8 +20,8 @@ type Unit struct {
 	Sub    string `json:"sub"`            // SubState, such as "running", "exited" or "dead"
 }
 
-// LoadNotFound is the load state of a unit that does not exist.
-const LoadNotFound = "not-found"
+// LoadStateNotFound is the load state of a unit that does not exist.
+const LoadStateNotFound = "not-found"
 
 const unitStatePropertyNames = "Id,LoadState,UnitFileState,ActiveState,SubState"
 
@@ -29,7 +29,7 @@ const unitStatePropertyNames = "Id,LoadState,UnitFileState,ActiveState,SubState"
 type unitProperties map[string]string
 
 // Show returns the state of units, given by name or glob pattern. A name that systemd does not know gives a unit in
-// the state [LoadNotFound]. A pattern matches only units that are loaded.
+// the state [LoadStateNotFound]. A pattern matches only units that are loaded.
 func Show(ctx context.Context, host checks.Host, names ...string) ([]Unit, error) {
 	units, err := queryProperties(ctx, host, unitStatePropertyNames, names)
 	return xslices.Map(units, parseUnit), err

@@ -33,7 +33,7 @@ func TestShow(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []Unit{
 		{Name: "carbonio-nginx.service", Load: "loaded", File: "enabled", Active: "active", Sub: "running"},
-		{Name: "carbonio-milter.service", Load: LoadNotFound, File: "", Active: "inactive", Sub: "dead"},
+		{Name: "carbonio-milter.service", Load: LoadStateNotFound, File: "", Active: "inactive", Sub: "dead"},
 	}, got)
 
 	host.Run = func(context.Context, string, ...string) (string, error) { return "\n\nx\n", nil }
@@ -67,7 +67,7 @@ func TestShowDetails(t *testing.T) {
 	host := checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{"proc/uptime": "100.50 380.12\n"}),
 		Run: checkstest.FakeCommands(map[string]string{
-			"systemctl show --property=" + DetailProperties + " a b": detailsOutput,
+			"systemctl show --property=" + UnitDetailPropertyNames + " a b": detailsOutput,
 		}),
 	}
 

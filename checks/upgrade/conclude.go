@@ -21,7 +21,7 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 	// The check resilience.tolerance has a finding for each node, on the services that would stop without that node.
 	nodeLosses := findingsOfChecks(findings, checks.ResilienceToleranceID)
 
-	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.TransientCheckIDs...))
+	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.ClusterTransitionCheckIDs...))
 	for _, loss := range nodeLosses {
 		if _, isNode := scope.Topology.Node(loss.Target); isNode {
 			conclusions = append(conclusions, judgeNodeRestart(loss, conclusions))

@@ -60,7 +60,7 @@ var releaseSeriesPattern = regexp.MustCompile(`\d+\.\d+`)
 func parseLicenceVersion(version string) (platform.Release, error) {
 	release, err := platform.ParseRelease(releaseSeriesPattern.FindString(version))
 	if err != nil && version != "" {
-		return release, fmt.Errorf("the licence names %q, which is no release", checks.TruncateDetail(version))
+		return release, fmt.Errorf("the licence names %q, which is no release", checks.TruncateErrorDetail(version))
 	}
 	return release, nil
 }

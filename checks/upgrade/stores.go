@@ -28,8 +28,8 @@ func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, 
 	connectors := []s3Connector{}
 	for _, bucket := range reply.Values {
 		connectors = append(connectors, s3Connector{
-			Bucket: checks.TruncateDetail(bucket.BucketName),
-			Type:   checks.TruncateDetail(bucket.StoreType),
+			Bucket: checks.TruncateErrorDetail(bucket.BucketName),
+			Type:   checks.TruncateErrorDetail(bucket.StoreType),
 		})
 	}
 

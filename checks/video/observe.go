@@ -51,7 +51,7 @@ func findConfigValue(pattern *regexp.Regexp, content string) *string {
 		return nil
 	}
 
-	value := checks.TruncateDetail(match[1])
+	value := checks.TruncateErrorDetail(match[1])
 	return &value
 }
 

@@ -29,7 +29,7 @@ func addCompletionCommand(root *cobra.Command) {
 // completeCheckNames returns a shell completion that offers the names of all subjects and checks.
 func completeCheckNames(suite checks.Suite) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		candidates := []string{runner.AllSubjects + "\tevery subject"}
+		candidates := []string{runner.AllChecksKeyword + "\tevery subject"}
 		for _, module := range suite.Modules() {
 			candidates = append(candidates, module.Name)
 			for _, check := range module.Checks {

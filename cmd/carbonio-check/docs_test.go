@@ -72,7 +72,7 @@ func TestIndexPages(t *testing.T) {
 	var sources []string
 	for _, m := range assembleSuite(t).Modules() {
 		for _, c := range m.Checks {
-			if now, _ := checks.CurrentName("platform.tolerance", ""); c.ID == now {
+			if now, _ := checks.TranslateOldCheckName("platform.tolerance", ""); c.ID == now {
 				index.WriteString("\n<a id=\"platformtolerance\"></a>\n")
 			}
 

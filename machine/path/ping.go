@@ -53,7 +53,7 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 		// EPERM for the first request means that the local firewall blocks pings. Later it means a rate limit.
 		err := socket.sendRequest(session)
 		if errors.Is(err, unix.EPERM) && i == 0 {
-			return checks.Echo{Sent: count, Stop: checks.StopLocalFirewall}, nil
+			return checks.Echo{Sent: count, Stop: checks.StopReasonLocalFirewall}, nil
 		}
 		if err != nil {
 			return socket.resultFor(session), err

@@ -237,7 +237,7 @@ func routeFailureReason(err error) string {
 		// A route that was added with "ip route add prohibit" causes a permission error.
 		return reasonProhibited
 	case errors.Is(err, unix.EINVAL):
-		return checks.StopBlackholeRoute
+		return checks.StopReasonBlackholeRoute
 	}
 	return ""
 }

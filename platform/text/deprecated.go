@@ -13,8 +13,8 @@ const Mark = ByteOrderMark
 // Deprecated: Use [TrimByteOrderMark].
 func CutMark(s string) string { return TrimByteOrderMark(s) }
 
-// Deprecated: Use [FindFileEncodingProblem].
-func Encoding(file string) (EncodingProblem, bool) { return FindFileEncodingProblem(file) }
+// Deprecated: Use [FindWrongEncodingOrBOM].
+func Encoding(file string) (EncodingProblem, bool) { return FindWrongEncodingOrBOM(file) }
 
 // Deprecated: Use [EncodingProblem].
 type Flaw = EncodingProblem
@@ -33,11 +33,11 @@ func (f EncodingProblem) Misleads(file, reader string) string {
 	return f.DescribeMisreading(file, reader)
 }
 
-// Deprecated: Use [FindProblem].
-func Find(file string) (EncodingProblem, bool) { return FindProblem(file) }
+// Deprecated: Use [FindEncodingProblem].
+func Find(file string) (EncodingProblem, bool) { return FindEncodingProblem(file) }
 
-// Deprecated: Use [FindProblemInLine].
-func InLine(n int, line string) (EncodingProblem, bool) { return FindProblemInLine(n, line) }
+// Deprecated: Use [FindEncodingProblemInLine].
+func InLine(n int, line string) (EncodingProblem, bool) { return FindEncodingProblemInLine(n, line) }
 
 // Deprecated: Use [FindInvalidUTF8].
 func NotUTF8(file string) (EncodingProblem, bool) { return FindInvalidUTF8(file) }

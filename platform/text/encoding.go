@@ -26,9 +26,9 @@ const encodingSniffBytes = 4
 // TrimByteOrderMark returns s without a leading byte order mark. Use it to imitate a program that ignores the mark.
 func TrimByteOrderMark(s string) string { return strings.TrimPrefix(s, ByteOrderMark) }
 
-// FindFileEncodingProblem returns a problem if the content of a file is UTF-16 or UTF-32,
+// FindWrongEncodingOrBOM returns a problem if the content of a file is UTF-16 or UTF-32,
 // or starts with a byte order mark. It inspects only the first bytes.
-func FindFileEncodingProblem(content string) (EncodingProblem, bool) {
+func FindWrongEncodingOrBOM(content string) (EncodingProblem, bool) {
 	switch {
 	case strings.HasPrefix(content, ByteOrderMark):
 		return EncodingProblem{Char: '\ufeff', Line: 1, Column: 1}, true
@@ -61,7 +61,7 @@ func NewUTF8Reader(r io.Reader) io.Reader {
 		return io.MultiReader(strings.NewReader(TrimByteOrderMark(string(head))), errorReader{err})
 	}
 
-	problem, _ := FindFileEncodingProblem(string(head))
+	problem, _ := FindWrongEncodingOrBOM(string(head))
 	switch {
 	case strings.HasPrefix(string(head), gzipMagic):
 		return errorReader{errCompressed}
@@ -83,7 +83,7 @@ func (r errorReader) Read([]byte) (int, error) { return 0, r.err }
 // DecodeToUTF8 returns the content of a file converted from UTF-16, if necessary, and without a byte order mark.
 // It is [NewUTF8Reader] for content that is already in memory.
 func DecodeToUTF8(content string) string {
-	if problem, _ := FindFileEncodingProblem(content); problem.Encoding == "" {
+	if problem, _ := FindWrongEncodingOrBOM(content); problem.Encoding == "" {
 		return TrimByteOrderMark(content)
 	}
 

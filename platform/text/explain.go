@@ -14,7 +14,7 @@ import (
 // The message of err should start with "file:line", so that the character nearest to that line is blamed.
 func ExplainParseError(file, content string, err error, parse func(content string) error) error {
 	content = NormalizeNewlines(content)
-	cause, found := FindProblem(content)
+	cause, found := FindEncodingProblem(content)
 	if !found {
 		return err
 	}
@@ -44,7 +44,7 @@ func findProblemNearLine(content string, targetLine int) (nearest EncodingProble
 		}
 
 		line, _, _ = strings.Cut(line, "#")
-		if problem, ok := FindProblemInLine(lineNumber, line); ok {
+		if problem, ok := FindEncodingProblemInLine(lineNumber, line); ok {
 			nearest, found = problem, true
 		}
 	}
@@ -55,10 +55,10 @@ func findProblemNearLine(content string, targetLine int) (nearest EncodingProble
 // an editor shows it. It is for parsers that never return an error. A problem that does not change the parsed result,
 // such as an odd character in a comment, is ignored.
 func FindMisreading(content string, parse func(content string) any) (EncodingProblem, bool) {
-	if problem, _ := FindFileEncodingProblem(content); problem.Encoding != "" {
+	if problem, _ := FindWrongEncodingOrBOM(content); problem.Encoding != "" {
 		return problem, true
 	}
-	if _, found := FindProblemInLine(0, content); !found {
+	if _, found := FindEncodingProblemInLine(0, content); !found {
 		return EncodingProblem{}, false
 	}
 
@@ -74,7 +74,7 @@ func FindMisreading(content string, parse func(content string) any) (EncodingPro
 	}
 
 	i := sort.Search(len(lines), changesWhenCleanedUpTo)
-	return FindProblemInLine(i+1, lines[i])
+	return FindEncodingProblemInLine(i+1, lines[i])
 }
 
 // DescribeMisreading returns the message for a finding that the named program misreads the file because of p.

@@ -17,32 +17,33 @@ type EncodingProblem struct {
 	Column   int    `json:"column,omitempty"` // Column is counted in characters, from 1.
 }
 
-// FindProblem returns the first wrong encoding or invisible or look-alike character in the content of a file.
+// FindEncodingProblem returns the first wrong encoding or invisible or look-alike character in the content of a file.
 // CRLF line endings are not a problem.
-func FindProblem(content string) (EncodingProblem, bool) {
-	if problem, ok := FindFileEncodingProblem(content); ok {
+func FindEncodingProblem(content string) (EncodingProblem, bool) {
+	if problem, ok := FindWrongEncodingOrBOM(content); ok {
 		return problem, true
 	}
 
 	lineNumber := 0
 	for line := range strings.Lines(content) {
 		lineNumber++
-		if problem, ok := FindProblemInLine(lineNumber, strings.TrimRight(line, "\r\n")); ok {
+		if problem, ok := FindEncodingProblemInLine(lineNumber, strings.TrimRight(line, "\r\n")); ok {
 			return problem, true
 		}
 	}
 	return EncodingProblem{}, false
 }
 
-// FindProblemInLine returns the first invalid byte or invisible or look-alike character in one line. The caller must
-// first cut off any part of the line that the consuming program ignores, such as a comment or a final carriage return.
-func FindProblemInLine(lineNumber int, line string) (EncodingProblem, bool) {
+// FindEncodingProblemInLine returns the first invalid byte or invisible or look-alike character in one line.
+// The caller must first cut off any part of the line that the consuming program ignores, such as a comment or a final
+// carriage return.
+func FindEncodingProblemInLine(lineNumber int, line string) (EncodingProblem, bool) {
 	return findBadCharacterInLine(lineNumber, line, isInvisibleOrLookalike)
 }
 
 // FindInvalidUTF8 returns the first place where the content of a file is not valid UTF-8.
 func FindInvalidUTF8(content string) (EncodingProblem, bool) {
-	if problem, _ := FindFileEncodingProblem(content); problem.Encoding != "" {
+	if problem, _ := FindWrongEncodingOrBOM(content); problem.Encoding != "" {
 		return problem, true
 	}
 

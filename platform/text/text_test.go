@@ -36,10 +36,10 @@ var problemCases = []struct{ file, description, fixed string }{
 
 func TestProblemsAreNamed(t *testing.T) {
 	for _, test := range problemCases {
-		problem, _ := text.FindProblem(test.file)
+		problem, _ := text.FindEncodingProblem(test.file)
 		assert.Equal(t, test.description, problem.String())
 	}
-	_, found := text.FindProblem("café\t\ufffd\r\n")
+	_, found := text.FindEncodingProblem("café\t\ufffd\r\n")
 	assert.False(t, found)
 }
 
@@ -52,7 +52,7 @@ func TestFixCommandIsIdempotent(t *testing.T) {
 	for _, locale := range []string{"C", "C.UTF-8"} {
 		for _, test := range problemCases {
 			require.NoError(t, os.WriteFile(file, []byte(test.file), 0o600))
-			problem, _ := text.FindProblem(test.file)
+			problem, _ := text.FindEncodingProblem(test.file)
 			output, err := exec.Command("sh", "-c",
 				"export LC_ALL="+locale+strings.Repeat("\n"+problem.FixCommand(file), 2)).CombinedOutput()
 			require.NoError(t, err, "%s", output)
@@ -75,7 +75,7 @@ func TestFixCommandFindsMovedLine(t *testing.T) {
 	}
 
 	file := filepath.Join(t.TempDir(), "inventory")
-	problem, _ := text.FindProblem("it's=a–b\n")
+	problem, _ := text.FindEncodingProblem("it's=a–b\n")
 	require.NoError(t, os.WriteFile(file, []byte("password=c–d\nit's=a–b\n"), 0o600))
 	require.NoError(t, exec.Command("sh", "-c", problem.FixCommandForKey(file, "it's")).Run())
 
@@ -116,7 +116,7 @@ func FuzzClean(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, file string) {
-		problem, found := text.FindProblem(text.ReplaceOddCharacters(text.DecodeToUTF8(file)))
+		problem, found := text.FindEncodingProblem(text.ReplaceOddCharacters(text.DecodeToUTF8(file)))
 		assert.False(t, found, "%s", problem)
 	})
 }

@@ -113,7 +113,7 @@ func detectSchema(file string, content []byte) (string, error) {
 // invalidJSONError returns an error with the line at which content stops being JSON.
 // If the cause is a wrong encoding or an invisible character, the error names that cause.
 func invalidJSONError(file, content string, decodeErr error) error {
-	if flaw, found := text.FindFileEncodingProblem(content); found {
+	if flaw, found := text.FindWrongEncodingOrBOM(content); found {
 		return flaw.AsFileError(file)
 	}
 
@@ -123,7 +123,7 @@ func invalidJSONError(file, content string, decodeErr error) error {
 		before := content[:offset]
 		line := strings.Count(before, "\n") + 1
 
-		if flaw, _ := text.FindProblemInLine(line, content[offset:]); flaw.Column == 1 {
+		if flaw, _ := text.FindEncodingProblemInLine(line, content[offset:]); flaw.Column == 1 {
 			lineStart := strings.LastIndex(before, "\n") + 1
 			flaw.Column += utf8.RuneCountInString(before[lineStart:])
 			return flaw.AsFileError(file)

@@ -153,7 +153,7 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 
 // noteInvisibleCharacter adds a note if a string that is not free text contains an invisible or look-alike character.
 func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode) {
-	flaw, found := text.FindProblemInLine(node.Line, node.Value)
+	flaw, found := text.FindEncodingProblemInLine(node.Line, node.Value)
 	if !found || slices.Contains(proseKeySuffixes, path.Ext(spec.key)) {
 		return
 	}

@@ -94,7 +94,7 @@ func (o Options) HasInventory() bool {
 // SelectChecks returns the checks that the names of subjects and checks select, without the skipped ones.
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
 	skipped, err := runner.Select(suite, skip)
-	if slices.Contains(skip, runner.AllSubjects) {
+	if slices.Contains(skip, runner.AllChecksKeyword) {
 		err = errors.New("no check would be left")
 	}
 	if err != nil {

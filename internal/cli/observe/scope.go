@@ -66,7 +66,7 @@ func openHost(env app.Env, opts Options, selection runner.Selection) (checks.Hos
 }
 
 // isInventoryOnly reports whether only checks of the inventory file are selected. They need no network.
-func isInventoryOnly(selection runner.Selection) bool { return selection.HasOnlySubjects("inventory") }
+func isInventoryOnly(selection runner.Selection) bool { return selection.HasOnlyModules("inventory") }
 
 // setFleetInputs sets the inputs that the modules need on a node of a fleet run.
 func setFleetInputs(inputs *checks.Inputs, opts Options) {

@@ -61,7 +61,7 @@ func collectRows(scope checks.Scope) []tableRow {
 		rows = append(rows, tableRow{until: waiver.Until, check: waiver.Check, target: target, reason: waiver.Reason})
 	}
 
-	for _, window := range checks.MaintenanceWindows.Value(scope) {
+	for _, window := range checks.MaintenanceWindowsSetting.Value(scope) {
 		rows = append(rows, tableRow{until: window.Until, check: "maintenance", target: window.Node, reason: window.Reason})
 	}
 	return rows
