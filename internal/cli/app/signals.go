@@ -5,10 +5,15 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
+// repeatedSignalWindow is how long further signals count as part of the first request to stop.
+// timeout(1) sends its signal twice: to the program, and then to the program's process group.
+const repeatedSignalWindow = time.Second
+
 // WatchSignals returns a context that SIGINT, SIGTERM or SIGHUP cancels. The running command then cleans up
-// and reports its partial results. A second SIGINT or SIGTERM ends the program at once.
+// and reports its partial results. A second SIGINT or SIGTERM, at least a second later, ends the program at once.
 // Call stop when the command has finished.
 func WatchSignals() (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
@@ -34,7 +39,7 @@ func WatchSignals() (ctx context.Context, stop func()) {
 			case <-hangups:
 				cancel()
 			case <-terminations:
-				signal.Stop(terminations)
+				time.AfterFunc(repeatedSignalWindow, func() { signal.Stop(terminations) })
 				cancel()
 				return
 			case <-stopped:
