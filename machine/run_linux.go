@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -90,7 +91,7 @@ func findExecutable(name string, searchPath []string) (string, error) {
 //
 // The program gets no input, and a fixed environment, so that its output is the same on every machine and it
 // inherits no secrets. It runs in its own session, so it cannot prompt on the terminal, and it is killed with all of
-// its children when ctx ends.
+// its children when ctx ends. Its process group is also killed when it has exited, or when this process ends.
 func runProgram(
 	ctx context.Context, environment runEnvironment, programPath, name string, args []string,
 ) (string, error) {
@@ -98,7 +99,7 @@ func runProgram(
 	cmd.Args[0] = name
 	cmd.Dir = "/"
 	cmd.Env = append(environment.env, "PATH="+strings.Join(environment.searchPath, string(filepath.ListSeparator)))
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: environment.credential}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: environment.credential, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
 
 	stdout := &headBuffer{limit: environment.maxOutputBytes}
@@ -139,7 +140,14 @@ func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
 	cmd.Stdout = stdoutPipe.writer
 	cmd.Stderr = stderrPipe.writer
 
+	// The parent-death signal is sent when the thread that started the program ends (prctl(2)).
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+
 	if err = cmd.Start(); err == nil {
+		killGroup := attachLifeline(cmd.Process.Pid)
+		defer killGroup()
+
 		// The priority is set for the process group, to include children that have already started.
 		// The call fails harmlessly if the program has already exited.
 		_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, nice)

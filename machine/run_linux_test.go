@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -72,13 +71,13 @@ func TestRunBoundsOutput(t *testing.T) {
 	require.Len(t, output, maxOutputBytes)
 }
 
-func TestRunDoesNotWaitForGrandchildren(t *testing.T) {
+func TestRunEndsGrandchildrenWithoutWaiting(t *testing.T) {
 	start := time.Now()
 	output, err := runCommand(t.Context(), "sh", "-c", "sleep 60 & echo $!")
 	require.NoError(t, err)
 	require.Less(t, time.Since(start), 30*time.Second)
 	pid := parsePID(t, output)
-	require.NoError(t, syscall.Kill(pid, syscall.SIGKILL), "the grandchild was not there at all")
+	require.Eventually(t, func() bool { return hasExited(pid) }, 10*time.Second, time.Millisecond)
 }
 
 func TestRunKillsTheSession(t *testing.T) {
