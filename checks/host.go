@@ -23,9 +23,12 @@ type Host struct {
 	// priority, and the others wait, so a probe that calls it needs the timeout [CarbonioCommandTimeout].
 	Zextras Command
 	// Plugin returns a Command that runs programs named in the configuration as the given user, or as the current
-	// user if the name is empty. The Command also searches the directories of Nagios plugins. It refuses a program
-	// that another user could have modified.
+	// user if the name is empty. The Command has a fixed PATH, which includes the directories of Nagios plugins.
+	// It refuses a program or #! interpreter that another user could have modified.
 	Plugin func(user string) Command
+	// SudoCallerPlugin is like Plugin, but also accepts programs of the user who called sudo. It is only for a
+	// configuration that is this user's own. If it is nil, Plugin is used.
+	SudoCallerPlugin func(user string) Command
 
 	Machine Machine
 	Network Network

@@ -31,10 +31,10 @@ func withCommandLog(command checks.Command, username string) checks.Command {
 
 // loggedPluginCommand is [pluginCommand] with a debug record after each run.
 // The record leaves out the arguments, because a site's own command may take a password as an argument.
-func loggedPluginCommand(username string) checks.Command {
+func loggedPluginCommand(username string, trustedUIDs ...string) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
 		started := time.Now()
-		output, err := pluginCommand(username)(ctx, name, args...)
+		output, err := pluginCommand(username, trustedUIDs...)(ctx, name, args...)
 		logCommand(ctx, username, name, nil, started, err)
 		return output, err
 	}

@@ -31,7 +31,7 @@ func captureLog(t *testing.T, level slog.Level) *strings.Builder {
 }
 
 func TestDebugLogOfCommandsHasNoSecrets(t *testing.T) {
-	installPlugin(t, `echo 'echo SEKRET1 "$@"; echo SEKRET2 >&2; exit 2' >> bin/check`)
+	plugin := installPlugin(t, `echo 'echo SEKRET1 "$@"; echo SEKRET2 >&2; exit 2' >> bin/check`)
 	t.Setenv("SSH_AUTH_SOCK", "/run/SEKRET3")
 	host, err := Local("/", 0)
 	require.NoError(t, err)
@@ -39,7 +39,7 @@ func TestDebugLogOfCommandsHasNoSecrets(t *testing.T) {
 
 	_, err = host.Run(t.Context(), "check", "-v", "password=SEKRET4", "https://user:SEKRET5@example.com/")
 	require.ErrorContains(t, err, "SEKRET2")
-	_, err = host.Plugin("")(t.Context(), "check", "-P", "SEKRET6")
+	_, err = host.Plugin("")(t.Context(), plugin, "-P", "SEKRET6")
 	require.ErrorContains(t, err, "SEKRET2")
 	_, err = host.Run(t.Context(), "no-such-tool")
 	require.Error(t, err)
@@ -48,7 +48,7 @@ func TestDebugLogOfCommandsHasNoSecrets(t *testing.T) {
 	assert.Regexp(t,
 		`program=check args="\[-v password=\[redacted\] https://\[redacted\]@example.com/\]" user=\S+ duration=\S+ exit_status=2\n`,
 		logged.String())
-	assert.Regexp(t, `program=check user=\S+ duration=\S+ exit_status=2\n`, logged.String())
+	assert.Regexp(t, `program=\S+/check user=\S+ duration=\S+ exit_status=2\n`, logged.String())
 	assert.Regexp(t, `program=no-such-tool user=\S+ duration=\S+ outcome="not found"\n`, logged.String())
 }
 

@@ -4,6 +4,7 @@ package machine
 
 import (
 	"context"
+	"os"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
@@ -23,5 +24,12 @@ func Installed(ctx context.Context, host checks.Host) ([]platform.Component, err
 	return InstalledComponents(ctx, host)
 }
 
+// Protected is like [VerifyProtected], but also trusts the caller of sudo if the file is the caller's own.
+//
 // Deprecated: Use [VerifyProtected].
-func Protected(file string, users ...string) error { return VerifyProtected(file, users...) }
+func Protected(file string, users ...string) error {
+	if info, err := os.Stat(file); err == nil && OwnerUID(info) == SudoCallerUID() {
+		users = append([]string{SudoCallerUID()}, users...)
+	}
+	return VerifyProtected(file, users...)
+}

@@ -23,7 +23,10 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 			Files:   os.DirFS("/"),
 			Run:     withCommandLog(runCommand, ""),
 			Zextras: withCommandLog(newZextrasCommand(), zextrasUsername),
-			Plugin:  loggedPluginCommand,
+			Plugin:  func(username string) checks.Command { return loggedPluginCommand(username) },
+			SudoCallerPlugin: func(username string) checks.Command {
+				return loggedPluginCommand(username, SudoCallerUID())
+			},
 			Machine: newLocalMachine(),
 			Network: network,
 			Secret:  ReadSecret,

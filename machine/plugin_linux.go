@@ -16,12 +16,14 @@ import (
 	"carbonio-check/checks"
 )
 
-// nagiosPluginDirs are the directories in which the packages of Ubuntu and RHEL install Nagios plugins.
-var nagiosPluginDirs = []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"}
+// pluginSearchPath is the PATH of every plugin. It is never inherited, because a script would then call programs from
+// directories that nobody has examined. It ends with the directories in which Ubuntu and RHEL install Nagios plugins.
+var pluginSearchPath = slices.Concat(systemBinDirs, []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"})
 
 // pluginCommand is the [checks.Host.Plugin] of this machine. The command that it returns runs a site's own program
-// as the named user, and refuses a program that other users could have changed.
-func pluginCommand(username string) checks.Command {
+// as the named user. It refuses a program that anyone could have changed except root, the current user, the named
+// user and the users in trustedUIDs.
+func pluginCommand(username string, trustedUIDs ...string) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
 		account, err := lookupPluginUser(username)
 		if err != nil {
@@ -36,7 +38,7 @@ func pluginCommand(username string) checks.Command {
 		if err != nil {
 			return "", err
 		}
-		if err := VerifyProtected(programPath, account.Uid); err != nil {
+		if err := verifyProgram(programPath, append([]string{account.Uid}, trustedUIDs...)); err != nil {
 			return "", fmt.Errorf("%s was not run: %w", name, err)
 		}
 
@@ -70,20 +72,14 @@ func currentUser() *user.User {
 }
 
 // pluginEnvironment returns the environment in which a plugin runs as account.
-// Only a plugin of the current user inherits this process's PATH.
 func pluginEnvironment(account *user.User, pluginName string) (runEnvironment, error) {
 	credential, err := credentialForUser(account, pluginName+" runs")
 	if err != nil {
 		return runEnvironment{}, err
 	}
 
-	searchPath := slices.Concat(systemBinDirs, nagiosPluginDirs)
-	if credential == nil {
-		searchPath = append(filepath.SplitList(os.Getenv("PATH")), searchPath...)
-	}
-
 	return runEnvironment{
-		searchPath:     searchPath,
+		searchPath:     pluginSearchPath,
 		env:            []string{"LC_ALL=C", "HOME=" + account.HomeDir, "USER=" + account.Username, "LOGNAME=" + account.Username},
 		credential:     credential,
 		maxOutputBytes: maxOutputBytes,
@@ -100,7 +96,7 @@ func findPlugin(name string, searchPath []string) (string, error) {
 
 	for _, dir := range searchPath {
 		candidate := filepath.Join(dir, name)
-		if info, err := os.Stat(candidate); err == nil && !info.IsDir() && filepath.IsAbs(dir) {
+		if info, err := os.Stat(candidate); err == nil && !info.IsDir() {
 			return candidate, nil
 		}
 	}
@@ -116,7 +112,7 @@ func explainPluginError(programPath string, account *user.User, err error) error
 
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the interpreter of %s is missing: check its #! line, also for a Windows line ending", programPath)
+		return missingInterpreterError(programPath)
 	case errors.Is(err, syscall.ENOEXEC):
 		return fmt.Errorf("%s is neither a program for this machine nor a script with a #! line", programPath)
 	case errors.Is(err, fs.ErrPermission):

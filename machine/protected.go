@@ -8,15 +8,89 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"carbonio-check/checks"
 )
 
+const (
+	rootUID = "0"
+	// carbonioDir holds Carbonio's own files. Its services depend on their owners and permissions,
+	// so no message may advise changing them.
+	carbonioDir = "/opt/zextras"
+)
+
 // VerifyProtected returns an error if an untrusted user could change the file, either by writing to it or by
-// replacing a directory or link on its path. The trusted users are root, the current user, the user who called
-// sudo, and the users whose IDs are given.
+// replacing a directory or link on its path. The trusted users are root, the current user, and the users whose IDs
+// are given. The error says how to proceed.
 func VerifyProtected(file string, trustedUIDs ...string) error {
+	return visitPath(file, func(name string, info fs.FileInfo) error {
+		if owner := OwnerUID(info); !IsTrustedUser(owner, trustedUIDs...) {
+			return &untrustedOwnerError{path: name, owner: usernameForUID(owner)}
+		}
+		if isWritableByOthers(info.Mode()) {
+			return writableByOthersError(name)
+		}
+		return nil
+	})
+}
+
+// IsTrustedUser reports whether the user is root, the current user, or one of trustedUIDs.
+func IsTrustedUser(uid string, trustedUIDs ...string) bool {
+	return uid == rootUID || uid == strconv.Itoa(os.Getuid()) || slices.Contains(trustedUIDs, uid)
+}
+
+// SudoCallerUID returns the ID of the user who started this program through sudo, or "" if there is none.
+//
+// That user may be allowed only one fixed command line, as a monitoring agent is, and so is not trusted in general.
+// A caller who owns the configuration already decides which commands run, and is trusted for that configuration.
+func SudoCallerUID() string { return os.Getenv("SUDO_UID") }
+
+// OwnerUID returns the ID of the user who owns a file of this machine.
+func OwnerUID(info fs.FileInfo) string {
+	return strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Uid), 10)
+}
+
+// An untrustedOwnerError reports that a file, or a directory or link on its path, belongs to an untrusted user.
+// It does not advise chown, because the owner may need the file.
+type untrustedOwnerError struct {
+	path  string
+	owner string
+	// isProgram is set if the file is a site's command or its interpreter, which root may run as its owner instead.
+	isProgram bool
+}
+
+func (e *untrustedOwnerError) Error() string {
+	advice := copyAdvice()
+	if e.isProgram && os.Getuid() == 0 {
+		advice = "set user: " + e.owner + " for this command, or " + advice
+	}
+	return fmt.Sprintf("%s belongs to another user, %s; %s", e.path, e.owner, advice)
+}
+
+// writableByOthersError returns the error for a file or directory that group or others may write to.
+func writableByOthersError(name string) error {
+	switch {
+	case strings.HasPrefix(name+"/", carbonioDir+"/"):
+		return fmt.Errorf("%s is writable by group or others; %s", name, copyAdvice())
+	case !checks.IsShellSafe(name):
+		return fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
+	}
+	return fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
+}
+
+// copyAdvice returns the advice for a refused file whose owner and permissions must stay as they are.
+func copyAdvice() string {
+	if os.Getuid() == 0 {
+		return "use a copy that belongs to root, in a directory of root"
+	}
+	return "use a copy that belongs to you, in a directory of your own"
+}
+
+// visitPath calls visit for each directory and link on the way to file, and for the file itself.
+// It follows links, and returns the first error.
+func visitPath(file string, visit func(name string, info fs.FileInfo) error) error {
 	if !path.IsAbs(file) {
 		workDir, err := os.Getwd()
 		if err != nil {
@@ -26,39 +100,23 @@ func VerifyProtected(file string, trustedUIDs ...string) error {
 		file = workDir + "/" + file
 	}
 
-	checked := protectionCheckingFS{
-		ReadLinkFS:  os.DirFS("/").(fs.ReadLinkFS),
-		trustedUIDs: append([]string{"0", strconv.Itoa(os.Getuid()), os.Getenv("SUDO_UID")}, trustedUIDs...),
-	}
-	_, err := chrootFS{checked}.resolveLinks(file, finalLinkFollow)
+	files := visitingFS{ReadLinkFS: os.DirFS("/").(fs.ReadLinkFS), visit: visit}
+	_, err := chrootFS{files}.resolveLinks(file, finalLinkFollow)
 	return err
 }
 
-// A protectionCheckingFS is a file system whose Lstat fails for any entry that an untrusted user could change.
-type protectionCheckingFS struct {
+// A visitingFS is a file system whose Lstat passes each entry to visit, and fails if visit does.
+type visitingFS struct {
 	fs.ReadLinkFS
-	trustedUIDs []string
+	visit func(name string, info fs.FileInfo) error
 }
 
-func (p protectionCheckingFS) Lstat(name string) (fs.FileInfo, error) {
-	info, err := p.ReadLinkFS.Lstat(name)
+func (v visitingFS) Lstat(name string) (fs.FileInfo, error) {
+	info, err := v.ReadLinkFS.Lstat(name)
 	if err != nil {
 		return nil, err
 	}
-	name = path.Join("/", name)
-
-	ownerUID := strconv.Itoa(int(info.Sys().(*syscall.Stat_t).Uid))
-	if !slices.Contains(p.trustedUIDs, ownerUID) {
-		return nil, fmt.Errorf("%s belongs to another user, %s", name, usernameForUID(ownerUID))
-	}
-
-	if !isWritableByOthers(info.Mode()) {
-		return info, nil
-	}
-	if !checks.IsShellSafe(name) {
-		return nil, fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
-	}
-	return nil, fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
+	return info, v.visit(path.Join("/", name), info)
 }
 
 // isWritableByOthers reports whether the mode lets users other than the owner change a file or replace its entries.
