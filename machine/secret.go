@@ -2,6 +2,7 @@ package machine
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 
@@ -19,7 +20,7 @@ func ReadSecret(ref platform.SecretRef) (string, error) {
 		return "", err
 	}
 	if ref.File != "" {
-		return readSecretFile(ref.File)
+		return readSecretFile(ref.File, func(fs.FileInfo) error { return nil })
 	}
 
 	secret := os.Getenv(ref.Env)
@@ -30,8 +31,8 @@ func ReadSecret(ref platform.SecretRef) (string, error) {
 }
 
 // readSecretFile returns the first line of a file, without invisible characters at its ends.
-// It refuses a file that every user may access.
-func readSecretFile(path string) (string, error) {
+// It refuses a file that every user may access, or for which verify returns an error.
+func readSecretFile(path string, verify func(opened fs.FileInfo) error) (string, error) {
 	file, err := text.OpenRegularFile(path)
 	if err != nil {
 		return "", err
@@ -40,6 +41,9 @@ func readSecretFile(path string) (string, error) {
 
 	info, err := file.Stat()
 	if err != nil {
+		return "", err
+	}
+	if err := verify(info); err != nil {
 		return "", err
 	}
 	if info.Mode().Perm()&0o007 != 0 {

@@ -1,0 +1,111 @@
+package machine
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"carbonio-check/platform"
+)
+
+// These are the permission bits of one class of users: owner, group or others.
+const (
+	permissionRead   fs.FileMode = 0o4
+	permissionSearch fs.FileMode = 0o1
+)
+
+// errNoAccess ends the walk along a path at the first entry that the user may not access.
+var errNoAccess = errors.New("no access")
+
+// ReadSecretFor is like [ReadSecret] for a configuration that belongs to the user with the given ID. It refuses a
+// file which that user cannot read, because the configuration also names the server to which the secret is sent.
+func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
+	if ref.File == "" || IsTrustedUser(ownerUID) {
+		return ReadSecret(ref)
+	}
+	if err := ref.Validate(); err != nil {
+		return "", err
+	}
+
+	owner := lookupFileUser(ownerUID)
+	var verified fs.FileInfo
+	err := visitPath(ref.File, func(name string, info fs.FileInfo) error {
+		if !owner.canAccess(name, info) {
+			return errNoAccess
+		}
+		verified = info
+		return nil
+	})
+
+	switch {
+	case errors.Is(err, errNoAccess):
+		return "", fmt.Errorf("the configuration belongs to %s, who cannot read %s; for the configuration, %s",
+			usernameForUID(ownerUID), ref.File, copyAdvice())
+	case err != nil:
+		return "", &fs.PathError{Op: "open", Path: ref.File, Err: err}
+	}
+
+	// The user may have replaced a link on the path in the meantime.
+	return readSecretFile(ref.File, func(opened fs.FileInfo) error {
+		if !os.SameFile(opened, verified) || OwnerUID(opened) != OwnerUID(verified) {
+			return fmt.Errorf("%s was replaced while it was read", ref.File)
+		}
+		return nil
+	})
+}
+
+// A fileUser is a user whose access to files is examined.
+type fileUser struct {
+	uid      string
+	groupIDs []string
+}
+
+// lookupFileUser returns the user with the given ID. A user who is not in /etc/passwd has no groups.
+func lookupFileUser(uid string) fileUser {
+	account, err := user.LookupId(uid)
+	if err != nil {
+		return fileUser{uid: uid}
+	}
+
+	groupIDs, _ := account.GroupIds() // Without groups, the user is granted less.
+	return fileUser{uid: uid, groupIDs: groupIDs}
+}
+
+// canAccess reports whether the user may search a directory, follow a link, or read a file.
+func (u fileUser) canAccess(name string, info fs.FileInfo) bool {
+	switch {
+	case info.Mode().Type() == fs.ModeSymlink:
+		return true
+	case info.IsDir():
+		return u.permissions(name, info)&permissionSearch != 0
+	}
+	return u.permissions(name, info)&permissionRead != 0
+}
+
+// permissions returns the permission bits that apply to the user, in the lowest three bits.
+func (u fileUser) permissions(name string, info fs.FileInfo) fs.FileMode {
+	mode := info.Mode().Perm()
+	groupID := strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Gid), 10)
+
+	switch {
+	case OwnerUID(info) == u.uid:
+		return mode >> 6
+	case slices.Contains(u.groupIDs, groupID) && !hasACL(name):
+		// With an ACL, the group bits hold the most that any entry grants, which the group may not have (acl(5)).
+		return mode >> 3
+	}
+	return mode
+}
+
+// hasACL reports whether a file has a POSIX access control list.
+func hasACL(name string) bool {
+	_, err := unix.Getxattr(name, "system.posix_acl_access", nil)
+	return err == nil
+}
