@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
 
@@ -35,15 +34,8 @@ type Entry struct {
 	line int
 	// distrustReason explains how other users could change the configuration. If it is set, the command is not run.
 	distrustReason string
-}
-
-// Distrust prevents the configured commands from running. Call it if other users can change the configuration file,
-// because they could otherwise run programs as root. The reason appears in the findings.
-func Distrust(settings checks.Settings, reason string) {
-	entries := entriesSetting.Value(checks.Scope{Settings: settings})
-	for i := range entries {
-		entries[i].distrustReason = reason
-	}
+	// trustsSudoCaller is set if the program may belong to the user who called sudo.
+	trustsSudoCaller bool
 }
 
 // entryNamePattern matches a single word. Colons are excluded because a colon follows the node name in a target.

@@ -2,7 +2,8 @@
 //
 // The configuration lists the commands under "site:" (entry.go). Each node runs those that apply to it and records
 // the exit status and the first line of output (observe.go). The judge turns the status into a verdict, and adds the
-// title, reason and remedy from the configuration (judge.go).
+// title, reason and remedy from the configuration (judge.go). Whether a command may run depends on who controls the
+// configuration (trust.go).
 package site
 
 import (
@@ -45,7 +46,7 @@ var commandProbe = &checks.Probe[commandParams, commandOutcome]{
 	Kind:    "run",
 	Timeout: commandTimeout,
 	Targets: commandTargets,
-	Observe: observeCommand,
+	Observe: observeWithTrust,
 	Certain: func(outcome commandOutcome) bool { return outcome.Status == 0 },
 }
 

@@ -77,11 +77,13 @@ func fileOrEnvSecret(path, variable string) platform.SecretRef {
 
 // openBucket returns a client for the bucket. The keys come from the fleet request if there is one,
 // and otherwise from this machine.
-func openBucket(bucket platform.Bucket, request *fleetproto.Request) (*store.Store, error) {
+func openBucket(bucket platform.Bucket, loaded config.Config, request *fleetproto.Request) (*store.Store, error) {
 	host, err := machine.Local("/", 0)
 	if err != nil {
 		return nil, err
 	}
+
+	host.Secret = loaded.ReadSecret
 	if request != nil {
 		host.Secret = request.LookupSecret
 	}

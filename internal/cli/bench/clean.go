@@ -39,11 +39,11 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 		return errors.New("--deadline must be positive")
 	}
 
-	bucket, _, err := selectBucket(env.Suite, opts.Bucket)
+	bucket, loaded, err := selectBucket(env.Suite, opts.Bucket)
 	if err != nil {
 		return err
 	}
-	client, err := openBucket(bucket, nil)
+	client, err := openBucket(bucket, loaded, nil)
 	if err != nil {
 		return err
 	}

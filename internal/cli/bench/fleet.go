@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/s3"
 	"carbonio-check/fleet"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/output"
@@ -57,7 +58,7 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 	if err != nil {
 		return err
 	}
-	request, err := newBenchmarkRequest(env, opts.InventoryPaths, bucket)
+	request, err := newBenchmarkRequest(env, opts.InventoryPaths, bucket, loaded)
 	if err != nil {
 		return err
 	}
@@ -92,14 +93,16 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 }
 
 // newBenchmarkRequest returns a fleet request with the bucket and its keys, and no other configuration.
-func newBenchmarkRequest(env app.Env, inventoryPaths []string, bucket platform.Bucket) (*fleetproto.Request, error) {
+func newBenchmarkRequest(
+	env app.Env, inventoryPaths []string, bucket platform.Bucket, loaded config.Config,
+) (*fleetproto.Request, error) {
 	request, err := fleetproto.NewRequest(env.Suite, env.Version, inventoryPaths, nil)
 	if err != nil {
 		return nil, err
 	}
 
 	request.Bucket = bucket
-	request.Secrets = fleetproto.ResolveSecrets(bucket.AccessKey, bucket.SecretKey)
+	request.Secrets = fleetproto.ResolveSecrets(loaded, bucket.AccessKey, bucket.SecretKey)
 	for _, secret := range request.Secrets {
 		if secret.Error != "" {
 			return nil, errors.New(secret.Error)

@@ -73,7 +73,7 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	}
 	env.Warn(loaded.Notes...)
 
-	client, err := openBucket(bucket, request)
+	client, err := openBucket(bucket, loaded, request)
 	if err != nil {
 		return err
 	}

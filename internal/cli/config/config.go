@@ -8,6 +8,8 @@
 //     the YAML library decodes, and explains any other mismatch in the administrator's terms.
 //  3. [Parse] merges the documents, so that later ones override earlier ones.
 //
+// The owner of a file decides which commands it may run (file.go) and which secrets it may name (secrets.go).
+//
 // An error names the file and the line. It never repeats a mistyped value, which may be a misplaced secret.
 package config
 
@@ -20,13 +22,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/site"
-	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
-
-// maxFileBytes limits the size of a configuration file.
-const maxFileBytes = 1 << 20
 
 // Config is the merged result of all configuration files.
 type Config struct {
@@ -34,6 +32,9 @@ type Config struct {
 	Settings checks.Settings
 	// Notes are warnings about values that were accepted but may not be what the user meant.
 	Notes []string
+
+	// untrustedOwnerByKey holds, for each setting from another user's file, the ID of that user.
+	untrustedOwnerByKey map[string]string
 }
 
 // Scope returns a scope that holds only the configuration, from which settings can be read.
@@ -47,16 +48,6 @@ func (c Config) ApplyTo(scope *checks.Scope) {
 	scope.Notes = c.Notes
 }
 
-// A File is a configuration file that has been read but not parsed. The fleet command sends it to the nodes.
-type File struct {
-	Path string `json:"file"`
-	// Content is a byte slice so that JSON encodes it in base64. Ansible would evaluate a {{ in plain text.
-	Content []byte `json:"text"`
-	// Unprotected describes how other users could have changed the file on the machine where it was read.
-	// It is empty if they could not.
-	Unprotected string `json:"unprotected,omitempty"`
-}
-
 // Load reads and parses the configuration files at paths.
 func Load(suite checks.Suite, paths ...string) (Config, error) {
 	files, err := ReadFiles(paths)
@@ -66,33 +57,11 @@ func Load(suite checks.Suite, paths ...string) (Config, error) {
 	return Parse(suite, files)
 }
 
-// ReadFiles returns the files at paths without parsing them. It skips empty paths.
-func ReadFiles(paths []string) ([]File, error) {
-	var files []File
-	for _, path := range paths {
-		if path == "" {
-			continue
-		}
-
-		content, err := text.ReadFile(path, maxFileBytes)
-		if err != nil {
-			return nil, err
-		}
-
-		file := File{Path: path, Content: []byte(text.DecodeToUTF8(content))}
-		if err := machine.VerifyProtected(path); err != nil {
-			file.Unprotected = err.Error()
-		}
-		files = append(files, file)
-	}
-	return files, nil
-}
-
 // Parse returns the configuration that the files define. If several files, or several YAML documents in one file,
 // set the same key, the last one wins.
 func Parse(suite checks.Suite, files []File) (Config, error) {
 	schema := newSchema(suite)
-	merged := Config{Settings: checks.Settings{}}
+	merged := Config{Settings: checks.Settings{}, untrustedOwnerByKey: map[string]string{}}
 	valueNotes := map[string]string{}
 
 	for _, file := range files {
@@ -110,6 +79,7 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 
 		for i, doc := range documents {
 			merged.override(doc, i == 0)
+			merged.recordOwner(doc, file)
 
 			// A note about a value is dropped when a later document replaces the value.
 			maps.DeleteFunc(valueNotes, func(key, _ string) bool { return doc.settings[key] != nil })
@@ -148,6 +118,17 @@ func (c *Config) override(doc document, isFirstInFile bool) {
 		doc.path, earlier, strings.Join(changedKeys, ", "))
 }
 
+// recordOwner records whether the settings of a document, which replace earlier ones, come from an untrusted user.
+func (c *Config) recordOwner(doc document, file File) {
+	for key := range doc.settings {
+		if file.untrustedOwner == "" {
+			delete(c.untrustedOwnerByKey, key)
+		} else {
+			c.untrustedOwnerByKey[key] = file.untrustedOwner
+		}
+	}
+}
+
 // parseDocuments returns the YAML documents of a file. On an error it returns the documents before the invalid one.
 func parseDocuments(schema schema, file File) ([]document, error) {
 	yamlDocuments, syntaxErr := platform.ParseYAMLDocuments(file.Path, string(file.Content))
@@ -160,6 +141,9 @@ func parseDocuments(schema schema, file File) ([]document, error) {
 		}
 
 		site.Distrust(doc.settings, file.Unprotected)
+		if file.IsFromSudoCaller {
+			site.TrustSudoCaller(doc.settings)
+		}
 		documents = append(documents, doc)
 	}
 	return documents, syntaxErr

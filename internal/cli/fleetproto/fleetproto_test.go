@@ -5,13 +5,13 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
-	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -19,7 +19,7 @@ import (
 func TestSecretIsNotATemplateForAnsible(t *testing.T) {
 	t.Setenv("PASSWORD", "{{ 6 * 7 }}")
 	ref := platform.SecretRef{Env: "PASSWORD"}
-	request := Request{Secrets: ResolveSecrets(ref)}
+	request := Request{Secrets: ResolveSecrets(config.Config{}, ref)}
 
 	sent, err := json.Marshal(request)
 	require.NoError(t, err)
@@ -39,7 +39,7 @@ func TestFindSecretRefs(t *testing.T) {
 		"policy.mtu":      1500,
 	}
 
-	require.ElementsMatch(t, []platform.SecretRef{password, accessKey}, findSecretRefs(reflect.ValueOf(settings)))
+	require.ElementsMatch(t, []platform.SecretRef{password, accessKey}, config.Config{Settings: settings}.SecretRefs())
 }
 
 func TestReadRequest(t *testing.T) {

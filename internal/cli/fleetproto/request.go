@@ -15,7 +15,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"reflect"
 	"runtime"
 	"slices"
 
@@ -89,7 +88,7 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 		Program:   program,
 		Inventory: inventory,
 		Config:    configFiles,
-		Secrets:   ResolveSecrets(findSecretRefs(reflect.ValueOf(parsed.Settings))...),
+		Secrets:   ResolveSecrets(parsed, parsed.SecretRefs()...),
 	}, nil
 }
 
@@ -143,7 +142,13 @@ func ReadRequest(stdin io.Reader) (*Request, error) {
 // ParseConfig returns the control node's configuration for use on a node.
 // It leaves out the certificate setting, whose files exist only on the control node.
 func (r *Request) ParseConfig(suite checks.Suite) (config.Config, error) {
-	parsed, err := config.Parse(suite, r.Config)
+	// With --become, the user who called sudo on the node has supplied the request, and so the configuration.
+	files := slices.Clone(r.Config)
+	for i := range files {
+		files[i].IsFromSudoCaller = true
+	}
+
+	parsed, err := config.Parse(suite, files)
 	delete(parsed.Settings, "certificate")
 	return parsed, err
 }

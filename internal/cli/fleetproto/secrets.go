@@ -3,9 +3,8 @@ package fleetproto
 import (
 	"errors"
 	"fmt"
-	"reflect"
 
-	"carbonio-check/machine"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/platform"
 )
 
@@ -17,11 +16,11 @@ type ResolvedSecret struct {
 	Error string `json:"error,omitempty"`
 }
 
-// ResolveSecrets reads each secret from this machine's environment or files.
-func ResolveSecrets(refs ...platform.SecretRef) []ResolvedSecret {
+// ResolveSecrets reads each secret from this machine's environment or files, if the configuration may name it.
+func ResolveSecrets(loaded config.Config, refs ...platform.SecretRef) []ResolvedSecret {
 	var secrets []ResolvedSecret
 	for _, ref := range refs {
-		value, err := machine.ReadSecret(ref)
+		value, err := loaded.ReadSecret(ref)
 
 		secret := ResolvedSecret{Ref: ref, Value: []byte(value)}
 		if err != nil {
@@ -44,40 +43,4 @@ func (r *Request) LookupSecret(ref platform.SecretRef) (string, error) {
 		return string(secret.Value), nil
 	}
 	return "", fmt.Errorf("the control node did not send %s", ref)
-}
-
-// findSecretRefs returns every non-empty platform.SecretRef that value contains, at any depth.
-func findSecretRefs(value reflect.Value) []platform.SecretRef {
-	var refs []platform.SecretRef
-
-	switch value.Kind() {
-	case reflect.Map:
-		for _, key := range value.MapKeys() {
-			refs = append(refs, findSecretRefs(value.MapIndex(key))...)
-		}
-
-	case reflect.Slice:
-		for i := range value.Len() {
-			refs = append(refs, findSecretRefs(value.Index(i))...)
-		}
-
-	case reflect.Interface, reflect.Pointer:
-		if !value.IsNil() {
-			return findSecretRefs(value.Elem())
-		}
-
-	case reflect.Struct:
-		if ref, ok := reflect.TypeAssert[platform.SecretRef](value); ok {
-			if ref == (platform.SecretRef{}) {
-				return nil
-			}
-			return []platform.SecretRef{ref}
-		}
-		for i := range value.NumField() {
-			if value.Type().Field(i).IsExported() {
-				refs = append(refs, findSecretRefs(value.Field(i))...)
-			}
-		}
-	}
-	return refs
 }

@@ -34,16 +34,17 @@ func BuildScope(
 	if err != nil {
 		return checks.Scope{}, host, err
 	}
+	loaded, err := LoadConfig(env.Suite, opts)
+	if err != nil {
+		return checks.Scope{}, host, err
+	}
+
+	host.Secret = loaded.RestrictSecrets(host.Secret)
 	if opts.FleetRequest != nil {
 		host.Secret = opts.FleetRequest.LookupSecret
 	}
 	if env.DebugRedactor != nil {
 		host = env.DebugRedactor.WatchHost(host)
-	}
-
-	loaded, err := LoadConfig(env.Suite, opts)
-	if err != nil {
-		return checks.Scope{}, host, err
 	}
 
 	scope, err := scopeBuilder{opts: opts, selection: selection, host: host}.build(ctx)

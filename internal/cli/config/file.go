@@ -1,0 +1,93 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+
+	"carbonio-check/machine"
+	"carbonio-check/platform/text"
+)
+
+const (
+	// maxFileBytes limits the size of a configuration file.
+	maxFileBytes = 1 << 20
+	// gzipMagic is the two bytes with which every gzip file starts.
+	gzipMagic = "\x1f\x8b"
+)
+
+// A File is a configuration file that has been read but not parsed. The fleet command sends it to the nodes.
+type File struct {
+	Path string `json:"file"`
+	// Content is a byte slice so that JSON encodes it in base64. Ansible would evaluate a {{ in plain text.
+	Content []byte `json:"text"`
+	// Unprotected describes how other users could have changed the file on the machine where it was read.
+	// It is empty if they could not.
+	Unprotected string `json:"unprotected,omitempty"`
+
+	// IsFromSudoCaller is set if the user who called sudo on this machine supplied the file.
+	// Its commands may then be programs of that user.
+	IsFromSudoCaller bool `json:"-"`
+	// untrustedOwner is the ID of the file's owner, unless that is root, the current user or the caller of sudo.
+	untrustedOwner string
+}
+
+// ReadFiles returns the files at paths without parsing them. It skips empty paths.
+func ReadFiles(paths []string) ([]File, error) {
+	var files []File
+	for _, path := range paths {
+		if path == "" {
+			continue
+		}
+
+		content, owner, err := readWithOwner(path)
+		if err != nil {
+			return nil, err
+		}
+
+		file := File{Path: path, Content: []byte(text.DecodeToUTF8(content))}
+		file.decideTrust(owner)
+		files = append(files, file)
+	}
+	return files, nil
+}
+
+// readWithOwner returns the content of a file and the ID of its owner.
+// Both come from one open file, so that replacing a link cannot give one user's content the trust of another.
+func readWithOwner(path string) (content, ownerUID string, err error) {
+	file, err := text.OpenRegularFile(path)
+	if err != nil {
+		return "", "", err
+	}
+	defer file.Close()
+
+	info, err := file.Stat()
+	if err != nil {
+		return "", "", err
+	}
+
+	content, err = text.ReadLimited(path, file, maxFileBytes)
+	if strings.HasPrefix(content, gzipMagic) {
+		return "", "", fmt.Errorf("%s: it is compressed: gunzip it first", path)
+	}
+	return content, machine.OwnerUID(info), err
+}
+
+// decideTrust records which commands and secrets the file may name. Root and the current user are always trusted.
+// The caller of sudo is trusted only if the file is the caller's own.
+func (f *File) decideTrust(ownerUID string) {
+	var trustedUIDs []string
+	if ownerUID == machine.SudoCallerUID() {
+		f.IsFromSudoCaller = true
+		trustedUIDs = append(trustedUIDs, ownerUID)
+	}
+
+	if !machine.IsTrustedUser(ownerUID, trustedUIDs...) {
+		f.untrustedOwner = ownerUID
+	}
+
+	if err := machine.VerifyProtected(f.Path, trustedUIDs...); err != nil {
+		f.Unprotected = err.Error()
+	} else if f.untrustedOwner != "" {
+		f.Unprotected = f.Path + " was replaced while it was read"
+	}
+}

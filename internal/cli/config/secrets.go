@@ -1,0 +1,93 @@
+package config
+
+import (
+	"reflect"
+	"slices"
+
+	"carbonio-check/machine"
+	"carbonio-check/platform"
+)
+
+// A SecretReader returns the secret to which ref refers, like checks.Host.Secret.
+type SecretReader = func(ref platform.SecretRef) (string, error)
+
+// RestrictSecrets returns a reader that calls read, unless the secret is named by another user's configuration file.
+// It reads such a secret only if that user can.
+func (c Config) RestrictSecrets(read SecretReader) SecretReader {
+	if len(c.untrustedOwnerByKey) == 0 {
+		return read
+	}
+
+	return func(ref platform.SecretRef) (string, error) {
+		owners := c.untrustedOwnersNaming(ref)
+		if len(owners) == 0 {
+			return read(ref)
+		}
+
+		var secret string
+		var err error
+		for _, owner := range owners {
+			if secret, err = machine.ReadSecretFor(ref, owner); err != nil {
+				return "", err
+			}
+		}
+		return secret, nil
+	}
+}
+
+// ReadSecret returns a secret from this machine's environment or files, within the limits of [Config.RestrictSecrets].
+func (c Config) ReadSecret(ref platform.SecretRef) (string, error) {
+	return c.RestrictSecrets(machine.ReadSecret)(ref)
+}
+
+// untrustedOwnersNaming returns the IDs of the untrusted users whose settings refer to the secret.
+func (c Config) untrustedOwnersNaming(ref platform.SecretRef) []string {
+	var owners []string
+	for key, owner := range c.untrustedOwnerByKey {
+		if slices.Contains(findSecretRefs(reflect.ValueOf(c.Settings[key])), ref) {
+			owners = append(owners, owner)
+		}
+	}
+	return slices.Sorted(slices.Values(owners))
+}
+
+// SecretRefs returns the references to all secrets that the settings name.
+func (c Config) SecretRefs() []platform.SecretRef {
+	return findSecretRefs(reflect.ValueOf(c.Settings))
+}
+
+// findSecretRefs returns every non-empty platform.SecretRef that value contains, at any depth.
+func findSecretRefs(value reflect.Value) []platform.SecretRef {
+	var refs []platform.SecretRef
+
+	switch value.Kind() {
+	case reflect.Map:
+		for _, key := range value.MapKeys() {
+			refs = append(refs, findSecretRefs(value.MapIndex(key))...)
+		}
+
+	case reflect.Slice:
+		for i := range value.Len() {
+			refs = append(refs, findSecretRefs(value.Index(i))...)
+		}
+
+	case reflect.Interface, reflect.Pointer:
+		if !value.IsNil() {
+			return findSecretRefs(value.Elem())
+		}
+
+	case reflect.Struct:
+		if ref, ok := reflect.TypeAssert[platform.SecretRef](value); ok {
+			if ref == (platform.SecretRef{}) {
+				return nil
+			}
+			return []platform.SecretRef{ref}
+		}
+		for i := range value.NumField() {
+			if value.Type().Field(i).IsExported() {
+				refs = append(refs, findSecretRefs(value.Field(i))...)
+			}
+		}
+	}
+	return refs
+}
