@@ -36,7 +36,8 @@ type Host struct {
 	// Secret returns a credential that the configuration refers to.
 	// The value must never end up in an observation, an error or a log.
 	Secret func(platform.SecretRef) (string, error)
-	// Learned receives each credential that a probe found on its own. It may be nil; call [Host.RegisterSecret].
+	// Learned is a callback that receives each credential that a probe found on its own, so that it can be redacted.
+	// It may be nil, so probes call [Host.RegisterSecret] instead.
 	Learned func(secret string)
 	// Owner returns the name of the user whose process is at the other end of a local connection.
 	// It is nil in tests. See peer.OwnerVerifyingLocalDialer.
@@ -95,7 +96,7 @@ type Machine interface {
 
 // Usage is the size and free space of a file system, as statfs(2) reports them.
 type Usage struct {
-	Total      uint64 `json:"total"` // in bytes
+	Total      uint64 `json:"total"` // the file system's size, in bytes
 	Free       uint64 `json:"free"`  // the bytes available to users other than root
 	Inodes     uint64 `json:"inodes"`
 	InodesFree uint64 `json:"inodes_free"`

@@ -13,7 +13,8 @@ const RedactionMarker = "[redacted]"
 // "pass" and "pwd" match only as whole words, so that compress=yes and passno=2 are left alone.
 const secretKeyRegexp = `\b(?:[\w.-]*(?:password|passwd|passphrase|secret|token|credentials|licen[cs]e_?key|api_?key|access_?key|private_?key)[\w.-]*|(?:[\w.-]*[._-])?(?:pass|pwd))`
 
-// secretKeyHints lists substrings of which every match of secretKeyRegexp contains at least one.
+// secretKeyHints lists substrings for a quick test before the slower secretKeyRegexp runs.
+// Every match of that regexp contains at least one of them.
 var secretKeyHints = []string{"pass", "pwd", "secret", "token", "credentials", "key"}
 
 // A redactionRule recognises one syntax in which files, mount options, URLs or headers hold a secret.
@@ -21,7 +22,7 @@ type redactionRule struct {
 	// hints are lower-case substrings. A text that contains none of them cannot match, so the regexp is skipped.
 	hints []string
 
-	// pattern matches the secret. Its first group, before the secret, and its second group, after it, are kept.
+	// pattern matches the secret. Its two capture groups hold the text before and after the secret, which is kept.
 	pattern *regexp.Regexp
 }
 
