@@ -283,7 +283,8 @@ func classifySSHExit(status int, stdout, stderr string) loginOutcome {
 	for _, failure := range sshFailureMessages {
 		for line := range strings.Lines(stdout) {
 			if strings.Contains(line, failure.message) {
-				return loginOutcome{State: failure.state, Message: checks.TruncateErrorDetail(strings.Trim(line, "@ \t\r\n"))}
+				message := checks.TruncateErrorDetail(strings.Trim(line, "@ \t\r\n"))
+				return loginOutcome{State: failure.state, Message: message}
 			}
 		}
 	}

@@ -260,7 +260,8 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 				Got("%s", answer.Values[0]).
 				WithRemedy(showRecord)
 		}
-		return dkimCheck.Pass(result, domain, "the key %s of %s is in DNS", checks.TruncateErrorDetail(data.Selector), domain)
+		return dkimCheck.Pass(result, domain, "the key %s of %s is in DNS",
+			checks.TruncateErrorDetail(data.Selector), domain)
 	}
 
 	return dkimCheck.Unknown(result, domain, "the record of %s could not be looked up", name).

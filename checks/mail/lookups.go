@@ -50,7 +50,9 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 	var ldapCauses []checks.FindingRef
 	for _, server := range scope.Topology.NodesWith(platform.ComponentDirectory) {
 		ldapCauses = append(ldapCauses,
-			checks.LDAPReachableRef(server.Name), checks.PortRef(server.Name, ldapPort, "tcp"), checks.PingRef(server.Name))
+			checks.LDAPReachableRef(server.Name),
+			checks.PortRef(server.Name, ldapPort, "tcp"),
+			checks.PingRef(server.Name))
 	}
 
 	data, ok := result.Data()

@@ -61,7 +61,8 @@ func sendEnvelope(conn net.Conn, host checks.Host, recipient string) (*smtp.Clie
 // a command. It returns a probe error only if the failure is not the MTA's fault.
 func classifySMTPError(ctx context.Context, err error) (contact peer.Contact, refusal string, probeErr error) {
 	if reply, ok := errors.AsType[*textproto.Error](err); ok {
-		return peer.Contact{State: peer.Open}, checks.TruncateErrorDetail(fmt.Sprintf("%d %s", reply.Code, reply.Msg)), nil
+		replyText := fmt.Sprintf("%d %s", reply.Code, reply.Msg)
+		return peer.Contact{State: peer.Open}, checks.TruncateErrorDetail(replyText), nil
 	}
 	if errors.As(err, new(textproto.ProtocolError)) {
 		return peer.Contact{State: peer.WrongProtocol, Words: "mail server"}, "", nil

@@ -121,7 +121,10 @@ func observeReplicationService(
 	if module.Running == nil {
 		return replicationServiceData{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", target.Ask.Command)
 	}
-	return replicationServiceData{Running: *module.Running, StartError: checks.TruncateErrorDetail(module.StartError)}, nil
+	return replicationServiceData{
+		Running:    *module.Running,
+		StartError: checks.TruncateErrorDetail(module.StartError),
+	}, nil
 }
 
 // brokersData lists the Kafka brokers in Carbonio's configuration.
@@ -210,7 +213,8 @@ func searchLDAPAccounts(ctx context.Context, host checks.Host, filter string) (m
 			continue
 		}
 		if !strings.Contains(name, "@") || strings.ContainsAny(name, " \t") {
-			return nil, errors.New("carbonio prov sa printed something else than accounts: " + checks.TruncateErrorDetail(name))
+			return nil, errors.New(
+				"carbonio prov sa printed something else than accounts: " + checks.TruncateErrorDetail(name))
 		}
 		names[name] = true
 	}

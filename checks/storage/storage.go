@@ -19,9 +19,11 @@ import (
 
 // Module holds the checks whose IDs begin with "storage.".
 var Module = &checks.Module{
-	Name:        "storage",
-	Checks:      catalogue,
-	Settings:    []checks.AnySetting{spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, usersSetting, quotaSetting},
+	Name:   "storage",
+	Checks: catalogue,
+	Settings: []checks.AnySetting{
+		spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, usersSetting, quotaSetting,
+	},
 	Judge:       judge,
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
