@@ -7,8 +7,8 @@ import (
 
 // A MetricChange is the difference in one metric of one step between two results.
 type MetricChange struct {
-	Step     string  // Step names the step, such as "GET 1 MiB, 4 threads".
-	What     string  // What names the metric, such as "MB/s" or "TTFB ms".
+	Step string // Step names the step, such as "GET 1 MiB, 4 threads".
+	What string // What names the metric, such as "MB/s" or "TTFB ms".
 	// Old and New are the metric's values in the two results. Both are 0 if only one result has the metric.
 	Old, New float64
 	Percent  float64
@@ -104,6 +104,6 @@ func compareEstimates(step, metric string, older, newer intervalEstimate, lowerI
 	// value varies.
 	haveIntervals := older.high > older.low && newer.high > newer.low
 	areDisjoint := newer.low > older.high || newer.high < older.low
-	change.Real = haveIntervals && areDisjoint && math.Abs(change.Percent) > 100*maxSettledSpread
+	change.Real = haveIntervals && areDisjoint && math.Abs(change.Percent) > 100*maxSettledRateSpread
 	return change
 }

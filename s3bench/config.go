@@ -62,9 +62,9 @@ const (
 	// maxObjectBytes is S3's own limit for a single PUT request.
 	maxObjectBytes = 5 << 30
 
-	// sharedStepGap is the pause after each step of a run that is synchronised with other nodes.
+	// multiNodeStepGap is the pause after each step of a run that is synchronised with other nodes.
 	// It leaves time for requests in flight to finish and for objects to be deleted.
-	sharedStepGap = 3 * time.Second
+	multiNodeStepGap = 3 * time.Second
 )
 
 // WithDefaults returns the configuration with defaults for all unset fields, and with sizes and thread counts sorted.
@@ -135,11 +135,14 @@ func (c Config) Validate() error {
 // MaxRunTime returns the longest time that a run synchronised with other nodes can take, not counting its cleanup.
 func (c Config) MaxRunTime() time.Duration {
 	c = c.WithDefaults()
-	return time.Duration(c.stepCount()) * c.sharedStepSlot()
+	return time.Duration(c.stepCount()) * c.multiNodeStepInterval()
 }
 
-// sharedStepSlot returns the interval between the starts of two steps in a run that is synchronised with other nodes.
-func (c Config) sharedStepSlot() time.Duration { return maxWarmUp + c.Duration + sharedStepGap }
+// multiNodeStepInterval returns the interval between the starts of two steps in a run that is synchronised with other
+// nodes.
+func (c Config) multiNodeStepInterval() time.Duration {
+	return maxWarmUp + c.Duration + multiNodeStepGap
+}
 
 // stepCount returns the number of steps in the run.
 func (c Config) stepCount() int {

@@ -73,8 +73,8 @@ func (s StepResult) formatSpread() string {
 	return fmt.Sprintf(" ±%.0f%%", min(s.relativeSpread()*100, 99))
 }
 
-// groupTitle returns the report heading for all steps with this step's operation and object size.
-func (s StepResult) groupTitle() string {
+// operationAndSizeTitle returns the report heading for all steps with this step's operation and object size.
+func (s StepResult) operationAndSizeTitle() string {
 	switch {
 	case s.Op == OpList:
 		return fmt.Sprintf("List (%s) of %d keys", s.Op, keysPerListing)
@@ -137,9 +137,9 @@ var earlyEndExplanations = map[string]string{
 	EndedAllFailed:     "nothing succeeded",
 }
 
-// describeGroupProblems returns the remarks to print below the table of steps with one operation and object size: first
+// describeStepProblems returns the remarks to print below the table of steps with one operation and object size: first
 // each step's failed requests, and then the steps that ended before their rate had settled.
-func describeGroupProblems(group []StepResult) []string {
+func describeStepProblems(group []StepResult) []string {
 	var remarks, explanations []string
 	threadCountsByExplanation := map[string][]int{}
 

@@ -22,12 +22,12 @@ var htmlReportTemplate = browser.ParsePage(htmlTemplateFiles, template.FuncMap{
 	"number":  formatMeasurement,
 	"px":      func(coordinate float64) string { return fmt.Sprintf("%.1f", coordinate) },
 	"rate":    StepResult.formatRate,
-	"remarks": describeGroupProblems,
+	"remarks": describeStepProblems,
 	"seconds": func(duration Seconds) string { return fmt.Sprintf("%.0f", time.Duration(duration).Seconds()) },
 	"size":    FormatSize,
 	"spread":  StepResult.formatSpread,
 	"times":   func(kind latencyKind, step StepResult) []float64 { return kind.extract(step).columnValues() },
-	"title":   StepResult.groupTitle,
+	"title":   StepResult.operationAndSizeTitle,
 })
 
 // WriteHTML writes a result as a self-contained HTML page, without scripts or external resources.

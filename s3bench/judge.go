@@ -44,9 +44,9 @@ type Verdict struct {
 	Value float64 `json:"-"`
 }
 
-// alwaysStableTTFBMillis is the time to first byte up to which any growth with more threads is acceptable.
+// maxAlwaysStableTTFBMillis is the time to first byte up to which any growth with more threads is acceptable.
 // The good example in the Carbonio manual's S3 benchmark itself grows from 6 to 10 ms between 2 and 6 threads.
-const alwaysStableTTFBMillis = 10
+const maxAlwaysStableTTFBMillis = 10
 
 // Judge returns a verdict on throughput, time to first byte and stability.
 // Like the Carbonio manual, it considers only reads. It ignores steps whose rate has not settled.
@@ -249,9 +249,9 @@ func throughputDegradation(fewer, more StepResult) scalingDegradation {
 
 // ttfbDegradation returns how much the time to first byte grows from the step with fewer threads to the step with more.
 // The result's growth factor is 0 if either step lacks that time, or if the step with more threads is still fast enough
-// (at most alwaysStableTTFBMillis).
+// (at most maxAlwaysStableTTFBMillis).
 func ttfbDegradation(fewer, more StepResult) scalingDegradation {
-	if fewer.TTFB == nil || more.TTFB == nil || more.TTFB.Avg <= alwaysStableTTFBMillis {
+	if fewer.TTFB == nil || more.TTFB == nil || more.TTFB.Avg <= maxAlwaysStableTTFBMillis {
 		return scalingDegradation{}
 	}
 

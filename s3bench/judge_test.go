@@ -35,7 +35,7 @@ func readStep(size int64, threads int, rate, ttfb float64) StepResult {
 		Bytes:    int64(rate * 4e6),
 		Took:     Seconds(4 * time.Second),
 		Rate:     rate,
-		Unit:     unitMegabytes,
+		Unit:     unitMegabytesPerSecond,
 		Median:   rate,
 		Low:      rate * 0.98,
 		High:     rate * 1.02,
@@ -102,7 +102,7 @@ func unsettledStep(step StepResult, reason string) StepResult {
 
 // unmeasuredStep returns a GET step whose byte budget ran out before anything was measured.
 func unmeasuredStep(threads int) StepResult {
-	return StepResult{Op: OpGet, Size: 2 << 20, Threads: threads, Unit: unitMegabytes, Ended: EndedByteLimit}
+	return StepResult{Op: OpGet, Size: 2 << 20, Threads: threads, Unit: unitMegabytesPerSecond, Ended: EndedByteLimit}
 }
 
 // manualLANExample returns the good example from the S3 benchmark page of the Carbonio manual.
@@ -212,15 +212,15 @@ func TestSettled(t *testing.T) {
 	}
 
 	even := func(int) float64 { return 100 }
-	assert.True(t, hasSettled(rates(20, even)))
-	assert.False(t, hasSettled(rates(minSettledWindows-1, even)), "too few")
-	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + float64(i)*5 })), "still growing")
-	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + 60*float64(i%2) })), "jumps")
-	assert.False(t, hasSettled(rates(20, func(i int) float64 { return 100 + 20*float64(i/10) })), "a step in the middle")
-	assert.False(t, hasSettled(rates(400, func(i int) float64 { return 100 + float64(i)/10 })),
+	assert.True(t, hasRateSettled(rates(20, even)))
+	assert.False(t, hasRateSettled(rates(minSettledWindows-1, even)), "too few")
+	assert.False(t, hasRateSettled(rates(20, func(i int) float64 { return 100 + float64(i)*5 })), "still growing")
+	assert.False(t, hasRateSettled(rates(20, func(i int) float64 { return 100 + 60*float64(i%2) })), "jumps")
+	assert.False(t, hasRateSettled(rates(20, func(i int) float64 { return 100 + 20*float64(i/10) })), "a step in the middle")
+	assert.False(t, hasRateSettled(rates(400, func(i int) float64 { return 100 + float64(i)/10 })),
 		"growing slowly, for long")
-	assert.False(t, hasSettled(make([]float64, 20)), "all rates are zero")
-	assert.True(t, hasSettled(append(rates(20, even), 0, 500)), "outliers do not move the median")
+	assert.False(t, hasRateSettled(make([]float64, 20)), "all rates are zero")
+	assert.True(t, hasRateSettled(append(rates(20, even), 0, 500)), "outliers do not move the median")
 }
 
 // The confidence interval must contain the true median in about 95 % of the samples.
@@ -243,7 +243,7 @@ func TestMedianInterval(t *testing.T) {
 }
 
 func TestAddRequestConservesTotals(t *testing.T) {
-	var recorder opRecorder
+	var recorder operationRecorder
 	recorder.addRequest(3*time.Millisecond, 47*time.Millisecond, 1000)
 	recorder.addRequest(20*time.Millisecond, 20*time.Millisecond, 500)
 	sum, took := recorder.sumBetween(0, 60*time.Millisecond)
@@ -305,7 +305,7 @@ func troubledResult() Result {
 		Op:      OpPut,
 		Size:    2 << 20,
 		Threads: 4,
-		Unit:    unitMegabytes,
+		Unit:    unitMegabytesPerSecond,
 		Ended:   EndedAllFailed,
 		Errors:  9,
 		Samples: []string{"put: <script>alert(1)</script>"},
@@ -525,7 +525,7 @@ func TestMailSizes(t *testing.T) {
 	var sizes []int64
 	sum := 0.0
 	for range 100_000 {
-		size := drawMailSize(random.NormFloat64())
+		size := randomMailSize(random.NormFloat64())
 		sizes = append(sizes, size)
 		sum += float64(size)
 	}

@@ -78,7 +78,7 @@ func sumRatesOverNodes(nodes []NodeResults) []StepTotal {
 		isComplete := true
 
 		for _, node := range nodes {
-			alone, together := node.findStepPair(step)
+			alone, together := node.findAloneAndTogetherSteps(step)
 			isComplete = isComplete && alone.isMeasured() && together.isMeasured()
 			total.Alone += alone.Rate
 			total.Together += together.Rate
@@ -91,8 +91,8 @@ func sumRatesOverNodes(nodes []NodeResults) []StepTotal {
 	return totals
 }
 
-// findStepPair returns this node's measurements of the given step, from its run alone and from its run together with
-// the other nodes. A missing measurement is returned as an unmeasured step.
-func (n NodeResults) findStepPair(step StepResult) (alone, together StepResult) {
+// findAloneAndTogetherSteps returns this node's measurements of the given step, from its run alone and from its run
+// together with the other nodes. A missing measurement is returned as an unmeasured step.
+func (n NodeResults) findAloneAndTogetherSteps(step StepResult) (alone, together StepResult) {
 	return n.Alone.findStep(step.Op, step.Size, step.Threads), n.Together.findStep(step.Op, step.Size, step.Threads)
 }

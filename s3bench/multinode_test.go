@@ -29,7 +29,7 @@ func TestMultiNodeResult(t *testing.T) {
 	require.Equal(t, "mbox1.example.com", both.Nodes[0].Node)
 	require.Equal(t, VerdictBelowPolicy, both.Verdict, "the worst node decides the verdict")
 	require.Len(t, both.Sums, 3)
-	require.Equal(t, StepTotal{Op: OpGet, Size: 2 << 20, Threads: 2, Unit: unitMegabytes, Alone: 223, Together: 128.5},
+	require.Equal(t, StepTotal{Op: OpGet, Size: 2 << 20, Threads: 2, Unit: unitMegabytesPerSecond, Alone: 223, Together: 128.5},
 		both.Sums[0])
 
 	failing := NewMultiNodeResult(

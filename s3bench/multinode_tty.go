@@ -57,7 +57,7 @@ func (p *terminalPage) writeMultiNodeGroup(result MultiNodeResult, group []StepR
 	}
 
 	p.WriteNewline()
-	p.writeBoldLine(group[0].groupTitle() + ", " + group[0].Unit)
+	p.writeBoldLine(group[0].operationAndSizeTitle() + ", " + group[0].Unit)
 
 	stepsPerTable := max(1, (p.Width()-nameWidth)/(2*nodeRateColumnWidth))
 	for steps := range slices.Chunk(group, stepsPerTable) {
@@ -86,7 +86,7 @@ func (p *terminalPage) writeMultiNodeTableHeader(steps []StepResult, nameWidth i
 func (p *terminalPage) writeNodeRow(node NodeResults, steps []StepResult, nameWidth int) {
 	cells := []string{node.Node, strings.Repeat(" ", nameWidth-p.TextWidth(node.Node))}
 	for _, step := range steps {
-		alone, together := node.findStepPair(step)
+		alone, together := node.findAloneAndTogetherSteps(step)
 		cells = append(cells, p.alignRateCell(alone.formatRate()), p.alignRateCell(together.formatRate()))
 	}
 

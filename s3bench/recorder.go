@@ -18,9 +18,10 @@ const (
 	maxRecordedLatency = 10 * time.Minute
 )
 
-// An opRecorder collects the measurements for one operation of a step. All times are relative to the step's start.
-type opRecorder struct {
-	timeSlices []workDone // timeSlices holds the work done in each consecutive interval of timeSliceLength.
+// An operationRecorder collects the measurements for one operation of a step.
+// All times are relative to the step's start.
+type operationRecorder struct {
+	timeSlices []transferTotals // timeSlices holds the work done in each consecutive interval of timeSliceLength.
 	ttfb, ttlb latencyHistogram
 
 	throttledCount int64
@@ -28,28 +29,28 @@ type opRecorder struct {
 	errorSamples   []string
 }
 
-func newOpRecorder() opRecorder {
-	return opRecorder{ttfb: newLatencyHistogram(), ttlb: newLatencyHistogram()}
+func newOperationRecorder() operationRecorder {
+	return operationRecorder{ttfb: newLatencyHistogram(), ttlb: newLatencyHistogram()}
 }
 
-// workDone is the amount of work done in a period. A request that lies partly in the period counts in proportion.
-type workDone struct{ bytes, requests float64 }
+// transferTotals is the amount of work done in a period. A request that lies partly in the period counts in proportion.
+type transferTotals struct{ bytes, requests float64 }
 
 // ratePerSecond returns the rate, in the given unit, at which the work was done if it took the given time.
-func (w workDone) ratePerSecond(unit string, took time.Duration) float64 {
-	if unit == unitMegabytes {
+func (w transferTotals) ratePerSecond(unit string, took time.Duration) float64 {
+	if unit == unitMegabytesPerSecond {
 		return w.bytes / 1e6 / took.Seconds()
 	}
 	return w.requests / took.Seconds()
 }
 
 // addRequest distributes a successful request and its bytes evenly over the time slices that it spans.
-func (r *opRecorder) addRequest(start, end time.Duration, bytes float64) {
+func (r *operationRecorder) addRequest(start, end time.Duration, bytes float64) {
 	end = max(end, start+1)
 
 	lastSlice := int(end / timeSliceLength)
 	for len(r.timeSlices) <= lastSlice {
-		r.timeSlices = append(r.timeSlices, workDone{})
+		r.timeSlices = append(r.timeSlices, transferTotals{})
 	}
 
 	for i := int(start / timeSliceLength); i <= lastSlice; i++ {
@@ -63,7 +64,7 @@ func (r *opRecorder) addRequest(start, end time.Duration, bytes float64) {
 }
 
 // addError counts a failed request, and keeps its message if it is one of the first few distinct ones.
-func (r *opRecorder) addError(err error) {
+func (r *operationRecorder) addError(err error) {
 	r.errorCount++
 
 	message := err.Error()
@@ -73,7 +74,7 @@ func (r *opRecorder) addError(err error) {
 }
 
 // sumBetween returns the work done in the time slices that lie entirely between start and end, and their total length.
-func (r *opRecorder) sumBetween(start, end time.Duration) (total workDone, took time.Duration) {
+func (r *operationRecorder) sumBetween(start, end time.Duration) (total transferTotals, took time.Duration) {
 	firstSlice := int((start + timeSliceLength - 1) / timeSliceLength)
 	endSlice := int(end / timeSliceLength)
 
@@ -85,13 +86,13 @@ func (r *opRecorder) sumBetween(start, end time.Duration) (total workDone, took 
 }
 
 // windowRate returns the rate, in the given unit, during the window of length RateWindow that begins at start.
-func (r *opRecorder) windowRate(start time.Duration, unit string) float64 {
+func (r *operationRecorder) windowRate(start time.Duration, unit string) float64 {
 	work, took := r.sumBetween(start, start+RateWindow)
 	return work.ratePerSecond(unit, took)
 }
 
 // fillMeasurements sets the latencies and rates of step from the work done between start and end.
-func (r *opRecorder) fillMeasurements(step *StepResult, start, end time.Duration) {
+func (r *operationRecorder) fillMeasurements(step *StepResult, start, end time.Duration) {
 	step.TTFB = r.ttfb.summarize()
 	step.TTLB = r.ttlb.summarize()
 	step.Requests = r.ttlb.histogram.TotalCount()

@@ -40,9 +40,9 @@ type Result struct {
 	Verdict  string    `json:"verdict"`
 	Verdicts []Verdict `json:"verdicts"`
 	Notes    []string  `json:"notes,omitempty"`
-	Left     []string  `json:"left"`             // Left lists the objects and uploads that could not be deleted.
+	Left     []string  `json:"left"` // Left lists the objects and uploads that could not be deleted.
 	// Remove is the command that deletes the objects that the run left in the bucket.
-	Remove   string    `json:"remove,omitempty"`
+	Remove string `json:"remove,omitempty"`
 }
 
 // These are the operations that a step can measure, as stored in StepResult.Op.
@@ -56,8 +56,8 @@ const (
 
 // These are the units of a step's rate, as stored in StepResult.Unit.
 const (
-	unitMegabytes = "MB/s"
-	unitRequests  = "requests/s"
+	unitMegabytesPerSecond = "MB/s"
+	unitRequestsPerSecond  = "requests/s"
 )
 
 // A StepResult holds the measurements of one operation at one object size and thread count.
@@ -114,7 +114,7 @@ func (s StepResult) isMeasured() bool { return s.TTLB != nil && s.Rate > 0 }
 // isSettled reports whether measuring for longer would hardly have changed the step's rate.
 func (s StepResult) isSettled() bool {
 	ranLongEnough := time.Duration(s.Took) >= minSettledWindows*RateWindow
-	hasNarrowInterval := s.hasRateInterval() && s.relativeSpread() <= maxSettledSpread
+	hasNarrowInterval := s.hasRateInterval() && s.relativeSpread() <= maxSettledRateSpread
 
 	return s.isMeasured() && (s.Ended == EndedSettled || ranLongEnough && hasNarrowInterval)
 }

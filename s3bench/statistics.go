@@ -15,9 +15,9 @@ const (
 	// A shorter sample is too small to estimate a rate per second.
 	minSettledWindows = 10
 
-	// maxSettledSpread is how far, relative to the median, the confidence interval of a settled rate may extend.
+	// maxSettledRateSpread is how far, relative to the median, the confidence interval of a settled rate may extend.
 	// A difference of 5 % does not change a verdict.
-	maxSettledSpread = 0.05
+	maxSettledRateSpread = 0.05
 
 	// zScore95 is the number of standard deviations that a 95 % confidence interval extends to each side.
 	zScore95 = 1.96
@@ -40,21 +40,21 @@ func medianWithInterval(rates []float64) (median, low, high float64) {
 	return median, sorted[max(lowRank, 0)], sorted[min(highRank, n-1)]
 }
 
-// hasSettled reports whether more samples would hardly change the median of the rates. That is the case if the
+// hasRateSettled reports whether more samples would hardly change the median of the rates. That is the case if the
 // confidence interval is narrow and the second half of the samples is about as fast as the first.
-func hasSettled(rates []float64) bool {
+func hasRateSettled(rates []float64) bool {
 	if len(rates) < minSettledWindows {
 		return false
 	}
 
 	median, low, high := medianWithInterval(rates)
-	if median == 0 || (high-low)/2 > maxSettledSpread*median {
+	if median == 0 || (high-low)/2 > maxSettledRateSpread*median {
 		return false
 	}
 
 	firstHalf, _, _ := medianWithInterval(rates[:len(rates)/2])
 	secondHalf, _, _ := medianWithInterval(rates[len(rates)/2:])
-	return math.Abs(firstHalf-secondHalf) <= 2*maxSettledSpread*median
+	return math.Abs(firstHalf-secondHalf) <= 2*maxSettledRateSpread*median
 }
 
 // meanMarginOfError returns half the width of the 95 % confidence interval for the mean of n samples.

@@ -27,8 +27,8 @@ const (
 	// interruptGracePeriod is how long requests in flight may continue after the user has pressed Ctrl-C.
 	interruptGracePeriod = 3 * time.Second
 
-	// allFailedTimeout is the time after which a step is ended if none of its requests has succeeded.
-	allFailedTimeout = 3 * time.Second
+	// allRequestsFailedTimeout is the time after which a step is ended if none of its requests has succeeded.
+	allRequestsFailedTimeout = 3 * time.Second
 
 	// A worker waits after each failed request, because more load does not help a server in trouble.
 	// The wait grows exponentially from errorBackoffBase up to maxErrorBackoff.
@@ -59,10 +59,10 @@ type stepPlan struct {
 }
 
 // A sendRequestFunc sends one request on behalf of a worker and times it.
-type sendRequestFunc func(context.Context, *workerState) requestOutcome
+type sendRequestFunc func(context.Context, *workerState) requestMeasurement
 
-// A requestOutcome is the measurement of one request.
-type requestOutcome struct {
+// A requestMeasurement is the measurement of one request.
+type requestMeasurement struct {
 	opIndex int // opIndex is the index of the request's operation in stepPlan.operations.
 	bytes   int64
 	ttfb    time.Duration // ttfb is the time to first byte, or 0 if the operation has no first byte.
@@ -109,7 +109,7 @@ type activeStep struct {
 	warmUpEnd       time.Duration // warmUpEnd is 0 while the warm-up is still in progress.
 	measurementEnd  time.Duration // measurementEnd is the time at which the first worker stopped, or 0 until then.
 	hasFinishedOne  []bool        // hasFinishedOne records, for each worker, whether it has completed a request.
-	recorders       []opRecorder
+	recorders       []operationRecorder
 	successCount    int64
 	failureCount    int64
 	lostConnections int64
@@ -125,7 +125,7 @@ func newActiveStep(plan stepPlan) *activeStep {
 	}
 
 	for range plan.operations {
-		step.recorders = append(step.recorders, newOpRecorder())
+		step.recorders = append(step.recorders, newOperationRecorder())
 	}
 	return step
 }
@@ -253,7 +253,7 @@ func (s *activeStep) runWorker(ctx context.Context, index int, worker *workerSta
 			return
 		}
 
-		s.recordOutcome(index, outcome, start)
+		s.recordRequest(index, outcome, start)
 		s.inFlightSince[index].Store(0)
 
 		if outcome.err == nil {
@@ -277,8 +277,8 @@ func (s *activeStep) stopWorkers() {
 	}
 }
 
-// recordOutcome records a finished request that began at start. During the warm-up, only errors affect the result.
-func (s *activeStep) recordOutcome(workerIndex int, outcome requestOutcome, start time.Duration) {
+// recordRequest records a finished request that began at start. During the warm-up, only errors affect the result.
+func (s *activeStep) recordRequest(workerIndex int, outcome requestMeasurement, start time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -303,7 +303,7 @@ func (s *activeStep) recordOutcome(workerIndex int, outcome requestOutcome, star
 }
 
 // recordFailure counts a failed request as either throttled or an error. The caller must hold s.mu.
-func (s *activeStep) recordFailure(recorder *opRecorder, err error) {
+func (s *activeStep) recordFailure(recorder *operationRecorder, err error) {
 	s.failureCount++
 
 	storeErr, ok := errors.AsType[*store.Error](err)
@@ -342,11 +342,11 @@ func (s *activeStep) pollStatus() (rates []float64, endReason string) {
 	switch {
 	case s.bucketFull.Load():
 		return rates, EndedBucketFull
-	case onlyFailures && elapsed > allFailedTimeout:
+	case onlyFailures && elapsed > allRequestsFailedTimeout:
 		return rates, EndedAllFailed
 	case s.warmUpEnd == 0:
 		return rates, ""
-	case hasSettled(rates) && !s.plan.isShared:
+	case hasRateSettled(rates) && !s.plan.isShared:
 		return rates, EndedSettled
 	case elapsed-s.warmUpEnd >= s.plan.maxDuration:
 		return rates, EndedDurationLimit

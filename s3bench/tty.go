@@ -17,11 +17,11 @@ import (
 const (
 	threadsColumnWidth = 7
 	rateColumnWidth    = 14 // The rate column includes the spread, such as " ±3%".
-	spreadWidth        = 5
+	rateSpreadWidth    = 5
 	latencyColumnWidth = 6
 
-	// sideBySideWidth is the terminal width needed to show the times to first and to last byte in one table.
-	sideBySideWidth = threadsColumnWidth + rateColumnWidth + 2*(8*latencyColumnWidth+2)
+	// minWidthForBothLatencies is the terminal width needed to show the times to first and to last byte in one table.
+	minWidthForBothLatencies = threadsColumnWidth + rateColumnWidth + 2*(8*latencyColumnWidth+2)
 )
 
 // maxLeftoversShown limits the undeleted objects that the terminal report lists. The JSON report lists them all.
@@ -34,7 +34,7 @@ func WriteTTY(w io.Writer, result Result, term terminal.Terminal) error {
 
 	page.writeHeader(result)
 	for _, group := range groupSteps(result.Steps) {
-		page.writeGroup(group)
+		page.writeStepGroup(group)
 	}
 	page.writeFooter(result)
 
@@ -79,14 +79,14 @@ func (p *terminalPage) writeHeader(result Result) {
 	))
 }
 
-// writeGroup writes the steps for one operation and object size.
+// writeStepGroup writes the steps for one operation and object size.
 // On a narrow terminal, the times to first and to last byte get separate tables.
-func (p *terminalPage) writeGroup(group []StepResult) {
+func (p *terminalPage) writeStepGroup(group []StepResult) {
 	p.WriteNewline()
-	p.writeBoldLine(group[0].groupTitle())
+	p.writeBoldLine(group[0].operationAndSizeTitle())
 
 	kinds := latencyKindsForGroup(group)
-	if p.Width() >= sideBySideWidth {
+	if p.Width() >= minWidthForBothLatencies {
 		p.writeStepTable(group, kinds)
 	} else {
 		for _, kind := range kinds {
@@ -94,7 +94,7 @@ func (p *terminalPage) writeGroup(group []StepResult) {
 		}
 	}
 
-	for _, remark := range describeGroupProblems(group) {
+	for _, remark := range describeStepProblems(group) {
 		p.writeWrapped(2, remark)
 	}
 }
@@ -112,7 +112,7 @@ func (p *terminalPage) writeStepTable(group []StepResult, kinds []latencyKind) {
 		p.WriteLine(0,
 			terminal.Span{Text: fmt.Sprintf("%*d", threadsColumnWidth, step.Threads)},
 			terminal.Span{
-				Text:  fmt.Sprintf("%*s", rateColumnWidth-spreadWidth, step.formatRate()),
+				Text:  fmt.Sprintf("%*s", rateColumnWidth-rateSpreadWidth, step.formatRate()),
 				Style: terminal.StyleBold,
 			},
 			terminal.Span{Text: fmt.Sprintf("%-5s", step.formatSpread()), Style: terminal.StyleDim},
@@ -158,22 +158,22 @@ func formatLatencyColumns(latency *LatencySummary) string {
 	return cells.String()
 }
 
-// sparklineGap is the value for a step that was not measured. A sparkline shows it as a gap.
-var sparklineGap = math.NaN()
+// sparklineMissingValue is the value for a step that was not measured. A sparkline shows it as a gap.
+var sparklineMissingValue = math.NaN()
 
 // formatSparklineRow returns a table row with a sparkline under the rate column and under each latency column.
 func (p *terminalPage) formatSparklineRow(group []StepResult, kinds []latencyKind) string {
 	rates := xslices.Map(group, func(step StepResult) float64 {
 		if !step.isMeasured() {
-			return sparklineGap
+			return sparklineMissingValue
 		}
 		return step.Rate
 	})
 
 	var row strings.Builder
 	row.WriteString(strings.Repeat(" ", threadsColumnWidth))
-	row.WriteString(p.formatSparkline(rates, rateColumnWidth-spreadWidth))
-	row.WriteString(strings.Repeat(" ", spreadWidth))
+	row.WriteString(p.formatSparkline(rates, rateColumnWidth-rateSpreadWidth))
+	row.WriteString(strings.Repeat(" ", rateSpreadWidth))
 
 	for _, kind := range kinds {
 		row.WriteString("  ")
@@ -182,7 +182,7 @@ func (p *terminalPage) formatSparklineRow(group []StepResult, kinds []latencyKin
 				if latency := kind.extract(step); latency != nil {
 					return latency.columnValues()[column]
 				}
-				return sparklineGap
+				return sparklineMissingValue
 			})
 			row.WriteString(p.formatSparkline(values, latencyColumnWidth))
 		}

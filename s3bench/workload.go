@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// maxReadSetBytes limits the total size of the objects that a read step chooses from.
+	// maxReadWorkingSetBytes limits the total size of the objects that a read step chooses from.
 	// It is larger than a server's request cache, yet too small to matter as storage space.
-	maxReadSetBytes = 512 << 20
+	maxReadWorkingSetBytes = 512 << 20
 
 	// multipartPartBytes is the size of each part of a multipart upload. S3 requires at least 5 MiB.
 	multipartPartBytes = 8 << 20
@@ -37,7 +37,7 @@ func (r *benchmarkRun) runWorkload() {
 	case WorkloadList:
 		r.forEachSize(r.runListSteps)
 	default:
-		r.forEachSize(r.runLadderSteps)
+		r.forEachSize(r.runWriteThenReadSteps)
 	}
 }
 
@@ -70,15 +70,15 @@ func (r *benchmarkRun) deleteWrittenObjects() {
 	}
 }
 
-// sizesLeft returns the number of object sizes that remain to be benchmarked, including the given one.
-func (r *benchmarkRun) sizesLeft(size int64) int {
+// countRemainingSizes returns the number of object sizes that remain to be benchmarked, including the given one.
+func (r *benchmarkRun) countRemainingSizes(size int64) int {
 	return len(r.config.Sizes) - slices.Index(r.config.Sizes, size)
 }
 
 // budgetForWriteStep returns the byte budget for the write step with this object size and thread count.
 // The remaining bytes are divided equally between this step and all later steps that write.
 func (r *benchmarkRun) budgetForWriteStep(size int64, threads int) *byteBudget {
-	writeStepsLeft := len(r.config.Threads)*r.sizesLeft(size) - slices.Index(r.config.Threads, threads)
+	writeStepsLeft := len(r.config.Threads)*r.countRemainingSizes(size) - slices.Index(r.config.Threads, threads)
 	return r.writeBudget.equalShare(writeStepsLeft)
 }
 
@@ -97,7 +97,7 @@ func planSingleOperation(operation StepResult, writeBudget *byteBudget, sendRequ
 // If the run is synchronised with other nodes, it first waits for the step's start time.
 func (r *benchmarkRun) measureStep(plan stepPlan) {
 	if !r.config.Begin.IsZero() {
-		start := r.config.Begin.Add(time.Duration(r.currentStep) * r.config.sharedStepSlot())
+		start := r.config.Begin.Add(time.Duration(r.currentStep) * r.config.multiNodeStepInterval())
 		xtime.Sleep(r.ctx, time.Until(start))
 		plan.isShared = true
 	}
@@ -108,11 +108,11 @@ func (r *benchmarkRun) measureStep(plan stepPlan) {
 	r.result.Steps = append(r.result.Steps, r.executeStep(plan)...)
 }
 
-// runLadderSteps writes objects of one size with each thread count, and then reads them with each thread count.
-func (r *benchmarkRun) runLadderSteps(size int64) {
-	written := &writtenObjectSet{maxObjects: maxReadSetBytes / size}
+// runWriteThenReadSteps writes objects of one size with each thread count, and then reads them with each thread count.
+func (r *benchmarkRun) runWriteThenReadSteps(size int64) {
+	written := &writtenObjectSet{maxObjects: maxReadWorkingSetBytes / size}
 	r.forEachThreadCount(func(threads int) {
-		operation := StepResult{Op: OpPut, Size: size, Threads: threads, Unit: unitMegabytes}
+		operation := StepResult{Op: OpPut, Size: size, Threads: threads, Unit: unitMegabytesPerSecond}
 		r.measureStep(r.planWrites(operation, r.budgetForWriteStep(size, threads), written))
 	})
 
@@ -122,20 +122,20 @@ func (r *benchmarkRun) runLadderSteps(size int64) {
 		return
 	}
 
-	readRandomObject := func(ctx context.Context, worker *workerState) requestOutcome {
+	readRandomObject := func(ctx context.Context, worker *workerState) requestMeasurement {
 		return r.readObject(ctx, worker, written.objects[worker.random.IntN(len(written.objects))])
 	}
 	r.forEachThreadCount(func(threads int) {
-		operation := StepResult{Op: OpGet, Size: size, Threads: threads, Unit: unitMegabytes}
+		operation := StepResult{Op: OpGet, Size: size, Threads: threads, Unit: unitMegabytesPerSecond}
 		r.measureStep(planSingleOperation(operation, nil, readRandomObject))
 	})
 }
 
 // planWrites returns the plan for a step that writes objects of operation.Size and adds them to written.
 func (r *benchmarkRun) planWrites(operation StepResult, budget *byteBudget, written *writtenObjectSet) stepPlan {
-	return planSingleOperation(operation, budget, func(ctx context.Context, worker *workerState) requestOutcome {
+	return planSingleOperation(operation, budget, func(ctx context.Context, worker *workerState) requestMeasurement {
 		if !budget.trySpend(operation.Size) {
-			return requestOutcome{budgetExhausted: true}
+			return requestMeasurement{budgetExhausted: true}
 		}
 
 		object, outcome := r.writeObject(ctx, worker, operation.Size)
@@ -147,28 +147,30 @@ func (r *benchmarkRun) planWrites(operation StepResult, budget *byteBudget, writ
 }
 
 // writeObject writes one new object with random content, and returns it with the timing of the request.
-func (r *benchmarkRun) writeObject(ctx context.Context, worker *workerState, size int64) (writtenObject, requestOutcome) {
+func (r *benchmarkRun) writeObject(
+	ctx context.Context, worker *workerState, size int64,
+) (writtenObject, requestMeasurement) {
 	objectID := r.lastObjectID.Add(1)
 	name := fmt.Sprintf("%d/%d", size, objectID)
 
 	start := time.Now()
 	info, err := r.namespace.Put(ctx, name, worker.content.Reset(objectID, size), size)
-	outcome := requestOutcome{bytes: size, ttfb: info.Answered.Sub(start), ttlb: time.Since(start), err: err}
+	outcome := requestMeasurement{bytes: size, ttfb: info.Answered.Sub(start), ttlb: time.Since(start), err: err}
 
 	return writtenObject{name: name, size: size}, outcome
 }
 
 // readObject downloads a whole object and returns the timing of the request. The time to first byte refers to the
 // content rather than the headers, because the headers alone are of no use to a mailbox server.
-func (r *benchmarkRun) readObject(ctx context.Context, worker *workerState, object writtenObject) requestOutcome {
+func (r *benchmarkRun) readObject(ctx context.Context, worker *workerState, object writtenObject) requestMeasurement {
 	start := time.Now()
 	body, _, err := r.store.Get(ctx, r.namespace.Key(object.name), 0, -1)
 	if err != nil {
-		return requestOutcome{err: err}
+		return requestMeasurement{err: err}
 	}
 	defer body.Close()
 
-	var outcome requestOutcome
+	var outcome requestMeasurement
 	for {
 		n, err := body.Read(worker.readBuffer)
 		if n > 0 && outcome.ttfb == 0 {
@@ -180,7 +182,7 @@ func (r *benchmarkRun) readObject(ctx context.Context, worker *workerState, obje
 			break
 		}
 		if err != nil {
-			return requestOutcome{err: err}
+			return requestMeasurement{err: err}
 		}
 	}
 	outcome.ttlb = time.Since(start)
@@ -195,18 +197,18 @@ func (r *benchmarkRun) readObject(ctx context.Context, worker *workerState, obje
 func (r *benchmarkRun) runMultipartSteps(size int64) {
 	r.forEachThreadCount(func(threads int) {
 		budget := r.budgetForWriteStep(size, threads)
-		sendUpload := func(ctx context.Context, worker *workerState) requestOutcome {
+		sendUpload := func(ctx context.Context, worker *workerState) requestMeasurement {
 			if !budget.trySpend(size) {
-				return requestOutcome{budgetExhausted: true}
+				return requestMeasurement{budgetExhausted: true}
 			}
 
 			objectID := r.lastObjectID.Add(1)
 			start := time.Now()
 			err := r.uploadInParts(ctx, worker, objectID, size)
-			return requestOutcome{bytes: size, ttlb: time.Since(start), err: err}
+			return requestMeasurement{bytes: size, ttlb: time.Since(start), err: err}
 		}
 
-		operation := StepResult{Op: OpMultipart, Size: size, Threads: threads, Unit: unitMegabytes}
+		operation := StepResult{Op: OpMultipart, Size: size, Threads: threads, Unit: unitMegabytesPerSecond}
 		r.measureStep(planSingleOperation(operation, budget, sendUpload))
 		r.deleteWrittenObjects()
 	})
@@ -244,17 +246,17 @@ func (r *benchmarkRun) runListSteps(size int64) {
 		return
 	}
 
-	listObjects := func(ctx context.Context, _ *workerState) requestOutcome {
+	listObjects := func(ctx context.Context, _ *workerState) requestMeasurement {
 		start := time.Now()
 		listed, err := r.store.List(ctx, r.namespace.Prefix(), keysPerListing)
 		if err == nil && len(listed) < objectCount {
 			err = fmt.Errorf("list: %d keys of %d", len(listed), objectCount)
 		}
-		return requestOutcome{ttlb: time.Since(start), err: err}
+		return requestMeasurement{ttlb: time.Since(start), err: err}
 	}
 
 	r.forEachThreadCount(func(threads int) {
-		operation := StepResult{Op: OpList, Size: size, Threads: threads, Unit: unitRequests}
+		operation := StepResult{Op: OpList, Size: size, Threads: threads, Unit: unitRequestsPerSecond}
 		r.measureStep(planSingleOperation(operation, nil, listObjects))
 	})
 }
@@ -263,9 +265,9 @@ func (r *benchmarkRun) runListSteps(size int64) {
 // It returns the number of objects written.
 func (r *benchmarkRun) writeObjectsForListing(size int64) int {
 	written := &writtenObjectSet{maxObjects: keysPerListing}
-	operation := StepResult{Op: OpPut, Size: size, Threads: slices.Max(r.config.Threads), Unit: unitRequests}
+	operation := StepResult{Op: OpPut, Size: size, Threads: slices.Max(r.config.Threads), Unit: unitRequestsPerSecond}
 
-	plan := r.planWrites(operation, r.writeBudget.equalShare(r.sizesLeft(size)), written)
+	plan := r.planWrites(operation, r.writeBudget.equalShare(r.countRemainingSizes(size)), written)
 	plan.maxDuration = math.MaxInt64
 	plan.maxRequests = min(keysPerListing, r.config.Objects)
 

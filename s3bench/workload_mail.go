@@ -31,9 +31,9 @@ const minMessagesPerWorker = 16
 
 // These are the positions of the mail workload's operations in stepPlan.operations.
 const (
-	mailReadIndex = iota
-	mailWriteIndex
-	mailDeleteIndex
+	mailReadOpIndex = iota
+	mailWriteOpIndex
+	mailDeleteOpIndex
 )
 
 // runMailStep measures a mix of reads, writes and deletions with the given number of threads.
@@ -42,14 +42,14 @@ func (r *benchmarkRun) runMailStep(threads int) {
 	budget := r.writeBudget.equalShare(stepsLeft)
 
 	r.measureStep(stepPlan{
-		headline: StepResult{Op: "MIXED", Threads: threads, Unit: unitMegabytes},
+		headline: StepResult{Op: "MIXED", Threads: threads, Unit: unitMegabytesPerSecond},
 		operations: []StepResult{
-			mailReadIndex:   {Op: OpGet, Unit: unitMegabytes},
-			mailWriteIndex:  {Op: OpPut, Unit: unitMegabytes},
-			mailDeleteIndex: {Op: OpDelete, Unit: unitRequests},
+			mailReadOpIndex:   {Op: OpGet, Unit: unitMegabytesPerSecond},
+			mailWriteOpIndex:  {Op: OpPut, Unit: unitMegabytesPerSecond},
+			mailDeleteOpIndex: {Op: OpDelete, Unit: unitRequestsPerSecond},
 		},
 		writeBudget: budget,
-		sendRequest: func(ctx context.Context, worker *workerState) requestOutcome {
+		sendRequest: func(ctx context.Context, worker *workerState) requestMeasurement {
 			return r.sendMailRequest(ctx, worker, budget)
 		},
 	})
@@ -58,7 +58,7 @@ func (r *benchmarkRun) runMailStep(threads int) {
 
 // sendMailRequest sends one randomly chosen request of the mail workload.
 // Each worker uses only its own messages, so that it never reads one that another worker has just deleted.
-func (r *benchmarkRun) sendMailRequest(ctx context.Context, worker *workerState, budget *byteBudget) requestOutcome {
+func (r *benchmarkRun) sendMailRequest(ctx context.Context, worker *workerState, budget *byteBudget) requestMeasurement {
 	roll := worker.random.IntN(100)
 
 	switch {
@@ -66,7 +66,7 @@ func (r *benchmarkRun) sendMailRequest(ctx context.Context, worker *workerState,
 		return r.writeMessage(ctx, worker, budget)
 	case roll < mailReadPercent:
 		outcome := r.readObject(ctx, worker, worker.messages[worker.random.IntN(len(worker.messages))])
-		outcome.opIndex = mailReadIndex
+		outcome.opIndex = mailReadOpIndex
 		return outcome
 	case roll < mailReadPercent+mailWritePercent:
 		return r.writeMessage(ctx, worker, budget)
@@ -75,14 +75,14 @@ func (r *benchmarkRun) sendMailRequest(ctx context.Context, worker *workerState,
 }
 
 // writeMessage writes an object of a random mail size and adds it to the worker's messages.
-func (r *benchmarkRun) writeMessage(ctx context.Context, worker *workerState, budget *byteBudget) requestOutcome {
-	size := drawMailSize(worker.random.NormFloat64())
+func (r *benchmarkRun) writeMessage(ctx context.Context, worker *workerState, budget *byteBudget) requestMeasurement {
+	size := randomMailSize(worker.random.NormFloat64())
 	if !budget.trySpend(size) {
-		return requestOutcome{budgetExhausted: true}
+		return requestMeasurement{budgetExhausted: true}
 	}
 
 	message, outcome := r.writeObject(ctx, worker, size)
-	outcome.opIndex = mailWriteIndex
+	outcome.opIndex = mailWriteOpIndex
 	if outcome.err == nil {
 		worker.messages = append(worker.messages, message)
 	}
@@ -90,7 +90,7 @@ func (r *benchmarkRun) writeMessage(ctx context.Context, worker *workerState, bu
 }
 
 // deleteMessage deletes a random one of the worker's messages.
-func (r *benchmarkRun) deleteMessage(ctx context.Context, worker *workerState) requestOutcome {
+func (r *benchmarkRun) deleteMessage(ctx context.Context, worker *workerState) requestMeasurement {
 	i := worker.random.IntN(len(worker.messages))
 
 	start := time.Now()
@@ -98,11 +98,11 @@ func (r *benchmarkRun) deleteMessage(ctx context.Context, worker *workerState) r
 	if err == nil {
 		worker.messages = slices.Delete(worker.messages, i, i+1)
 	}
-	return requestOutcome{opIndex: mailDeleteIndex, ttlb: time.Since(start), err: err}
+	return requestMeasurement{opIndex: mailDeleteOpIndex, ttlb: time.Since(start), err: err}
 }
 
-// drawMailSize returns a message size in bytes for a random number from the standard normal distribution.
-func drawMailSize(normalDeviate float64) int64 {
+// randomMailSize returns a message size in bytes for a random number from the standard normal distribution.
+func randomMailSize(normalDeviate float64) int64 {
 	size := mailMedianBytes * math.Exp(mailSizeSigma*normalDeviate)
 	return int64(min(max(size, minMailBytes), maxMailBytes))
 }

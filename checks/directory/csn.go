@@ -73,9 +73,9 @@ func (s directorySnapshot) latestCSNs(server *serverState) csnVector {
 	return s.parseCSNs(server.Last.CSNs)
 }
 
-// convergenceTarget returns, for each server ID, the newest change sequence number that any server had when the probe
-// first read it. Every server must have received these changes by the time that the probe last reads it.
-func (s directorySnapshot) convergenceTarget() csnVector {
+// newestCSNsAtFirstRead returns, for each server ID, the newest change sequence number that any server had when the
+// probe first read it. Every server must have received these changes by the time that the probe last reads it.
+func (s directorySnapshot) newestCSNsAtFirstRead() csnVector {
 	var csns []string
 	for _, server := range s.Members {
 		if server.First != nil {
@@ -109,7 +109,7 @@ func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csn
 		gaps = append(gaps, csnGap{
 			serverID:    serverID,
 			lastCSN:     last[serverID],
-			isShrinking: first[serverID] < last[serverID] || server.isRefreshing(),
+			isShrinking: first[serverID] < last[serverID] || server.isInSyncreplRefresh(),
 			sources: xslices.Filter(s.Members, func(other *serverState) bool {
 				return other.hasReadableCSNs() && s.latestCSNs(other)[serverID] > last[serverID]
 			}),
@@ -120,10 +120,10 @@ func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csn
 
 func (g csnGap) isStuck() bool { return !g.isShrinking }
 
-// isOnlyOnOrigin reports whether the missing changes exist only on the server that made them.
+// existsOnlyOnWriter reports whether the missing changes exist only on the server that made them.
 // Such changes date from that server's setup, or were never replicated.
 // If only one server has the changes and its server IDs are unknown, that server is assumed to have made them.
-func (g csnGap) isOnlyOnOrigin() bool {
+func (g csnGap) existsOnlyOnWriter() bool {
 	if g.lastCSN != "" || len(g.sources) != 1 {
 		return false
 	}
@@ -154,7 +154,9 @@ func (s *serverState) serverIDs() []string {
 }
 
 // hasReadableCSNs reports whether the query for the server's contextCSN succeeded. It may have returned no values.
-func (s *serverState) hasReadableCSNs() bool { return s.Last != nil && !isError(s.Last.CSNError) }
+func (s *serverState) hasReadableCSNs() bool {
+	return s.Last != nil && !isProbeErrorSet(s.Last.CSNError)
+}
 
 // hasNeverSynced reports whether the server has never finished its initial copy of the entries.
 // That is certain only if even the root DN, which may read everything, finds no contextCSN.
@@ -162,12 +164,12 @@ func (s *serverState) hasNeverSynced() bool {
 	return s.User == rootDN && s.hasReadableCSNs() && len(s.Last.CSNs) == 0
 }
 
-// isRefreshing reports whether the server is comparing all of its entries with a provider's, and fetching those that
-// differ.
+// isInSyncreplRefresh reports whether the server is comparing all of its entries with a provider's, and fetching those
+// that differ.
 // During such a refresh the server's CSNs stay the same, while the replication link's last-contact time advances.
-func (s *serverState) isRefreshing() bool {
+func (s *serverState) isInSyncreplRefresh() bool {
 	return slices.ContainsFunc(s.Last.Links, func(link replicationLink) bool {
 		changedSinceFirstReading := !slices.Contains(s.First.Links, link)
-		return link.Connected && !link.isPersisting() && changedSinceFirstReading
+		return link.Connected && !link.isInPersistPhase() && changedSinceFirstReading
 	})
 }

@@ -81,7 +81,7 @@ func newServerStates(servers []ldapServer) []*serverState {
 
 // connectionError returns the reason why the server cannot be queried, or the zero value if it can.
 func (s *serverState) connectionError() checks.ProbeError {
-	if isError(s.LDAP.ProbeError) {
+	if isProbeErrorSet(s.LDAP.ProbeError) {
 		return s.LDAP.ProbeError
 	}
 	if s.LDAP.Contact.State != peer.Open {
@@ -126,9 +126,9 @@ type portResult struct {
 	Certificate *peer.Certificate `json:"certificate,omitempty"`
 }
 
-// setOutcome stores how a connection attempt ended.
+// setConnectionResult stores how a connection attempt ended.
 // Its arguments are the results of peer.ClassifyDialError or peer.ClassifyIOError.
-func (p *portResult) setOutcome(contact peer.Contact, err error) {
+func (p *portResult) setConnectionResult(contact peer.Contact, err error) {
 	p.Contact = contact
 	if err != nil {
 		p.ProbeError = checks.ClassifyError(err)
@@ -176,8 +176,8 @@ type replicationLink struct {
 	LastConnect string `json:"last_connect,omitempty"`
 }
 
-// isPersisting reports whether the link is connected and has finished fetching the existing data.
-func (l replicationLink) isPersisting() bool { return l.Connected && l.Phase == "Persist" }
+// isInPersistPhase reports whether the link is connected and has finished fetching the existing data.
+func (l replicationLink) isInPersistPhase() bool { return l.Connected && l.Phase == "Persist" }
 
 // replicationConfig holds the replication settings from a server's cn=config.
 type replicationConfig struct {
@@ -208,5 +208,5 @@ func newProbeError(message string) checks.ProbeError {
 	return checks.ProbeError{Code: checks.CodeOther, Words: message}
 }
 
-// isError reports whether probeErr holds an error. The zero value means success.
-func isError(probeErr checks.ProbeError) bool { return probeErr != checks.ProbeError{} }
+// isProbeErrorSet reports whether probeErr holds an error. The zero value means success.
+func isProbeErrorSet(probeErr checks.ProbeError) bool { return probeErr != checks.ProbeError{} }

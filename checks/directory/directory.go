@@ -28,18 +28,18 @@ var Module = &checks.Module{
 		canarySetting,
 		lagWarnSetting,
 		lagFailSetting,
-		futureToleranceSetting,
-		usageWarnSetting,
-		usageFailSetting,
+		futureCSNToleranceSetting,
+		databaseUsageWarnSetting,
+		databaseUsageFailSetting,
 	},
 	Judge:       judgeDirectory,
 	RemedyScope: checks.RemedyInCluster,
 }
 
 var allChecks = []*checks.Check{
-	reachableCheck, passwordsCheck, serverIDCheck, agreementsCheck, writableCheck,
-	spaceCheck, csnCheck, clockCheck, entriesCheck, monitorCheck,
-	toolsCheck, canaryCheck, toleranceCheck,
+	reachableCheck, passwordsCheck, serverIDCheck, syncAgreementsCheck, writableCheck,
+	databaseSpaceCheck, csnCheck, futureCSNCheck, entryCountCheck, replicationLinksCheck,
+	replicationToolsCheck, canaryCheck, failureToleranceCheck,
 }
 
 // directoryTarget is the target of findings about all LDAP servers together.
@@ -79,7 +79,7 @@ var lagFailSetting = &checks.Setting[platform.Duration]{
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
 
-var futureToleranceSetting = &checks.Setting[platform.Duration]{
+var futureCSNToleranceSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_ahead",
 	Default: platform.Duration(5 * time.Second),
 	Unit:    "a duration, such as 5s",
@@ -90,13 +90,13 @@ var futureToleranceSetting = &checks.Setting[platform.Duration]{
 }
 
 var (
-	usageWarnSetting = newUsageSetting("policy.directory_used_warn", 80, "there is a warning")
-	usageFailSetting = newUsageSetting("policy.directory_used_fail", 98, "the check fails")
+	databaseUsageWarnSetting = newDatabaseUsageSetting("policy.directory_used_warn", 80, "there is a warning")
+	databaseUsageFailSetting = newDatabaseUsageSetting("policy.directory_used_fail", 98, "the check fails")
 )
 
-// newUsageSetting returns a setting for how full an LDAP database may be.
+// newDatabaseUsageSetting returns a setting for how full an LDAP database may be.
 // The argument consequence becomes the end of the setting's description.
-func newUsageSetting(key string, defaultPercent float64, consequence string) *checks.Setting[float64] {
+func newDatabaseUsageSetting(key string, defaultPercent float64, consequence string) *checks.Setting[float64] {
 	return &checks.Setting[float64]{
 		Key:     key,
 		Default: defaultPercent,
@@ -119,32 +119,33 @@ var (
 	dependsOnReachable = []*checks.Check{reachableCheck}
 )
 
-// rootForLocalLogin is the message that explains why a probe must run as root.
+// needsRootReason is the message that explains why a probe must run as root.
 // Root is not needed if the setting logins.directory provides the LDAP login.
-const rootForLocalLogin = "the login of the directory is read from Carbonio's local configuration"
+const needsRootReason = "the login of the directory is read from Carbonio's local configuration"
 
 // serversProbe reads all LDAP servers in one probe, because they can only be compared at the same moment.
 // Its timeout leaves room for zmlocalconfig, which starts a JVM.
 var serversProbe = &checks.Probe[serversParams, directorySnapshot]{
 	Kind:    "servers",
-	Root:    rootForLocalLogin,
+	Root:    needsRootReason,
 	Timeout: 12 * time.Second,
 	Targets: serversTargets,
 	Observe: observeServers,
 }
 
-// toolsProbe runs Carbonio's replication tools. Its timeout allows three runs of zmreplchk and one of zmldapmmrtool.
-var toolsProbe = &checks.Probe[checks.NoParams, toolsData]{
+// replicationToolsProbe runs Carbonio's replication tools.
+// Its timeout allows three runs of zmreplchk and one of zmldapmmrtool.
+var replicationToolsProbe = &checks.Probe[checks.NoParams, replicationToolsData]{
 	Kind:    "tools",
 	Root:    checks.RootForCarbonioCommands,
 	Timeout: 40 * time.Second,
-	Targets: toolsTargets,
-	Observe: observeTools,
+	Targets: replicationToolsTargets,
+	Observe: observeReplicationTools,
 }
 
 var canaryProbe = &checks.Probe[serversParams, []canaryWrite]{
 	Kind:    "canary",
-	Root:    rootForLocalLogin,
+	Root:    needsRootReason,
 	Timeout: 20 * time.Second,
 	Grace:   canaryCleanupGrace,
 	Targets: canaryTargets,
@@ -153,13 +154,13 @@ var canaryProbe = &checks.Probe[serversParams, []canaryWrite]{
 
 var passwordsProbe = &checks.Probe[passwordParams, passwordData]{
 	Kind:    "passwords",
-	Root:    rootForLocalLogin,
+	Root:    needsRootReason,
 	Timeout: 12 * time.Second,
 	Targets: passwordTargets,
 	Observe: observePasswords,
 }
 
-var serverProbes = []checks.AnyProbe{serversProbe}
+var serversProbeList = []checks.AnyProbe{serversProbe}
 
 var reachableCheck = &checks.Check{
 	ID:    checks.DirectoryReachableID,
@@ -178,7 +179,7 @@ journalctl -u carbonio-openldap -n 50`),
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 }
 
 var passwordsCheck = &checks.Check{
@@ -213,11 +214,11 @@ var serverIDCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 }
 
-var agreementsCheck = &checks.Check{
+var syncAgreementsCheck = &checks.Check{
 	ID:    "directory.agreements",
 	Title: "Each master replicates from every other master, each replica from a master",
 	Why: "An agreement works in one direction. If one is missing, changes made on the other side never arrive " +
@@ -229,7 +230,7 @@ var agreementsCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_multimaster"), platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 }
 
@@ -246,12 +247,12 @@ var writableCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 	Since:      "0.2",
 }
 
-var spaceCheck = &checks.Check{
+var databaseSpaceCheck = &checks.Check{
 	ID:    "directory.space",
 	Title: "No database of a directory server is full",
 	Why: "A server whose entries fill their database accepts no changes and gets none from others. One whose " +
@@ -261,11 +262,11 @@ var spaceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 }
 
-var clockCheck = &checks.Check{
+var futureCSNCheck = &checks.Check{
 	ID:    "directory.clock",
 	Title: "No change is dated in the future",
 	Why: "Servers order changes by the time of the master that made them. After a change that a wrong clock " +
@@ -281,7 +282,7 @@ carbonio-check directory   # from a node with the login of cn=config: the findin
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 }
 
 var lagMetric = &checks.Metric{
@@ -300,17 +301,17 @@ var csnCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualHAStatus.WithDetail("zmreplchk"), platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"), platform.SourceRFC4533},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 	Metrics:    []*checks.Metric{lagMetric},
 }
 
-var entriesMetric = &checks.Metric{
+var entryCountMetric = &checks.Metric{
 	Name: "directory_entries",
 	Doc:  "The entries of the directory, on the server that holds most.",
 }
 
-var entriesCheck = &checks.Check{
+var entryCountCheck = &checks.Check{
 	ID:    "directory.entries",
 	Title: "All servers hold the same number of entries",
 	Why: "Servers can agree on the last change and still hold different data: after a duplicate server ID, or " +
@@ -322,11 +323,11 @@ var entriesCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbes,
-	Metrics:    []*checks.Metric{entriesMetric},
+	Probes:     serversProbeList,
+	Metrics:    []*checks.Metric{entryCountMetric},
 }
 
-var monitorCheck = &checks.Check{
+var replicationLinksCheck = &checks.Check{
 	ID:    "directory.monitor",
 	Title: "Every replication link is up",
 	Why: "While nothing is written, a link that is down looks like one that is idle: the next change does not " +
@@ -336,11 +337,11 @@ var monitorCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 }
 
-var toolsCheck = &checks.Check{
+var replicationToolsCheck = &checks.Check{
 	ID:    "directory.tools",
 	Title: "Carbonio's own tools report the directory in sync",
 	Why: "They read the local configuration that Carbonio itself uses, so they show when it names the wrong " +
@@ -351,7 +352,7 @@ var toolsCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceCoreUtilsRepo.WithDetail("replchk.pl, ldapmmrtool.pl")},
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDirectory},
-	Probes:     []checks.AnyProbe{toolsProbe},
+	Probes:     []checks.AnyProbe{replicationToolsProbe},
 }
 
 var canaryCheck = &checks.Check{
@@ -374,7 +375,7 @@ var canaryCheck = &checks.Check{
 	Wants:      canarySetting,
 }
 
-var toleranceCheck = &checks.Check{
+var failureToleranceCheck = &checks.Check{
 	ID:     "directory.tolerance",
 	Title:  "The directory can lose one more server",
 	Why:    "Clients use the first server that responds, so one must be up; only a master accepts changes.",
@@ -388,6 +389,6 @@ var toleranceCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     serverProbes,
+	Probes:     serversProbeList,
 	Clusters:   true,
 }

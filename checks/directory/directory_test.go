@@ -72,7 +72,7 @@ func TestTargets(t *testing.T) {
 	l := newTestPlatform(t)
 	require.Equal(t, []ldapServer{{Name: firstMaster, Address: netip.MustParseAddr("10.0.0.1")}, {Name: secondMaster, Address: netip.MustParseAddr("10.0.0.2")}}, l.target(t).Ask.Servers)
 	require.True(t, l.target(t).Ask.HasLocalLogin)
-	tools, err := toolsTargets(l.scope, l.host)
+	tools, err := replicationToolsTargets(l.scope, l.host)
 	require.NoError(t, err)
 	require.Equal(t, []checks.Target[checks.NoParams]{{Name: firstMaster, Node: firstMaster}}, tools)
 
@@ -88,7 +88,7 @@ func TestTargets(t *testing.T) {
 	l.scope.Vantages[0].Node = "mbox1.example.com"
 	require.False(t, l.target(t).Ask.HasLocalLogin, "no JVM is started there")
 	require.True(t, l.target(t).Ask.Servers[2].Replica, "the masters come first")
-	tools, err = toolsTargets(l.scope, l.host)
+	tools, err = replicationToolsTargets(l.scope, l.host)
 	require.NoError(t, err)
 	require.Empty(t, tools)
 
@@ -115,7 +115,7 @@ func TestHealthyServersPass(t *testing.T) {
 	require.Equal(t, rootDN, seen.Members[0].User)
 	require.Equal(t, syncAgreement{"100", "ldap://" + secondMaster + ":389/", "critical"}, seen.Members[0].Config.Agreements[0])
 	require.Len(t, renderFindingsOf(findings, csnCheck), 2)
-	require.Len(t, renderFindingsOf(findings, toleranceCheck), 1)
+	require.Len(t, renderFindingsOf(findings, failureToleranceCheck), 1)
 }
 
 // A server that is briefly behind is read again, and passes once it has caught up.
@@ -646,8 +646,8 @@ func TestTools(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestPlatform(t)
-			seen := toolsData{Replchk: toolOutput[[]replchkStatus]{Parsed: parseReplchk(c.replchk)}, MMRTool: toolOutput[mmrToolReport]{Parsed: parseMMRTool(c.mmr)}}
-			findings := judgeObservation(t, l.scope, toolsProbe, checks.Target[checks.NoParams]{Name: firstMaster}, seen, nil)
+			seen := replicationToolsData{Replchk: toolOutput[[]replchkStatus]{Parsed: parseReplchk(c.replchk)}, MMRTool: toolOutput[mmrToolReport]{Parsed: parseMMRTool(c.mmr)}}
+			findings := judgeObservation(t, l.scope, replicationToolsProbe, checks.Target[checks.NoParams]{Name: firstMaster}, seen, nil)
 			require.Equal(t, c.want, problemStatuses(findings), checkstest.RenderFindings(findings))
 		})
 	}
@@ -670,8 +670,8 @@ func TestToolsInMotion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newTestPlatform(t)
-			seen := toolsData{Replchk: toolOutput[[]replchkStatus]{Parsed: out(last)}, FirstReplchk: c.before, MMRTool: toolOutput[mmrToolReport]{Parsed: parseMMRTool(agreementWith(secondMaster))}}
-			require.Equal(t, c.want, problemStatuses(judgeObservation(t, l.scope, toolsProbe, checks.Target[checks.NoParams]{Name: firstMaster}, seen, nil)))
+			seen := replicationToolsData{Replchk: toolOutput[[]replchkStatus]{Parsed: out(last)}, FirstReplchk: c.before, MMRTool: toolOutput[mmrToolReport]{Parsed: parseMMRTool(agreementWith(secondMaster))}}
+			require.Equal(t, c.want, problemStatuses(judgeObservation(t, l.scope, replicationToolsProbe, checks.Target[checks.NoParams]{Name: firstMaster}, seen, nil)))
 		})
 	}
 }
@@ -686,9 +686,9 @@ func TestToolsRun(t *testing.T) {
 	}
 	observeStatuses := func() map[string]checks.Status {
 		var target checks.Target[checks.NoParams]
-		seen, err := observeTools(t.Context(), l.host, target)
+		seen, err := observeReplicationTools(t.Context(), l.host, target)
 		require.NoError(t, err)
-		return problemStatuses(judgeObservation(t, l.scope, toolsProbe, target, seen, nil))
+		return problemStatuses(judgeObservation(t, l.scope, replicationToolsProbe, target, seen, nil))
 	}
 	require.Equal(t, map[string]checks.Status{"tools zmreplchk": checks.Fail, "tools zmldapmmrtool": checks.Unknown}, observeStatuses())
 
@@ -714,7 +714,7 @@ var firstReadingTime = time.Date(2026, 11, 22, 1, 0, 0, 0, time.UTC)
 func serverWithCSNs(node string, csns ...string) *serverState {
 	return &serverState{
 		ldapServer: ldapServer{Name: node}, LDAP: portResult{Contact: peer.Contact{State: peer.Open}}, User: rootDN,
-		First: &replicationReading{At: firstReadingTime, CSNs: csns}, Last: &replicationReading{At: firstReadingTime.Add(settleDuration), CSNs: csns},
+		First: &replicationReading{At: firstReadingTime, CSNs: csns}, Last: &replicationReading{At: firstReadingTime.Add(maxConvergenceWait), CSNs: csns},
 	}
 }
 
@@ -778,9 +778,9 @@ func TestLagNeeds(t *testing.T) {
 	needs := func(l ...replicationLink) []checks.FindingRef {
 		c.Last.Links = l
 		v := stateWithInventory(t, a, b, c, downServer("d", false))
-		return v.judgeCSN(v.Members[2], v.convergenceTarget()).Needs
+		return v.judgeCSN(v.Members[2], v.newestCSNsAtFirstRead()).Needs
 	}
-	monitor := monitorCheck.Ref("c")
+	monitor := replicationLinksCheck.Ref("c")
 	require.Contains(t, needs(replicationLink{Provider: "ldap://a:389/"}), monitor)
 	require.NotContains(t, needs(replicationLink{Provider: "ldap://d:389/"}), monitor)
 	require.NotContains(t, needs(replicationLink{Provider: "ldap://a:389/", Connected: true}), monitor)
@@ -842,7 +842,7 @@ func TestServerIDRemedy(t *testing.T) {
 			v := stateWithInventory(t, c.members...)
 			for i, m := range v.Members {
 				var got []string
-				renumbering := slices.DeleteFunc(v.judgeServerID(m).Remedy, func(s checks.Step) bool { return strings.Contains(s.Run+s.Advice, mergeDir) })
+				renumbering := slices.DeleteFunc(v.judgeServerID(m).Remedy, func(s checks.Step) bool { return strings.Contains(s.Run+s.Advice, ldifMergeDir) })
 				for line := range strings.Lines(renumbering.String()) {
 					if !strings.HasPrefix(line, "# then") && strings.HasPrefix(line, "# ") || strings.HasPrefix(line, "olcServerID: ") {
 						got = append(got, strings.TrimSpace(line))
@@ -871,7 +871,7 @@ func unprobedServer(node string, replica bool) *serverState {
 func TestTolerance(t *testing.T) {
 	cluster := func(service string, members, able, unseen []string) checks.Cluster {
 		return checks.Cluster{
-			Check: toleranceCheck, Vantage: firstMaster, Service: service, Needs: 1,
+			Check: failureToleranceCheck, Vantage: firstMaster, Service: service, Needs: 1,
 			Members: members, Able: append([]string{}, able...), Unseen: append([]string{}, unseen...),
 		}
 	}
@@ -913,7 +913,7 @@ func TestTolerance(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, clusters := stateWithInventory(t, c.members...).judgeTolerance()
+			f, clusters := stateWithInventory(t, c.members...).judgeFailureTolerance()
 			require.Equal(t, c.status, f.Status, f.Message)
 			require.Equal(t, c.stopped, f.Stopped)
 			require.Equal(t, c.want, clusters)
@@ -940,7 +940,7 @@ func TestStopped(t *testing.T) {
 				seen = append(seen, checks.Observation{Kind: serversProbe.Kind, Vantage: vantage, Data: mustMarshal(t, directorySnapshot{Members: members})})
 			}
 			findings, _ := judgeDirectory(newTestPlatform(t).scope, checks.NewObservations(seen))
-			i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck && f.Vantage == firstMaster })
+			i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == failureToleranceCheck && f.Vantage == firstMaster })
 			require.Equal(t, checks.Fail, findings[i].Status)
 			require.Equal(t, c.stopped, findings[i].Stopped, findings[i].Message)
 		})
@@ -1003,7 +1003,7 @@ func TestUnlisted(t *testing.T) {
 }
 
 func toleranceFinding(v directoryState) checks.Finding {
-	f, _ := v.judgeTolerance()
+	f, _ := v.judgeFailureTolerance()
 	return f
 }
 
@@ -1077,7 +1077,7 @@ func FuzzJudge(f *testing.F) {
 			return
 		}
 		var seen []checks.Observation
-		for _, kind := range []string{serversProbe.Kind, toolsProbe.Kind, canaryProbe.Kind} {
+		for _, kind := range []string{serversProbe.Kind, replicationToolsProbe.Kind, canaryProbe.Kind} {
 			seen = append(seen, checks.Observation{Subject: Module.Name, Kind: kind, Vantage: firstMaster, Data: data})
 		}
 		scope := checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory), checkstest.Node(secondMaster, "", platform.ComponentDirectory))

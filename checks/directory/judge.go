@@ -23,8 +23,8 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	for result := range passwordsProbe.Results(observations) {
 		findings = append(findings, judgePasswords(result))
 	}
-	for result := range toolsProbe.Results(observations) {
-		findings = append(findings, judgeTools(scope, result)...)
+	for result := range replicationToolsProbe.Results(observations) {
+		findings = append(findings, judgeReplicationTools(scope, result)...)
 	}
 	for result := range canaryProbe.Results(observations) {
 		findings = append(findings, judgeCanary(scope, result)...)
@@ -39,10 +39,10 @@ func (d directoryState) judgeAllChecks() ([]checks.Finding, []checks.Cluster) {
 	}
 
 	findings := xslices.Map(d.Members, d.judgeReachable)
-	tolerance, clusters := d.judgeTolerance()
-	findings = append(findings, tolerance, d.judgeClock())
+	tolerance, clusters := d.judgeFailureTolerance()
+	findings = append(findings, tolerance, d.judgeFutureCSNs())
 	for _, server := range d.Members {
-		findings = append(findings, d.judgeSpace(server), d.judgeWritable(server))
+		findings = append(findings, d.judgeDatabaseSpace(server), d.judgeWritable(server))
 	}
 
 	return append(findings, d.judgeReplication()...), clusters
@@ -54,33 +54,36 @@ func (d directoryState) judgeReplication() []checks.Finding {
 
 	if len(d.Members) == 1 {
 		server := d.Members[0]
-		for _, check := range []*checks.Check{serverIDCheck, agreementsCheck, csnCheck, entriesCheck} {
+		for _, check := range []*checks.Check{serverIDCheck, syncAgreementsCheck, csnCheck, entryCountCheck} {
 			findings = append(findings, d.skipForSingleServer(check, server))
 		}
 		// Even without an inventory, cn=monitor can show that the server replicates from servers that were not probed.
-		return append(findings, d.judgeMonitor(server))
+		return append(findings, d.judgeLinksInMonitor(server))
 	}
 
-	target := d.convergenceTarget()
+	target := d.newestCSNsAtFirstRead()
 	for _, server := range d.Members {
 		findings = append(findings,
 			d.judgeServerID(server),
 			d.judgeAgreements(server),
 			d.judgeCSN(server, target),
-			d.judgeMonitor(server),
+			d.judgeLinksInMonitor(server),
 		)
 	}
-	return append(findings, d.judgeEntries())
+	return append(findings, d.judgeEntryCounts())
 }
 
 func unknownWithoutInventory(check *checks.Check, basis checks.Basis, target string) checks.Finding {
 	return cluster.UnknownWithoutInventory(check, basis, target, "a directory server")
 }
 
-// skipForOnlyOne returns the finding for a check that does not apply because the server is the only one of its kind.
+// skipAsOnlyServerOfKind returns the finding for a check that does not apply because the server is the only one of its
+// kind.
 // The argument description names that kind in the message.
 // Without an inventory there may be other servers, so the check is unknown.
-func (d directoryState) skipForOnlyOne(check *checks.Check, server *serverState, description string) checks.Finding {
+func (d directoryState) skipAsOnlyServerOfKind(
+	check *checks.Check, server *serverState, description string,
+) checks.Finding {
 	if !d.hasInventory {
 		return unknownWithoutInventory(check, d, server.Name)
 	}
@@ -88,7 +91,7 @@ func (d directoryState) skipForOnlyOne(check *checks.Check, server *serverState,
 }
 
 func (d directoryState) skipForSingleServer(check *checks.Check, server *serverState) checks.Finding {
-	return d.skipForOnlyOne(check, server, "directory server: nothing is replicated")
+	return d.skipAsOnlyServerOfKind(check, server, "directory server: nothing is replicated")
 }
 
 // unknownForServer returns the finding for a check whose data could not be read from the server.
@@ -107,7 +110,7 @@ func formatNodes[M cluster.Member](members []M) string {
 	return strings.Join(cluster.NodeNames(members), ", ")
 }
 
-// roundForMessage returns the duration rounded to a tenth of a second.
-func roundForMessage(duration time.Duration) time.Duration {
+// roundToTenthOfSecond returns the duration rounded to a tenth of a second.
+func roundToTenthOfSecond(duration time.Duration) time.Duration {
 	return duration.Round(100 * time.Millisecond)
 }

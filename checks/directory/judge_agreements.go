@@ -16,10 +16,10 @@ const showAgreementsCommand = "su - zextras -c '" + zmldapmmrtoolPath + " -q'"
 // judgeAgreements checks that a master replicates from every other master, and a replica from at least one.
 func (d directoryState) judgeAgreements(server *serverState) checks.Finding {
 	if d.isOnlyMaster(server) {
-		return d.skipForOnlyOne(agreementsCheck, server, "master: it replicates from no other")
+		return d.skipAsOnlyServerOfKind(syncAgreementsCheck, server, "master: it replicates from no other")
 	}
 	if server.Config == nil {
-		return d.unknownForServer(agreementsCheck, server, server.ConfigError)
+		return d.unknownForServer(syncAgreementsCheck, server, server.ConfigError)
 	}
 
 	evidence := checks.TextLines(xslices.Map(server.Config.Agreements, func(agreement syncAgreement) checks.Text {
@@ -47,32 +47,33 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 
 	switch {
 	case server.Replica && len(providers) == 0 && mayHaveUnknownMaster:
-		return unknownWithoutInventory(agreementsCheck, d, node)
+		return unknownWithoutInventory(syncAgreementsCheck, d, node)
 	case server.Replica && len(providers) == 0:
-		return agreementsCheck.Fail(d, node, "%s replicates from no master", node).
+		return syncAgreementsCheck.Fail(d, node, "%s replicates from no master", node).
 			Want("an agreement with a master").
 			WithRemedy(checks.RunOn(node, "su - zextras -c /opt/zextras/libexec/zmldapenablereplica"))
 	case server.isMaster() && len(missing) > 0:
-		return agreementsCheck.Fail(d, node, "%s does not replicate from %s", node, formatNodes(missing)).
+		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from %s", node, formatNodes(missing)).
 			Want("an agreement with each other master").
 			WithRemedy(checks.RunOn(node, config.addAgreementsCommands(missing)))
 	case duplicateRID != "":
 		command := changeAgreementCommand(duplicateRID, "-u -o %s -r "+strconv.Itoa(config.unusedRIDs(1)[0]))
-		return agreementsCheck.Fail(d, node, "%s has two agreements with rid %s", node, duplicateRID).
+		return syncAgreementsCheck.Fail(d, node, "%s has two agreements with rid %s", node, duplicateRID).
 			Want("a different rid for each").
 			WithRemedy(checks.RunOn(node, command))
 	case server.isMaster() && !config.MultiMaster:
 		command := "ldapmodify -x -ZZ -H ldap://" + node +
 			" -D cn=config -W <<EOF\ndn: olcDatabase={3}mdb,cn=config\nchangetype: modify\nreplace: olcMirrorMode\nolcMirrorMode: TRUE\nEOF"
-		return agreementsCheck.Fail(d, node, "%s accepts no changes: it replicates, but olcMirrorMode is not set", node).
+		return syncAgreementsCheck.Fail(d, node,
+			"%s accepts no changes: it replicates, but olcMirrorMode is not set", node).
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(checks.RunOn(node, command))
 	case mayHaveUnknownMaster:
-		return unknownWithoutInventory(agreementsCheck, d, node)
+		return unknownWithoutInventory(syncAgreementsCheck, d, node)
 	case len(unexpected) > 0:
 		return d.reportUnexpectedAgreements(server, unexpected)
 	}
-	return agreementsCheck.Pass(d, node, "%s replicates from %s", node, formatNodes(providers))
+	return syncAgreementsCheck.Pass(d, node, "%s replicates from %s", node, formatNodes(providers))
 }
 
 // reportUnexpectedAgreements returns a warning about agreements whose provider is not another master of the platform.
@@ -86,10 +87,10 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 		commands = append(commands, changeAgreementCommand(agreement.RID, "-d -o %s"))
 	}
 
-	verdict := agreementsCheck.Warn
+	verdict := syncAgreementsCheck.Warn
 	isBrokenExternalLink := func(link replicationLink) bool { return !link.Connected && d.serverAtURL(link.Provider) == nil }
 	if slices.ContainsFunc(server.Last.Links, isBrokenExternalLink) {
-		verdict = agreementsCheck.Fail
+		verdict = syncAgreementsCheck.Fail
 	}
 
 	return verdict(d, server.Name, "%s replicates from servers that are not other masters of this platform: %s",

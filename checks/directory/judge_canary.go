@@ -40,20 +40,20 @@ func judgeCanary(scope checks.Scope, result canaryResult) []checks.Finding {
 func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 	node := write.Node
 	switch {
-	case isError(write.CleanupError):
+	case isProbeErrorSet(write.CleanupError):
 		command := fmt.Sprintf("ldapdelete -x -ZZ -H ldap://%s:389 -D cn=config -W '%s'", node, write.DN)
 		return canaryCheck.Fail(result, node, "the entry written on %s could not be removed", node).
 			Got("%s", write.CleanupError).
 			WithEvidence("entry", "%s", checks.Amount(write.DN)).
 			WithRemedy(checks.Run(command))
-	case isError(result.ProbeError()):
+	case isProbeErrorSet(result.ProbeError()):
 		return canaryCheck.UnknownFromProbe(result, node)
 	case slices.Contains(writeRefusalCodes, write.ResultCode):
 		return canaryCheck.Fail(result, node, "%s refuses changes", node).
 			Got("%s", write.WriteError).
 			Want("the change is accepted").
-			CausedBy(writableCheck.Ref(node), spaceCheck.Ref(node), agreementsCheck.Ref(node))
-	case isError(write.WriteError):
+			CausedBy(writableCheck.Ref(node), databaseSpaceCheck.Ref(node), syncAgreementsCheck.Ref(node))
+	case isProbeErrorSet(write.WriteError):
 		return canaryCheck.Unknown(result, node, "nothing was written on %s: %s", node, write.WriteError)
 	case len(write.Arrivals) == 0:
 		return canaryCheck.Skip(result, node, "there is no other server to replicate to")
@@ -82,15 +82,15 @@ func judgeCanaryArrivals(
 	case len(missed) > 0 && xslices.All(missed, func(a canaryArrival) bool { return a.ReceivedOthers }):
 		finding := canaryCheck.Warn(result, node,
 			"%s had not received what was written on %s after %s, but was receiving changes",
-			formatNodes(missed), node, roundForMessage(write.Waited))
+			formatNodes(missed), node, roundToTenthOfSecond(write.Waited))
 		return cluster.CausedByMembers(finding, csnCheck, missed).
 			WithRemedy(checks.Run("carbonio-check directory --canary   # again, once less is being written"))
 
 	case len(missed) > 0:
 		finding := canaryCheck.Fail(result, node, "what was written on %s did not arrive on %s within %s",
-			node, formatNodes(missed), roundForMessage(write.Waited))
-		finding = cluster.CausedByMembers(finding, agreementsCheck, missed)
-		finding = cluster.CausedByMembers(finding, monitorCheck, missed)
+			node, formatNodes(missed), roundToTenthOfSecond(write.Waited))
+		finding = cluster.CausedByMembers(finding, syncAgreementsCheck, missed)
+		finding = cluster.CausedByMembers(finding, replicationLinksCheck, missed)
 		return finding.WithRemedy(cluster.RunOnEach(missed, showSyncreplLogCommand).Repeatable())
 
 	case len(arrivals.Unseen) > 0:
@@ -105,7 +105,7 @@ func judgeCanaryArrivals(
 }
 
 func (a canaryArrival) hasArrived() cluster.Tristate {
-	if isError(a.QueryError) {
+	if isProbeErrorSet(a.QueryError) {
 		return cluster.Unknown
 	}
 	return cluster.FromBool(a.Delay > 0)

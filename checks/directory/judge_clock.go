@@ -10,34 +10,39 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeClock checks that no change is dated in the future, by the clock of the probing node.
+// judgeFutureCSNs checks that no change is dated in the future, by the clock of the probing node.
 // After such a change, the master gives its next changes lower CSNs, and the other servers ignore them.
-func (d directoryState) judgeClock() checks.Finding {
+func (d directoryState) judgeFutureCSNs() checks.Finding {
 	readable := xslices.Filter(d.Members, (*serverState).hasReadableCSNs)
 	if len(readable) == 0 {
 		first := d.Members[0]
-		return clockCheck.Unknown(d, directoryTarget,
+		return futureCSNCheck.Unknown(d, directoryTarget,
 			"no last change could be read: %s", first.reasonForMissingData(first.Last.CSNError))
 	}
 	if xslices.All(readable, func(server *serverState) bool { return len(server.Last.CSNs) == 0 }) {
 		if len(d.Members) == 1 {
-			return d.skipForSingleServer(clockCheck, d.Members[0])
+			return d.skipForSingleServer(futureCSNCheck, d.Members[0])
 		}
-		return clockCheck.Unknown(d, directoryTarget, "no server shows a contextCSN")
+		return futureCSNCheck.Unknown(d, directoryTarget, "no server shows a contextCSN")
 	}
 
 	future := d.futureCSNs(readable)
 	if len(future) == 0 {
-		return clockCheck.Pass(d, directoryTarget, "no change is dated in the future")
+		return futureCSNCheck.Pass(d, directoryTarget, "no change is dated in the future")
 	}
 
 	// A change that is dated in the future affects only the masters that still use the server ID of that change.
 	affected := xslices.Filter(d.masters(), func(master *serverState) bool {
-		return slices.ContainsFunc(d.bestKnownState(master).serverIDs(), func(id string) bool { return future[id] != "" })
+		return slices.ContainsFunc(d.stateWithReadableConfig(master).serverIDs(), func(id string) bool {
+			return future[id] != ""
+		})
 	})
-	allIDsKnown := xslices.All(d.masters(), func(m *serverState) bool { return d.bestKnownState(m).Config != nil })
+	allIDsKnown := xslices.All(d.masters(), func(m *serverState) bool {
+		return d.stateWithReadableConfig(m).Config != nil
+	})
 	if len(affected) == 0 && allIDsKnown {
-		return clockCheck.Pass(d, directoryTarget, "no master has the server ID of a change that is dated in the future")
+		return futureCSNCheck.Pass(d, directoryTarget,
+			"no master has the server ID of a change that is dated in the future")
 	}
 	return d.reportFutureCSNs(future, affected, readable[0].Last.At)
 }
@@ -45,7 +50,7 @@ func (d directoryState) judgeClock() checks.Finding {
 // futureCSNs returns the change sequence numbers that lay too far in the future when they were read.
 // It keeps the newest one of each server ID.
 func (d directoryState) futureCSNs(servers []*serverState) csnVector {
-	tolerance := time.Duration(futureToleranceSetting.Value(d.scope))
+	tolerance := time.Duration(futureCSNToleranceSetting.Value(d.scope))
 
 	future := csnVector{}
 	for _, server := range servers {
@@ -77,13 +82,13 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 		causes = append(causes, checks.ClockOffsetRef(master.Name))
 		remedy = remedy.Then(
 			checks.RunOn(master.Name, "timedatectl   # first the clock must be right"),
-			d.renumberRemedy(master),
+			d.newServerIDRemedy(master),
 			checks.RunOn(master.Name,
 				"carbonio-check directory   # what did not arrive before is still missing: directory.entries adds it"),
 		)
 	}
 
-	return clockCheck.Fail(d, directoryTarget,
+	return futureCSNCheck.Fail(d, directoryTarget,
 		"the last change of server ID %s is dated in the future: until then, others ignore what is changed there",
 		strings.Join(ids, ", ")).
 		Got("%s", evidence).

@@ -25,8 +25,8 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	csns := d.latestCSNs(server)
 	gaps := d.findGaps(server, target)
-	if lagGaps := xslices.Filter(gaps, func(gap csnGap) bool { return !gap.isOnlyOnOrigin() }); len(lagGaps) > 0 {
-		if !d.willCloseOnReconnect(server, lagGaps) {
+	if lagGaps := xslices.Filter(gaps, func(gap csnGap) bool { return !gap.existsOnlyOnWriter() }); len(lagGaps) > 0 {
+		if !d.willCatchUpOnReconnect(server, lagGaps) {
 			return d.judgeLaggingServer(server, lagGaps)
 		}
 		return csnCheck.Warn(d, node, "%s lacks changes of a server that was restarted, until it connects to it again", node).
@@ -64,7 +64,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Finding {
 	node := server.Name
 	switch {
-	case server.isRefreshing():
+	case server.isInSyncreplRefresh():
 		return csnCheck.Warn(d, node, "%s is still fetching its entries", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
@@ -78,18 +78,18 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 	return csnCheck.Unknown(d, node, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", node)
 }
 
-// willCloseOnReconnect reports whether the server can get all of its missing changes over replication links that are
+// willCatchUpOnReconnect reports whether the server can get all of its missing changes over replication links that are
 // merely waiting to reconnect.
-func (d directoryState) willCloseOnReconnect(server *serverState, gaps []csnGap) bool {
+func (d directoryState) willCatchUpOnReconnect(server *serverState, gaps []csnGap) bool {
 	return xslices.All(gaps, func(gap csnGap) bool {
 		return slices.ContainsFunc(server.Last.Links, func(link replicationLink) bool {
-			return d.isAwaitingReconnect(server, link) && d.canFillGap(link, gap)
+			return d.isAwaitingReconnect(server, link) && d.providerCanFillCSNGap(link, gap)
 		})
 	})
 }
 
-// canFillGap reports whether the link's provider has some of the missing changes.
-func (d directoryState) canFillGap(link replicationLink, gap csnGap) bool {
+// providerCanFillCSNGap reports whether the link's provider has some of the missing changes.
+func (d directoryState) providerCanFillCSNGap(link replicationLink, gap csnGap) bool {
 	return slices.Contains(gap.sources, d.serverAtURL(link.Provider))
 }
 
@@ -100,7 +100,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 
 	// A brief replication lag is normal, so the server is judged only if its first and last read are far enough apart.
 	waited := server.Last.At.Sub(server.First.At)
-	if waited < settleDuration/2 {
+	if waited < maxConvergenceWait/2 {
 		reason := newProbeError("it lacks changes that others have, and could not be read again")
 		return d.unknownForServer(csnCheck, server, reason)
 	}
@@ -108,26 +108,27 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	csns := d.latestCSNs(server)
 	lag := d.maxLag(csns)
 	isStuck := slices.ContainsFunc(gaps, csnGap.isStuck)
-	diverged := d.findDivergedSource(csns, gaps)
+	diverged := d.findDivergedServer(csns, gaps)
 
 	var finding checks.Finding
 	switch {
 	case isStuck && diverged != nil:
 		finding = csnCheck.Fail(d, node, "%s and %s have diverged: each lacks changes of the other, even after %s",
-			node, diverged.Name, roundForMessage(waited))
+			node, diverged.Name, roundToTenthOfSecond(waited))
 	case isStuck:
-		finding = csnCheck.Fail(d, node, "%s lacks changes that others have, even after %s", node, roundForMessage(waited))
+		finding = csnCheck.Fail(d, node,
+			"%s lacks changes that others have, even after %s", node, roundToTenthOfSecond(waited))
 	case lag <= time.Duration(lagWarnSetting.Value(d.scope)):
-		finding = csnCheck.Pass(d, node, "%s is receiving changes, %s behind", node, roundForMessage(lag))
+		finding = csnCheck.Pass(d, node, "%s is receiving changes, %s behind", node, roundToTenthOfSecond(lag))
 	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
-		finding = csnCheck.Warn(d, node, "%s is receiving changes, but is %s behind", node, roundForMessage(lag))
+		finding = csnCheck.Warn(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
 	default:
-		finding = csnCheck.Fail(d, node, "%s is receiving changes, but is %s behind", node, roundForMessage(lag))
+		finding = csnCheck.Fail(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
 	}
 
 	finding = d.addLagDetails(finding, server, gaps).
 		Got("%s", csns.format()).
-		Want("%s", d.convergenceTarget().format()).
+		Want("%s", d.newestCSNsAtFirstRead().format()).
 		WithMeasurement(lagMetric, lag.Seconds())
 	if finding.Status == checks.Pass {
 		return finding
@@ -143,23 +144,25 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 
 	var distances checks.TextLines
 	for _, other := range d.Members {
-		if distance := d.describeDistance(csns, other); distance != "" {
+		if distance := d.describeCSNDifference(csns, other); distance != "" {
 			distances = append(distances, checks.Textf("to %s: %s", other.Name, distance))
 			finding = finding.CausedBy(reachableCheck.Ref(other.Name))
 		}
 	}
 
 	isBrokenLinkToSource := func(link replicationLink) bool {
-		return !link.Connected && slices.ContainsFunc(gaps, func(gap csnGap) bool { return d.canFillGap(link, gap) })
+		return !link.Connected && slices.ContainsFunc(gaps, func(gap csnGap) bool {
+			return d.providerCanFillCSNGap(link, gap)
+		})
 	}
 	if slices.ContainsFunc(server.Last.Links, isBrokenLinkToSource) {
-		finding = finding.CausedBy(monitorCheck.Ref(node))
+		finding = finding.CausedBy(replicationLinksCheck.Ref(node))
 	}
 
-	finding = finding.CausedBy(serverIDCheck.Ref(node), agreementsCheck.Ref(node), spaceCheck.Ref(node))
+	finding = finding.CausedBy(serverIDCheck.Ref(node), syncAgreementsCheck.Ref(node), databaseSpaceCheck.Ref(node))
 	for _, gap := range gaps {
 		// A server that has the missing changes cannot pass them on if its access log database is full.
-		finding = cluster.CausedByMembers(finding, spaceCheck, gap.sources)
+		finding = cluster.CausedByMembers(finding, databaseSpaceCheck, gap.sources)
 	}
 	return finding.WithEvidence("lag", "%s", distances)
 }
@@ -178,10 +181,10 @@ func (d directoryState) maxLag(csns csnVector) time.Duration {
 	return lag
 }
 
-// describeDistance returns, for each server ID, how far a server with the given CSNs is behind (-) or ahead of (+) the
-// other server. The times come from the clocks of the writing masters.
+// describeCSNDifference returns, for each server ID, how far a server with the given CSNs is behind (-) or ahead of (+)
+// the other server. The times come from the clocks of the writing masters.
 // It returns "" if there is no difference or no data.
-func (d directoryState) describeDistance(csns csnVector, other *serverState) checks.Amount {
+func (d directoryState) describeCSNDifference(csns csnVector, other *serverState) checks.Amount {
 	if !other.hasReadableCSNs() {
 		return ""
 	}
@@ -207,9 +210,9 @@ func (d directoryState) describeDistance(csns csnVector, other *serverState) che
 	return checks.Amount(strings.Join(differences, ", "))
 }
 
-// findDivergedSource returns a server that has diverged from the lagging server, or nil if there is none.
+// findDivergedServer returns a server that has diverged from the lagging server, or nil if there is none.
 // Two servers have diverged if each has changes that the other lacks. csns and gaps describe the lagging server.
-func (d directoryState) findDivergedSource(csns csnVector, gaps []csnGap) *serverState {
+func (d directoryState) findDivergedServer(csns csnVector, gaps []csnGap) *serverState {
 	for _, gap := range gaps {
 		for _, source := range gap.sources {
 			if len(d.findGaps(source, csns)) > 0 {

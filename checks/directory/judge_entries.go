@@ -10,9 +10,10 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeEntries checks that all servers hold the same number of entries, and that none has placeholder (glue) entries.
+// judgeEntryCounts checks that all servers hold the same number of entries, and that none has placeholder (glue)
+// entries.
 // The counts are comparable only if the servers have the same CSNs and received no change while they were counted.
-func (d directoryState) judgeEntries() checks.Finding {
+func (d directoryState) judgeEntryCounts() checks.Finding {
 	var counted, uncounted []*serverState
 	for _, server := range d.Members {
 		if server.isResponding() == cluster.Yes && server.hasReadableCSNs() && server.Last.Entries != nil {
@@ -26,7 +27,7 @@ func (d directoryState) judgeEntries() checks.Finding {
 		return !server.Last.Busy && maps.Equal(d.latestCSNs(server), d.latestCSNs(counted[0]))
 	})
 	if !areComparable {
-		return entriesCheck.Skip(d, directoryTarget,
+		return entryCountCheck.Skip(d, directoryTarget,
 			"the servers differ in their last changes, or are receiving some, so their numbers of entries may differ too")
 	}
 
@@ -35,7 +36,7 @@ func (d directoryState) judgeEntries() checks.Finding {
 		evidence := checks.TextLines(xslices.Map(counted, func(server *serverState) checks.Text {
 			return checks.Textf("%d on %s", server.approximateEntryCount(), server.Name)
 		}))
-		finding = finding.Got("%s", evidence).WithMeasurement(entriesMetric, float64(highestEntryCount(counted)))
+		finding = finding.Got("%s", evidence).WithMeasurement(entryCountMetric, float64(highestEntryCount(counted)))
 	}
 
 	for _, server := range d.Members {
@@ -47,7 +48,7 @@ func (d directoryState) judgeEntries() checks.Finding {
 // compareEntryCounts returns a finding on whether the servers' entry counts agree. The caller adds the evidence.
 func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) checks.Finding {
 	if withGlue := xslices.Filter(counted, func(s *serverState) bool { return len(s.GlueEntries) > 0 }); len(withGlue) > 0 {
-		return entriesCheck.Fail(d, directoryTarget,
+		return entryCountCheck.Fail(d, directoryTarget,
 			"%s lacks parent entries: it has only placeholders for them", formatNodes(withGlue)).
 			Want("the entries themselves").
 			WithEvidence("placeholders", "%s", strings.Join(withGlue[0].GlueEntries, "\n")).
@@ -64,20 +65,21 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 
 	switch {
 	case slices.ContainsFunc(incomplete, lacksEntries):
-		return entriesCheck.Fail(d, directoryTarget,
+		return entryCountCheck.Fail(d, directoryTarget,
 			"the servers agree on their last changes but hold different numbers of entries").
 			Want("the same number of entries").
 			WithRemedy(d.restoreEntriesRemedy(incomplete), cluster.NodeNames(d.Members)...)
 	case len(inexact) > 0:
-		return entriesCheck.Unknown(d, directoryTarget,
+		return entryCountCheck.Unknown(d, directoryTarget,
 			"the number of entries on %s may include one that holds only the last changes: the numbers cannot be compared",
 			formatNodes(inexact))
 	case len(uncounted) > 0:
 		server := uncounted[0]
 		reason := server.reasonForMissingData(server.LoginError, server.Last.MonitorError, server.Last.CSNError)
-		return entriesCheck.Unknown(d, directoryTarget, "the entries of %s could not be counted: %s", server.Name, reason)
+		return entryCountCheck.Unknown(d, directoryTarget,
+			"the entries of %s could not be counted: %s", server.Name, reason)
 	}
-	return entriesCheck.Pass(d, directoryTarget, "all %d servers hold the same number of entries", len(d.Members))
+	return entryCountCheck.Pass(d, directoryTarget, "all %d servers hold the same number of entries", len(d.Members))
 }
 
 // approximateEntryCount returns the server's entry count, which may include the root entry.
@@ -103,5 +105,5 @@ func (d directoryState) restoreEntriesRemedy(incomplete []*serverState) checks.R
 	if slices.ContainsFunc(incomplete, (*serverState).isMaster) {
 		toReload = servers
 	}
-	return exportRemedy(servers).Then(d.mergeRemedy(toReload, servers))
+	return exportEntriesRemedy(servers).Then(d.mergeEntriesRemedy(toReload, servers))
 }

@@ -15,17 +15,17 @@ import (
 // Carbonio's agreements retry every minute (ldapenable-mmr.pl), and the rest is a margin.
 const maxReconnectDelay = 70 * time.Second
 
-// judgeMonitor checks that all of a server's replication links are up, according to cn=monitor.
-func (d directoryState) judgeMonitor(server *serverState) checks.Finding {
+// judgeLinksInMonitor checks that all of a server's replication links are up, according to cn=monitor.
+func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding {
 	switch {
 	case d.hasInventory && len(d.Members) == 1:
-		return d.skipForSingleServer(monitorCheck, server)
+		return d.skipForSingleServer(replicationLinksCheck, server)
 	case d.hasInventory && d.isOnlyMaster(server):
-		return d.skipForOnlyOne(monitorCheck, server, "master: it replicates from no other")
+		return d.skipAsOnlyServerOfKind(replicationLinksCheck, server, "master: it replicates from no other")
 	case server.isResponding() != cluster.Yes:
-		return d.unknownForServer(monitorCheck, server)
+		return d.unknownForServer(replicationLinksCheck, server)
 	case !server.hasMonitorData():
-		return d.unknownForServer(monitorCheck, server, server.LoginError, server.Last.MonitorError)
+		return d.unknownForServer(replicationLinksCheck, server, server.LoginError, server.Last.MonitorError)
 	}
 
 	if links := server.Last.Links; len(links) > 0 {
@@ -33,13 +33,13 @@ func (d directoryState) judgeMonitor(server *serverState) checks.Finding {
 	}
 
 	if d.isOnlyMaster(server) {
-		return unknownWithoutInventory(monitorCheck, d, server.Name)
+		return unknownWithoutInventory(replicationLinksCheck, d, server.Name)
 	}
 	if server.Config != nil && len(server.Config.Agreements) == 0 {
-		return monitorCheck.Fail(d, server.Name, "%s has no replication link", server.Name).
-			CausedBy(agreementsCheck.Ref(server.Name))
+		return replicationLinksCheck.Fail(d, server.Name, "%s has no replication link", server.Name).
+			CausedBy(syncAgreementsCheck.Ref(server.Name))
 	}
-	return d.unknownForServer(monitorCheck, server, newProbeError("cn=monitor lists no link"))
+	return d.unknownForServer(replicationLinksCheck, server, newProbeError("cn=monitor lists no link"))
 }
 
 // judgeLinks sorts a server's links by their condition, and returns the finding for the worst condition.
@@ -49,11 +49,11 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	for _, link := range server.Last.Links {
 		provider := d.serverAtURL(link.Provider)
 		switch {
-		case link.isPersisting():
+		case link.isInPersistPhase():
 			continue
 		case link.Connected:
 			refreshing = append(refreshing, link.Provider)
-		case d.hasOnlySetupChanges(server, provider):
+		case d.hasOwnChangesButNoneFrom(server, provider):
 			neverStarted = append(neverStarted, provider.Name)
 		case d.isAwaitingReconnect(server, link):
 			awaitingReconnect = append(awaitingReconnect, provider.Name)
@@ -67,34 +67,37 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(broken) > 0:
-		finding = monitorCheck.Fail(d, node, "%s is not connected to %s", node, strings.Join(broken, ", ")).
+		finding = replicationLinksCheck.Fail(d, node, "%s is not connected to %s", node, strings.Join(broken, ", ")).
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
-			CausedBy(spaceCheck.Ref(node))
+			CausedBy(databaseSpaceCheck.Ref(node))
 	case len(neverStarted) > 0:
-		finding = monitorCheck.Warn(d, node,
+		finding = replicationLinksCheck.Warn(d, node,
 			"%s does not replicate from %s yet: each has only changes of its own, from when it was set up",
 			node, strings.Join(neverStarted, ", ")).
 			WithRemedy(checks.Run(runCanaryCommand))
 	case len(refreshing) > 0:
-		finding = monitorCheck.Warn(d, node, "%s is still fetching data from %s", node, strings.Join(refreshing, ", "))
+		finding = replicationLinksCheck.Warn(d, node,
+			"%s is still fetching data from %s", node, strings.Join(refreshing, ", "))
 	case len(awaitingReconnect) > 0:
-		finding = monitorCheck.Warn(d, node, "%s has not tried to connect to %s since that server was restarted",
+		finding = replicationLinksCheck.Warn(d, node,
+			"%s has not tried to connect to %s since that server was restarted",
 			node, strings.Join(awaitingReconnect, ", ")).
 			WithRemedy(waitForReconnectRemedy)
 	default:
-		return monitorCheck.Pass(d, node, "%s is connected to every server it replicates from", node)
+		return replicationLinksCheck.Pass(d, node, "%s is connected to every server it replicates from", node)
 	}
 	return finding.Want("connected, Persist")
 }
 
-// hasOnlySetupChanges reports whether the consumer holds changes that it made itself, but none from the provider. slapd
-// refuses to start replicating (LDAP result 53) if the consumer has a replication state and the provider has none.
+// hasOwnChangesButNoneFrom reports whether the consumer holds changes that it made itself, but none from the provider.
+// slapd refuses to start replicating (LDAP result 53) if the consumer has a replication state and the provider has
+// none.
 // One write on the provider resolves that.
-func (d directoryState) hasOnlySetupChanges(consumer, provider *serverState) bool {
-	gaps := d.findGaps(consumer, d.convergenceTarget())
+func (d directoryState) hasOwnChangesButNoneFrom(consumer, provider *serverState) bool {
+	gaps := d.findGaps(consumer, d.newestCSNsAtFirstRead())
 	return len(consumer.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(gap csnGap) bool {
-		return gap.isOnlyOnOrigin() && gap.sources[0] == provider
+		return gap.existsOnlyOnWriter() && gap.sources[0] == provider
 	})
 }
 
@@ -120,11 +123,11 @@ func (d directoryState) isAwaitingReconnect(consumer *serverState, link replicat
 // provider is nil if the link points to a server outside the platform.
 func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
 	if provider == nil {
-		return []checks.FindingRef{agreementsCheck.Ref(consumer.Name)}
+		return []checks.FindingRef{syncAgreementsCheck.Ref(consumer.Name)}
 	}
 
 	// A lack of space is a possible cause, because a provider with a full access log closes replication connections.
-	causes := []checks.FindingRef{reachableCheck.Ref(provider.Name), spaceCheck.Ref(provider.Name)}
+	causes := []checks.FindingRef{reachableCheck.Ref(provider.Name), databaseSpaceCheck.Ref(provider.Name)}
 
 	// Either end can be the cause. A server without any change sequence number (CSN) has no changes to offer, which
 	// breaks its replication links in both directions.

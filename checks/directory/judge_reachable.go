@@ -76,7 +76,7 @@ func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 	const unusedPortFormat = "%s; Carbonio does not use it"
 	ldaps := server.LDAPS
 	switch {
-	case isError(ldaps.ProbeError):
+	case isProbeErrorSet(ldaps.ProbeError):
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.ProbeError)
 	case ldaps.Contact.State == peer.HungUp || ldaps.Contact.State == peer.ConnectionBroken:
 		return reachableCheck.Warn(d, node, "%s listens on port 636 but does not speak TLS there", node).

@@ -18,7 +18,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	case server.Replica:
 		return serverIDCheck.Skip(d, node, "%s is a replica, which needs no server ID", node)
 	case d.isOnlyMaster(server):
-		return d.skipForOnlyOne(serverIDCheck, server, "master, which needs no server ID")
+		return d.skipAsOnlyServerOfKind(serverIDCheck, server, "master, which needs no server ID")
 	case server.Config == nil:
 		return d.unknownForServer(serverIDCheck, server, server.ConfigError)
 	}
@@ -28,7 +28,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 		return serverIDCheck.Fail(d, node, "%s has no valid server ID", node).
 			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
 			Want("one olcServerID, 1 or higher, that no other master has").
-			WithRemedy(d.renumberAndMergeRemedy(server), cluster.NodeNames(d.Members)...)
+			WithRemedy(d.newServerIDAndMergeRemedy(server), cluster.NodeNames(d.Members)...)
 	}
 	id := ids[0]
 
@@ -62,24 +62,24 @@ func (d directoryState) reportDuplicateServerID(server, other *serverState, id s
 		toRenumber = other
 		finding = finding.CausedBy(serverIDCheck.Ref(other.Name))
 	}
-	return finding.WithRemedy(d.renumberAndMergeRemedy(toRenumber), cluster.NodeNames(d.Members)...)
+	return finding.WithRemedy(d.newServerIDAndMergeRemedy(toRenumber), cluster.NodeNames(d.Members)...)
 }
 
-// renumberAndMergeRemedy returns the commands that give a master a new ID and then merge the data of all servers.
+// newServerIDAndMergeRemedy returns the commands that give a master a new ID and then merge the data of all servers.
 // The merge is needed even if the entry counts agree, because each server may have missed equally many entries.
 // It also restarts the servers, whose links would otherwise keep using the old ID.
-func (d directoryState) renumberAndMergeRemedy(master *serverState) checks.Remedy {
+func (d directoryState) newServerIDAndMergeRemedy(master *serverState) checks.Remedy {
 	servers := d.respondingServers()
-	return exportRemedy(servers).Then(d.renumberRemedy(master), d.mergeRemedy(servers, servers))
+	return exportEntriesRemedy(servers).Then(d.newServerIDRemedy(master), d.mergeEntriesRemedy(servers, servers))
 }
 
-// renumberRemedy returns the command that gives a master an ID that no known master or CSN uses.
+// newServerIDRemedy returns the command that gives a master an ID that no known master or CSN uses.
 // The search starts at the master's position in the server list and advances by the number of servers, so two masters
 // are never given the same ID.
-func (d directoryState) renumberRemedy(master *serverState) checks.Remedy {
-	usedIDs := slices.Collect(maps.Keys(d.convergenceTarget()))
+func (d directoryState) newServerIDRemedy(master *serverState) checks.Remedy {
+	usedIDs := slices.Collect(maps.Keys(d.newestCSNsAtFirstRead()))
 	for _, server := range d.Members {
-		usedIDs = append(usedIDs, d.bestKnownState(server).serverIDs()...)
+		usedIDs = append(usedIDs, d.stateWithReadableConfig(server).serverIDs()...)
 	}
 
 	id := slices.Index(d.Members, master) + 1

@@ -9,11 +9,11 @@ import (
 // maxPagesPerChange is the most database pages that one change may need.
 const maxPagesPerChange = 16
 
-// isMain reports whether this is the database that holds Carbonio's entries. The other one is the access log.
-func (u databaseUsage) isMain() bool { return u.Suffix == "" }
+// isMainDatabase reports whether this is the database that holds Carbonio's entries. The other one is the access log.
+func (u databaseUsage) isMainDatabase() bool { return u.Suffix == "" }
 
 func (u databaseUsage) displayName() string {
-	if u.isMain() {
+	if u.isMainDatabase() {
 		return "the main database"
 	}
 	return "the database " + u.Suffix
@@ -40,21 +40,22 @@ func (u databaseUsage) isFullerThan(other databaseUsage) bool {
 	return u.availablePages()*other.Max < other.availablePages()*u.Max
 }
 
-// isFull reports whether the database has no room for another change, or has reached the limit for a failure.
-func (d directoryState) isFull(database databaseUsage) bool {
+// isDatabaseFull reports whether the database has no room for another change, or has reached the limit for a failure.
+func (d directoryState) isDatabaseFull(database databaseUsage) bool {
 	if database.Max <= 0 {
 		return false
 	}
-	return database.availablePages() < maxPagesPerChange || database.usedPercent() >= usageFailSetting.Value(d.scope)
+	return database.availablePages() < maxPagesPerChange || database.usedPercent() >= databaseUsageFailSetting.Value(d.scope)
 }
 
-// judgeSpace checks that the fullest of a server's databases still has room.
-func (d directoryState) judgeSpace(server *serverState) checks.Finding {
+// judgeDatabaseSpace checks that the fullest of a server's databases still has room.
+func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	if !server.hasMonitorData() {
-		return d.unknownForServer(spaceCheck, server, server.LoginError, server.Last.MonitorError)
+		return d.unknownForServer(databaseSpaceCheck, server, server.LoginError, server.Last.MonitorError)
 	}
 	if len(server.Last.Databases) == 0 {
-		return d.unknownForServer(spaceCheck, server, newProbeError("cn=monitor does not list the size of any database"))
+		return d.unknownForServer(databaseSpaceCheck, server,
+			newProbeError("cn=monitor does not list the size of any database"))
 	}
 
 	var evidence checks.TextLines
@@ -68,34 +69,35 @@ func (d directoryState) judgeSpace(server *serverState) checks.Finding {
 	}
 
 	node := server.Name
-	warnPercent := usageWarnSetting.Value(d.scope)
+	warnPercent := databaseUsageWarnSetting.Value(d.scope)
 	var finding checks.Finding
 	switch {
-	case d.isFull(fullest) && !fullest.isMain():
-		finding = spaceCheck.Fail(d, node,
+	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase():
+		finding = databaseSpaceCheck.Fail(d, node,
 			"%s of %s is full: changes made there reach no other server", fullest.displayName(), node)
-	case d.isFull(fullest):
-		finding = spaceCheck.Fail(d, node,
+	case d.isDatabaseFull(fullest):
+		finding = databaseSpaceCheck.Fail(d, node,
 			"%s of %s is full: it accepts no changes, and none arrive from others", fullest.displayName(), node)
 	case fullest.usedPercent() >= warnPercent:
-		finding = spaceCheck.Warn(d, node, "%s of %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())
+		finding = databaseSpaceCheck.Warn(d, node,
+			"%s of %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())
 	default:
-		return spaceCheck.Pass(d, node, "the databases of %s have room", node).Got("%s", evidence)
+		return databaseSpaceCheck.Pass(d, node, "the databases of %s have room", node).Got("%s", evidence)
 	}
 
 	return finding.
 		Got("%s", evidence).
 		Want("less than %g%%", warnPercent).
-		WithRemedy(doubleDatabaseRemedy(node, fullest), node)
+		WithRemedy(doubleDatabaseSizeRemedy(node, fullest), node)
 }
 
-// doubleDatabaseRemedy returns the commands that double the maximum size of a database.
-func doubleDatabaseRemedy(node string, database databaseUsage) checks.Remedy {
+// doubleDatabaseSizeRemedy returns the commands that double the maximum size of a database.
+func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy {
 	const pageBytes = 4096
 
 	// In Carbonio's cn=config, database 2 is the access log and database 3 holds the entries.
 	databaseNumber := 2
-	if database.isMain() {
+	if database.isMainDatabase() {
 		databaseNumber = 3
 	}
 

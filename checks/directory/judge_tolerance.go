@@ -8,18 +8,19 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeTolerance checks that the directory can lose one more server, and also returns the cluster summaries on which
-// the verdict is based. Reads need one working server, and writes need one working master.
-func (d directoryState) judgeTolerance() (checks.Finding, []checks.Cluster) {
+// judgeFailureTolerance checks that the directory can lose one more server, and also returns the cluster summaries on
+// which the verdict is based. Reads need one working server, and writes need one working master.
+func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluster) {
 	readers := cluster.Poll(d.Members, d.canServeReads)
 	writers := cluster.Poll(d.masters(), d.canAcceptWrites)
-	clusters := d.toClusters(readers, writers)
+	clusters := d.readAndWriteClusters(readers, writers)
 
 	if len(d.Members) == 1 {
 		if !d.hasInventory {
-			return unknownWithoutInventory(toleranceCheck, d, directoryTarget), nil
+			return unknownWithoutInventory(failureToleranceCheck, d, directoryTarget), nil
 		}
-		return toleranceCheck.Skip(d, directoryTarget, "there is only one directory server: none can be lost"), clusters
+		return failureToleranceCheck.Skip(d, directoryTarget,
+			"there is only one directory server: none can be lost"), clusters
 	}
 
 	evidence, remedy := d.describeAvailability(readers)
@@ -28,26 +29,26 @@ func (d directoryState) judgeTolerance() (checks.Finding, []checks.Cluster) {
 		finding = finding.WithRemedy(remedy, cluster.NodeNames(d.Members)...)
 	}
 
-	for _, check := range []*checks.Check{reachableCheck, spaceCheck} {
+	for _, check := range []*checks.Check{reachableCheck, databaseSpaceCheck} {
 		finding = cluster.CausedByMembers(finding, check, d.Members)
 	}
-	for _, check := range []*checks.Check{writableCheck, agreementsCheck, csnCheck} {
+	for _, check := range []*checks.Check{writableCheck, syncAgreementsCheck, csnCheck} {
 		finding = cluster.CausedByMembers(finding, check, writers.No)
 	}
 	return cluster.CausedByMembers(finding, csnCheck, readers.No), clusters
 }
 
-// toClusters returns a summary of the servers that can serve reads and, if they differ, one of those that can accept
-// writes. Failure tolerance is computed from these summaries.
+// readAndWriteClusters returns a summary of the servers that can serve reads and, if they differ, one of those that can
+// accept writes. Failure tolerance is computed from these summaries.
 // It returns nil without an inventory, because the known servers may be only a part of the directory.
-func (d directoryState) toClusters(readers, writers cluster.PollResult[*serverState]) []checks.Cluster {
+func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult[*serverState]) []checks.Cluster {
 	if !d.hasInventory {
 		return nil
 	}
 
 	newCluster := func(service string, members []*serverState, able cluster.PollResult[*serverState]) checks.Cluster {
 		return checks.Cluster{
-			Check:   toleranceCheck,
+			Check:   failureToleranceCheck,
 			Vantage: d.Vantage,
 			Service: service,
 			Needs:   1,
@@ -98,50 +99,53 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 
 	switch {
 	case !d.hasInventory && (hasSpareReader == cluster.No || writers.AtLeast(2) == cluster.No):
-		return unknownWithoutInventory(toleranceCheck, d, directoryTarget)
+		return unknownWithoutInventory(failureToleranceCheck, d, directoryTarget)
 	case readers.None() == cluster.Yes:
-		finding := toleranceCheck.Fail(d, directoryTarget, "no directory server responds")
-		return d.asOutageUnlessWorking(finding, d.serversFromAllVantages)
+		finding := failureToleranceCheck.Fail(d, directoryTarget, "no directory server responds")
+		return d.markOutageIfNoneServes(finding, d.serversFromAllVantages)
 	case writers.AtLeast(1) == cluster.No:
-		finding := toleranceCheck.Fail(d, directoryTarget, "no master accepts changes: the directory can only be read")
-		return d.asOutageUnlessWorking(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
+		finding := failureToleranceCheck.Fail(d, directoryTarget,
+			"no master accepts changes: the directory can only be read")
+		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
 	case hasSpareReader == cluster.No:
-		return toleranceCheck.Fail(d, directoryTarget, "only one directory server is left: losing it stops everything")
+		return failureToleranceCheck.Fail(d, directoryTarget,
+			"only one directory server is left: losing it stops everything")
 	case hasEnoughWriters == cluster.No:
-		return toleranceCheck.Fail(d, directoryTarget,
+		return failureToleranceCheck.Fail(d, directoryTarget,
 			"only one master accepts changes: without it the directory can only be read")
 	case hasSpareReader == cluster.Unknown || hasEnoughWriters == cluster.Unknown:
-		return toleranceCheck.Unknown(d, directoryTarget,
+		return failureToleranceCheck.Unknown(d, directoryTarget,
 			"not every server could be checked: %s", formatNodes(readers.Unseen))
 	}
 
 	spare := len(readers.Yes) - 1
 	if masterCount == 1 {
-		return toleranceCheck.Pass(d, directoryTarget,
+		return failureToleranceCheck.Pass(d, directoryTarget,
 			"%d of %d servers can be lost; without the only master the directory can only be read", spare, len(d.Members))
 	}
-	if slices.ContainsFunc(writers.Yes, func(m *serverState) bool { return d.bestKnownState(m).Config == nil }) {
-		return toleranceCheck.Pass(d, directoryTarget,
+	if slices.ContainsFunc(writers.Yes, func(m *serverState) bool { return d.stateWithReadableConfig(m).Config == nil }) {
+		return failureToleranceCheck.Pass(d, directoryTarget,
 			"%d of %d servers can be lost; a login is needed to check that each master accepts changes",
 			spare, len(d.Members))
 	}
-	return toleranceCheck.Pass(d, directoryTarget,
+	return failureToleranceCheck.Pass(d, directoryTarget,
 		"%d of %d servers can be lost; changes need one of %d masters", spare, len(d.Members), len(writers.Yes))
 }
 
-// asOutageUnlessWorking returns the failure marked as an outage, unless one of the servers can serve reads.
+// markOutageIfNoneServes returns the failure marked as an outage, unless one of the servers can serve reads.
 // The servers may have been observed from other nodes.
-func (d directoryState) asOutageUnlessWorking(finding checks.Finding, servers []*serverState) checks.Finding {
+func (d directoryState) markOutageIfNoneServes(finding checks.Finding, servers []*serverState) checks.Finding {
 	if len(cluster.Poll(servers, d.canServeReads).Yes) > 0 {
 		return finding
 	}
 	return finding.AsOutage()
 }
 
-// isIsolated reports whether the server is known to hold none of the others' data, or to replicate from none of them.
+// isCutOffFromReplication reports whether the server is known to hold none of the others' data, or to replicate from
+// none of them.
 // Such a server is no spare, even if it responds.
-func (d directoryState) isIsolated(server *serverState) bool {
-	known := d.bestKnownState(server)
+func (d directoryState) isCutOffFromReplication(server *serverState) bool {
+	known := d.stateWithReadableConfig(server)
 	switch {
 	case len(d.Members) < 2 || known.Config == nil || known.Last == nil:
 		return false
@@ -163,7 +167,7 @@ func (d directoryState) isIsolated(server *serverState) bool {
 // canServeReads reports whether clients could use the server for reads.
 func (d directoryState) canServeReads(server *serverState) cluster.Tristate {
 	responding := server.isResponding()
-	if responding == cluster.Yes && d.isIsolated(server) {
+	if responding == cluster.Yes && d.isCutOffFromReplication(server) {
 		return cluster.No
 	}
 	return responding
@@ -172,10 +176,10 @@ func (d directoryState) canServeReads(server *serverState) cluster.Tristate {
 // canAcceptWrites reports whether clients could use the master for writes.
 // If no node could read its configuration, a responding master is assumed to accept them.
 func (d directoryState) canAcceptWrites(master *serverState) cluster.Tristate {
-	known := d.bestKnownState(master)
+	known := d.stateWithReadableConfig(master)
 
 	// With a full database, a master either refuses changes or cannot pass them on.
-	hasFullDatabase := known.Last != nil && slices.ContainsFunc(known.Last.Databases, d.isFull)
+	hasFullDatabase := known.Last != nil && slices.ContainsFunc(known.Last.Databases, d.isDatabaseFull)
 	actsAsReplica := known.Config != nil && len(known.Config.Agreements) > 0 && !known.Config.MultiMaster
 	isRestricted := len(known.describeWriteRestrictions()) > 0
 
@@ -194,15 +198,15 @@ func (d directoryState) explainUnusableServer(server *serverState) (checks.Findi
 	}
 
 	// Use the server's data from a probing node that could read the server's configuration.
-	known := d.bestKnownState(server)
+	known := d.stateWithReadableConfig(server)
 	d.Members = slices.Clone(d.Members)
 	d.Members[slices.Index(d.Members, server)] = known
 
 	for _, finding := range []checks.Finding{
 		d.judgeWritable(known),
-		d.judgeSpace(known),
+		d.judgeDatabaseSpace(known),
 		d.judgeAgreements(known),
-		d.judgeCSN(known, d.convergenceTarget()),
+		d.judgeCSN(known, d.newestCSNsAtFirstRead()),
 	} {
 		if finding.Status == checks.Fail {
 			return finding, true

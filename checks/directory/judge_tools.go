@@ -10,7 +10,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-type toolsResult = checks.ProbeResult[checks.NoParams, toolsData]
+type replicationToolsResult = checks.ProbeResult[checks.NoParams, replicationToolsData]
 
 // The findings about Carbonio's replication tools have the tool's name as their target.
 const (
@@ -18,19 +18,19 @@ const (
 	mmrToolTarget = "zmldapmmrtool"
 )
 
-// judgeTools returns a finding for zmreplchk and, if the platform has several masters, one for zmldapmmrtool.
-func judgeTools(scope checks.Scope, result toolsResult) []checks.Finding {
+// judgeReplicationTools returns a finding for zmreplchk and, if the platform has several masters, one for zmldapmmrtool.
+func judgeReplicationTools(scope checks.Scope, result replicationToolsResult) []checks.Finding {
 	data, ok := result.Data()
 	if !ok {
-		return []checks.Finding{toolsCheck.UnknownFromProbe(result, replchkTarget)}
+		return []checks.Finding{replicationToolsCheck.UnknownFromProbe(result, replchkTarget)}
 	}
 
 	expected := directorySnapshot{Members: newServerStates(listLDAPServers(scope.Topology))}
 	if len(expected.Members) < 2 {
 		if scope.Topology.Inventory == nil {
-			return []checks.Finding{unknownWithoutInventory(toolsCheck, result, replchkTarget)}
+			return []checks.Finding{unknownWithoutInventory(replicationToolsCheck, result, replchkTarget)}
 		}
-		return []checks.Finding{toolsCheck.Skip(result, replchkTarget,
+		return []checks.Finding{replicationToolsCheck.Skip(result, replchkTarget,
 			"the platform has only one directory server: nothing is replicated")}
 	}
 
@@ -42,13 +42,13 @@ func judgeTools(scope checks.Scope, result toolsResult) []checks.Finding {
 }
 
 // judgeReplchk checks that Carbonio's tool zmreplchk lists every expected master, and reports every server as in sync.
-func judgeReplchk(result toolsResult, data toolsData, expected directorySnapshot) checks.Finding {
+func judgeReplchk(result replicationToolsResult, data replicationToolsData, expected directorySnapshot) checks.Finding {
 	output := data.Replchk
-	if isError(output.RunError) {
-		return toolsCheck.Unknown(result, replchkTarget, "zmreplchk did not run: %s", output.RunError)
+	if isProbeErrorSet(output.RunError) {
+		return replicationToolsCheck.Unknown(result, replchkTarget, "zmreplchk did not run: %s", output.RunError)
 	}
 	if output.FailureMessage != "" {
-		return toolsCheck.Fail(result, replchkTarget, "zmreplchk could not query the servers").
+		return replicationToolsCheck.Fail(result, replchkTarget, "zmreplchk could not query the servers").
 			Got("%s", output.FailureMessage)
 	}
 
@@ -62,12 +62,13 @@ func judgeReplchk(result toolsResult, data toolsData, expected directorySnapshot
 
 		// If ldap_master_url names only one master, zmreplchk prints no master at all.
 		if i < 0 && server.isMaster() && len(expected.masters()) > 1 {
-			return toolsCheck.Fail(result, replchkTarget, "zmreplchk does not know the master %s", server.Name).
+			return replicationToolsCheck.Fail(result, replchkTarget,
+				"zmreplchk does not know the master %s", server.Name).
 				Got("%s", evidence).
 				Want("every master in ldap_master_url")
 		}
 		if i >= 0 && statuses[i].isNonReplicatingMaster() {
-			return toolsCheck.Fail(result, replchkTarget,
+			return replicationToolsCheck.Fail(result, replchkTarget,
 				"zmreplchk reports that %s is not a replicating master", server.Name).
 				Got("%s", evidence).
 				Want("a ServerID and CSNs").
@@ -76,14 +77,16 @@ func judgeReplchk(result toolsResult, data toolsData, expected directorySnapshot
 	}
 
 	if len(statuses) == 0 {
-		return toolsCheck.Unknown(result, replchkTarget, "the output of zmreplchk is in an unknown format")
+		return replicationToolsCheck.Unknown(result, replchkTarget, "the output of zmreplchk is in an unknown format")
 	}
 	return judgeReplchkCodes(result, data, expected).Got("%s", evidence)
 }
 
 // judgeReplchkCodes returns the verdict on the status codes that zmreplchk printed.
 // "Out of sync" is not a failure if the CSNs agree after all, or if the server advanced since the first run.
-func judgeReplchkCodes(result toolsResult, data toolsData, expected directorySnapshot) checks.Finding {
+func judgeReplchkCodes(
+	result replicationToolsResult, data replicationToolsData, expected directorySnapshot,
+) checks.Finding {
 	csnsAgree := expected.haveSameCSNs(data.Replchk.Parsed)
 
 	var failing, catchingUp []replchkStatus
@@ -99,7 +102,7 @@ func judgeReplchkCodes(result toolsResult, data toolsData, expected directorySna
 	}
 
 	if len(failing) > 0 {
-		finding := toolsCheck.Fail(result, replchkTarget,
+		finding := replicationToolsCheck.Fail(result, replchkTarget,
 			"zmreplchk reports %s: %s", ldapURLHost(failing[0].URL), failing[0].statusText()).
 			Want("Code: 0 Status: In Sync")
 		for _, status := range failing {
@@ -112,10 +115,10 @@ func judgeReplchkCodes(result toolsResult, data toolsData, expected directorySna
 
 	// A server that is catching up passes here. The check directory.csn judges whether its lag is too large.
 	if len(catchingUp) > 0 {
-		return toolsCheck.Pass(result, replchkTarget,
+		return replicationToolsCheck.Pass(result, replchkTarget,
 			"zmreplchk reports %s behind, and receiving changes", ldapURLHost(catchingUp[0].URL))
 	}
-	return toolsCheck.Pass(result, replchkTarget, "zmreplchk reports every server in sync")
+	return replicationToolsCheck.Pass(result, replchkTarget, "zmreplchk reports every server in sync")
 }
 
 // statusText returns the status as zmreplchk printed it. For a server that is out of sync, the status is its lag, which
@@ -155,23 +158,27 @@ func (s directorySnapshot) haveSameCSNs(statuses []replchkStatus) bool {
 }
 
 // judgeMMRTool checks that zmldapmmrtool reports a server ID, and an agreement with every other expected master.
-func judgeMMRTool(result toolsResult, output toolOutput[mmrToolReport], expected directorySnapshot) checks.Finding {
+func judgeMMRTool(
+	result replicationToolsResult, output toolOutput[mmrToolReport], expected directorySnapshot,
+) checks.Finding {
 	node := result.Vantage
 	report := output.Parsed
 
 	switch {
-	case isError(output.RunError):
-		return toolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool did not run: %s", output.RunError)
+	case isProbeErrorSet(output.RunError):
+		return replicationToolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool did not run: %s", output.RunError)
 	case output.FailureMessage != "":
-		return toolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool could not read the configuration").
+		return replicationToolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool could not read the configuration").
 			Got("%s", output.FailureMessage)
 	case report.Error != "":
-		return toolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool reports no multi-master configuration on this node").
+		return replicationToolsCheck.Fail(result, mmrToolTarget,
+			"zmldapmmrtool reports no multi-master configuration on this node").
 			Got("%s", report.Error).
 			Want("Master Server ID, and an agreement with each other master").
-			CausedBy(serverIDCheck.Ref(node), agreementsCheck.Ref(node))
+			CausedBy(serverIDCheck.Ref(node), syncAgreementsCheck.Ref(node))
 	case report.ServerID == "":
-		return toolsCheck.Unknown(result, mmrToolTarget, "the output of zmldapmmrtool is in an unknown format")
+		return replicationToolsCheck.Unknown(result, mmrToolTarget,
+			"the output of zmldapmmrtool is in an unknown format")
 	}
 
 	evidence := checks.TextLines(xslices.Map(report.Agreements, func(a syncAgreement) checks.Text {
@@ -183,12 +190,13 @@ func judgeMMRTool(result toolsResult, output toolOutput[mmrToolReport], expected
 	})
 
 	if len(missing) > 0 {
-		return toolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool reports no agreement with %s", formatNodes(missing)).
+		return replicationToolsCheck.Fail(result, mmrToolTarget,
+			"zmldapmmrtool reports no agreement with %s", formatNodes(missing)).
 			Got("%s", evidence).
 			Want("an agreement with each other master").
-			CausedBy(agreementsCheck.Ref(node))
+			CausedBy(syncAgreementsCheck.Ref(node))
 	}
-	return toolsCheck.Pass(result, mmrToolTarget,
+	return replicationToolsCheck.Pass(result, mmrToolTarget,
 		"zmldapmmrtool reports server ID %s and an agreement with each other master", report.ServerID).
 		Got("%s", evidence)
 }

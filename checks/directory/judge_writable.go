@@ -42,7 +42,7 @@ func (s *serverState) describeWriteRestrictions() []string {
 		}
 	}
 
-	isReadOnlyMain := func(database databaseUsage) bool { return database.ReadOnly && database.isMain() }
+	isReadOnlyMain := func(database databaseUsage) bool { return database.ReadOnly && database.isMainDatabase() }
 	if s.Last != nil && slices.ContainsFunc(s.Last.Databases, isReadOnlyMain) {
 		lines = append(lines, "readOnly: TRUE in cn=monitor")
 	}
@@ -79,14 +79,14 @@ func (d directoryState) allowWritesCommands(server *serverState) string {
 
 	// A restriction that was set only through cn=monitor lasts until the next restart.
 	if len(changes) == 0 {
-		return d.slapdCommand(server, "restart")
+		return d.slapdServiceCommand(server, "restart")
 	}
 
 	ldif := " <<EOF\n" + strings.Join(changes, "\n") + "EOF"
 	if configIsLocked {
-		return d.slapdCommand(server, "stop") +
+		return d.slapdServiceCommand(server, "stop") +
 			"\nsu zextras -s /bin/sh -c '/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config'" +
-			ldif + "\n" + d.slapdCommand(server, "start")
+			ldif + "\n" + d.slapdServiceCommand(server, "start")
 	}
 	return "ldapmodify -x -ZZ -H ldap://" + server.Name + " -D cn=config -W" + ldif
 }

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// settleDuration is how long the probe keeps reading servers that differ.
+	// maxConvergenceWait is how long the probe keeps reading servers that differ.
 	// A change replicates in well under a second, and a large one in a few seconds.
-	settleDuration = 3 * time.Second
-	// stalledSettleDuration replaces settleDuration while a lagging server has not advanced at all.
+	maxConvergenceWait = 3 * time.Second
+	// maxStalledConvergenceWait replaces maxConvergenceWait while a lagging server has not advanced at all.
 	// A server that is busy with a bulk load may pause for a second or two.
-	stalledSettleDuration = 6 * time.Second
+	maxStalledConvergenceWait = 6 * time.Second
 	// rereadInterval is the pause between two readings of the servers.
 	rereadInterval = 200 * time.Millisecond
 )
@@ -49,7 +49,7 @@ func observeServers(
 		probes.Go(func() { pool.probeLDAPS(server) })
 	}
 	probes.Wait()
-	pool.rereadUntilSettled(ctx)
+	pool.rereadUntilConverged(ctx)
 
 	// After an interrupt, the readings cannot be trusted.
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -95,12 +95,12 @@ func (p *sessionPool) closeAll() {
 // dial returns a session with one port of the server, or nil if the connection fails. It stores the outcome in result.
 func (p *sessionPool) dial(server *serverState, port uint16, result *portResult) *ldapSession {
 	if !server.Address.IsValid() {
-		result.setOutcome(peer.Contact{}, checks.ErrNoAddress)
+		result.setConnectionResult(peer.Contact{}, checks.ErrNoAddress)
 		return nil
 	}
 
 	conn, err := p.network.Dial(p.connectCtx, "tcp", netip.AddrPortFrom(server.Address, port).String())
-	result.setOutcome(peer.ClassifyDialError(p.connectCtx, err))
+	result.setConnectionResult(peer.ClassifyDialError(p.connectCtx, err))
 	if err != nil {
 		return nil
 	}
@@ -118,12 +118,12 @@ func (p *sessionPool) connect(server *serverState) bool {
 		return false
 	}
 
-	certificate, err := session.startLDAP(server.Name, p.roots)
+	certificate, err := session.startClientWithStartTLS(server.Name, p.roots)
 	server.LDAP.Certificate = certificate
 	if err != nil {
 		server.StartTLSError = err.Error()
 		if !isServerRefusal(err) {
-			server.LDAP.setOutcome(session.classifyContact(err))
+			server.LDAP.setConnectionResult(session.classifyConnectionError(err))
 			session.close()
 			return false
 		}
@@ -137,12 +137,12 @@ func (p *sessionPool) connect(server *serverState) bool {
 // probeLDAP connects to port 389, reads the replication state for the first time, and reads the data that is needed
 // only once.
 func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
-	defer recordPanic(&server.LDAP.ProbeError)
+	defer recoverIntoProbeError(&server.LDAP.ProbeError)
 	if !p.connect(server) {
 		return
 	}
 
-	server.takeReading()
+	server.readReplicationState()
 	server.readConfig()
 	server.readGlueEntries()
 	server.readStartTime()
@@ -153,7 +153,7 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 
 // probeLDAPS records whether the server completes a TLS handshake on port 636.
 func (p *sessionPool) probeLDAPS(server *serverState) {
-	defer recordPanic(&server.LDAPS.ProbeError)
+	defer recoverIntoProbeError(&server.LDAPS.ProbeError)
 	session := p.dial(server, ldapsPort, &server.LDAPS)
 	if session == nil {
 		return
@@ -162,21 +162,21 @@ func (p *sessionPool) probeLDAPS(server *serverState) {
 
 	_, certificate, err := session.handshakeTLS(server.Name, p.roots)
 	server.LDAPS.Certificate = certificate
-	server.LDAPS.setOutcome(session.classifyContact(err))
+	server.LDAPS.setConnectionResult(session.classifyConnectionError(err))
 }
 
-// rereadUntilSettled reads the servers again while they differ, for up to settleDuration.
-// While a lagging server has not advanced at all, it continues for up to stalledSettleDuration.
-func (p *sessionPool) rereadUntilSettled(ctx context.Context) {
+// rereadUntilConverged reads the servers again while they differ, for up to maxConvergenceWait.
+// While a lagging server has not advanced at all, it continues for up to maxStalledConvergenceWait.
+func (p *sessionPool) rereadUntilConverged(ctx context.Context) {
 	// Stop before the probe's deadline, so that there is time to return the readings.
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
 	defer cancel()
-	ctx, cancel = context.WithTimeout(ctx, stalledSettleDuration)
+	ctx, cancel = context.WithTimeout(ctx, maxStalledConvergenceWait)
 	defer cancel()
 
 	start := time.Now()
-	for p.Rounds = 1; !p.isSettled() && xtime.Sleep(ctx, rereadInterval); p.Rounds++ {
-		if time.Since(start) > settleDuration && !p.hasStalledServer() {
+	for p.Rounds = 1; !p.hasConverged() && xtime.Sleep(ctx, rereadInterval); p.Rounds++ {
+		if time.Since(start) > maxConvergenceWait && !p.hasStalledServer() {
 			return
 		}
 
@@ -184,21 +184,21 @@ func (p *sessionPool) rereadUntilSettled(ctx context.Context) {
 			if server.session == nil {
 				return
 			}
-			defer recordPanic(&server.LDAP.ProbeError)
+			defer recoverIntoProbeError(&server.LDAP.ProbeError)
 			server.session.useDeadlineOf(ctx)
-			server.takeReading()
+			server.readReplicationState()
 		})
 	}
 }
 
-// isSettled reports whether replication has caught up, so that the servers need not be read again.
+// hasConverged reports whether replication has caught up, so that the servers need not be read again.
 // That requires that every server has all changes, that every link to a responding server is up, and that all servers
 // hold the same number of entries.
-func (s directorySnapshot) isSettled() bool {
-	target := s.convergenceTarget()
+func (s directorySnapshot) hasConverged() bool {
+	target := s.newestCSNsAtFirstRead()
 	mayStillComeUp := func(link replicationLink) bool {
 		provider := s.serverAtURL(link.Provider)
-		return !link.isPersisting() && (provider == nil || provider.hasReadableCSNs())
+		return !link.isInPersistPhase() && (provider == nil || provider.hasReadableCSNs())
 	}
 
 	var entryCounts []int64
@@ -216,7 +216,7 @@ func (s directorySnapshot) isSettled() bool {
 // hasStalledServer reports whether replication has stalled on some server. Such a server is connected to all of its
 // providers and lacks changes of one master, but has received none of them since it was first read.
 func (s directorySnapshot) hasStalledServer() bool {
-	target := s.convergenceTarget()
+	target := s.newestCSNsAtFirstRead()
 	return slices.ContainsFunc(s.Members, func(server *serverState) bool {
 		return server.hasReadableCSNs() &&
 			xslices.All(server.Last.Links, func(link replicationLink) bool { return link.Connected }) &&
@@ -233,9 +233,9 @@ func forEachConcurrently[T any](items []T, f func(i int, item T)) {
 	calls.Wait()
 }
 
-// recordPanic must be deferred. It recovers from a panic and stores it in probeErr, so that a malformed response from
-// one server does not affect the results of the others.
-func recordPanic(probeErr *checks.ProbeError) {
+// recoverIntoProbeError must be deferred. It recovers from a panic and stores it in probeErr, so that a malformed
+// response from one server does not affect the results of the others.
+func recoverIntoProbeError(probeErr *checks.ProbeError) {
 	if value := recover(); value != nil {
 		*probeErr = checks.ProbeError{Code: checks.CodeDefect, Words: checks.DefectMessage("panic: %v", value)}
 	}

@@ -68,7 +68,7 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 	pool := newSessionPool(sessionCtx, connectCtx, host, target.Ask)
 	defer pool.closeAll()
 	forEachConcurrently(pool.Members, func(_ int, server *serverState) {
-		defer recordPanic(&server.LDAP.ProbeError)
+		defer recoverIntoProbeError(&server.LDAP.ProbeError)
 		if pool.connect(server) {
 			server.session.useDeadlineOf(sessionCtx)
 			server.session.conn.SetTimeout(canaryRequestTimeout)
@@ -79,11 +79,11 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 	writes := make([]canaryWrite, len(masters))
 	forEachConcurrently(masters, func(i int, master *serverState) {
 		write := &writes[i]
-		defer recordPanic(&write.CleanupError)
+		defer recoverIntoProbeError(&write.CleanupError)
 
 		write.Node = master.Name
 		write.WriteError = cmp.Or(master.connectionError(), master.LoginError)
-		if !isError(write.WriteError) {
+		if !isProbeErrorSet(write.WriteError) {
 			write.testReplication(ctx, master, pool.Members)
 		}
 	})
@@ -126,7 +126,7 @@ func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, 
 	defer cancel()
 
 	w.Arrivals = make([]canaryArrival, len(others))
-	masterID := master.session.readWriterID(w.DN)
+	masterID := master.session.readWriterServerID(w.DN)
 	forEachConcurrently(others, func(i int, server *serverState) {
 		w.Arrivals[i].waitForEntry(ctx, server, w.DN, masterID)
 	})
@@ -136,10 +136,10 @@ func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, 
 // waitForEntry polls the server until it has the entry or ctx ends. masterID is the server ID of the entry's writer.
 func (a *canaryArrival) waitForEntry(ctx context.Context, server *serverState, dn, masterID string) {
 	a.ldapServer = ldapServer{Name: server.Name}
-	defer recordPanic(&a.QueryError)
+	defer recoverIntoProbeError(&a.QueryError)
 
 	a.QueryError = cmp.Or(server.connectionError(), server.LoginError)
-	if isError(a.QueryError) {
+	if isProbeErrorSet(a.QueryError) {
 		return
 	}
 
@@ -183,8 +183,8 @@ func (w *canaryWrite) deleteEntry(master *serverState, others []*serverState) {
 	w.CleanupError = master.session.toProbeError(err)
 }
 
-// readWriterID returns the ID of the server that last changed the entry, or "" if that is unknown.
-func (s *ldapSession) readWriterID(dn string) string {
+// readWriterServerID returns the ID of the server that last changed the entry, or "" if that is unknown.
+func (s *ldapSession) readWriterServerID(dn string) string {
 	entries, _ := s.search(dn, ldap.ScopeBaseObject, anyEntryFilter, "entryCSN")
 	for _, entry := range entries {
 		if serverID := csnServerID(entry.GetAttributeValue("entryCSN")); serverID != "" {

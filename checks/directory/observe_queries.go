@@ -17,23 +17,23 @@ import (
 // For example, there is one CSN for each server ID, and a platform has two or three.
 const maxRecordedValues = 64
 
-// limitValues returns the first maxRecordedValues values.
-func limitValues(values []string) []string { return values[:min(len(values), maxRecordedValues)] }
+// truncateValueList returns the first maxRecordedValues values.
+func truncateValueList(values []string) []string { return values[:min(len(values), maxRecordedValues)] }
 
-// takeReading reads the server's replication state into s.Last and, on the first call, also into s.First.
+// readReplicationState reads the server's replication state into s.Last and, on the first call, also into s.First.
 // If a later call fails, the previous state is kept.
-func (s *serverState) takeReading() {
+func (s *serverState) readReplicationState() {
 	session := s.session
 	reading := &replicationReading{At: time.Now().UTC()}
 
 	reading.CSNs, reading.CSNError = session.readCSNs()
 	if session.connectionErr != nil && s.First == nil {
-		s.LDAP.setOutcome(session.classifyContact(session.connectionErr))
+		s.LDAP.setConnectionResult(session.classifyConnectionError(session.connectionErr))
 	}
 
 	reading.readMonitor(session)
 	if reading.Entries != nil {
-		reading.subtractCanaries(session)
+		reading.subtractCanaryEntries(session)
 
 		// Read the change sequence numbers (CSNs) again. If they differ from the first read, changes arrived while the
 		// entries were counted, and the count is unreliable.
@@ -43,7 +43,7 @@ func (s *serverState) takeReading() {
 
 	if s.First == nil {
 		s.First, s.Last = reading, reading
-	} else if session.connectionErr == nil && !isError(reading.CSNError) {
+	} else if session.connectionErr == nil && !isProbeErrorSet(reading.CSNError) {
 		s.Last = reading
 	}
 }
@@ -55,7 +55,7 @@ func (s *ldapSession) readCSNs() ([]string, checks.ProbeError) {
 	if len(entries) == 0 {
 		return nil, probeErr
 	}
-	return limitValues(entries[len(entries)-1].GetAttributeValues("contextCSN")), probeErr
+	return truncateValueList(entries[len(entries)-1].GetAttributeValues("contextCSN")), probeErr
 }
 
 // readMonitor reads the replication links, the entry count and the database sizes from cn=monitor. The search starts
@@ -119,13 +119,13 @@ func parsePageCount(entry *ldap.Entry, attribute string) int64 {
 	return max(count, 0)
 }
 
-// subtractCanaries removes the entries that --canary wrote from the entry count.
+// subtractCanaryEntries removes the entries that --canary wrote from the entry count.
 // A server that catches up from two masters at once may apply the addition of such a test entry after its deletion, and
 // so keep the entry. That is no loss of data.
-func (r *replicationReading) subtractCanaries(session *ldapSession) {
+func (r *replicationReading) subtractCanaryEntries(session *ldapSession) {
 	canaries, _ := session.search(canaryParentDN, ldap.ScopeSingleLevel, "(cn="+canaryNamePrefix+"*)", "cn")
 
-	r.Canaries = limitValues(xslices.Map(canaries, func(entry *ldap.Entry) string { return entry.DN }))
+	r.Canaries = truncateValueList(xslices.Map(canaries, func(entry *ldap.Entry) string { return entry.DN }))
 	*r.Entries -= int64(len(canaries))
 }
 
@@ -170,7 +170,7 @@ func (s *serverState) readGlueEntries() {
 		}
 	}
 	s.StoresRootEntry = &storesRoot
-	s.GlueEntries = limitValues(s.GlueEntries)
+	s.GlueEntries = truncateValueList(s.GlueEntries)
 }
 
 // isStoredRootEntry reports whether the entry with the empty DN comes from the database.
@@ -198,20 +198,20 @@ func (s *serverState) readConfig() {
 	entries, probeErr := s.session.search("cn=config", ldap.ScopeWholeSubtree,
 		"(|(objectClass=olcGlobal)(olcSyncrepl=*)(olcReadOnly=TRUE)(olcRestrict=*))",
 		"olcServerID", "olcSyncrepl", "olcMirrorMode", "olcMultiProvider", "olcReadOnly", "olcRestrict", "olcSuffix")
-	if isError(probeErr) {
+	if isProbeErrorSet(probeErr) {
 		s.ConfigError = probeErr
 		return
 	}
 
 	config := &replicationConfig{}
 	for _, entry := range entries {
-		config.ServerIDs = append(config.ServerIDs, limitValues(entry.GetAttributeValues("olcServerID"))...)
+		config.ServerIDs = append(config.ServerIDs, truncateValueList(entry.GetAttributeValues("olcServerID"))...)
 
 		// The agreements of database 0 replicate cn=config itself, and not Carbonio's data.
 		if strings.HasPrefix(strings.ToLower(entry.DN), "olcdatabase={0}config,") {
 			continue
 		}
-		for _, value := range limitValues(entry.GetAttributeValues("olcSyncrepl")) {
+		for _, value := range truncateValueList(entry.GetAttributeValues("olcSyncrepl")) {
 			config.Agreements = append(config.Agreements, parseAgreement(value))
 		}
 		if entry.GetAttributeValue("olcMirrorMode") == "TRUE" || entry.GetAttributeValue("olcMultiProvider") == "TRUE" {
@@ -222,8 +222,8 @@ func (s *serverState) readConfig() {
 	s.Config = config
 }
 
-// writeOperations lists the values of olcRestrict that prevent changes to the directory.
-var writeOperations = []string{"all", "write", "add", "delete", "modify"}
+// restrictableWriteOperations lists the values of olcRestrict that prevent changes to the directory.
+var restrictableWriteOperations = []string{"all", "write", "add", "delete", "modify"}
 
 // parseWriteRestrictions returns the settings in an entry of cn=config that prevent changes to Carbonio's data.
 // Such settings can be on the whole server, on the frontend, or on the database with the empty suffix.
@@ -239,8 +239,8 @@ func parseWriteRestrictions(entry *ldap.Entry) []writeRestriction {
 		restrictions = append(restrictions, writeRestriction{Entry: entry.DN, Attribute: "olcReadOnly", Value: value})
 	}
 
-	isWrite := func(operation string) bool { return slices.Contains(writeOperations, operation) }
-	for _, value := range limitValues(entry.GetAttributeValues("olcRestrict")) {
+	isWrite := func(operation string) bool { return slices.Contains(restrictableWriteOperations, operation) }
+	for _, value := range truncateValueList(entry.GetAttributeValues("olcRestrict")) {
 		if slices.ContainsFunc(strings.Fields(value), isWrite) {
 			restrictions = append(restrictions, writeRestriction{Entry: entry.DN, Attribute: "olcRestrict", Value: value})
 		}

@@ -25,8 +25,8 @@ const (
 	replchkRetryDelay = 2 * time.Second
 )
 
-// toolsData holds the output of Carbonio's own replication tools.
-type toolsData struct {
+// replicationToolsData holds the output of Carbonio's own replication tools.
+type replicationToolsData struct {
 	// Replchk is the output of the last run of zmreplchk.
 	Replchk toolOutput[[]replchkStatus] `json:"replchk"`
 	// FirstReplchk is the output of the first run of zmreplchk. It is set only if there was more than one run.
@@ -69,11 +69,13 @@ type mmrToolReport struct {
 	Error string `json:"error,omitempty"`
 }
 
-// observeTools runs zmldapmmrtool and zmreplchk at the same time, and returns their parsed output.
-func observeTools(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (toolsData, error) {
-	var data toolsData
+// observeReplicationTools runs zmldapmmrtool and zmreplchk at the same time, and returns their parsed output.
+func observeReplicationTools(
+	ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams],
+) (replicationToolsData, error) {
+	var data replicationToolsData
 	var tools sync.WaitGroup
-	tools.Go(func() { data.MMRTool = runTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
+	tools.Go(func() { data.MMRTool = runReplicationTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
 	tools.Go(func() { data.Replchk, data.FirstReplchk = runReplchkUntilInSync(ctx, host) })
 	tools.Wait()
 	return data, nil
@@ -84,7 +86,7 @@ func observeTools(ctx context.Context, host checks.Host, _ checks.Target[checks.
 func runReplchkUntilInSync(ctx context.Context, host checks.Host) (toolOutput[[]replchkStatus], []replchkStatus) {
 	var first []replchkStatus
 	for run := 1; ; run++ {
-		output := runTool(ctx, host, parseReplchk, zmreplchkPath)
+		output := runReplicationTool(ctx, host, parseReplchk, zmreplchkPath)
 
 		reportsLag := slices.ContainsFunc(output.Parsed, replchkStatus.isOutOfSync)
 		if !reportsLag || run == maxReplchkRuns || !xtime.Sleep(ctx, replchkRetryDelay) {
@@ -96,9 +98,9 @@ func runReplchkUntilInSync(ctx context.Context, host checks.Host) (toolOutput[[]
 	}
 }
 
-// runTool runs one of Carbonio's replication tools as the user zextras, and returns its parsed output.
+// runReplicationTool runs one of Carbonio's replication tools as the user zextras, and returns its parsed output.
 // Both tools exit with status 0 when they report a problem. Any other status means that the tool itself failed.
-func runTool[T any](
+func runReplicationTool[T any](
 	ctx context.Context, host checks.Host, parse func(string) T, program string, args ...string,
 ) toolOutput[T] {
 	text, err := host.Zextras(ctx, program, args...)
@@ -146,7 +148,7 @@ func parseReplchk(text string) []replchkStatus {
 			})
 		} else if len(statuses) > 0 && csnPattern.MatchString(line) {
 			current := &statuses[len(statuses)-1]
-			current.CSNs = limitValues(append(current.CSNs, line))
+			current.CSNs = truncateValueList(append(current.CSNs, line))
 		}
 	}
 	return statuses

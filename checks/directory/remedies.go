@@ -31,11 +31,11 @@ Size limit exceeded: the other server needs olcSizeLimit: unlimited in olcDataba
 mods check, or an undefined attribute: the schema of the other server has more`))
 }
 
-// slapdCommand returns the command that applies action, which is "start", "stop" or "restart", to an LDAP server.
+// slapdServiceCommand returns the command that applies action, which is "start", "stop" or "restart", to an LDAP server.
 //
 // Before Ubuntu 24.04 and RHEL 9, zmcontrol runs slapd. systemctl would not stop that process, and must not start a
 // second one. If the server's operating system is unknown, it is assumed to be the same as the probing node's.
-func (d directoryState) slapdCommand(server *serverState, action string) string {
+func (d directoryState) slapdServiceCommand(server *serverState, action string) string {
 	system := d.scope.Vantage(server.Name).OS
 	if system.ID == "" {
 		system = d.scope.Vantage(d.Vantage).OS
@@ -53,7 +53,7 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 	contact := server.LDAP.Contact
 	if contact.State == peer.AcceptsButSilent {
 		return checks.RunOn(server.Name,
-			d.slapdCommand(server, "restart")+"   # it hangs: no disk space, or no threads left")
+			d.slapdServiceCommand(server, "restart")+"   # it hangs: no disk space, or no threads left")
 	}
 
 	showStatus := reachableCheck.Remedy.OnNode(server.Name).Repeatable()
@@ -66,12 +66,12 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 }
 
 const (
-	// mergeDir is the directory on each server in which the remedies export and merge the LDAP entries.
-	mergeDir        = "/opt/zextras/data/ldap/merge"
+	// ldifMergeDir is the directory on each server in which the remedies export and merge the LDAP entries.
+	ldifMergeDir    = "/opt/zextras/data/ldap/merge"
 	mainDatabaseDir = "/opt/zextras/data/ldap/mdb/db"
 
-	// secondExportCommand exports the entries again, to include the changes made since the first export.
-	secondExportCommand = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + mergeDir + "/now'"
+	// exportEntriesAgainCommand exports the entries again, to include the changes made since the first export.
+	exportEntriesAgainCommand = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + ldifMergeDir + "/now'"
 
 	// mergeExportsCommand prints each entry of several LDIF exports once. It prefers the copy that was changed last, and
 	// a real entry to a placeholder. It keeps the order of first appearance, in which parents precede their children,
@@ -82,42 +82,43 @@ const (
   END { print $entry{$_}[1] for @order }'`
 )
 
-// exportRemedy returns the commands that export each server's entries. It must precede all other repair steps, because
-// a server that compares its entries with a provider's deletes those that the provider lacks.
-func exportRemedy(servers []*serverState) checks.Remedy {
+// exportEntriesRemedy returns the commands that export each server's entries. It must precede all other repair steps,
+// because a server that compares its entries with a provider's deletes those that the provider lacks.
+func exportEntriesRemedy(servers []*serverState) checks.Remedy {
 	return cluster.RunOnEach(servers,
-		"install -d -o zextras -g zextras -m 700 "+mergeDir+" && su - zextras -c '/opt/zextras/libexec/zmslapcat "+mergeDir+"'")
+		"install -d -o zextras -g zextras -m 700 "+ldifMergeDir+" && su - zextras -c '/opt/zextras/libexec/zmslapcat "+ldifMergeDir+"'")
 }
 
-// mergeRemedy returns the commands that reload each of the servers in toReload with the entries of all exported servers.
+// mergeEntriesRemedy returns the commands that reload each of the servers in toReload with the entries of all exported
+// servers.
 // The servers are reloaded one at a time, so that the directory stays available.
 //
 // All exports are merged, because even the server with the most entries may lack some.
 // An entry that was deleted on only one server comes back, so the commands print every entry that they add.
-func (d directoryState) mergeRemedy(toReload, exported []*serverState) checks.Remedy {
+func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) checks.Remedy {
 	var remedy checks.Remedy
 	for _, server := range toReload {
-		commands := []string{"cd " + mergeDir}
+		commands := []string{"cd " + ldifMergeDir}
 		for _, other := range exported {
 			if other != server {
 				commands = append(commands, fmt.Sprintf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`,
-					other.Name, secondExportCommand, mergeDir))
+					other.Name, exportEntriesAgainCommand, ldifMergeDir))
 			}
 		}
 
 		commands = append(commands,
-			d.slapdCommand(server, "stop"),
-			secondExportCommand,
+			d.slapdServiceCommand(server, "stop"),
+			exportEntriesAgainCommand,
 			mergeExportsCommand+" now/ldap.bak ldap.bak *.ldif > merged && chown zextras: merged",
 			"mv "+mainDatabaseDir+" "+mainDatabaseDir+
 				".before-$(date +%s) && install -d -o zextras -g zextras -m 700 "+mainDatabaseDir,
-			"su - zextras -c '/opt/zextras/libexec/zmslapadd "+mergeDir+"/merged'",
-			d.slapdCommand(server, "start"),
+			"su - zextras -c '/opt/zextras/libexec/zmslapadd "+ldifMergeDir+"/merged'",
+			d.slapdServiceCommand(server, "start"),
 		)
 		remedy = remedy.Then(checks.RunOn(server.Name, strings.Join(commands, " &&\n")))
 	}
 
 	return remedy.Then(checks.Advise(
 		"read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
-			"once the checks pass, remove " + mergeDir + " and " + mainDatabaseDir + ".before-* on each server: they hold passwords"))
+			"once the checks pass, remove " + ldifMergeDir + " and " + mainDatabaseDir + ".before-* on each server: they hold passwords"))
 }

@@ -13,7 +13,7 @@ func TestServersThatWereNotReachedAreNotRestarted(t *testing.T) {
 	for _, state := range []peer.ContactState{peer.Unreachable, peer.NoResponse, peer.Rejected} {
 		a, b := downServer("a", false), downServer("b", false)
 		a.LDAP.Contact.State, b.LDAP.Contact.State = state, state
-		f, _ := stateWithInventory(t, a, b).judgeTolerance()
+		f, _ := stateWithInventory(t, a, b).judgeFailureTolerance()
 		require.Contains(t, f.Remedy.String(), "systemctl status")
 		require.NotContains(t, f.Remedy.String(), "restart")
 	}
@@ -26,7 +26,7 @@ func TestDeadProviderIsOneCause(t *testing.T) {
 		a.Config, a.Last.Links = &replicationConfig{MultiMaster: true, Agreements: all}, []replicationLink{{Provider: dead.Provider}}
 		v := stateWithInventory(t, a, serverWithCSNs("b", csn1))
 		require.Equal(t, checks.Fail, v.judgeAgreements(v.Members[0]).Status)
-		require.Contains(t, v.judgeMonitor(v.Members[0]).Needs, agreementsCheck.Ref("a"))
+		require.Contains(t, v.judgeLinksInMonitor(v.Members[0]).Needs, syncAgreementsCheck.Ref("a"))
 	}
 }
 
@@ -40,7 +40,7 @@ func TestOnlyIncompleteReplicaIsStopped(t *testing.T) {
 		replica.Replica = true
 		v := stateWithInventory(t, serverWithEntries("a", 9, new(true)), replica)
 		v.scope.Vantages = []checks.Vantage{{Node: v.Vantage, OS: os}}
-		remedy := v.judgeEntries().Remedy
+		remedy := v.judgeEntryCounts().Remedy
 		require.Contains(t, remedy.String(), stop)
 		for _, step := range remedy {
 			if step.Node == "a" {

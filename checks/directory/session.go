@@ -36,15 +36,15 @@ func init() {
 
 var errTooMuchData = fmt.Errorf("the server sent more than %d bytes", maxConnectionBytes)
 
-// A limitedConn is a connection that fails after reading maxConnectionBytes. It also remembers its first read error,
+// A readLimitedConn is a connection that fails after reading maxConnectionBytes. It also remembers its first read error,
 // because the LDAP library keeps at most the text of that error.
-type limitedConn struct {
+type readLimitedConn struct {
 	net.Conn
 	remainingBytes int
 	firstReadError atomic.Pointer[error]
 }
 
-func (c *limitedConn) Read(p []byte) (int, error) {
+func (c *readLimitedConn) Read(p []byte) (int, error) {
 	n, err := 0, errTooMuchData
 	if c.remainingBytes > 0 {
 		n, err = c.Conn.Read(p[:min(len(p), c.remainingBytes)])
@@ -64,8 +64,8 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 type ldapSession struct {
 	// deadlineCtx is the context whose deadline currently limits the wait for responses.
 	deadlineCtx context.Context
-	socket      *limitedConn
-	// conn is the library's client. It is nil until startLDAP has run.
+	socket      *readLimitedConn
+	// conn is the library's client. It is nil until startClientWithStartTLS has run.
 	conn *ldap.Conn
 	// connectionErr is the error of the last search that got no response.
 	connectionErr    error
@@ -75,7 +75,7 @@ type ldapSession struct {
 // newLDAPSession returns a session over conn, which is closed when ctx ends.
 func newLDAPSession(ctx context.Context, conn net.Conn) *ldapSession {
 	return &ldapSession{
-		socket:           &limitedConn{Conn: conn, remainingBytes: maxConnectionBytes},
+		socket:           &readLimitedConn{Conn: conn, remainingBytes: maxConnectionBytes},
 		stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() }),
 	}
 }
@@ -105,9 +105,9 @@ func (s *ldapSession) underlyingError(err error) error {
 	return err
 }
 
-// classifyContact returns how an exchange with the server ended. Like peer.ClassifyIOError, it returns an error only if
-// the failure is not the server's fault.
-func (s *ldapSession) classifyContact(err error) (peer.Contact, error) {
+// classifyConnectionError returns how an exchange with the server ended.
+// Like peer.ClassifyIOError, it returns an error only if the failure is not the server's fault.
+func (s *ldapSession) classifyConnectionError(err error) (peer.Contact, error) {
 	err = s.underlyingError(err)
 
 	// The library's own timeout can be recognized only by its text.
@@ -123,18 +123,18 @@ func (s *ldapSession) toProbeError(err error) checks.ProbeError {
 		return checks.ClassifyError(err)
 	}
 
-	contact, localErr := s.classifyContact(err)
+	contact, localErr := s.classifyConnectionError(err)
 	if contact.State == peer.AcceptsButSilent {
 		return checks.ProbeError{Code: checks.CodeTimeout}
 	}
 	return checks.ClassifyError(cmp.Or(localErr, s.underlyingError(err)))
 }
 
-// startLDAP requests StartTLS, starts the library's client and returns the server's certificate.
+// startClientWithStartTLS requests StartTLS, starts the library's client and returns the server's certificate.
 // If the server refuses StartTLS, it starts an unencrypted client and returns the refusal.
 //
 // The library's own StartTLS is not used, because it accepts a response to any request and has no handshake timeout.
-func (s *ldapSession) startLDAP(serverName string, roots *x509.CertPool) (*peer.Certificate, error) {
+func (s *ldapSession) startClientWithStartTLS(serverName string, roots *x509.CertPool) (*peer.Certificate, error) {
 	var conn net.Conn = s.socket
 	var certificate *peer.Certificate
 

@@ -75,7 +75,7 @@ func newDirectoryState(scope checks.Scope, result serversResult) directoryState 
 
 // isResponding reports whether the server responded to an LDAP request, even if with an error.
 func (s *serverState) isResponding() cluster.Tristate {
-	if isError(s.LDAP.ProbeError) {
+	if isProbeErrorSet(s.LDAP.ProbeError) {
 		return cluster.Unknown
 	}
 	return cluster.FromBool(s.LDAP.Contact.State == peer.Open)
@@ -83,7 +83,7 @@ func (s *serverState) isResponding() cluster.Tristate {
 
 // hasMonitorData reports whether the probe logged in to the server and read cn=monitor.
 func (s *serverState) hasMonitorData() bool {
-	return s.isResponding() == cluster.Yes && s.User != "" && !isError(s.Last.MonitorError)
+	return s.isResponding() == cluster.Yes && s.User != "" && !isProbeErrorSet(s.Last.MonitorError)
 }
 
 // reasonForMissingData returns the server's connection error or, without one, the first non-empty error among the
@@ -108,9 +108,10 @@ func (d directoryState) hasAgreementWith(consumer, provider *serverState) bool {
 	})
 }
 
-// bestKnownState returns the server's state as observed from a probing node that could read the server's configuration.
+// stateWithReadableConfig returns the server's state as observed from a probing node that could read the server's
+// configuration.
 // It returns the argument unchanged if that already has the configuration, or if no node could read it.
-func (d directoryState) bestKnownState(server *serverState) *serverState {
+func (d directoryState) stateWithReadableConfig(server *serverState) *serverState {
 	if server.Config != nil {
 		return server
 	}

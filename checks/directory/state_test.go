@@ -40,7 +40,7 @@ func TestEntries(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := stateWithInventory(t, c.members...)
-			f := v.judgeEntries()
+			f := v.judgeEntryCounts()
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Fail {
 				require.Contains(t, f.Remedy.String(), "ssh -n b ", "what only the poorer one holds is kept")
@@ -51,7 +51,7 @@ func TestEntries(t *testing.T) {
 	busy := serverWithEntries("b", 8, &yes)
 	busy.Last.Busy = true
 	v := stateWithInventory(t, serverWithEntries("a", 9, &yes), busy)
-	require.Equal(t, checks.Skip, v.judgeEntries().Status, "counted while changes arrived")
+	require.Equal(t, checks.Skip, v.judgeEntryCounts().Status, "counted while changes arrived")
 }
 
 // The probe distinguishes a stored root entry, a synthetic one and placeholder entries.
@@ -103,7 +103,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := stateWithInventory(t, c.ahead, c.behind)
-			f := v.judgeCSN(v.Members[1], v.convergenceTarget())
+			f := v.judgeCSN(v.Members[1], v.newestCSNsAtFirstRead())
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Pass {
 				require.Empty(t, f.Remedy)
@@ -115,18 +115,18 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 	fetching.First.Links = []replicationLink{{Provider: "ldap://a:389/", Connected: true, Phase: "Fallback Refresh", LastContact: "20261122010000Z"}}
 	fetching.Last.Links = []replicationLink{{Provider: "ldap://a:389/", Connected: true, Phase: "Fallback Refresh", LastContact: "20261122010003Z"}}
 	v := stateWithInventory(t, ahead(103), fetching)
-	require.Contains(t, v.judgeCSN(v.Members[1], v.convergenceTarget()).Message.String(), "b is receiving changes, 5s behind")
+	require.Contains(t, v.judgeCSN(v.Members[1], v.newestCSNsAtFirstRead()).Message.String(), "b is receiving changes, 5s behind")
 	fetching.Last.CSNs = nil
 	v = stateWithInventory(t, ahead(103), fetching)
-	require.Equal(t, checks.Warn, v.judgeCSN(v.Members[1], v.convergenceTarget()).Status, "a new server that is being filled")
+	require.Equal(t, checks.Warn, v.judgeCSN(v.Members[1], v.newestCSNsAtFirstRead()).Status, "a new server that is being filled")
 	fetching.Last.Links = fetching.First.Links
 	v = stateWithInventory(t, ahead(103), fetching)
-	require.Equal(t, checks.Fail, v.judgeCSN(v.Members[1], v.convergenceTarget()).Status, "nothing comes over the link")
+	require.Equal(t, checks.Fail, v.judgeCSN(v.Members[1], v.newestCSNsAtFirstRead()).Status, "nothing comes over the link")
 
 	once := serverWithCSNs("b", at(98, "001"), at(50, "002"))
 	once.Last.At = once.First.At
 	v = stateWithInventory(t, ahead(103), once)
-	require.Equal(t, checks.Unknown, v.judgeCSN(v.Members[1], v.convergenceTarget()).Status, "it was not read again")
+	require.Equal(t, checks.Unknown, v.judgeCSN(v.Members[1], v.newestCSNsAtFirstRead()).Status, "it was not read again")
 }
 
 // A server that advances with every reading passes, and the probe does not keep reading it.
@@ -155,7 +155,7 @@ func TestReadOnly(t *testing.T) {
 	l.serve(t, 1, barred)
 	_, findings := l.observeAndJudge(t, generousTimeout)
 	require.Equal(t, map[string]checks.Status{"writable " + secondMaster: checks.Fail, "tolerance " + directoryTarget: checks.Fail}, problemStatuses(findings), checkstest.RenderFindings(findings))
-	require.Contains(t, renderFindingsOf(findings, toleranceCheck)[0], "only one master accepts changes")
+	require.Contains(t, renderFindingsOf(findings, failureToleranceCheck)[0], "only one master accepts changes")
 	require.Contains(t, checkstest.RenderFindings(findings), "dn: olcdatabase={3}mdb,cn=config\n    changetype: modify\n    delete: olcReadOnly")
 	require.NotContains(t, checkstest.RenderFindings(findings), "slapmodify")
 }
@@ -192,11 +192,11 @@ func TestFull(t *testing.T) {
 	l.serve(t, 1, behind)
 	_, findings := l.observeAndJudge(t, generousTimeout)
 	require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
-	require.Contains(t, renderFindingsOf(findings, spaceCheck)[0], "cn=accesslog of "+firstMaster+" is full: changes made there reach no other server")
+	require.Contains(t, renderFindingsOf(findings, databaseSpaceCheck)[0], "cn=accesslog of "+firstMaster+" is full: changes made there reach no other server")
 
 	for _, f := range findings {
 		if f.Check == csnCheck && f.Target == secondMaster {
-			require.Contains(t, f.Needs, spaceCheck.Ref(firstMaster))
+			require.Contains(t, f.Needs, databaseSpaceCheck.Ref(firstMaster))
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestUsed(t *testing.T) {
 		{databaseUsage{}, false, 0},
 		{databaseUsage{Max: 10, Used: -5, Free: 1 << 62}, true, 0},
 	} {
-		require.Equal(t, c.full, v.isFull(c.d), c.d)
+		require.Equal(t, c.full, v.isDatabaseFull(c.d), c.d)
 		require.InDelta(t, c.used, c.d.usedPercent(), 1, c.d)
 	}
 }
@@ -231,7 +231,7 @@ func TestFuture(t *testing.T) {
 
 	const future = "20261122020000.000000Z#000000#002#000000"
 	v := stateWithInventory(t, with("a", "1", csn1, future), with("b", "2", csn1, future))
-	f := v.judgeClock()
+	f := v.judgeFutureCSNs()
 	require.Equal(t, checks.Fail, f.Status)
 	require.Contains(t, f.Message.String(), "the last change of server ID 2 is dated in the future")
 	require.Contains(t, f.Remedy.String(), "# on b\n")
@@ -239,22 +239,22 @@ func TestFuture(t *testing.T) {
 	require.Contains(t, f.Remedy.String(), "olcServerID: 4\n", "an ID without changes")
 
 	v = stateWithInventory(t, with("a", "1", csn1, future), with("b", "4", csn1, future))
-	require.Equal(t, checks.Pass, v.judgeClock().Status, "the ID is in use no more")
+	require.Equal(t, checks.Pass, v.judgeFutureCSNs().Status, "the ID is in use no more")
 
 	v = stateWithInventory(t, serverWithCSNs("a", csn1, future), serverWithCSNs("b", csn1, future))
-	require.Equal(t, checks.Fail, v.judgeClock().Status, "seen without a login")
+	require.Equal(t, checks.Fail, v.judgeFutureCSNs().Status, "seen without a login")
 
 	v = stateWithInventory(t, with("a", "1", csn1, csn2), with("b", "2", csn1, csn2))
-	require.Equal(t, checks.Pass, v.judgeClock().Status)
+	require.Equal(t, checks.Pass, v.judgeFutureCSNs().Status)
 
 	v = stateWithInventory(t, serverWithCSNs("a"), serverWithCSNs("b"))
-	require.Equal(t, checks.Unknown, v.judgeClock().Status, "no change was seen at all")
+	require.Equal(t, checks.Unknown, v.judgeFutureCSNs().Status, "no change was seen at all")
 
 	v = stateWithInventory(t, serverWithCSNs("a"))
-	require.Equal(t, checks.Skip, v.judgeClock().Status)
+	require.Equal(t, checks.Skip, v.judgeFutureCSNs().Status)
 
 	v = stateWithInventory(t, downServer("a", false), downServer("b", false))
-	require.Equal(t, checks.Unknown, v.judgeClock().Status)
+	require.Equal(t, checks.Unknown, v.judgeFutureCSNs().Status)
 }
 
 // A server that replicates from no other, or holds no data, does not count as a spare.
@@ -283,7 +283,7 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		"a replica of nobody": {[]*serverState{from(upServer("a", false)), from(upServer("b", true))}, "fail only one directory server is left"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, clusters := stateWithInventory(t, c.members...).judgeTolerance()
+			f, clusters := stateWithInventory(t, c.members...).judgeFailureTolerance()
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), c.want), "%s %s", f.Status, f.Message)
 			if f.Status == checks.Fail {
 				require.Equal(t, []string{"a"}, clusters[0].Able)
@@ -298,7 +298,7 @@ func TestReadOnlySeenByAnother(t *testing.T) {
 	barred.Config = &replicationConfig{MultiMaster: true, Agreements: []syncAgreement{{Provider: "ldap://a:389/"}}, WriteRestrictions: []writeRestriction{{"cn=config", "olcReadOnly", "TRUE"}}}
 	v := stateWithInventory(t, serverWithCSNs("a", csn1), serverWithCSNs("b", csn1))
 	v.serversFromAllVantages = []*serverState{barred}
-	f, clusters := v.judgeTolerance()
+	f, clusters := v.judgeFailureTolerance()
 	require.Equal(t, checks.Fail, f.Status, f.Message)
 	require.Len(t, clusters, 2)
 	require.Equal(t, "directory writes", clusters[1].Service)

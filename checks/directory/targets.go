@@ -88,8 +88,8 @@ func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[server
 	return serversTargets(scope, host)
 }
 
-// toolsTargets returns the local node if it is an installed LDAP master.
-func toolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+// replicationToolsTargets returns the local node if it is an installed LDAP master.
+func replicationToolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	if !isInstalledLocally(scope, platform.ComponentDirectory) {
 		return nil, nil
 	}

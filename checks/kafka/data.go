@@ -132,9 +132,9 @@ func (b brokerData) advertisedEndpoint(target checks.Target[brokerParams]) *brok
 	return &b.LiveBrokers[i]
 }
 
-// hasPartitionsInTransition reports whether a replica on a live broker is still catching up,
+// hasRecoveringPartitions reports whether a replica on a live broker is still catching up,
 // or is about to become the leader of a partition that has none.
-func (b brokerData) hasPartitionsInTransition() bool {
+func (b brokerData) hasRecoveringPartitions() bool {
 	for _, topic := range b.Topics {
 		for _, partition := range topic.Partitions {
 			hasLeader := partition.Leader >= 0

@@ -13,10 +13,10 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 	worksFromSomeNode := false
 
 	for _, state := range buildClusterStates(scope, observations) {
-		services := state.toClusters()
+		services := state.toToleranceClusters()
 		findings = append(findings, state.judgeEachBroker()...)
 		findings = append(findings, state.judgeWholeCluster()...)
-		findings = append(findings, state.judgeTolerance(services))
+		findings = append(findings, state.judgeFailureTolerance(services))
 
 		if state.hasInventory() {
 			clusters = append(clusters, services...)
@@ -25,7 +25,7 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 		}
 	}
 
-	isOutageRefuted := func(check *checks.Check) bool { return check == toleranceCheck && worksFromSomeNode }
+	isOutageRefuted := func(check *checks.Check) bool { return check == failureToleranceCheck && worksFromSomeNode }
 	return cluster.ClearRefutedOutages(findings, isOutageRefuted), clusters
 }
 
@@ -39,7 +39,7 @@ func (c clusterState) judgeEachBroker() []checks.Finding {
 			// other.
 			finding = finding.CausedBy(checks.ZooKeeperRef(broker.Node()))
 		}
-		findings = append(findings, finding, c.judgeAdvertised(broker))
+		findings = append(findings, finding, c.judgeAdvertisedAddress(broker))
 	}
 	return findings
 }
@@ -47,7 +47,7 @@ func (c clusterState) judgeEachBroker() []checks.Finding {
 // judgeWholeCluster returns the findings that need the cluster's metadata. They are unknown if no broker responds.
 func (c clusterState) judgeWholeCluster() []checks.Finding {
 	if len(c.responding) == 0 {
-		blocked := []*checks.Check{controllerCheck, quorumCheck, partitionsCheck, replicationCheck, transactionsCheck}
+		blocked := []*checks.Check{controllerCheck, quorumCheck, partitionsCheck, replicationFactorCheck, transactionLogCheck}
 		return xslices.Map(blocked, func(check *checks.Check) checks.Finding {
 			finding := check.Unknown(c, clusterTarget, "no broker responds")
 			return cluster.CausedByMembers(finding, brokersCheck, c.Members)
@@ -58,8 +58,8 @@ func (c clusterState) judgeWholeCluster() []checks.Finding {
 		c.judgeController(),
 		c.judgeQuorum(),
 		c.judgePartitions(),
-		c.judgeReplication(),
-		c.judgeTransactions(),
+		c.judgeReplicationFactor(),
+		c.judgeTransactionLog(),
 	)
 }
 

@@ -11,17 +11,17 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeAdvertised checks that the address that a broker advertises to clients leads to that broker.
-func (c clusterState) judgeAdvertised(broker brokerState) checks.Finding {
+// judgeAdvertisedAddress checks that the address that a broker advertises to clients leads to that broker.
+func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding {
 	node := broker.Node()
 	endpoint := broker.advertisedEndpoint(broker.Target)
 	switch {
 	case broker.isDown():
-		return advertisedCheck.CouldNotCheck(broker, node, "the broker %s", broker.describeProblem())
+		return advertisedAddressCheck.CouldNotCheck(broker, node, "the broker %s", broker.describeProblem())
 	case !broker.hasResponded():
-		return advertisedCheck.UnknownFromProbe(broker, node)
+		return advertisedAddressCheck.UnknownFromProbe(broker, node)
 	case endpoint == nil:
-		return advertisedCheck.Unknown(broker, node, "%s does not list itself among the brokers", node)
+		return advertisedAddressCheck.Unknown(broker, node, "%s does not list itself among the brokers", node)
 	}
 
 	finding := c.judgeEndpoint(broker, *endpoint)
@@ -30,8 +30,8 @@ func (c clusterState) judgeAdvertised(broker brokerState) checks.Finding {
 	}
 
 	// If the broker advertises the right name, the fault lies in how the probing node resolves it.
-	remedy := showResolutionRemedy(node)
-	if !endpoint.isExpectedFor(node) {
+	remedy := showNameResolutionRemedy(node)
+	if !endpoint.matchesNodeAndPort(node) {
 		remedy = checks.RunOn(node, fmt.Sprintf(
 			"sed -i '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s\n%s",
 			node, brokerPort, serverPropertiesPath, restartCommand))
@@ -49,22 +49,23 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 
 	switch {
 	case isLocalhost(endpoint.Host):
-		return advertisedCheck.Fail(broker, node,
+		return advertisedAddressCheck.Fail(broker, node,
 			"%s sends clients to %s, which is the client itself", node, endpoint.Host)
 	case namesNode && !strings.EqualFold(namedNode.Name, node):
-		return advertisedCheck.Fail(broker, node, "%s sends clients to %s, which is another node", node, namedNode.Name)
+		return advertisedAddressCheck.Fail(broker, node,
+			"%s sends clients to %s, which is another node", node, namedNode.Name)
 	case endpoint.Port != brokerPort:
-		return advertisedCheck.Fail(broker, node,
+		return advertisedAddressCheck.Fail(broker, node,
 			"%s sends clients to port %s, which firewalls do not open", node, strconv.Itoa(int(endpoint.Port)))
 	case broker.ResolveError != nil && broker.ResolveError.Code != checks.CodeOther:
-		return advertisedCheck.Unknown(broker, node,
+		return advertisedAddressCheck.Unknown(broker, node,
 			"could not check whether %s resolves here: %s", endpoint.Host, broker.ResolveError)
 	case broker.ResolveError != nil:
-		return advertisedCheck.Fail(broker, node,
+		return advertisedAddressCheck.Fail(broker, node,
 			"%s sends clients to %s, which does not resolve here: %s", node, endpoint.Host, broker.ResolveError).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	case !strings.EqualFold(broker.Vantage, node) && c.resolvesToLoopback(broker):
-		return advertisedCheck.Fail(broker, node,
+		return advertisedAddressCheck.Fail(broker, node,
 			"%s sends clients to %s, which resolves here to this node itself", node, endpoint.Host).
 			WithEvidence("resolves to", "%s", strings.Join(broker.ResolvedAddresses, ", ")).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
@@ -81,17 +82,17 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 	resolved := strings.Join(broker.ResolvedAddresses, ", ")
 	addressIsGuess := c.scope.Node(node).HasGuessedAddress()
 
-	if endpoint.isExpectedFor(node) {
+	if endpoint.matchesNodeAndPort(node) {
 		switch {
 		case !broker.resolvesElsewhere():
-			return advertisedCheck.Pass(broker, node,
+			return advertisedAddressCheck.Pass(broker, node,
 				"%s advertises its own name, which resolves here to %s", node, resolved)
 		case addressIsGuess:
-			return advertisedCheck.Unknown(broker, node,
+			return advertisedAddressCheck.Unknown(broker, node,
 				"%s resolves here to %s; the broker was only asked at its ansible_host, %s",
 				node, resolved, broker.Target.Address)
 		}
-		return advertisedCheck.Fail(broker, node,
+		return advertisedAddressCheck.Fail(broker, node,
 			"%s resolves here to %s, but the broker is at %s", node, resolved, broker.Target.Address).
 			CausedBy(checks.AddressRefs(node)...)
 	}
@@ -101,10 +102,10 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 	})
 	followersInSync := slices.ContainsFunc(ledPartitions, func(p partitionState) bool { return len(p.reportedISR) > 1 })
 	if broker.resolvesElsewhere() && !followersInSync && (len(ledPartitions) > 0 || !addressIsGuess) {
-		return advertisedCheck.Fail(broker, node,
+		return advertisedAddressCheck.Fail(broker, node,
 			"%s sends clients to %s, but is at %s", node, resolved, broker.Target.Address)
 	}
-	return advertisedCheck.Warn(broker, node, "%s sends clients to %s, not to its full name", node, endpoint.Host)
+	return advertisedAddressCheck.Warn(broker, node, "%s sends clients to %s, not to its full name", node, endpoint.Host)
 }
 
 // isLocalhost reports whether host is "localhost", a loopback address or an unspecified address.
@@ -113,8 +114,8 @@ func isLocalhost(host string) bool {
 	return strings.EqualFold(host, "localhost") || err == nil && (address.IsLoopback() || address.IsUnspecified())
 }
 
-// isExpectedFor reports whether the endpoint is the node's full name with the standard broker port.
-func (e brokerEndpoint) isExpectedFor(node string) bool {
+// matchesNodeAndPort reports whether the endpoint is the node's full name with the standard broker port.
+func (e brokerEndpoint) matchesNodeAndPort(node string) bool {
 	return strings.EqualFold(strings.TrimSuffix(e.Host, "."), node) && e.Port == brokerPort
 }
 
@@ -141,8 +142,8 @@ func (b brokerState) resolvesElsewhere() bool {
 	})
 }
 
-// showResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
-func showResolutionRemedy(node string) checks.Remedy {
+// showNameResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
+func showNameResolutionRemedy(node string) checks.Remedy {
 	return checks.RunHere("getent ahosts " + node + "   # must show the address of the broker").Repeatable()
 }
 
@@ -151,8 +152,8 @@ func showResolutionRemedy(node string) checks.Remedy {
 func (c clusterState) wrongEndpointFailures() map[string]checks.Finding {
 	failures := map[string]checks.Finding{}
 	for _, broker := range c.responding {
-		finding := c.judgeAdvertised(broker)
-		if finding.Status == checks.Fail && !broker.advertisedEndpoint(broker.Target).isExpectedFor(broker.Node()) {
+		finding := c.judgeAdvertisedAddress(broker)
+		if finding.Status == checks.Fail && !broker.advertisedEndpoint(broker.Target).matchesNodeAndPort(broker.Node()) {
 			failures[broker.Node()] = finding
 		}
 	}

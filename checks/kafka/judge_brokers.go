@@ -25,8 +25,8 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 		return brokersCheck.UnknownFromProbe(broker, node)
 	case broker.ID < 0:
 		return brokersCheck.Unknown(broker, node, "%s responds, but does not report its ID: %s", node, broker.ConfigError)
-	case c.isForeign(broker):
-		return c.judgeForeignBroker(broker)
+	case c.isInOtherCluster(broker):
+		return c.judgeBrokerOfOtherCluster(broker)
 	}
 
 	const showIDCommand = "grep -E '^(node|broker).id' " + serverPropertiesPath
@@ -74,7 +74,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		showAddresses := checks.RunOn(node, "ip -br address; systemctl status carbonio-kafka.service").Repeatable()
 		return finding.
 			Got("not reached at %s, while the other brokers list it as alive", broker.Target.Address).
-			WithRemedy(showResolutionRemedy(node).Then(showAddresses), node)
+			WithRemedy(showNameResolutionRemedy(node).Then(showAddresses), node)
 
 	case !broker.Contact.ReachedHost():
 		// The broker may be working and merely unreachable from the probing node, so the remedy only shows its status.
@@ -105,9 +105,9 @@ mv %[1]s %[1]s.other && mkdir %[1]s && chown --reference=%[1]s.other %[1]s   # w
 su -s /bin/sh carbonio-queue -c '/opt/kafka/bin/kafka-storage.sh format -t %[2]s -c %[3]s'
 systemctl start carbonio-kafka.service`
 
-// judgeForeignBroker returns the failure for a broker with a different cluster ID than the others.
+// judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.
 // The remedy reformats the broker's storage only if the others are a clear majority.
-func (c clusterState) judgeForeignBroker(broker brokerState) checks.Finding {
+func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Finding {
 	node := broker.Node()
 	clusterID := c.responding[0].ClusterID
 	finding := brokersCheck.Fail(broker, node, "%s responds as a broker of a different cluster from %s",
@@ -116,7 +116,7 @@ func (c clusterState) judgeForeignBroker(broker brokerState) checks.Finding {
 		Want("cluster %s", clusterID)
 
 	if len(c.responding) <= len(c.foreign) || !checks.IsShellSafe(clusterID) {
-		command := "grep cluster.id " + logDir + "/meta.properties   # compare with the other brokers"
+		command := "grep cluster.id " + kafkaDataDir + "/meta.properties   # compare with the other brokers"
 		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
 	}
 	if c.mode != modeKRaft {
@@ -124,7 +124,7 @@ func (c clusterState) judgeForeignBroker(broker brokerState) checks.Finding {
 		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
 	}
 	return finding.WithRemedy(
-		checks.RunOn(node, fmt.Sprintf(reformatStorageScript, logDir, clusterID, serverPropertiesPath)))
+		checks.RunOn(node, fmt.Sprintf(reformatStorageScript, kafkaDataDir, clusterID, serverPropertiesPath)))
 }
 
 // describeProblem returns the reason why the broker returned no metadata, as a phrase that follows "the broker".

@@ -131,7 +131,7 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 		lostReplicas = append(lostReplicas, lost...)
 	}
 
-	finding = cluster.CausedByMembers(finding, advertisedCheck, brokersOnNodes(c.responding, unreachableLeaders))
+	finding = cluster.CausedByMembers(finding, advertisedAddressCheck, brokersOnNodes(c.responding, unreachableLeaders))
 	return cluster.CausedByMembers(finding, brokersCheck, brokersOnNodes(c.lost, lostReplicas))
 }
 
@@ -145,7 +145,7 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 	lines := xslices.Map(brokers, func(b brokerState) string {
 		return b.Node() + ": " + strings.Join(b.OfflineLogDirs, ", ")
 	})
-	command := "grep ^log.dirs= " + serverPropertiesPath + "; df -h " + logDir + "; " + showJournalCommand
+	command := "grep ^log.dirs= " + serverPropertiesPath + "; df -h " + kafkaDataDir + "; " + showJournalCommand
 	return finding.
 		WithEvidence("offline log directories", "%s", strings.Join(lines, "; ")).
 		WithRemedy(cluster.RunOnEach(brokers, command).Repeatable())
@@ -169,20 +169,20 @@ func formatTopicCounts(partitions []partitionState) checks.Text {
 	return checks.JoinTexts(texts, ", ")
 }
 
-// judgeReplication checks that every partition has enough replicas, whether or not they are in sync.
-func (c clusterState) judgeReplication() checks.Finding {
+// judgeReplicationFactor checks that every partition has enough replicas, whether or not they are in sync.
+func (c clusterState) judgeReplicationFactor() checks.Finding {
 	if !c.hasInventory() && len(c.nodeByID) == 1 {
-		return c.unknownWithoutInventory(replicationCheck)
+		return c.unknownWithoutInventory(replicationFactorCheck)
 	}
 	if c.hasInventory() && len(c.Members) == 1 {
-		return replicationCheck.Skip(c, clusterTarget, "there is only one broker: nothing can be replicated")
+		return replicationFactorCheck.Skip(c, clusterTarget, "there is only one broker: nothing can be replicated")
 	}
 
 	unreplicated := xslices.Filter(c.partitions, func(p partitionState) bool {
 		return len(p.replicaNodes) < carbonioReplicationFactor
 	})
 	if len(unreplicated) > 0 {
-		return replicationCheck.Fail(c, clusterTarget,
+		return replicationFactorCheck.Fail(c, clusterTarget,
 			"%d of %d partitions have only one copy", len(unreplicated), len(c.partitions)).
 			Got("%s", formatTopicCounts(unreplicated)).
 			Want("%d copies", carbonioReplicationFactor).
@@ -190,14 +190,14 @@ func (c clusterState) judgeReplication() checks.Finding {
 	}
 
 	for _, broker := range c.responding {
-		for _, key := range []string{defaultReplicationConfig, transactionReplicationConfig} {
+		for _, key := range []string{defaultReplicationConfigKey, transactionReplicationConfigKey} {
 			factor, err := strconv.Atoi(broker.TopicDefaults[key])
 			if err != nil || factor >= carbonioReplicationFactor {
 				continue
 			}
 			command := fmt.Sprintf("sed -i '/^%s=/d' %s; echo %[1]s=%[3]d >> %[2]s\n%[4]s",
 				key, serverPropertiesPath, carbonioReplicationFactor, restartCommand)
-			return replicationCheck.Warn(c, clusterTarget, "new topics will have only one copy").
+			return replicationFactorCheck.Warn(c, clusterTarget, "new topics will have only one copy").
 				Got("%s=%d on %s", key, factor, broker.Node()).
 				Want("%s=%d", key, carbonioReplicationFactor).
 				WithRemedy(checks.RunOn(broker.Node(), command))
@@ -205,9 +205,9 @@ func (c clusterState) judgeReplication() checks.Finding {
 	}
 
 	if !c.listsAllTopics() {
-		return c.unknownWithHiddenTopics(replicationCheck)
+		return c.unknownWithHiddenTopics(replicationFactorCheck)
 	}
-	return replicationCheck.Pass(c, clusterTarget,
+	return replicationFactorCheck.Pass(c, clusterTarget,
 		"all %d partitions have at least %d copies", len(c.partitions), carbonioReplicationFactor)
 }
 
@@ -244,25 +244,25 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 		strings.Join(assignments, ",\n"), node, brokerPort))
 }
 
-// judgeTransactions checks that every partition of the transaction log can be written.
-func (c clusterState) judgeTransactions() checks.Finding {
+// judgeTransactionLog checks that every partition of the transaction log can be written.
+func (c clusterState) judgeTransactionLog() checks.Finding {
 	logPartitions := xslices.Filter(c.partitions, func(p partitionState) bool { return p.topic == transactionLogTopic })
 	if len(logPartitions) == 0 {
 		if !c.listsAllTopics() {
-			return c.unknownWithHiddenTopics(transactionsCheck)
+			return c.unknownWithHiddenTopics(transactionLogCheck)
 		}
-		return transactionsCheck.Pass(c, clusterTarget, "there have been no transactions yet")
+		return transactionLogCheck.Pass(c, clusterTarget, "there have been no transactions yet")
 	}
 
 	minISR := logPartitions[0].minISR
 	if minISR == 0 {
-		return transactionsCheck.Unknown(c, clusterTarget,
+		return transactionLogCheck.Unknown(c, clusterTarget,
 			"could not check how many in-sync copies the transaction log requires")
 	}
 
 	unwritable := xslices.Filter(logPartitions, func(p partitionState) bool { return p.health() >= partitionUnwritable })
 	if len(unwritable) > 0 {
-		finding := transactionsCheck.Fail(c, clusterTarget,
+		finding := transactionLogCheck.Fail(c, clusterTarget,
 			"transactions have stopped in %d of %d partitions of their log", len(unwritable), len(logPartitions)).
 			Got("fewer than %d replicas in sync", minISR).
 			Want("%d in sync", minISR)
@@ -270,15 +270,15 @@ func (c clusterState) judgeTransactions() checks.Finding {
 		return c.addPartitionCauses(c.asOutageIfCertain(finding), unwritable)
 	}
 	if c.hasStaleMetadata() {
-		return c.unknownWithStaleMetadata(transactionsCheck)
+		return c.unknownWithStaleMetadata(transactionLogCheck)
 	}
 
 	smallestISR := slices.Min(xslices.Map(logPartitions, func(p partitionState) int { return len(p.liveISR) }))
 	if smallestISR == minISR {
-		return transactionsCheck.Pass(c, clusterTarget,
+		return transactionLogCheck.Pass(c, clusterTarget,
 			"transactions can be committed; losing any broker stops some, because %d of %d copies must be in sync",
 			minISR, len(logPartitions[0].replicaNodes))
 	}
-	return transactionsCheck.Pass(c, clusterTarget,
+	return transactionLogCheck.Pass(c, clusterTarget,
 		"transactions can be committed, even with %d fewer brokers", smallestISR-minISR)
 }

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// maxFetchAge is how long a KRaft voter may go without fetching from its leader. A voter fetches twice a second,
-	// and starts an election after two seconds without a response (controller.quorum.fetch.timeout.ms). This
+	// maxVoterFetchAge is how long a KRaft voter may go without fetching from its leader. A voter fetches twice a
+	// second, and starts an election after two seconds without a response (controller.quorum.fetch.timeout.ms). This
 	// project allows more, to tolerate a pause.
-	maxFetchAge = 6 * time.Second
+	maxVoterFetchAge = 6 * time.Second
 	// maxVoterLag is how long a KRaft voter may stay behind its leader. The limit is this project's policy.
 	maxVoterLag = 30 * time.Second
 )
@@ -27,14 +27,14 @@ const controllerRole = "controller"
 // A broker that is down, or that reaches no controller, reports none and is not counted.
 func (c clusterState) judgeController() checks.Finding {
 	if len(c.foreign) > 0 {
-		ids, idLines := collectReports(c.Members, func(b brokerState) string { return b.ClusterID })
+		ids, idLines := collectValuesByBroker(c.Members, func(b brokerState) string { return b.ClusterID })
 		finding := controllerCheck.Fail(c, clusterTarget, "the brokers belong to %d clusters", len(ids)).
 			Got("%s", strings.Join(idLines, "; ")).
 			Want("one cluster ID")
 		return cluster.CausedByMembers(finding, brokersCheck, c.foreign)
 	}
 
-	if modes, modeLines := collectReports(c.responding, brokerState.electionMode); len(modes) > 1 {
+	if modes, modeLines := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) > 1 {
 		command := "grep -E '^(process.roles|zookeeper.connect)=' " + serverPropertiesPath
 		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
@@ -42,7 +42,7 @@ func (c clusterState) judgeController() checks.Finding {
 			WithRemedy(cluster.RunOnEach(c.responding, command).Repeatable())
 	}
 
-	controllers, reports := collectReports(c.responding, c.reportedController)
+	controllers, reports := collectValuesByBroker(c.responding, c.reportedController)
 	withReports := func(finding checks.Finding) checks.Finding {
 		return finding.
 			Got("%s", strings.Join(reports, "; ")).
@@ -63,7 +63,7 @@ func (c clusterState) judgeController() checks.Finding {
 			CausedBy(quorumCheck.Ref(clusterTarget))
 	case !c.hasInventory():
 		return c.unknownWithoutInventory(controllerCheck)
-	case controllers[0] == noController:
+	case controllers[0] == noControllerLabel:
 		return withReports(controllerCheck.Fail(c, clusterTarget, "there is no controller")).AsOutage()
 	}
 
@@ -155,7 +155,7 @@ func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks
 // ZooKeeper on a new release is only a warning.
 // Kafka is not installed as a package, so an upgrade of Carbonio leaves the old, working Kafka in place.
 func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
-	if modes, _ := collectReports(c.responding, brokerState.electionMode); len(modes) == 0 {
+	if modes, _ := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) == 0 {
 		return quorumCheck.Unknown(c, clusterTarget,
 			"could not check whether the brokers run with KRaft: %s", c.responding[0].ConfigError)
 	}
@@ -190,7 +190,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 		finding := quorumCheck.Fail(c, clusterTarget, "only %d of %d voters keep up with the leader, %s",
 			len(quorum.Voters)-len(laggingNodes), len(quorum.Voters), leader).
 			Got("%s", checks.JoinTexts(problems, "; ")).
-			Want("a fetch within %v", maxFetchAge).
+			Want("a fetch within %v", maxVoterFetchAge).
 			WithRemedy(c.controllerConnectivityRemedy(brokersOnNodes(c.Members, laggingNodes)))
 		if lost := brokersOnNodes(c.lost, laggingNodes); len(lost) == len(laggingNodes) {
 			return cluster.CausedByMembers(finding, brokersCheck, lost)
@@ -235,7 +235,7 @@ func (q *metadataQuorum) describeLag(voter quorumVoter) (checks.Text, bool) {
 	switch {
 	case voter.LogEndOffset < 0:
 		return checks.Textf("has fetched nothing"), true
-	case sinceFetch > maxFetchAge:
+	case sinceFetch > maxVoterFetchAge:
 		return checks.Textf("last fetched %v ago", sinceFetch.Round(time.Second)), true
 	case sinceCaughtUp > maxVoterLag:
 		return checks.Textf("has been behind for %v", sinceCaughtUp.Round(time.Second)), true

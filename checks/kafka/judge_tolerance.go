@@ -11,25 +11,26 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// baseServiceName is the name under which failure tolerance is reported for the brokers and for all topics that need
+// kafkaServiceName is the name under which failure tolerance is reported for the brokers and for all topics that need
 // only one in-sync replica.
-const baseServiceName = "Kafka"
+const kafkaServiceName = "Kafka"
 
-// serviceName returns the name of the service that stops if the partition cannot be written.
-func (p partitionState) serviceName() string {
+// dependentServiceName returns the name of the service that stops if the partition cannot be written.
+func (p partitionState) dependentServiceName() string {
 	switch {
 	case p.topic == transactionLogTopic:
 		return "Kafka transactions"
 	case p.minISR > 1:
-		return fmt.Sprintf("Kafka topics with %s=%d", minISRConfig, p.minISR)
+		return fmt.Sprintf("Kafka topics with %s=%d", minISRConfigKey, p.minISR)
 	}
-	return baseServiceName
+	return kafkaServiceName
 }
 
-// toClusters returns Kafka in the form from which failure tolerance is computed. The first cluster is Kafka itself.
+// toToleranceClusters returns Kafka in the form from which failure tolerance is computed.
+// The first cluster is Kafka itself.
 // The others are the services that require more than one in-sync replica.
-func (c clusterState) toClusters() []checks.Cluster {
-	base := c.baseCluster()
+func (c clusterState) toToleranceClusters() []checks.Cluster {
+	base := c.brokerToleranceCluster()
 	partitions := c.partitions
 
 	// If some topics or their min.insync.replicas are unknown, any broker may be essential, including for transactions.
@@ -41,13 +42,13 @@ func (c clusterState) toClusters() []checks.Cluster {
 
 	services := []checks.Cluster{base}
 	for _, partition := range partitions {
-		name := partition.serviceName()
+		name := partition.dependentServiceName()
 		i := slices.IndexFunc(services, func(service checks.Cluster) bool { return service.Service == name })
 		if i < 0 {
 			dependent := base
 			dependent.Service = name
 			dependent.Needs = 1
-			dependent.Rests = []string{baseServiceName}
+			dependent.Rests = []string{kafkaServiceName}
 			dependent.Voters = nil
 
 			i = len(services)
@@ -69,15 +70,15 @@ func (c clusterState) toClusters() []checks.Cluster {
 	return services
 }
 
-// baseCluster returns the failure-tolerance summary of the brokers alone, without the replica requirements of any
-// partition.
-func (c clusterState) baseCluster() checks.Cluster {
+// brokerToleranceCluster returns the failure-tolerance summary of the brokers alone, without the replica requirements
+// of any partition.
+func (c clusterState) brokerToleranceCluster() checks.Cluster {
 	working := cluster.Poll(c.Members, c.isWorking)
 	extraNodes, workingExtraNodes := c.nodesOutsideInventory()
 	base := checks.Cluster{
-		Check:   toleranceCheck,
+		Check:   failureToleranceCheck,
 		Vantage: c.Vantage,
-		Service: baseServiceName,
+		Service: kafkaServiceName,
 		Members: append(cluster.NodeNames(c.Members), extraNodes...),
 		Able:    append(cluster.NodeNames(working.Yes), workingExtraNodes...),
 		Unseen:  cluster.NodeNames(working.Unseen),
@@ -96,8 +97,8 @@ func (c clusterState) baseCluster() checks.Cluster {
 		base.Voters = voters
 	}
 
-	controllers, _ := collectReports(c.responding, c.reportedController)
-	if len(controllers) == 1 && controllers[0] != noController {
+	controllers, _ := collectValuesByBroker(c.responding, c.reportedController)
+	if len(controllers) == 1 && controllers[0] != noControllerLabel {
 		base.Leader = controllers[0]
 	}
 	return base
@@ -127,10 +128,11 @@ func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
 	return nodes, xslices.Filter(nodes, func(node string) bool { return isWorking[node] })
 }
 
-// judgeTolerance checks that Kafka can lose at least one more broker. services is the result of toClusters.
-func (c clusterState) judgeTolerance(services []checks.Cluster) checks.Finding {
+// judgeFailureTolerance checks that Kafka can lose at least one more broker. services is the result of
+// toToleranceClusters.
+func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Finding {
 	if !c.hasInventory() {
-		return c.unknownWithoutInventory(toleranceCheck)
+		return c.unknownWithoutInventory(failureToleranceCheck)
 	}
 
 	summary := checks.JoinTexts(xslices.Map(services, func(service checks.Cluster) checks.Text {
@@ -141,27 +143,28 @@ func (c clusterState) judgeTolerance(services []checks.Cluster) checks.Finding {
 
 	switch {
 	case survivesOneLoss == cluster.Yes:
-		return toleranceCheck.Pass(c, clusterTarget, "%s", summary)
+		return failureToleranceCheck.Pass(c, clusterTarget, "%s", summary)
 	case survivesOneLoss == cluster.No && len(c.Members) > 1:
-		return c.reportNoTolerance(services[0], summary)
+		return c.reportNoSpareBroker(services[0], summary)
 	case len(unchecked) > 0:
-		finding := toleranceCheck.Unknown(c, clusterTarget, "not every broker could be checked")
+		finding := failureToleranceCheck.Unknown(c, clusterTarget, "not every broker could be checked")
 		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	case survivesOneLoss == cluster.No:
-		return toleranceCheck.Skip(c, clusterTarget, "there is only one broker: none can be lost")
+		return failureToleranceCheck.Skip(c, clusterTarget, "there is only one broker: none can be lost")
 	case c.hasUnknownMinISR():
-		return toleranceCheck.Unknown(c, clusterTarget, "could not check how many in-sync copies each topic requires")
+		return failureToleranceCheck.Unknown(c, clusterTarget,
+			"could not check how many in-sync copies each topic requires")
 	case c.mode == modeKRaft && c.quorum == nil:
-		return toleranceCheck.Unknown(c, clusterTarget, "could not check the quorum").
+		return failureToleranceCheck.Unknown(c, clusterTarget, "could not check the quorum").
 			CausedBy(quorumCheck.Ref(clusterTarget))
 	}
-	return c.unknownWithHiddenTopics(toleranceCheck)
+	return c.unknownWithHiddenTopics(failureToleranceCheck)
 }
 
-// reportNoTolerance returns the failure for a Kafka cluster that has stopped or cannot lose another broker.
-func (c clusterState) reportNoTolerance(base checks.Cluster, summary checks.Text) checks.Finding {
+// reportNoSpareBroker returns the failure for a Kafka cluster that has stopped or cannot lose another broker.
+func (c clusterState) reportNoSpareBroker(base checks.Cluster, summary checks.Text) checks.Finding {
 	const command = "systemctl status carbonio-kafka.service   # restart no broker before all are back"
-	finding := toleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
+	finding := failureToleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
 		Got("%s", summary).
 		Want("able to lose one more broker").
 		WithRemedy(cluster.RunOnEach(c.lost, command).Repeatable())
@@ -174,7 +177,7 @@ func (c clusterState) reportNoTolerance(base checks.Cluster, summary checks.Text
 		controllerCheck.Ref(clusterTarget),
 		quorumCheck.Ref(clusterTarget),
 		partitionsCheck.Ref(clusterTarget),
-		replicationCheck.Ref(clusterTarget),
+		replicationFactorCheck.Ref(clusterTarget),
 	)
 }
 

@@ -24,13 +24,13 @@ var Module = &checks.Module{
 
 var allChecks = []*checks.Check{
 	brokersCheck,
-	advertisedCheck,
+	advertisedAddressCheck,
 	controllerCheck,
 	quorumCheck,
 	partitionsCheck,
-	replicationCheck,
-	transactionsCheck,
-	toleranceCheck,
+	replicationFactorCheck,
+	transactionLogCheck,
+	failureToleranceCheck,
 }
 
 const (
@@ -38,7 +38,7 @@ const (
 	clusterTarget = "kafka"
 
 	brokerPort           = 9092
-	logDir               = "/var/lib/queue/kafka/logs"
+	kafkaDataDir         = "/var/lib/queue/kafka/logs"
 	serverPropertiesPath = "/opt/kafka/config/server.properties"
 
 	startCommand       = "systemctl start carbonio-kafka.service"
@@ -54,13 +54,13 @@ const (
 
 // The probe reads these keys from the configuration of brokers and topics.
 const (
-	processRolesConfig           = "process.roles"         // Only brokers that run with KRaft have process roles.
-	authorizerConfig             = "authorizer.class.name" // Carbonio's setup configures no authorizer.
+	processRolesConfigKey = "process.roles"         // Only brokers that run with KRaft have process roles.
+	authorizerConfigKey   = "authorizer.class.name" // Carbonio's setup configures no authorizer.
 	// When set on a broker, this key is the default for all topics.
-	minISRConfig                 = "min.insync.replicas"
-	defaultReplicationConfig     = "default.replication.factor"
-	transactionReplicationConfig = "transaction.state.log.replication.factor"
-	transactionMinISRConfig      = "transaction.state.log.min.isr"
+	minISRConfigKey                 = "min.insync.replicas"
+	defaultReplicationConfigKey     = "default.replication.factor"
+	transactionReplicationConfigKey = "transaction.state.log.replication.factor"
+	transactionMinISRConfigKey      = "transaction.state.log.min.isr"
 )
 
 var brokerProbe = &checks.Probe[brokerParams, brokerData]{
@@ -70,7 +70,7 @@ var brokerProbe = &checks.Probe[brokerParams, brokerData]{
 }
 
 var (
-	clusterProbes   = []checks.AnyProbe{brokerProbe}
+	brokerProbeList = []checks.AnyProbe{brokerProbe}
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
 	// clientComponents lists the components whose nodes are allowed to reach the broker port.
@@ -90,10 +90,10 @@ var brokersCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 }
 
-var advertisedCheck = &checks.Check{
+var advertisedAddressCheck = &checks.Check{
 	ID:    "kafka.advertised",
 	Title: "Every Kafka broker advertises the full name of its own node",
 	Why: "A client connects to any broker, and is then sent to the advertised names. A name that resolves to " +
@@ -106,7 +106,7 @@ var advertisedCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties"), platform.SourceManualActiveReplica},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 	Needs:      []*checks.Check{brokersCheck},
 }
 
@@ -122,7 +122,7 @@ systemctl restart carbonio-kafka.service                    # on the one that di
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("all logs are formatted with one cluster ID")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 	Needs:      []*checks.Check{quorumCheck},
 }
 
@@ -141,7 +141,7 @@ var quorumCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 }
 
 var partitionsCheck = &checks.Check{
@@ -156,10 +156,10 @@ journalctl -u carbonio-kafka.service -n 50   # on the broker that is missing fro
 	Sources:    []platform.Source{platform.SourceKafkaDocs, platform.SourceHAPlaybook},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 }
 
-var replicationCheck = &checks.Check{
+var replicationFactorCheck = &checks.Check{
 	ID:    "kafka.replication",
 	Title: "Every topic has at least two copies",
 	Why: "Carbonio keeps two copies of each topic on three brokers. A topic with one copy stops when its broker " +
@@ -171,10 +171,10 @@ var replicationCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties: default.replication.factor=2")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 }
 
-var transactionsCheck = &checks.Check{
+var transactionLogCheck = &checks.Check{
 	ID:    "kafka.transactions",
 	Title: "Transactions can be committed",
 	Why: "The transaction log requires both of its two copies in sync (transaction.state.log.min.isr=2): losing " +
@@ -185,10 +185,10 @@ systemctl start carbonio-kafka.service   # on the brokers that are missing from 
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 }
 
-var toleranceCheck = &checks.Check{
+var failureToleranceCheck = &checks.Check{
 	ID:    "kafka.tolerance",
 	Title: "Kafka can lose one more broker",
 	Why:   "A cluster that cannot lose another broker stops at the next reboot.",
@@ -199,6 +199,6 @@ var toleranceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     clusterProbes,
+	Probes:     brokerProbeList,
 	Clusters:   true,
 }

@@ -345,7 +345,7 @@ func TestPartitionsInTransition(t *testing.T) {
 		"elects":               {partitionMetadata{Leader: -1, Replicas: []int32{1, 3}, ISR: []int32{1}}, true},
 		"the last one is gone": {partitionMetadata{Leader: -1, Replicas: []int32{1, 3}, ISR: []int32{3}}, false},
 	} {
-		require.Equal(t, c.want, brokerData{LiveBrokers: alive, Topics: []topicMetadata{{Partitions: []partitionMetadata{c.p}}}}.hasPartitionsInTransition(), name)
+		require.Equal(t, c.want, brokerData{LiveBrokers: alive, Topics: []topicMetadata{{Partitions: []partitionMetadata{c.p}}}}.hasRecoveringPartitions(), name)
 	}
 }
 
@@ -396,7 +396,7 @@ func TestObserveAuthorizer(t *testing.T) {
 	healthy := healthyResponses()
 	for _, class := range []string{"", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"} {
 		r := kmsg.NewPtrDescribeConfigsRequest()
-		r.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "0", ConfigNames: []string{authorizerConfig}}}
+		r.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "0", ConfigNames: []string{authorizerConfigKey}}}
 		answer := configsResponse(r, "0", kraftRoles).(*kmsg.DescribeConfigsResponse)
 		answer.Resources[0].Configs[0].Value = &class
 		answer.SetVersion(3)
@@ -696,7 +696,7 @@ func TestClusters(t *testing.T) {
 				require.ElementsMatch(t, w.Able, got[i].Able)
 				require.ElementsMatch(t, w.Unseen, got[i].Unseen)
 				w.Together, w.Able, w.Unseen = got[i].Together, got[i].Able, got[i].Unseen
-				w.Check, w.Vantage, w.Members, w.Leader = toleranceCheck, "svc1.example.com", nodes, leaders[name]
+				w.Check, w.Vantage, w.Members, w.Leader = failureToleranceCheck, "svc1.example.com", nodes, leaders[name]
 				if name == "stranger" { // The extra broker is a member, but not a voter.
 					w.Members = append(nodes[:3:3], "old.example.com")
 					w.Voters = map[string][]string{"Kafka": nodes}[w.Service]
@@ -726,7 +726,7 @@ func TestMinISRUnseen(t *testing.T) {
 		c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"min_isr"`), []byte(`"not_reported"`))
 		var findings []checks.Finding
 		findings, clusters = judgeKafka(c.Scope, checks.NewObservations(c.Seen))
-		at := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck })
+		at := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == failureToleranceCheck })
 		want := checks.Pass
 		if i == len(c.Seen)-1 {
 			want = checks.Unknown

@@ -60,14 +60,14 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 
 	client, err := newBrokerClient(conn)
 	if err != nil {
-		return describeFailedExchange(ctx, host.Network, target.Address, err)
+		return diagnoseFailedMetadataRequest(ctx, host.Network, target.Address, err)
 	}
-	data, err := fetchSettledMetadata(ctx, client, target)
+	data, err := fetchMetadataUntilInSync(ctx, client, target)
 	if err != nil {
-		return describeFailedExchange(ctx, host.Network, target.Address, err)
+		return diagnoseFailedMetadataRequest(ctx, host.Network, target.Address, err)
 	}
 
-	data.fetchDetails(ctx, client, target.Ask.ID)
+	data.fetchConfigLogDirsAndQuorum(ctx, client, target.Ask.ID)
 	data.resolveAdvertisedName(ctx, host.Network, target)
 
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -76,8 +76,10 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 	return data, nil
 }
 
-// describeFailedExchange returns the data for a broker that accepted the connection but returned no metadata.
-func describeFailedExchange(ctx context.Context, network checks.Network, address string, err error) (brokerData, error) {
+// diagnoseFailedMetadataRequest returns the data for a broker that accepted the connection but returned no metadata.
+func diagnoseFailedMetadataRequest(
+	ctx context.Context, network checks.Network, address string, err error,
+) (brokerData, error) {
 	_, isKafkaError := errors.AsType[*kerr.Error](err)
 	_, isUnusable := errors.AsType[unusableResponseError](err)
 	if isKafkaError || isUnusable {
@@ -94,10 +96,10 @@ func describeFailedExchange(ctx context.Context, network checks.Network, address
 	return brokerData{Contact: contact, RequiredSecurity: detectRequiredSecurity(ctx, network, address)}, nil
 }
 
-// fetchSettledMetadata repeats fetchMetadata until the broker lists itself and all live replicas have caught up.
+// fetchMetadataUntilInSync repeats fetchMetadata until the broker lists itself and all live replicas have caught up.
 // Replicas are out of sync for about two seconds after a restart. The wait may use most of the time, because the
 // remaining requests take only milliseconds.
-func fetchSettledMetadata(
+func fetchMetadataUntilInSync(
 	ctx context.Context, client *brokerClient, target checks.Target[brokerParams],
 ) (brokerData, error) {
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.6)
@@ -108,7 +110,7 @@ func fetchSettledMetadata(
 		if err != nil {
 			return data, err
 		}
-		settled := data.advertisedEndpoint(target) != nil && !data.hasPartitionsInTransition()
+		settled := data.advertisedEndpoint(target) != nil && !data.hasRecoveringPartitions()
 		if settled || !checks.WaitBeforeRetry(ctx) {
 			return data, nil
 		}
@@ -172,9 +174,9 @@ func countMetadataEntries(response *kmsg.MetadataResponse) int {
 	return count
 }
 
-// fetchDetails adds the configuration, the log directories and the quorum to b.
+// fetchConfigLogDirsAndQuorum adds the configuration, the log directories and the quorum to b.
 // It sends all requests before it reads the first response, which saves round trips.
-func (b *brokerData) fetchDetails(ctx context.Context, client *brokerClient, inventoryID string) {
+func (b *brokerData) fetchConfigLogDirsAndQuorum(ctx context.Context, client *brokerClient, inventoryID string) {
 	receiveBrokerConfig := b.requestBrokerConfig(client, inventoryID)
 	receiveLogDirs := b.requestLogDirs(client)
 
@@ -222,12 +224,12 @@ func (b *brokerData) requestBrokerConfig(client *brokerClient, inventoryID strin
 	}
 
 	wait := requestConfigs(client, kmsg.ConfigResourceTypeBroker, ids, []string{
-		defaultReplicationConfig,
-		minISRConfig,
-		transactionReplicationConfig,
-		transactionMinISRConfig,
-		processRolesConfig,
-		authorizerConfig,
+		defaultReplicationConfigKey,
+		minISRConfigKey,
+		transactionReplicationConfigKey,
+		transactionMinISRConfigKey,
+		processRolesConfigKey,
+		authorizerConfigKey,
 	})
 	return func() { b.setBrokerConfig(wait()) }
 }
@@ -239,11 +241,11 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 		if id, err := strconv.ParseInt(name, 10, 32); err == nil {
 			b.ID = int32(id)
 		}
-		b.Roles = config[processRolesConfig]
-		b.HasAuthorizer = config[authorizerConfig] != ""
+		b.Roles = config[processRolesConfigKey]
+		b.HasAuthorizer = config[authorizerConfigKey] != ""
 
-		delete(config, processRolesConfig)
-		delete(config, authorizerConfig)
+		delete(config, processRolesConfigKey)
+		delete(config, authorizerConfigKey)
 		b.TopicDefaults = config
 	}
 
@@ -256,9 +258,9 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 
 	// Without KRaft the probe cannot read topic configuration, so it assumes that no topic overrides the default.
 	for i, topic := range b.Topics {
-		key := minISRConfig
+		key := minISRConfigKey
 		if topic.Name == transactionLogTopic {
-			key = transactionMinISRConfig
+			key = transactionMinISRConfigKey
 		}
 		b.Topics[i].MinISR, _ = strconv.Atoi(b.TopicDefaults[key]) // A parse error leaves 0, which means unknown.
 	}
@@ -270,14 +272,14 @@ func (b *brokerData) setBrokerConfig(configs configsByResource, err error) {
 // threads on each such request, until it responds to no client at all (observed with Kafka 3.1.1).
 func (b *brokerData) requestTopicConfigs(client *brokerClient) (receive func()) {
 	names := xslices.Map(b.Topics, func(topic topicMetadata) string { return topic.Name })
-	wait := requestConfigs(client, kmsg.ConfigResourceTypeTopic, names, []string{minISRConfig})
+	wait := requestConfigs(client, kmsg.ConfigResourceTypeTopic, names, []string{minISRConfigKey})
 
 	return func() {
 		configs, err := wait()
 		b.ConfigError = cmp.Or(toProbeError(err), b.ConfigError)
 		for i, topic := range b.Topics {
 			// A parse error leaves 0, which means unknown.
-			b.Topics[i].MinISR, _ = strconv.Atoi(configs[topic.Name][minISRConfig])
+			b.Topics[i].MinISR, _ = strconv.Atoi(configs[topic.Name][minISRConfigKey])
 		}
 	}
 }

@@ -19,8 +19,8 @@ const (
 	modeZooKeeper = "ZooKeeper"
 )
 
-// noController stands in for the controller's node name when a broker reports that there is no controller.
-const noController = "nobody"
+// noControllerLabel stands in for the controller's node name when a broker reports that there is no controller.
+const noControllerLabel = "nobody"
 
 type brokerResult = checks.ProbeResult[brokerParams, brokerData]
 
@@ -141,7 +141,7 @@ func (c clusterState) mapIDsToNodes() map[int32]string {
 	}
 
 	for _, broker := range c.Members {
-		reportsID := broker.hasResponded() && broker.ID >= 0 && !c.isForeign(broker)
+		reportsID := broker.hasResponded() && broker.ID >= 0 && !c.isInOtherCluster(broker)
 		if id, err := strconv.ParseInt(broker.Target.Ask.ID, 10, 32); err == nil && !reportsID {
 			nodeByID[int32(id)] = broker.Node()
 		}
@@ -186,8 +186,8 @@ func (c clusterState) Proof() checks.Provenance {
 
 func (c clusterState) hasInventory() bool { return c.scope.Topology.Inventory != nil }
 
-// isForeign reports whether the broker belongs to a different cluster than most brokers do.
-func (c clusterState) isForeign(broker brokerState) bool {
+// isInOtherCluster reports whether the broker belongs to a different cluster than most brokers do.
+func (c clusterState) isInOtherCluster(broker brokerState) bool {
 	return slices.Contains(cluster.NodeNames(c.foreign), broker.Node())
 }
 
@@ -211,7 +211,7 @@ func (c clusterState) isAlive(broker brokerState) cluster.Tristate {
 	})
 
 	knownDown := broker.isDown() && (broker.Contact.ReachedHost() || c.quorum != nil && !listedByOthers)
-	if knownDown || c.isForeign(broker) {
+	if knownDown || c.isInOtherCluster(broker) {
 		return cluster.No
 	}
 	if !broker.hasResponded() || broker.ID < 0 || !broker.isFullyObserved() {
@@ -266,7 +266,7 @@ func (c clusterState) voterNodes() []string {
 }
 
 // reportedController returns the node that the broker reports as the controller.
-// It returns noController if the broker reports that there is none, and "" if the broker's opinion is unknown.
+// It returns noControllerLabel if the broker reports that there is none, and "" if the broker's opinion is unknown.
 func (c clusterState) reportedController(broker brokerState) string {
 	if !broker.hasResponded() || broker.electionMode() == "" {
 		return ""
@@ -281,15 +281,15 @@ func (c clusterState) reportedController(broker brokerState) string {
 	}
 
 	if id < 0 {
-		return noController
+		return noControllerLabel
 	}
 	return c.nodeName(id)
 }
 
 // hasStaleMetadata reports whether the brokers have no controller, and so repeat the last state that they received.
 func (c clusterState) hasStaleMetadata() bool {
-	controllers, _ := collectReports(c.responding, c.reportedController)
-	return c.quorum == nil && c.controllerUnreachable || slices.Equal(controllers, []string{noController})
+	controllers, _ := collectValuesByBroker(c.responding, c.reportedController)
+	return c.quorum == nil && c.controllerUnreachable || slices.Equal(controllers, []string{noControllerLabel})
 }
 
 // listsAllTopics reports whether the topic list is known to be complete.
@@ -312,9 +312,9 @@ func (c clusterState) listsAllTopics() bool {
 	return len(hidingNothing) == len(c.Members)
 }
 
-// collectReports calls report for each broker. It returns the distinct values, sorted, and a line "node: value" for
-// each broker. Brokers with an empty value are left out.
-func collectReports(brokers []brokerState, report func(brokerState) string) (values, lines []string) {
+// collectValuesByBroker calls report for each broker. It returns the distinct values, sorted, and a line "node: value"
+// for each broker. Brokers with an empty value are left out.
+func collectValuesByBroker(brokers []brokerState, report func(brokerState) string) (values, lines []string) {
 	for _, broker := range brokers {
 		if value := report(broker); value != "" {
 			values = append(values, value)

@@ -116,13 +116,13 @@ func (c *brokerClient) send(request kmsg.Request, response kmsg.Response) (wait 
 	correlationID := c.lastCorrelationID
 	formatter := kmsg.NewRequestFormatter(kmsg.FormatterClientID("carbonio-check"))
 	if _, err := c.conn.Write(formatter.AppendRequest(nil, request, correlationID)); err != nil {
-		return func() error { return withoutAddresses(err) }
+		return func() error { return stripAddressesFromError(err) }
 	}
 
 	return func() error {
 		message, err := readResponse(c.conn, correlationID)
 		if err != nil {
-			return withoutAddresses(err)
+			return stripAddressesFromError(err)
 		}
 		return format.decode(message, response)
 	}
@@ -148,8 +148,8 @@ func readResponse(r io.Reader, correlationID int32) ([]byte, error) {
 	return message[4:], nil
 }
 
-// withoutAddresses returns a network error without the connection's addresses, which differ from run to run.
-func withoutAddresses(err error) error {
+// stripAddressesFromError returns a network error without the connection's addresses, which differ from run to run.
+func stripAddressesFromError(err error) error {
 	if opErr, ok := errors.AsType[*net.OpError](err); ok {
 		err = opErr.Err
 	}

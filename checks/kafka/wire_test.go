@@ -157,13 +157,13 @@ func TestReceive(t *testing.T) {
 // Errors must not contain the local port, which would make every report differ from the last.
 func TestWithoutAddresses(t *testing.T) {
 	err := &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("read", syscall.ETIMEDOUT)}
-	require.EqualError(t, withoutAddresses(fmt.Errorf("wrapped: %w", err)), "read: connection timed out")
+	require.EqualError(t, stripAddressesFromError(fmt.Errorf("wrapped: %w", err)), "read: connection timed out")
 	for _, closed := range []syscall.Errno{syscall.EPIPE, syscall.ECONNRESET} {
-		err := withoutAddresses(&net.OpError{Op: "write", Addr: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("write", closed)})
+		err := stripAddressesFromError(&net.OpError{Op: "write", Addr: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("write", closed)})
 		require.ErrorIs(t, err, closed)
 		require.ErrorContains(t, err, "it closes the connection without a response: write: ")
 	}
-	require.Equal(t, context.DeadlineExceeded, withoutAddresses(&net.OpError{Op: "read", Err: net.ErrClosed}))
+	require.Equal(t, context.DeadlineExceeded, stripAddressesFromError(&net.OpError{Op: "read", Err: net.ErrClosed}))
 }
 
 // Any message that decodes can be encoded and decoded again with the same result.

@@ -36,7 +36,7 @@ type collationMismatch struct {
 // older versions lack the SQL function that it uses, and because that function fails if a locale is missing.
 func queryCollations(ctx context.Context, conn *pgconn.PgConn) *collationData {
 	results, err := conn.Exec(ctx, collationMismatchQuery).ReadAll()
-	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxListEntries || !hasColumnCount(results[0], 3)) {
+	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxResponseListLength || !hasColumnCount(results[0], 3)) {
 		err = errUnexpectedResults
 	}
 	if err != nil {
@@ -55,7 +55,7 @@ func queryCollations(ctx context.Context, conn *pgconn.PgConn) *collationData {
 }
 
 // judgeCollation checks that no database on the server has a collation version mismatch.
-func judgeCollation(result loginResult, data sqlData) checks.Finding {
+func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	switch {
 	case data.Version < minCollationTrackingVersion:

@@ -19,21 +19,21 @@ const maxResponseBytes = 1 << 20
 // does not show.
 type httpClient struct {
 	*peer.HTTPClient
-	*trackingDialer
+	*progressRecordingDialer
 	baseURL string
 }
 
 func newHTTPClient(network checks.Network, address string) httpClient {
-	dialer := &trackingDialer{Network: network}
+	dialer := &progressRecordingDialer{Network: network}
 	return httpClient{
-		HTTPClient:     peer.NewHTTPClient(dialer, maxResponseBytes, 0),
-		trackingDialer: dialer,
-		baseURL:        "http://" + address,
+		HTTPClient:              peer.NewHTTPClient(dialer, maxResponseBytes, 0),
+		progressRecordingDialer: dialer,
+		baseURL:                 "http://" + address,
 	}
 }
 
-// getOK requests the path, and returns an error unless the response has status 200.
-func (c httpClient) getOK(ctx context.Context, path string) (peer.HTTPResponse, error) {
+// getExpectingStatusOK requests the path, and returns an error unless the response has status 200.
+func (c httpClient) getExpectingStatusOK(ctx context.Context, path string) (peer.HTTPResponse, error) {
 	response, err := c.Get(ctx, c.baseURL+path, nil)
 	if err == nil && response.Status != http.StatusOK {
 		err = fmt.Errorf("HTTP status %d", response.Status)
@@ -44,7 +44,7 @@ func (c httpClient) getOK(ctx context.Context, path string) (peer.HTTPResponse, 
 // fetchJSON requests the path, and returns the decoded body and the response header.
 // Its errors name only the path, because the probe's target already has the address.
 func fetchJSON[T any](ctx context.Context, client httpClient, path string) (T, http.Header, error) {
-	response, err := client.getOK(ctx, path)
+	response, err := client.getExpectingStatusOK(ctx, path)
 
 	// A body of null would decode without an error.
 	if err == nil && strings.TrimSpace(string(response.Body)) == "null" {
@@ -79,29 +79,29 @@ func (c httpClient) classifyFailure(ctx context.Context, requestErr error) (peer
 	return peer.Contact{}, requestErr
 }
 
-// A trackingDialer records whether any of its connections was accepted, and whether any received data.
-type trackingDialer struct {
+// A progressRecordingDialer records whether any of its connections was accepted, and whether any received data.
+type progressRecordingDialer struct {
 	checks.Network
 	accepted, received atomic.Bool
 }
 
-func (d *trackingDialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (d *progressRecordingDialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := d.Network.Dial(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
 
 	d.accepted.Store(true)
-	return &trackedConn{Conn: conn, dialer: d}, nil
+	return &progressRecordingConn{Conn: conn, dialer: d}, nil
 }
 
-// A trackedConn is a connection that notifies its trackingDialer when it receives data.
-type trackedConn struct {
+// A progressRecordingConn is a connection that notifies its progressRecordingDialer when it receives data.
+type progressRecordingConn struct {
 	net.Conn
-	dialer *trackingDialer
+	dialer *progressRecordingDialer
 }
 
-func (c *trackedConn) Read(p []byte) (int, error) {
+func (c *progressRecordingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.dialer.received.Store(true)

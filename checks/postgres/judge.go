@@ -33,13 +33,13 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 
 		findings = append(findings, state.judgeLogins(scope, vantage.Node, observations)...)
 		if isPatroniCluster(scope) && len(expectedHAProxyPorts(scope, vantage.Node)) == 0 {
-			findings = append(findings, skipHAProxy(scope, vantage.Node))
+			findings = append(findings, skippedHAProxyFinding(scope, vantage.Node))
 		}
 	}
 
 	if isPatroniCluster(scope) {
-		for result := range unitsProbe.Results(observations) {
-			findings = append(findings, judgeService(result))
+		for result := range systemdUnitsProbe.Results(observations) {
+			findings = append(findings, judgeSystemdUnits(result))
 		}
 	}
 
@@ -58,12 +58,12 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 // judgeCluster returns the findings that are based on the Patroni probe, and the resulting clusters.
 func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	findings := []checks.Finding{
-		c.judgeAgreement(),
+		c.judgeMemberListAgreement(),
 		c.judgeLeader(),
-		c.judgePaused(),
+		c.judgeFailoverPaused(),
 		c.judgeTimeline(),
 		c.judgeConfiguration(),
-		c.judgePending(),
+		c.judgePendingRestarts(),
 	}
 	findings = append(findings, c.judgeSynchronousMode()...)
 
@@ -79,7 +79,7 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 		replication := c.judgeReplica(member)
 		findings = append(findings, replication)
 
-		readiness[member.Node()] = c.assessReadiness(member, replication)
+		readiness[member.Node()] = c.assessFailoverReadiness(member, replication)
 		switch readiness[member.Node()].canTakeOver {
 		case cluster.Yes:
 			available.Yes = append(available.Yes, member)
@@ -95,8 +95,8 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 				CausedBy(leaderCheck.Ref(clusterTarget)))
 	}
 
-	clusters := c.toClusters(available)
-	return append(findings, c.judgeTolerance(clusters[0], readiness)), clusters
+	clusters := c.toToleranceClusters(available)
+	return append(findings, c.judgeFailureTolerance(clusters[0], readiness)), clusters
 }
 
 // judgeWithoutCluster returns the findings for a platform with fewer than two known database nodes.
@@ -139,7 +139,7 @@ func isPatroniInstalled(node string, observations checks.Observations) bool {
 	isPatroni := func(unit systemd.Unit) bool {
 		return unit.Name == patroniUnit && unit.Load != systemd.LoadStateNotFound
 	}
-	for result := range unitsProbe.Results(observations) {
+	for result := range systemdUnitsProbe.Results(observations) {
 		if units, _ := result.Data(); result.Vantage == node && slices.ContainsFunc(units, isPatroni) {
 			return true
 		}
@@ -151,13 +151,13 @@ func isPatroniInstalled(node string, observations checks.Observations) bool {
 // It has the name of [checks.Check.Unknown] because the tests of message style find messages by method name.
 func (c clusterState) Unknown(check *checks.Check, format string, args ...any) checks.Finding {
 	finding := check.Unknown(c.provenance, clusterTarget, format, args...)
-	return cluster.CausedByMembers(finding, agreementCheck, c.filterMembers(clusterMember.lacksStatus))
+	return cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
 }
 
-// causedByLostDCS returns the finding with possible causes added: the members that cannot reach Patroni's distributed
+// addLostDCSCauses returns the finding with possible causes added: the members that cannot reach Patroni's distributed
 // configuration store (DCS).
-func (c clusterState) causedByLostDCS(finding checks.Finding) checks.Finding {
-	return cluster.CausedByMembers(finding, unlockedCheck, c.filterMembers(c.hasLostDCS))
+func (c clusterState) addLostDCSCauses(finding checks.Finding) checks.Finding {
+	return cluster.CausedByMembers(finding, leaderLockCheck, c.filterMembers(c.hasLostDCS))
 }
 
 // missingStatusSuffix returns a message suffix such as "; no status from svc2", or "" if every member has a status.

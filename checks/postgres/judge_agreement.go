@@ -16,57 +16,59 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	node := member.Node()
 	switch {
 	case member.Target.Address == "":
-		return agreementCheck.UnknownAddress(member, node, node)
+		return memberListAgreementCheck.UnknownAddress(member, node, node)
 	case member.lacksStatus() && member.Contact.State != "":
-		return agreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
+		return memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
 			Got("%s", member.Contact).
 			Want("a response on port %s", strconv.Itoa(patroniPort)).
 			WithRemedy(checks.RunOn(node, "systemctl status patroni; "+showJournalCommand).Repeatable()).
 			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"))
 	case member.lacksStatus():
-		return agreementCheck.UnknownFromProbe(member, node)
+		return memberListAgreementCheck.UnknownFromProbe(member, node)
 	}
 
 	status := member.Status
-	reference := c.referenceStatus()
-	remedy := agreementCheck.Remedy.OnNode(node).Repeatable()
+	reference := c.leaderOrMajorityStatus()
+	remedy := memberListAgreementCheck.Remedy.OnNode(node).Repeatable()
 
 	switch {
 	case status.hasOtherSystemID(reference):
-		return agreementCheck.Fail(member, node, "%s holds a different database from the other nodes", node).
+		return memberListAgreementCheck.Fail(member, node, "%s holds a different database from the other nodes", node).
 			Got("system identifier %s", status.SystemID).
 			Want("%s", reference.SystemID).
 			WithRemedy(remedy)
 	case status.Patroni.Scope != reference.Patroni.Scope:
-		return agreementCheck.Fail(member, node, "%s belongs to another cluster", node).
+		return memberListAgreementCheck.Fail(member, node, "%s belongs to another cluster", node).
 			Got("scope %s", status.Patroni.Scope).
 			Want("scope %s", reference.Patroni.Scope).
 			WithRemedy(remedy)
-	case c.isMissingFromListings(member):
-		finding := agreementCheck.Fail(member, node, "Patroni on %s responds, but the cluster does not list it", node).
+	case c.isMissingFromMemberLists(member):
+		finding := memberListAgreementCheck.Fail(member, node,
+			"Patroni on %s responds, but the cluster does not list it", node).
 			Got("not among the members").
 			Want("a member %s", member.patroniName).
 			WithRemedy(remedy)
 		// A member that cannot reach Consul (Patroni's DCS) cannot renew its registration, and so drops off the member
 		// list.
 		if c.hasLostDCS(member) {
-			return finding.CausedBy(unlockedCheck.Ref(node))
+			return finding.CausedBy(leaderLockCheck.Ref(node))
 		}
 		return finding
 	case member.Cluster == nil:
-		return agreementCheck.Unknown(member, node, "%s does not report the cluster: %s", node, member.ClusterError).
-			CausedBy(unlockedCheck.Ref(node))
+		return memberListAgreementCheck.Unknown(member, node,
+			"%s does not report the cluster: %s", node, member.ClusterError).
+			CausedBy(leaderLockCheck.Ref(node))
 	}
-	return agreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
+	return memberListAgreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
 		WithEvidence("version", "Patroni %s", status.Patroni.Version)
 }
 
-// judgeAgreement checks that all members list the same members and the same lock holder, and that the list matches the
-// inventory. It does not compare WAL positions, which change all the time.
-func (c clusterState) judgeAgreement() checks.Finding {
-	reporters := c.membersWithListing()
+// judgeMemberListAgreement checks that all members list the same members and the same lock holder, and that the list
+// matches the inventory. It does not compare WAL positions, which change all the time.
+func (c clusterState) judgeMemberListAgreement() checks.Finding {
+	reporters := c.membersThatListedCluster()
 	if len(reporters) == 0 {
-		return c.causedByLostDCS(c.Unknown(agreementCheck, "no member reports the cluster"))
+		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no member reports the cluster"))
 	}
 
 	distinctListings := map[string]bool{}
@@ -80,13 +82,13 @@ func (c clusterState) judgeAgreement() checks.Finding {
 	evidence := strings.Join(lines, "\n")
 
 	if len(distinctListings) > 1 {
-		finding := agreementCheck.Fail(c.provenance, clusterTarget, "the members report different clusters").
+		finding := memberListAgreementCheck.Fail(c.provenance, clusterTarget, "the members report different clusters").
 			Got("%s", evidence).
 			Want("the same from every member")
-		if len(c.pollLeaders().Yes) > 1 {
+		if len(c.groupByLeadership().Yes) > 1 {
 			finding = finding.CausedBy(leaderCheck.Ref(clusterTarget))
 		}
-		return c.causedByLostDCS(finding)
+		return c.addLostDCSCauses(finding)
 	}
 
 	names := reporters[0].Cluster.sortedMemberNames()
@@ -97,26 +99,27 @@ func (c clusterState) judgeAgreement() checks.Finding {
 
 	switch {
 	case len(duplicates) > 0:
-		return agreementCheck.Fail(c.provenance, clusterTarget, "the cluster lists %s twice", formatNames(duplicates)).
+		return memberListAgreementCheck.Fail(c.provenance, clusterTarget,
+			"the cluster lists %s twice", formatNames(duplicates)).
 			Got("%s", evidence).
 			Want("every member once")
 	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
-		return c.Unknown(agreementCheck,
+		return c.Unknown(memberListAgreementCheck,
 			"without an inventory only a part of the cluster was asked, which also lists %s", formatNames(unexpected)).
 			Got("%s", evidence)
 	case len(unexpected) > 0:
-		return agreementCheck.Warn(c.provenance, clusterTarget,
+		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
 			"the cluster has a member that is not in the inventory: %s", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
 			WithRemedy(checks.Run(patronictlPrefix + "list   # add the node to postgresServers, or stop Patroni there"))
 	case len(names) == 0:
-		return c.Unknown(agreementCheck, "no member reports who belongs to the cluster")
+		return c.Unknown(memberListAgreementCheck, "no member reports who belongs to the cluster")
 	case len(reporters) < len(c.Members):
-		finding := c.Unknown(agreementCheck, "not every member reports the cluster%s", c.missingStatusSuffix())
-		return c.causedByLostDCS(finding.Got("%s", evidence))
+		finding := c.Unknown(memberListAgreementCheck, "not every member reports the cluster%s", c.missingStatusSuffix())
+		return c.addLostDCSCauses(finding.Got("%s", evidence))
 	}
-	return agreementCheck.Pass(c.provenance, clusterTarget,
+	return memberListAgreementCheck.Pass(c.provenance, clusterTarget,
 		"every member reports the same cluster: %s", formatNames(names))
 }
 
@@ -136,8 +139,8 @@ func duplicateNames(sortedNames []string) []string {
 func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	node := member.Node()
 	if member.lacksStatus() {
-		return unlockedCheck.Unknown(member, node, "%s reports nothing about the store", node).
-			CausedBy(agreementCheck.Ref(node))
+		return leaderLockCheck.Unknown(member, node, "%s reports nothing about the store", node).
+			CausedBy(memberListAgreementCheck.Ref(node))
 	}
 
 	evidence := checks.Textf("this version of Patroni does not report when it last saw the store")
@@ -150,26 +153,26 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	var failure checks.Finding
 	switch {
 	case status.FailsafeActive:
-		failure = unlockedCheck.Fail(member, node,
+		failure = leaderLockCheck.Fail(member, node,
 			"%s has lost the store of the leader lock; the members continue in failsafe mode", node).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case staleHolder != "":
-		failure = unlockedCheck.Fail(member, node,
+		failure = leaderLockCheck.Fail(member, node,
 			"the store that %s reads is outdated: %s holds the leader lock there, but is a replica", node, staleHolder).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case c.hasLostDCS(member):
-		failure = unlockedCheck.Fail(member, node, "%s has lost the store of the leader lock", node).
+		failure = leaderLockCheck.Fail(member, node, "%s has lost the store of the leader lock", node).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node))
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
-		failure = unlockedCheck.Fail(member, node, "no member holds the leader lock, according to %s", node).
+		failure = leaderLockCheck.Fail(member, node, "no member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	default:
-		return unlockedCheck.Pass(member, node, "%s can reach the store and knows who holds the leader lock", node).
+		return leaderLockCheck.Pass(member, node, "%s can reach the store and knows who holds the leader lock", node).
 			Got("%s", evidence)
 	}
 
 	return failure.
 		Got("%s", evidence).
 		Want("seen within %v, and the lock held", c.lockTTL()).
-		WithRemedy(unlockedCheck.Remedy.OnNode(node).Repeatable())
+		WithRemedy(leaderLockCheck.Remedy.OnNode(node).Repeatable())
 }

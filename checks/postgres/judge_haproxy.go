@@ -14,24 +14,24 @@ import (
 
 type haproxyResult = checks.ProbeResult[checks.NoParams, haproxyData]
 
-// A backendNode is a server in HAProxy's statistics that was matched to a node of the platform.
-type backendNode struct {
+// An haproxyBackendNode is a server in HAProxy's statistics that was matched to a node of the platform.
+type haproxyBackendNode struct {
 	haproxyServer
 	node string
 }
 
 // Node returns the name of the node that the server runs on.
-func (b backendNode) Node() string { return b.node }
+func (b haproxyBackendNode) Node() string { return b.node }
 
-func (b backendNode) isUp() bool { return b.Status == "UP" }
+func (b haproxyBackendNode) isUp() bool { return b.Status == "UP" }
 
-func (b backendNode) lacksHealthCheck() bool { return b.Status == "no check" }
+func (b haproxyBackendNode) lacksHealthCheck() bool { return b.Status == "no check" }
 
 // receivesTraffic reports whether HAProxy forwards connections to the server.
-func (b backendNode) receivesTraffic() bool { return b.isUp() || b.lacksHealthCheck() }
+func (b haproxyBackendNode) receivesTraffic() bool { return b.isUp() || b.lacksHealthCheck() }
 
-// skipHAProxy returns the finding for a node of a clustered platform that is not expected to run HAProxy.
-func skipHAProxy(scope checks.Scope, vantage string) checks.Finding {
+// skippedHAProxyFinding returns the finding for a node of a clustered platform that is not expected to run HAProxy.
+func skippedHAProxyFinding(scope checks.Scope, vantage string) checks.Finding {
 	unobserved := checks.Unobserved(vantage)
 	if scope.Topology.Inventory == nil {
 		return haproxyCheck.Skip(unobserved, "", "without an inventory it is unknown which nodes need HAProxy")
@@ -105,7 +105,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	}
 
 	finding := judgeRouting(result, target, backends)
-	if changing := xslices.Filter(backends, backendNode.isTransitioning); len(changing) > 0 {
+	if changing := xslices.Filter(backends, haproxyBackendNode.isTransitioning); len(changing) > 0 {
 		finding = haproxyCheck.Warn(result, target,
 			"the state of %s is changing, according to HAProxy", formatNodes(changing)).
 			Want("UP or DOWN")
@@ -113,7 +113,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 
 	missing := cluster.Difference(expected, cluster.NodeNames(backends))
 	leader, hasLeader := c.soleLeader()
-	allDown := !slices.ContainsFunc(backends, backendNode.receivesTraffic)
+	allDown := !slices.ContainsFunc(backends, haproxyBackendNode.receivesTraffic)
 	switch {
 	case port == postgresPort && hasLeader && slices.Contains(missing, leader.Node()):
 		finding = haproxyCheck.Fail(result, target, "HAProxy does not know %s, the leader", leader.Node()).
@@ -132,7 +132,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 		}
 	}
 
-	lines := xslices.Map(backends, func(b backendNode) string {
+	lines := xslices.Map(backends, func(b haproxyBackendNode) string {
 		return strings.TrimSpace(fmt.Sprintf("%s (%s/%s): %s %s", b.node, b.Proxy, b.Name, b.Status, b.CheckStatus))
 	})
 	return finding.Got("%s", strings.Join(lines, "\n"))
@@ -140,13 +140,15 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 
 // judgePostgresRouting checks that HAProxy marks the leader as up, and no other database node.
 // HAProxy's health check queries Patroni on each node, and only the leader responds with status 200.
-func (c clusterState) judgePostgresRouting(result haproxyResult, target string, backends []backendNode) checks.Finding {
-	if unchecked := xslices.Filter(backends, backendNode.lacksHealthCheck); len(unchecked) > 0 {
+func (c clusterState) judgePostgresRouting(
+	result haproxyResult, target string, backends []haproxyBackendNode,
+) checks.Finding {
+	if unchecked := xslices.Filter(backends, haproxyBackendNode.lacksHealthCheck); len(unchecked) > 0 {
 		return haproxyCheck.Fail(result, target, "HAProxy does not ask Patroni on %s for the leader", formatNodes(unchecked)).
 			Want("check port %s", strconv.Itoa(patroniPort))
 	}
 
-	upNodes := cluster.NodeNames(xslices.Filter(backends, backendNode.isUp))
+	upNodes := cluster.NodeNames(xslices.Filter(backends, haproxyBackendNode.isUp))
 	if len(upNodes) == 0 {
 		nodes := c.nodesWith(platform.ComponentDatabase)
 		command := "for node in " + strings.Join(nodes, " ") +
@@ -178,8 +180,8 @@ func (c clusterState) judgePostgresRouting(result haproxyResult, target string, 
 }
 
 // judgeLDAPRouting checks that HAProxy forwards to every LDAP master that it knows.
-func judgeLDAPRouting(result haproxyResult, target string, backends []backendNode) checks.Finding {
-	down := xslices.Filter(backends, func(b backendNode) bool { return !b.receivesTraffic() })
+func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBackendNode) checks.Finding {
+	down := xslices.Filter(backends, func(b haproxyBackendNode) bool { return !b.receivesTraffic() })
 	if len(down) == 0 {
 		return haproxyCheck.Pass(result, target, "HAProxy forwards to %d directory servers", len(backends))
 	}
@@ -204,17 +206,19 @@ func (c clusterState) nodesWith(component platform.Component) []string {
 // matchBackends returns HAProxy's servers that belong to a node with the component. In the playbook's haproxy.cfg,
 // database servers are named after their nodes, and LDAP servers are numbered in inventory order. A server with any
 // other name is matched by its address.
-func (c clusterState) matchBackends(servers []haproxyServer, component platform.Component, port int) []backendNode {
+func (c clusterState) matchBackends(
+	servers []haproxyServer, component platform.Component, port int,
+) []haproxyBackendNode {
 	nodes := c.scope.Topology.NodesWith(component)
 
-	var backends []backendNode
+	var backends []haproxyBackendNode
 	for _, server := range servers {
 		for i, node := range nodes {
 			matchesName := component == platform.ComponentDatabase && strings.EqualFold(server.Name, node.Name)
 			matchesNumber := component == platform.ComponentDirectory && server.Name == "ldap-"+strconv.Itoa(i+1)
 			matchesAddress := server.Address != "" && server.Address == node.AddressWithPort(port)
 			if matchesName || matchesNumber || matchesAddress {
-				backends = append(backends, backendNode{haproxyServer: server, node: node.Name})
+				backends = append(backends, haproxyBackendNode{haproxyServer: server, node: node.Name})
 				break
 			}
 		}

@@ -14,7 +14,7 @@ import (
 // judgeLeader checks that exactly one member leads and accepts writes. It relies on each member's own status, because
 // the leader lock in Consul may belong to a dead member until it expires.
 func (c clusterState) judgeLeader() checks.Finding {
-	leaders := c.pollLeaders()
+	leaders := c.groupByLeadership()
 	if len(leaders.Yes) == 0 {
 		return c.judgeWithoutLeader(leaders.Unseen)
 	}
@@ -63,19 +63,19 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	// Without an inventory, the leader may be a node that was not probed.
 	if len(possibleLeaders) > 0 || c.scope.Topology.Inventory == nil {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
-		return c.causedByLostDCS(finding.Got("%s", c.describeRoles()))
+		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}
 
 	finding := leaderCheck.Fail(c.provenance, clusterTarget, "no database node is the leader%s", c.missingStatusSuffix())
 	switch {
 	case len(c.membersReportingPause()) > 0:
-		finding = finding.CausedBy(pausedCheck.Ref(clusterTarget)).WithRemedy(pausedCheck.Remedy)
+		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(failoverPausedCheck.Remedy)
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s holds the leader lock, but its PostgreSQL is not running: %s", holder.Node(), holder.latestStatus().State).
 			WithRemedy(releaseLockRemedy(holder.Node()))
 	}
-	return c.causedByLostDCS(finding).Got("%s", c.describeRoles()).Want("one leader").AsOutage()
+	return c.addLostDCSCauses(finding).Got("%s", c.describeRoles()).Want("one leader").AsOutage()
 }
 
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold
@@ -87,8 +87,8 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 		Want("one leader")
 
 	holder, lockIsHeld := c.lockHolder()
-	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isForeign) {
-		showCluster := cluster.RunOnEach(leaders, patronictlPrefix+"list"+rhelConfigHint).Repeatable()
+	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {
+		showCluster := cluster.RunOnEach(leaders, patronictlPrefix+"list"+rhelConfigPathComment).Repeatable()
 		return finding.WithRemedy(showCluster.Then(checks.Advise(
 			"decide which node has the data to keep; on the others stop Patroni, and PostgreSQL itself with pg_ctl stop -m fast")))
 	}
@@ -96,7 +96,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	var remedy checks.Remedy
 	for _, leader := range leaders {
 		if leader.Node() != holder.Node() {
-			remedy = remedy.Then(fenceRemedy(leader))
+			remedy = remedy.Then(stopMemberWritesRemedy(leader))
 		}
 	}
 	return finding.WithEvidence("lock", "held by %s", holder.Node()).WithRemedy(remedy)

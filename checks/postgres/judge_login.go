@@ -31,20 +31,20 @@ func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observatio
 			login := c.judgeFailedLogin(result, data)
 			findings = append(findings,
 				login,
-				blockedByLogin(slotsCheck, result, login),
-				blockedByLogin(collationCheck, result, login),
+				findingAfterFailedLogin(replicationSlotsCheck, result, login),
+				findingAfterFailedLogin(collationCheck, result, login),
 			)
-			unknownOwners = append(unknownOwners, blockedByLogin(databasesCheck, result, login))
+			unknownOwners = append(unknownOwners, findingAfterFailedLogin(databaseOwnersCheck, result, login))
 			continue
 		}
 
 		findings = append(findings,
 			judgeConnections(scope, result, data),
-			judgeSlots(scope, result, data),
+			judgeReplicationSlots(scope, result, data),
 			judgeCollation(result, data),
 		)
 		if !ownersJudged {
-			findings = append(findings, judgeOwners(result, data)...)
+			findings = append(findings, judgeDatabaseOwners(result, data)...)
 			ownersJudged = true
 		}
 	}
@@ -56,7 +56,7 @@ func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observatio
 }
 
 // judgeFailedLogin returns the finding of the check postgres.connections for a node on which the login did not succeed.
-func (c clusterState) judgeFailedLogin(result loginResult, data sqlData) checks.Finding {
+func (c clusterState) judgeFailedLogin(result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	notAcceptingYet := data.Contact.State == peer.Refused || data.Refusal.Code == sqlStateCannotConnectNow
 	if notAcceptingYet && c.isReplicaStarting(node) {
@@ -70,9 +70,9 @@ func (c clusterState) judgeFailedLogin(result loginResult, data sqlData) checks.
 	return finding
 }
 
-// blockedByLogin returns the finding for a check that needs a session, after the login failed.
+// findingAfterFailedLogin returns the finding for a check that needs a session, after the login failed.
 // If the login was skipped or deliberately not sent, the check is skipped, so that the reason is reported only once.
-func blockedByLogin(check *checks.Check, result loginResult, login checks.Finding) checks.Finding {
+func findingAfterFailedLogin(check *checks.Check, result loginResult, login checks.Finding) checks.Finding {
 	node := result.Target.Node
 
 	finding := check.Unknown(result, node, "%s", login.Message)
@@ -83,7 +83,7 @@ func blockedByLogin(check *checks.Check, result loginResult, login checks.Findin
 }
 
 // explainFailedLogin returns a finding whose status and message depend on how the login failed.
-func explainFailedLogin(result loginResult, data sqlData) checks.Finding {
+func explainFailedLogin(result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	refusal := data.Refusal
 	_, hasData := result.Data()
@@ -91,10 +91,10 @@ func explainFailedLogin(result loginResult, data sqlData) checks.Finding {
 	switch {
 	case !hasData:
 		return connectionsCheck.UnknownFromProbe(result, node).
-			CausedBy(agreementCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
+			CausedBy(memberListAgreementCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
 	case data.Contact.State != "":
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
-			CausedBy(agreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
+			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s, whose identity could not be verified: %s", node, data.UnverifiedReason).
@@ -122,7 +122,7 @@ func explainFailedLogin(result loginResult, data sqlData) checks.Finding {
 }
 
 // judgeConnections checks that a server has connections to spare.
-func judgeConnections(scope checks.Scope, result loginResult, data sqlData) checks.Finding {
+func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	// Older versions of carbonio-check did not record the connections.
 	if data.MaxConnections == 0 {
@@ -140,16 +140,16 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlData) chec
 	return connectionsCheck.Pass(result, node, "PostgreSQL on %s accepts logins and uses %s", node, usage)
 }
 
-// judgeSlots returns one finding for a server's replication slots, based on the worst of them.
+// judgeReplicationSlots returns one finding for a server's replication slots, based on the worst of them.
 // An inactive slot alone is no problem, because Patroni keeps inactive copies on replicas and advances them.
-func judgeSlots(scope checks.Scope, result loginResult, data sqlData) checks.Finding {
+func judgeReplicationSlots(scope checks.Scope, result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	// Older versions of carbonio-check recorded neither the connections nor the slots.
 	if data.MaxConnections == 0 {
-		return slotsCheck.Unknown(result, node, "%s was not asked for its replication slots", node)
+		return replicationSlotsCheck.Unknown(result, node, "%s was not asked for its replication slots", node)
 	}
 
-	maxRetainedBytes := int64(slotWALSetting.Value(scope)) << 20
+	maxRetainedBytes := int64(slotRetainedWALSetting.Value(scope)) << 20
 	var lost, abandoned []string
 	for _, slot := range data.Slots {
 		switch {
@@ -164,19 +164,19 @@ func judgeSlots(scope checks.Scope, result loginResult, data sqlData) checks.Fin
 	switch {
 	case len(lost) > 0:
 		const command = "psql -c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'   # which replica is it? It must be copied again"
-		return slotsCheck.Fail(result, node,
+		return replicationSlotsCheck.Fail(result, node,
 			"WAL that a replica still needs is removed on %s, or will be: %s", node, formatNames(lost)).
 			Got("%s", evidence).
 			Want("reserved").
 			WithRemedy(checks.RunOn(node, command).Repeatable())
 	case len(abandoned) > 0:
-		return slotsCheck.Warn(result, node,
+		return replicationSlotsCheck.Warn(result, node,
 			"a replication slot on %s keeps WAL that nobody fetches: %s", node, formatNames(abandoned)).
 			Got("%s", evidence).
 			Want("at most %s", formatSize(maxRetainedBytes)).
-			WithRemedy(slotsCheck.Remedy.OnNode(node).Repeatable())
+			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node).Repeatable())
 	}
-	return slotsCheck.Pass(result, node,
+	return replicationSlotsCheck.Pass(result, node,
 		"no replication slot on %s keeps WAL that nobody fetches (slots: %d)", node, len(data.Slots)).
 		Got("%s", evidence)
 }
@@ -201,29 +201,31 @@ func describeSlots(slots []replicationSlot) checks.TextLines {
 	})
 }
 
-// judgeOwners returns a failure for each Carbonio database with the wrong owner, or else one finding for all of them.
-func judgeOwners(basis checks.Basis, data sqlData) []checks.Finding {
-	databases := xslices.Filter(data.Databases, func(d databaseInfo) bool {
+// judgeDatabaseOwners returns a failure for each Carbonio database with the wrong owner, or else one finding for all of
+// them.
+func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Finding {
+	databases := xslices.Filter(data.Databases, func(d databaseOwnership) bool {
 		return slices.Contains(carbonioDatabases, d.Name)
 	})
 	if len(databases) == 0 {
 		const command = "carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1   # on a database connector; likewise carbonio-files-db-bootstrap, …"
-		warning := databasesCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
+		warning := databaseOwnersCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
 			Got("none").
 			Want("%s", formatNames(carbonioDatabases)).
 			WithRemedy(checks.Run(command))
 		return []checks.Finding{warning}
 	}
 
-	misowned := xslices.Filter(databases, func(d databaseInfo) bool { return d.Owner != d.Name })
+	misowned := xslices.Filter(databases, func(d databaseOwnership) bool { return d.Owner != d.Name })
 	if len(misowned) == 0 {
-		return []checks.Finding{databasesCheck.Pass(basis, clusterTarget,
+		return []checks.Finding{databaseOwnersCheck.Pass(basis, clusterTarget,
 			"all Carbonio databases (%d) are owned by the user of the same name", len(databases))}
 	}
 
-	return xslices.Map(misowned, func(database databaseInfo) checks.Finding {
+	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
 		command := fmt.Sprintf(`psql -c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'   # on the leader`, database.Name)
-		return databasesCheck.Fail(basis, database.Name, "the database %s is owned by %s", database.Name, database.Owner).
+		return databaseOwnersCheck.Fail(basis, database.Name,
+			"the database %s is owned by %s", database.Name, database.Owner).
 			Got("%s", database.Owner).
 			Want("%s", database.Name).
 			WithRemedy(checks.Run(command))

@@ -26,11 +26,11 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 		return replicasCheck.Unknown(replica, node, "%s does not report its WAL position", node)
 	}
 	if replica.latestStatus().isInTransition() {
-		return warnOfTransition(replica)
+		return warnOfReplicaInTransition(replica)
 	}
 
 	leader, hasLeader := c.soleLeader()
-	if forked, ok := c.forkedMember(); ok && forked.Node() == node {
+	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
 			"%s is not a true copy of %s: it began the same timeline itself", node, leader.Node()).
 			WithRemedy(recopyForkedReplicaRemedy(node), node).
@@ -50,7 +50,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 
 	if !hasLeader || leader.lacksStatus() {
 		finding := replicasCheck.Unknown(replica, node, "there is no single leader to compare %s with", node)
-		return cluster.CausedByMembers(finding, agreementCheck, c.filterMembers(clusterMember.lacksStatus)).
+		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
@@ -64,8 +64,9 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	return finding.Got("%s", describeWALPositions(replica, leader))
 }
 
-// warnOfTransition returns the warning for a replica that is changing its state, for example starting or being copied.
-func warnOfTransition(replica clusterMember) checks.Finding {
+// warnOfReplicaInTransition returns the warning for a replica that is changing its state, for example starting or being
+// copied.
+func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 	node := replica.Node()
 	state := replica.latestStatus().State
 
@@ -115,7 +116,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 // judgeLag checks that a streaming replica replays WAL and is not too far behind its leader.
 func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.Finding {
 	node := replica.Node()
-	failoverLimit := c.numericSetting("maximum_lag_on_failover")
+	failoverLimit := c.numericPatroniSetting("maximum_lag_on_failover")
 	warningLimit := max(failoverLimit, int64(replicaLagSetting.Value(c.scope))<<20)
 	want := checks.Textf("at most %s behind", formatSize(failoverLimit))
 	isStuck := replica.LaterStatus != nil && replica.LaterStatus.WAL.Replayed == replica.Status.WAL.Replayed
@@ -150,7 +151,7 @@ func describeWALPositions(replica, leader clusterMember) checks.TextLines {
 			leader.Node(), strconv.Itoa(leader.Status.Timeline), leader.Status.WAL.Written),
 	}
 
-	if leader.listingOf(replica.Target).Lag == unknownLag {
+	if leader.findListedMember(replica.Target).Lag == unknownLag {
 		lines = append(lines, checks.Textf("lag in the cluster's own list: unknown"))
 	}
 	return lines
@@ -171,18 +172,18 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 			Want("a synchronous standby").
 			AsOutage().
 			WithRemedy(cluster.RunOnEach(replicas, showJournalCommand).Repeatable().Then(advice))
-		finding = cluster.CausedByMembers(finding, agreementCheck, replicas)
+		finding = cluster.CausedByMembers(finding, memberListAgreementCheck, replicas)
 		return []checks.Finding{cluster.CausedByMembers(finding, replicasCheck, replicas)}
 	}
 
-	lacksStandby := len(c.membersWithListing()) > 0 && !c.listsSynchronousStandby()
-	if !hasLeader || !c.isModeEnabled("synchronous_mode") || !lacksStandby {
+	lacksStandby := len(c.membersThatListedCluster()) > 0 && !c.listsSynchronousStandby()
+	if !hasLeader || !c.isPatroniModeEnabled("synchronous_mode") || !lacksStandby {
 		return nil
 	}
 	warning := replicasCheck.Warn(c.provenance, clusterTarget,
 		"no replica is synchronous, although synchronous mode is on").
 		Got("synchronous_mode").
 		Want("a synchronous standby").
-		WithRemedy(checks.Run(patronictlPrefix + "list" + rhelConfigHint))
+		WithRemedy(checks.Run(patronictlPrefix + "list" + rhelConfigPathComment))
 	return []checks.Finding{warning}
 }

@@ -12,9 +12,10 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// playbookSettings holds the cluster-wide Patroni settings from patroni.config.yaml in Carbonio's Ansible playbook.
+// expectedPatroniSettings holds the cluster-wide Patroni settings from patroni.config.yaml in Carbonio's Ansible
+// playbook.
 // Times are in seconds, and the lag is in bytes.
-var playbookSettings = map[string]int64{
+var expectedPatroniSettings = map[string]int64{
 	"ttl":                     30,
 	"loop_wait":               10,
 	"retry_timeout":           10,
@@ -24,16 +25,16 @@ var playbookSettings = map[string]int64{
 // judgeConfiguration compares Patroni's cluster-wide settings with those in Carbonio's Ansible playbook.
 func (c clusterState) judgeConfiguration() checks.Finding {
 	if !c.hasMemberWith(func(m clusterMember) bool { return m.Config != nil }) {
-		return c.causedByLostDCS(c.Unknown(configurationCheck, "no member reports the settings of the cluster"))
+		return c.addLostDCSCauses(c.Unknown(configurationCheck, "no member reports the settings of the cluster"))
 	}
 
 	var got, want, changedKeys []string
-	for _, key := range slices.Sorted(maps.Keys(playbookSettings)) {
-		value := c.numericSetting(key)
+	for _, key := range slices.Sorted(maps.Keys(expectedPatroniSettings)) {
+		value := c.numericPatroniSetting(key)
 		got = append(got, fmt.Sprintf("%s: %d", key, value))
-		if value != playbookSettings[key] {
+		if value != expectedPatroniSettings[key] {
 			changedKeys = append(changedKeys, key)
-			want = append(want, fmt.Sprintf("%s: %d", key, playbookSettings[key]))
+			want = append(want, fmt.Sprintf("%s: %d", key, expectedPatroniSettings[key]))
 		}
 	}
 
@@ -47,27 +48,28 @@ func (c clusterState) judgeConfiguration() checks.Finding {
 		Got("%s", strings.Join(got, "\n"))
 }
 
-// judgePaused checks that automatic failover is not paused. A pause applies to the whole cluster, so one member's
-// report is enough. It is a failure and not a warning, because no replica takes over during a pause.
-func (c clusterState) judgePaused() checks.Finding {
+// judgeFailoverPaused checks that automatic failover is not paused. A pause applies to the whole cluster, so one
+// member's report is enough. It is a failure and not a warning, because no replica takes over during a pause.
+func (c clusterState) judgeFailoverPaused() checks.Finding {
 	if reporters := c.membersReportingPause(); len(reporters) > 0 {
-		return pausedCheck.Fail(c.provenance, clusterTarget,
+		return failoverPausedCheck.Fail(c.provenance, clusterTarget,
 			"automatic failover is paused, according to %s", formatNodes(reporters)).
 			Got("maintenance mode").
 			Want("automatic failover")
 	}
 
 	if !c.hasMemberWith(clusterMember.hasResponded) {
-		return c.Unknown(pausedCheck, "no member reports whether automatic failover is paused")
+		return c.Unknown(failoverPausedCheck, "no member reports whether automatic failover is paused")
 	}
-	return pausedCheck.Pass(c.provenance, clusterTarget, "automatic failover is enabled%s", c.missingStatusSuffix())
+	return failoverPausedCheck.Pass(c.provenance, clusterTarget,
+		"automatic failover is enabled%s", c.missingStatusSuffix())
 }
 
-// judgePending warns about pending or scheduled restarts and switchovers, which will interrupt the service.
-func (c clusterState) judgePending() checks.Finding {
+// judgePendingRestarts warns about pending or scheduled restarts and switchovers, which will interrupt the service.
+func (c clusterState) judgePendingRestarts() checks.Finding {
 	responding := c.filterMembers(clusterMember.hasResponded)
 	if len(responding) == 0 {
-		return c.Unknown(pendingCheck, "no member reports what is scheduled")
+		return c.Unknown(pendingRestartCheck, "no member reports what is scheduled")
 	}
 
 	// The replicas come first, so that the remedy restarts the leader last.
@@ -80,11 +82,11 @@ func (c clusterState) judgePending() checks.Finding {
 	switchover, switchoverRemedy := c.describeScheduledSwitchover(members)
 	pending := slices.Concat(restarts, switchover)
 	if len(pending) == 0 {
-		return pendingCheck.Pass(c.provenance, clusterTarget,
+		return pendingRestartCheck.Pass(c.provenance, clusterTarget,
 			"no restart is pending, and nothing is scheduled%s", c.missingStatusSuffix())
 	}
 
-	return pendingCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, ", ")).
+	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, ", ")).
 		Got("%s", pending).
 		Want("nothing").
 		WithRemedy(restartRemedy.Then(switchoverRemedy), cluster.NodeNames(members)...)
@@ -105,7 +107,7 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 			at := checks.Amount(checks.TruncateErrorDetail(status.ScheduledRestart.Schedule))
 			lines = append(lines, checks.Textf("PostgreSQL on %s will be restarted at %s", node, at))
 			remedy = remedy.Then(checks.RunOn(node,
-				patronictlPrefix+"flush carbonio-psql-cluster "+node+" restart"+rhelConfigHint))
+				patronictlPrefix+"flush carbonio-psql-cluster "+node+" restart"+rhelConfigPathComment))
 		case status.RestartPending:
 			lines = append(lines, checks.Textf("PostgreSQL on %s applies changed settings only after a restart", node))
 			remedy = remedy.Then(checks.RunOn(node,
@@ -136,7 +138,7 @@ func (c clusterState) describeScheduledSwitchover(members []clusterMember) (chec
 		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any")),
 		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any")),
 	)}
-	remedy := checks.Run(patronictlPrefix + "flush carbonio-psql-cluster switchover" + rhelConfigHint)
+	remedy := checks.Run(patronictlPrefix + "flush carbonio-psql-cluster switchover" + rhelConfigPathComment)
 
 	if c.hasSharedAPIAddress() {
 		lines = append(lines, checks.Textf(

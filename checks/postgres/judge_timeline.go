@@ -18,11 +18,11 @@ const recentFailoverWindow = 24 * time.Hour
 // judgeTimeline checks that the leader is on the newest known timeline, and that there was no recent failover.
 func (c clusterState) judgeTimeline() checks.Finding {
 	leader, hasLeader := c.soleLeader()
-	if forked, ok := c.forkedMember(); ok {
+	if forked, ok := c.memberWithForkedTimeline(); ok {
 		return c.reportTimelineFork(leader, forked)
 	}
 
-	history := c.longestHistory()
+	history := c.longestFailoverHistory()
 	newest, source := c.newestTimeline(history)
 	if newest == 0 {
 		return c.Unknown(timelineCheck, "no member reports its timeline")
@@ -48,21 +48,21 @@ func (c clusterState) judgeTimeline() checks.Finding {
 			Want("no unplanned failover")
 	}
 
-	if !hasLeaderStatus || c.pollLeaders().ExactlyOne() != cluster.Yes {
+	if !hasLeaderStatus || c.groupByLeadership().ExactlyOne() != cluster.Yes {
 		finding := c.Unknown(timelineCheck, "there is no single leader to compare with timeline %s", newestText)
-		return c.causedByLostDCS(finding).CausedBy(leaderCheck.Ref(clusterTarget))
+		return c.addLostDCSCauses(finding).CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasStatus() && m.HistoryError == nil })
 	if len(history) == 0 && !historyWasRead {
-		return c.causedByLostDCS(c.Unknown(timelineCheck, "no member reports the history of failovers"))
+		return c.addLostDCSCauses(c.Unknown(timelineCheck, "no member reports the history of failovers"))
 	}
 	return timelineCheck.Pass(c.provenance, clusterTarget,
 		"timeline %s is the newest, and the leader has not changed in the last 24 hours%s",
 		newestText, c.missingStatusSuffix())
 }
 
-// longestHistory returns the longest list of failovers that any member reported.
-func (c clusterState) longestHistory() []failoverEvent {
+// longestFailoverHistory returns the longest list of failovers that any member reported.
+func (c clusterState) longestFailoverHistory() []failoverEvent {
 	var longest []failoverEvent
 	for _, member := range c.Members {
 		if history := parseFailovers(member.History); len(history) > len(longest) {
@@ -113,12 +113,13 @@ func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount
 	return checks.Amount(strconv.Itoa(recentCount))
 }
 
-// forkedMember returns the member that began the leader's timeline according to the history, if that is not the leader.
+// memberWithForkedTimeline returns the member that, according to the failover history, began the leader's current
+// timeline. It returns false if that member is the leader itself.
 //
-// Every promotion begins a new timeline, so both members chose the same number, each while the other was away. Patroni
-// then neither rewinds the replica nor corrects the history
+// Every promotion begins a new timeline, so a different member means that two members chose the same timeline number,
+// each while the other was away. Patroni then neither rewinds the replica nor corrects the history
 // (update_cluster_history in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
-func (c clusterState) forkedMember() (clusterMember, bool) {
+func (c clusterState) memberWithForkedTimeline() (clusterMember, bool) {
 	leader, _ := c.soleLeader()
 	status := leader.latestStatus()
 	history := parseFailovers(leader.History)

@@ -15,31 +15,32 @@ type failoverReadiness struct {
 	remedy checks.Remedy
 }
 
-// notReady returns the readiness of a member that cannot take over. reason is a string or a [checks.Text].
-func notReady(reason any) failoverReadiness {
+// notReadyForFailover returns the readiness of a member that cannot take over. reason is a string or a [checks.Text].
+func notReadyForFailover(reason any) failoverReadiness {
 	return failoverReadiness{canTakeOver: cluster.No, reason: checks.Textf("%s", reason)}
 }
 
-// maybeReady returns the readiness of a member that may or may not take over. reason is a string or a [checks.Text].
-func maybeReady(reason any) failoverReadiness {
+// maybeReadyForFailover returns the readiness of a member that may or may not take over. reason is a string or a
+// [checks.Text].
+func maybeReadyForFailover(reason any) failoverReadiness {
 	return failoverReadiness{canTakeOver: cluster.Unknown, reason: checks.Textf("%s", reason)}
 }
 
-// assessReadiness returns whether Patroni would promote the member.
+// assessFailoverReadiness returns whether Patroni would promote the member.
 // The argument replication is the member's finding from the check postgres.replicas.
 // The rules follow is_healthiest_node in https://github.com/patroni/patroni/blob/v4.0.4/patroni/ha.py, and
 // fixtures/real/patroni_promise_test.go verifies them against real servers. The first rule that applies decides.
-func (c clusterState) assessReadiness(member clusterMember, replication checks.Finding) failoverReadiness {
+func (c clusterState) assessFailoverReadiness(member clusterMember, replication checks.Finding) failoverReadiness {
 	leader, _ := c.soleLeader()
 	status := member.latestStatus()
-	listing := leader.listingOf(member.Target)
+	listing := leader.findListedMember(member.Target)
 	isAsynchronous := c.promotesOnlySynchronous() && leader.Cluster != nil && !listing.isSynchronousStandby()
 
 	switch {
 	case len(c.membersReportingPause()) > 0:
-		return notReady("automatic failover is paused")
-	case c.isMissingFromListings(member), c.isForeign(member):
-		return notReady("it is not a member of this cluster")
+		return notReadyForFailover("automatic failover is paused")
+	case c.isMissingFromMemberLists(member), c.isFromOtherCluster(member):
+		return notReadyForFailover("it is not a member of this cluster")
 	case status.Tags.forbidsPromotion() || listing.Tags.forbidsPromotion():
 		return failoverReadiness{
 			canTakeOver: cluster.No,
@@ -48,47 +49,49 @@ func (c clusterState) assessReadiness(member clusterMember, replication checks.F
 				"grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:\nsystemctl reload patroni"),
 		}
 	case status.WatchdogFailed:
-		return notReady("its watchdog cannot be used")
+		return notReadyForFailover("its watchdog cannot be used")
 	case c.isFailsafeActive():
-		return maybeReady("the members continue without their store")
+		return maybeReadyForFailover("the members continue without their store")
 	case c.hasLostDCS(member):
-		return notReady("it has lost the store of the leader lock")
+		return notReadyForFailover("it has lost the store of the leader lock")
 	case c.areCommitsBlocked():
-		return notReady("it is not a synchronous standby")
-	case isAsynchronous && c.isModeEnabled("synchronous_mode_strict"):
-		return maybeReady("it is not a synchronous standby yet")
+		return notReadyForFailover("it is not a synchronous standby")
+	case isAsynchronous && c.isPatroniModeEnabled("synchronous_mode_strict"):
+		return maybeReadyForFailover("it is not a synchronous standby yet")
 	case c.mayPromoteAnyReplica(leader):
-		return maybeReady("no replica is synchronous, and whether one ever was decides")
+		return maybeReadyForFailover("no replica is synchronous, and whether one ever was decides")
 	case isAsynchronous:
-		return notReady("it is not a synchronous standby")
+		return notReadyForFailover("it is not a synchronous standby")
 	}
 
 	if member.lacksStatus() {
 		return c.assessUnreachableReplica(member, leader)
 	}
-	return c.assessReplicaData(member, leader, replication)
+	return c.assessReplicaFreshness(member, leader, replication)
 }
 
-// assessReplicaData returns whether a replica's data is recent enough for it to take over as the leader.
+// assessReplicaFreshness returns whether a replica's data is recent enough for it to take over as the leader.
 // It is called for replicas that are otherwise eligible.
-func (c clusterState) assessReplicaData(replica, leader clusterMember, replication checks.Finding) failoverReadiness {
+func (c clusterState) assessReplicaFreshness(
+	replica, leader clusterMember, replication checks.Finding,
+) failoverReadiness {
 	status := replica.latestStatus()
 	failed := replication.Status == checks.Fail
 
 	switch {
 	case failed && status.State != stateRunning, status.State == stateCreatingReplica:
-		return notReady(replication.Message)
+		return notReadyForFailover(replication.Message)
 	case c.exceedsFailoverLag(replica, leader):
-		return notReady("it is further behind than maximum_lag_on_failover")
+		return notReadyForFailover("it is further behind than maximum_lag_on_failover")
 	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
 		// The replica's lag is small enough for a failover now, but without streaming it may soon be too large.
-		return maybeReady("it does not stream")
+		return maybeReadyForFailover("it does not stream")
 	case failed:
-		return notReady(replication.Message)
+		return notReadyForFailover(replication.Message)
 	case replication.Status == checks.Unknown, status.isInTransition():
-		return maybeReady(replication.Message)
+		return maybeReadyForFailover(replication.Message)
 	case replica.Cluster == nil:
-		return maybeReady("it does not report the cluster")
+		return maybeReadyForFailover("it does not report the cluster")
 	}
 	return failoverReadiness{canTakeOver: cluster.Yes}
 }
@@ -98,35 +101,35 @@ func (c clusterState) assessReplicaData(replica, leader clusterMember, replicati
 // probing node may be broken. If the probe did reach the host, the replica's Patroni hangs.
 func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) failoverReadiness {
 	isStreaming := c.replicationState(replica) == stateStreaming
-	lag := leader.listingOf(replica.Target).Lag
-	isCloseBehind := lag >= 0 && int64(lag) <= c.numericSetting("maximum_lag_on_failover")
+	lag := leader.findListedMember(replica.Target).Lag
+	isCloseBehind := lag >= 0 && int64(lag) <= c.numericPatroniSetting("maximum_lag_on_failover")
 	problem := checks.Textf("Patroni on it %s", replica.Contact)
 
 	switch {
 	case !isStreaming && replica.Contact.State == "":
-		return maybeReady("it could not be checked")
+		return maybeReadyForFailover("it could not be checked")
 	case !isStreaming, replica.Contact.State == peer.Refused:
-		return notReady(problem)
+		return notReadyForFailover(problem)
 	case !replica.Contact.ReachedHost() && isCloseBehind:
 		return failoverReadiness{canTakeOver: cluster.Yes}
 	}
-	return maybeReady(problem)
+	return maybeReadyForFailover(problem)
 }
 
 // promotesOnlySynchronous reports whether Patroni restricts a failover to synchronous standbys.
 func (c clusterState) promotesOnlySynchronous() bool {
-	return c.isModeEnabled("synchronous_mode") || c.listsSynchronousStandby()
+	return c.isPatroniModeEnabled("synchronous_mode") || c.listsSynchronousStandby()
 }
 
-// lastLenientPatroniVersion is the last Patroni version that, in synchronous mode, promotes any replica if none has
+// lastPatroniPromotingAnyReplica is the last Patroni version that, in synchronous mode, promotes any replica if none has
 // ever been synchronous (https://patroni.readthedocs.io/en/latest/releases.html#version-3-1-1).
-const lastLenientPatroniVersion = "3.1.0"
+const lastPatroniPromotingAnyReplica = "3.1.0"
 
 // mayPromoteAnyReplica reports whether Patroni may promote an asynchronous replica despite synchronous mode.
 // Old Patroni versions do so if there is no synchronous standby.
 func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 	version := leader.latestStatus().Patroni.Version
-	isLenient := newerVersion(version, lastLenientPatroniVersion) == lastLenientPatroniVersion
+	isLenient := newerVersion(version, lastPatroniPromotingAnyReplica) == lastPatroniPromotingAnyReplica
 	return isLenient && c.promotesOnlySynchronous() && !c.listsSynchronousStandby()
 }
 
@@ -136,21 +139,21 @@ func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 // A busy leader also writes between the probe's requests, which is not real lag.
 // The lag must therefore exceed the limit both by the probed positions and by Patroni's own figure.
 func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
-	limit := c.numericSetting("maximum_lag_on_failover")
+	limit := c.numericPatroniSetting("maximum_lag_on_failover")
 	wal := replica.latestStatus().WAL
 	if leader.hasStatus() && leader.Status.WAL.Written-max(wal.Received, wal.Replayed) <= limit {
 		return false
 	}
 
-	listedLag := max(replica.listingOf(replica.Target).Lag, leader.listingOf(replica.Target).Lag)
+	listedLag := max(replica.findListedMember(replica.Target).Lag, leader.findListedMember(replica.Target).Lag)
 	return listedLag == unknownLag || int64(listedLag) > limit
 }
 
-// toClusters returns PostgreSQL in the form from which failure tolerance is computed.
+// toToleranceClusters returns PostgreSQL in the form from which failure tolerance is computed.
 // The argument available groups the members by whether they lead or can take over.
-func (c clusterState) toClusters(available cluster.PollResult[clusterMember]) []checks.Cluster {
+func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMember]) []checks.Cluster {
 	service := checks.Cluster{
-		Check:   toleranceCheck,
+		Check:   failureToleranceCheck,
 		Vantage: c.Vantage,
 		Service: "PostgreSQL",
 		Needs:   1,
@@ -164,7 +167,7 @@ func (c clusterState) toClusters(available cluster.PollResult[clusterMember]) []
 	}
 
 	// While the leader is uncertain, it is also uncertain which members could take over.
-	leaders := c.pollLeaders()
+	leaders := c.groupByLeadership()
 	mayHaveSecondLeader := leaders.ExactlyOne() != cluster.Yes
 	if len(leaders.Yes) != 1 || mayHaveSecondLeader && cluster.Survives(service, 1) == cluster.Yes {
 		service.Able = nil
@@ -198,59 +201,61 @@ func (c clusterState) survivesConsulLoss() bool {
 	isAtRisk := func(m clusterMember) bool {
 		return m.lacksStatus() || c.scope.Node(m.Node()).Has(platform.ComponentMesh)
 	}
-	return c.isModeEnabled("failsafe_mode") && !c.hasSharedAPIAddress() && !c.hasMemberWith(isAtRisk)
+	return c.isPatroniModeEnabled("failsafe_mode") && !c.hasSharedAPIAddress() && !c.hasMemberWith(isAtRisk)
 }
 
-// judgeTolerance checks that PostgreSQL can lose at least one more database node. readiness is keyed by node.
-func (c clusterState) judgeTolerance(service checks.Cluster, readiness map[string]failoverReadiness) checks.Finding {
+// judgeFailureTolerance checks that PostgreSQL can lose at least one more database node. readiness is keyed by node.
+func (c clusterState) judgeFailureTolerance(
+	service checks.Cluster, readiness map[string]failoverReadiness,
+) checks.Finding {
 	if !c.hasMemberWith(clusterMember.hasStatus) {
-		return c.Unknown(toleranceCheck, "no member reports its status")
+		return c.Unknown(failureToleranceCheck, "no member reports its status")
 	}
-	leaders := c.pollLeaders()
+	leaders := c.groupByLeadership()
 	if len(leaders.Yes) != 1 {
-		return c.Unknown(toleranceCheck, "without exactly one leader it is unknown how many nodes can be lost").
+		return c.Unknown(failureToleranceCheck, "without exactly one leader it is unknown how many nodes can be lost").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
 	survivesOneLoss := cluster.Survives(service, 1)
-	evidence := c.describeReadiness(service, readiness)
+	evidence := c.describeFailoverReadiness(service, readiness)
 
 	var failure checks.Finding
 	switch {
 	case c.areCommitsBlocked():
-		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL has stopped: every write waits for a synchronous standby")
 	case c.isFailsafeActive():
-		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")
 	case survivesOneLoss == cluster.Yes:
 		spare, _ := cluster.FailureTolerance(service)
-		return toleranceCheck.Pass(c.provenance, clusterTarget,
+		return failureToleranceCheck.Pass(c.provenance, clusterTarget,
 			"%d of %d database nodes work: %d more can be lost", len(service.Able), len(service.Members), spare)
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
-		return c.Unknown(toleranceCheck,
+		return c.Unknown(failureToleranceCheck,
 			"%s may be a leader as well: it is unknown how many nodes can be lost", formatNodes(leaders.Unseen)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	case survivesOneLoss == cluster.Unknown:
-		finding := c.Unknown(toleranceCheck,
+		finding := c.Unknown(failureToleranceCheck,
 			"only %s is known to work%s", formatNames(service.Able), c.missingStatusSuffix()).
 			Got("%s", evidence)
-		return cluster.CausedByMembers(c.causedByLostDCS(finding), replicasCheck, c.Members)
+		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members)
 	case service.Needs > 1:
-		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"writes will wait for ever if any of %s is lost as well: synchronous_mode_strict is on",
 			formatNames(service.Able))
 	default:
-		failure = toleranceCheck.Fail(c.provenance, clusterTarget,
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL will stop if %s is lost as well", formatNames(service.Able))
 	}
 
 	failure = failure.
 		Got("%s", evidence).
 		Want("at least two that lead or can take over").
-		CausedBy(pausedCheck.Ref(clusterTarget), replicasCheck.Ref(clusterTarget))
+		CausedBy(failoverPausedCheck.Ref(clusterTarget), replicasCheck.Ref(clusterTarget))
 	for _, node := range cluster.NodeNames(c.Members) {
-		failure = failure.CausedBy(agreementCheck.Ref(node), unlockedCheck.Ref(node), replicasCheck.Ref(node))
+		failure = failure.CausedBy(memberListAgreementCheck.Ref(node), leaderLockCheck.Ref(node), replicasCheck.Ref(node))
 		if remedy := readiness[node].remedy; len(remedy) > 0 {
 			failure.Remedy = remedy
 		}
@@ -258,8 +263,11 @@ func (c clusterState) judgeTolerance(service checks.Cluster, readiness map[strin
 	return failure
 }
 
-// describeReadiness returns the number of members that lead or can take over, and the reason for each other member.
-func (c clusterState) describeReadiness(service checks.Cluster, readiness map[string]failoverReadiness) checks.TextLines {
+// describeFailoverReadiness returns the number of members that lead or can take over, and the reason for each other
+// member.
+func (c clusterState) describeFailoverReadiness(
+	service checks.Cluster, readiness map[string]failoverReadiness,
+) checks.TextLines {
 	lines := checks.TextLines{
 		checks.Textf("%d of %d database nodes lead or can take over", len(service.Able), len(service.Members)),
 	}

@@ -21,8 +21,8 @@ func formatVersion(version int) string {
 	return fmt.Sprintf("%d.%d", majorVersion(version), version%10000)
 }
 
-// isTooOldFor reports whether the Carbonio release needs a newer major version of PostgreSQL.
-func isTooOldFor(version int, release platform.Release) bool {
+// isTooOldForRelease reports whether the Carbonio release needs a newer major version of PostgreSQL.
+func isTooOldForRelease(version int, release platform.Release) bool {
 	return majorVersion(version) < supportedMajorVersion && !release.Before(platform.Release25_6)
 }
 
@@ -51,7 +51,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 			return versionCheck.Skip(member, node, "PostgreSQL on %s is not running yet", node)
 		}
 		return versionCheck.Unknown(member, node, "%s does not report its version of PostgreSQL", node).
-			CausedBy(agreementCheck.Ref(node), replicasCheck.Ref(node), leaderCheck.Ref(clusterTarget))
+			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), leaderCheck.Ref(clusterTarget))
 	}
 
 	newestOfSameMajor := 0
@@ -67,9 +67,9 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 
 	// Compare with the version of the leader or, without a leader, of most members.
 	// If that version is too old for Carbonio, the members that run it fail instead of this one.
-	reference := c.referenceStatus().ServerVersion
+	reference := c.leaderOrMajorityStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
-	if majorDiffers && !isTooOldFor(reference, c.scope.Vantage(node).Release) {
+	if majorDiffers && !isTooOldForRelease(reference, c.scope.Vantage(node).Release) {
 		const command = "grep -E 'bin_dir|data_dir' /etc/patroni/config.yml   # RHEL: patroni.yml; replicas need the major version of the leader"
 		return versionCheck.Fail(provenance, node,
 			"%s runs PostgreSQL %s, another node runs %s: different major versions cannot replicate",
@@ -117,7 +117,7 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 	got, supported := formatVersion(version), strconv.Itoa(supportedMajorVersion)
 
 	switch {
-	case isTooOldFor(version, release):
+	case isTooOldForRelease(version, release):
 		const command = "pg_lsclusters   # pg_upgradecluster or pg_upgrade to 16, as the release notes describe"
 		return versionCheck.Fail(basis, node,
 			"%s runs PostgreSQL %s, but Carbonio %s needs %s", node, got, release, supported).
@@ -132,7 +132,7 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 
 	case version < newest:
 		command := "apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" +
-			patronictlPrefix + "restart carbonio-psql-cluster " + node + rhelConfigHint
+			patronictlPrefix + "restart carbonio-psql-cluster " + node + rhelConfigPathComment
 		return versionCheck.Warn(basis, node,
 			"%s runs PostgreSQL %s, another node runs %s", node, got, formatVersion(newest)).
 			Got("%s", got).

@@ -62,7 +62,7 @@ func TestObserveHAProxy(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	got, err := observeHAProxy(ctx, host, nodeTarget{})
+	got, err := observeHAProxy(ctx, host, parameterlessTarget{})
 	require.NoError(t, err)
 	require.Equal(t, haproxyData{
 		Ports: map[int]string{5432: "haproxy", 7000: ""},
@@ -145,7 +145,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 		}},
 	}
 
-	seen, err := observeHAProxy(ctx, host, nodeTarget{})
+	seen, err := observeHAProxy(ctx, host, parameterlessTarget{})
 	require.ErrorIs(t, err, context.Canceled)
 
 	raw, err := json.Marshal(seen)
@@ -199,16 +199,16 @@ UnitFileState=
 
 func TestObserveUnits(t *testing.T) {
 	host := checks.Host{Run: func(context.Context, string, ...string) (string, error) { return ubuntuUnitsOutput, nil }}
-	got, err := observeUnits(t.Context(), host, nodeTarget{})
+	got, err := observeUnits(t.Context(), host, parameterlessTarget{})
 	require.NoError(t, err)
 	require.Equal(t, []systemd.Unit{
 		{Name: "patroni.service", Load: "loaded", File: "enabled", Active: "active", Sub: "running"},
 		{Name: "postgresql.service", Load: "loaded", File: "disabled", Active: "inactive", Sub: "dead"},
 		{Name: "postgresql-16.service", Load: "not-found", File: "", Active: "inactive", Sub: "dead"},
 	}, got)
-	_, err = observeUnits(t.Context(), checks.Host{Run: checkstest.FakeCommands(nil)}, nodeTarget{})
+	_, err = observeUnits(t.Context(), checks.Host{Run: checkstest.FakeCommands(nil)}, parameterlessTarget{})
 	require.ErrorIs(t, err, fs.ErrNotExist)
-	_, err = observeUnits(t.Context(), checks.Host{Run: func(context.Context, string, ...string) (string, error) { return "", nil }}, nodeTarget{})
+	_, err = observeUnits(t.Context(), checks.Host{Run: func(context.Context, string, ...string) (string, error) { return "", nil }}, parameterlessTarget{})
 	require.EqualError(t, err, "systemctl show lists no unit")
 }
 
@@ -239,13 +239,13 @@ func TestService(t *testing.T) {
 		"Patroni stopped":      {change("ActiveState=active", "ActiveState=failed"), checks.Fail, "patroni.service is failed"},
 		"no Patroni":           {parseUnits(ubuntuUnitsOutput)[1:], checks.Fail, "patroni.service is not installed"},
 	} {
-		f := judgeOnlyResult(t, unitsProbe.Results(singleObservation(t, node, "service", node, c.units)), judgeService)
+		f := judgeOnlyResult(t, systemdUnitsProbe.Results(singleObservation(t, node, "service", node, c.units)), judgeSystemdUnits)
 		require.Equal(t, c.want, f.Status, name)
 		require.Contains(t, f.Message.String(), c.message, name)
 	}
 
 	unseen := checks.NewObservations([]checks.Observation{{Kind: "service", Unseen: &checks.ProbeError{Code: checks.CodeOther}}})
-	require.Equal(t, checks.Unknown, judgeOnlyResult(t, unitsProbe.Results(unseen), judgeService).Status)
+	require.Equal(t, checks.Unknown, judgeOnlyResult(t, systemdUnitsProbe.Results(unseen), judgeSystemdUnits).Status)
 }
 
 // judgeOnlyResult requires exactly one probe result and returns the judge's finding for it.

@@ -19,7 +19,7 @@ const patroniUnit = "patroni.service"
 
 // observeUnits returns Patroni's systemd unit and every unit that could start PostgreSQL without Patroni:
 // Ubuntu's unit, RHEL's unit and Ubuntu's instance units.
-func observeUnits(ctx context.Context, host checks.Host, _ nodeTarget) ([]systemd.Unit, error) {
+func observeUnits(ctx context.Context, host checks.Host, _ parameterlessTarget) ([]systemd.Unit, error) {
 	return systemd.Show(ctx, host, patroniUnit, "postgresql.service", "postgresql-16.service", "postgresql@*.service")
 }
 
@@ -52,7 +52,7 @@ func (s haproxyServer) isTransitioning() bool { return strings.Contains(s.Status
 var localhostAddresses = []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
 
 // observeHAProxy returns the listeners on HAProxy's ports and, if the statistics port is open, HAProxy's servers.
-func observeHAProxy(ctx context.Context, host checks.Host, _ nodeTarget) (haproxyData, error) {
+func observeHAProxy(ctx context.Context, host checks.Host, _ parameterlessTarget) (haproxyData, error) {
 	listeners, err := host.Machine.Listeners(ctx)
 	if err != nil {
 		return haproxyData{}, err
@@ -102,7 +102,7 @@ func haproxyPortOwners(listeners []checks.Listener) map[int]string {
 }
 
 func (c httpClient) fetchHAProxyServers(ctx context.Context) ([]haproxyServer, error) {
-	response, err := c.getOK(ctx, "/;csv")
+	response, err := c.getExpectingStatusOK(ctx, "/;csv")
 	if err != nil {
 		return nil, err
 	}

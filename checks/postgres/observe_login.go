@@ -28,11 +28,11 @@ type loginParams struct {
 	Unverified bool `json:"unverified,omitempty"`
 }
 
-type loginResult = checks.ProbeResult[loginParams, sqlData]
+type loginResult = checks.ProbeResult[loginParams, sqlSessionData]
 
-// sqlData is the state that PostgreSQL on one node reports in a session.
+// sqlSessionData is the state that PostgreSQL on one node reports in a session.
 // If the login failed, the field Contact, UnverifiedReason or Refusal gives the reason, and all other fields are empty.
-type sqlData struct {
+type sqlSessionData struct {
 	// Contact is the connection failure, such as a refusal or a timeout, if there was one.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// UnverifiedReason explains why the server's identity could not be verified, in which case no login was sent.
@@ -43,12 +43,12 @@ type sqlData struct {
 	Version    int  `json:"version,omitempty"`
 	InRecovery bool `json:"recovery,omitempty"`
 	// ReadOnly is set if default_transaction_read_only is on for all users and databases.
-	ReadOnly       bool              `json:"read_only,omitempty"`
-	MaxConnections int               `json:"limit,omitempty"`
-	Connections    int               `json:"connections,omitempty"`
-	Databases      []databaseInfo    `json:"databases,omitempty"`
-	Slots          []replicationSlot `json:"slots,omitempty"`
-	Collations     *collationData    `json:"collations,omitempty"`
+	ReadOnly       bool                `json:"read_only,omitempty"`
+	MaxConnections int                 `json:"limit,omitempty"`
+	Connections    int                 `json:"connections,omitempty"`
+	Databases      []databaseOwnership `json:"databases,omitempty"`
+	Slots          []replicationSlot   `json:"slots,omitempty"`
+	Collations     *collationData      `json:"collations,omitempty"`
 }
 
 // A loginRefusal is the error with which PostgreSQL rejected a login.
@@ -69,7 +69,7 @@ const (
 // isAuthFailure reports whether PostgreSQL rejected the user or the password.
 func (r loginRefusal) isAuthFailure() bool { return strings.HasPrefix(r.Code, "28") }
 
-type databaseInfo struct {
+type databaseOwnership struct {
 	Name  string `json:"name"`
 	Owner string `json:"owner"`
 }
@@ -107,26 +107,26 @@ const (
 var errUnexpectedResults = errors.New("the results are not those of the query")
 
 // observeLogin logs in to one PostgreSQL server over the best available transport, and returns the server's state.
-func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlData, error) {
+func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlSessionData, error) {
 	if target.Address == "" {
-		return sqlData{}, checks.ErrNoAddress
+		return sqlSessionData{}, checks.ErrNoAddress
 	}
 	password, err := host.Secret(target.Ask.Password)
 	if err != nil {
-		return sqlData{}, fmt.Errorf("password: %w", err)
+		return sqlSessionData{}, fmt.Errorf("password: %w", err)
 	}
 
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
-	var data sqlData
+	var data sqlSessionData
 	for _, transport := range allowedTransports(host, target) {
 		isSocket := transport.socketPath != ""
 		network := host.Network
 		if isSocket {
 			network = peer.OwnerVerifyingLocalDialer(host, "postgres")
 		}
-		data, err = transport.logInAndQuery(ctx, &trackingDialer{Network: network}, target, password)
+		data, err = transport.logInAndQuery(ctx, &progressRecordingDialer{Network: network}, target, password)
 
 		// The next transport (Unix socket, TLS or plain TCP) is tried only if this one is unusable.
 		// A rejected password is never sent again.
@@ -168,11 +168,11 @@ func allowedTransports(host checks.Host, target checks.Target[loginParams]) []lo
 
 // logInAndQuery opens a session over the transport and returns the server's state, or the reason why the login failed.
 func (t loginTransport) logInAndQuery(
-	ctx context.Context, dialer *trackingDialer, target checks.Target[loginParams], password string,
-) (sqlData, error) {
+	ctx context.Context, dialer *progressRecordingDialer, target checks.Target[loginParams], password string,
+) (sqlSessionData, error) {
 	config, err := t.newConfig(ctx, dialer, target, password)
 	if err != nil {
-		return sqlData{}, err
+		return sqlSessionData{}, err
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -191,7 +191,7 @@ func (t loginTransport) logInAndQuery(
 
 	results, err := conn.Exec(ctx, serverStateQuery).ReadAll()
 	if err != nil {
-		return sqlData{}, cmp.Or(ctx.Err(), err)
+		return sqlSessionData{}, cmp.Or(ctx.Err(), err)
 	}
 	data, err := parseServerState(results)
 	if data.Version >= minCollationTrackingVersion {
@@ -201,24 +201,27 @@ func (t loginTransport) logInAndQuery(
 }
 
 // describeFailedLogin converts an error of pgconn.ConnectConfig into the probe's data or error.
-func (t loginTransport) describeFailedLogin(ctx context.Context, dialer *trackingDialer, err error) (sqlData, error) {
+func (t loginTransport) describeFailedLogin(
+	ctx context.Context, dialer *progressRecordingDialer, err error,
+) (sqlSessionData, error) {
 	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return sqlData{Refusal: loginRefusal{Code: pgErr.Code, Message: checks.TruncateErrorDetail(pgErr.Message)}}, nil
+		refusal := loginRefusal{Code: pgErr.Code, Message: checks.TruncateErrorDetail(pgErr.Message)}
+		return sqlSessionData{Refusal: refusal}, nil
 	}
 	if !dialer.accepted.Load() {
 		contact, err := peer.ClassifyDialError(ctx, err)
-		return sqlData{Contact: contact}, err
+		return sqlSessionData{Contact: contact}, err
 	}
 	if ctx.Err() != nil {
-		return sqlData{}, ctx.Err()
+		return sqlSessionData{}, ctx.Err()
 	}
 
 	// The outer error contains the user name, which must not be recorded.
 	cause := errors.Unwrap(err)
 	if t.tlsConfig != nil {
-		return sqlData{UnverifiedReason: checks.TruncateErrorDetail(cause.Error())}, nil
+		return sqlSessionData{UnverifiedReason: checks.TruncateErrorDetail(cause.Error())}, nil
 	}
-	return sqlData{}, cause
+	return sqlSessionData{}, cause
 }
 
 // newConfig returns a connection configuration that depends only on its arguments, and not on environment variables
@@ -256,28 +259,28 @@ func (t loginTransport) newConfig(
 		if err != nil {
 			return nil, err
 		}
-		return newLimitedConn(ctx, conn), nil
+		return newReadLimitedConn(ctx, conn), nil
 	}
 	return config, nil
 }
 
-// A limitedConn is a connection that closes when its context ends, and fails after reading maxResponseBytes.
+// A readLimitedConn is a connection that closes when its context ends, and fails after reading maxResponseBytes.
 // The limits are needed because pgconn keeps every row in memory, and may keep reading after an error.
-type limitedConn struct {
+type readLimitedConn struct {
 	net.Conn
 	remainingBytes   int
 	stopContextWatch func() bool
 }
 
-func newLimitedConn(ctx context.Context, conn net.Conn) *limitedConn {
-	return &limitedConn{
+func newReadLimitedConn(ctx context.Context, conn net.Conn) *readLimitedConn {
+	return &readLimitedConn{
 		Conn:             conn,
 		remainingBytes:   maxResponseBytes,
 		stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() }),
 	}
 }
 
-func (c *limitedConn) Read(p []byte) (int, error) {
+func (c *readLimitedConn) Read(p []byte) (int, error) {
 	if c.remainingBytes <= 0 {
 		return 0, fmt.Errorf("the response is larger than %d bytes", maxResponseBytes)
 	}
@@ -287,24 +290,24 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (c *limitedConn) Close() error {
+func (c *readLimitedConn) Close() error {
 	c.stopContextWatch()
 	return c.Conn.Close()
 }
 
 // parseServerState decodes the results of serverStateQuery. It returns an error if they have an unexpected shape.
-func parseServerState(results []*pgconn.Result) (sqlData, error) {
+func parseServerState(results []*pgconn.Result) (sqlSessionData, error) {
 	if len(results) != 3 {
-		return sqlData{}, errUnexpectedResults
+		return sqlSessionData{}, errUnexpectedResults
 	}
 	state, databases, slots := results[0], results[1], results[2]
 	hasExpectedColumns := hasColumnCount(state, 5) && hasColumnCount(databases, 2) && hasColumnCount(slots, 4)
-	if !hasExpectedColumns || len(state.Rows) != 1 || len(slots.Rows) > maxListEntries {
-		return sqlData{}, errUnexpectedResults
+	if !hasExpectedColumns || len(state.Rows) != 1 || len(slots.Rows) > maxResponseListLength {
+		return sqlSessionData{}, errUnexpectedResults
 	}
 
 	stateRow := state.Rows[0]
-	data := sqlData{
+	data := sqlSessionData{
 		Version:        parseCount(stateRow[0]),
 		InRecovery:     string(stateRow[1]) == "t",
 		ReadOnly:       string(stateRow[2]) == "on",
@@ -312,11 +315,11 @@ func parseServerState(results []*pgconn.Result) (sqlData, error) {
 		Connections:    parseCount(stateRow[4]),
 	}
 	if data.Version <= 0 || data.MaxConnections <= 0 || data.Connections < 0 {
-		return sqlData{}, errUnexpectedResults
+		return sqlSessionData{}, errUnexpectedResults
 	}
 
 	for _, row := range databases.Rows {
-		data.Databases = append(data.Databases, databaseInfo{Name: string(row[0]), Owner: string(row[1])})
+		data.Databases = append(data.Databases, databaseOwnership{Name: string(row[0]), Owner: string(row[1])})
 	}
 	for _, row := range slots.Rows {
 		retained, _ := strconv.ParseInt(string(row[2]), 10, 64)

@@ -38,7 +38,7 @@ func handleConnection(conn net.Conn, play sessionScript) {
 	play(b, conn)
 }
 
-func observeLoginAt(t *testing.T, ctx context.Context, address string) (sqlData, error) {
+func observeLoginAt(t *testing.T, ctx context.Context, address string) (sqlSessionData, error) {
 	t.Helper()
 	host := checks.Host{Network: checkstest.FakeNetwork{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
 	return observeLogin(ctx, host, checks.Target[loginParams]{
@@ -94,9 +94,9 @@ func replyToQuery(b *pgproto3.Backend, results [][][]string) {
 func TestObserveSQL(t *testing.T) {
 	got, err := observeLoginAt(t, timeoutContext(t, time.Minute), serveScript(t, func(b *pgproto3.Backend, _ net.Conn) { serveHealthySession(b) }))
 	require.NoError(t, err)
-	require.Equal(t, sqlData{
+	require.Equal(t, sqlSessionData{
 		Version: 160004, ReadOnly: true, MaxConnections: 500, Connections: 61,
-		Databases:  []databaseInfo{{"core", "core"}, {"ha", "carbonio_adm"}},
+		Databases:  []databaseOwnership{{"core", "core"}, {"ha", "carbonio_adm"}},
 		Slots:      []replicationSlot{{"svc2_example_com", true, 0, "reserved"}, {"old", false, 3 << 30, "extended"}},
 		Collations: &collationData{Mismatches: []collationMismatch{{"core", "2.31", "2.35"}}},
 	}, got)

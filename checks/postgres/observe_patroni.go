@@ -23,10 +23,10 @@ import (
 const (
 	// maxRecordedFailovers limits the failover history that the probe records. Patroni keeps 1000 entries.
 	maxRecordedFailovers = 20
-	// maxListEntries limits each list in a server's response. A real cluster has only a few members.
-	maxListEntries = 100
-	// maxFieldBytes limits the length of a string in Patroni's responses.
-	maxFieldBytes = 1 << 10
+	// maxResponseListLength limits each list in a server's response. A real cluster has only a few members.
+	maxResponseListLength = 100
+	// maxResponseStringBytes limits the length of a string in Patroni's responses.
+	maxResponseStringBytes = 1 << 10
 
 	// requeryDelay is the pause before a probe repeats a query, for example to see whether a lagging replica advances.
 	requeryDelay = time.Second
@@ -37,8 +37,8 @@ const (
 	playbookMaxLagBytes = 1 << 20
 )
 
-// recordedConfigKeys lists the keys of Patroni's cluster-wide configuration that the checks need.
-var recordedConfigKeys = []string{
+// recordedPatroniConfigKeys lists the keys of Patroni's cluster-wide configuration that the checks need.
+var recordedPatroniConfigKeys = []string{
 	"ttl", "loop_wait", "retry_timeout", "maximum_lag_on_failover",
 	"synchronous_mode", "synchronous_mode_strict", "failsafe_mode",
 }
@@ -74,9 +74,9 @@ func (d patroniData) latestStatus() memberStatus {
 	return *cmp.Or(d.LaterStatus, d.Status, &memberStatus{})
 }
 
-// listingOf returns the target node's entry in the member list that this Patroni returned, or an empty entry if there
-// is none. It matches by name, because the playbook names members after the inventory, and otherwise by address.
-func (d patroniData) listingOf(target nodeTarget) listedMember {
+// findListedMember returns the target node's entry in the member list that this Patroni returned, or an empty entry if
+// there is none. It matches by name, because the playbook names members after the inventory, and otherwise by address.
+func (d patroniData) findListedMember(target parameterlessTarget) listedMember {
 	if d.Cluster == nil {
 		return listedMember{}
 	}
@@ -94,7 +94,7 @@ func (d patroniData) listingOf(target nodeTarget) listedMember {
 
 // isElecting reports whether the member's own status and the member list in Consul still disagree about the leader.
 // That is normal for a few seconds when the leader changes.
-func (d patroniData) isElecting(self nodeTarget) bool {
+func (d patroniData) isElecting(self parameterlessTarget) bool {
 	status := d.latestStatus()
 	if d.Cluster == nil || status.FailsafeActive {
 		return false
@@ -103,13 +103,13 @@ func (d patroniData) isElecting(self nodeTarget) bool {
 		return true
 	}
 
-	listing := d.listingOf(self)
+	listing := d.findListedMember(self)
 	return listing.Name != "" && listing.isLeader() != status.isRunningLeader()
 }
 
 // seemsToLag reports whether replication looks unhealthy in the member's first status. For a replica that means too
 // much lag. For a leader it means a running replica without a connection, which is normal just after the replica joins.
-func (d patroniData) seemsToLag(self nodeTarget) bool {
+func (d patroniData) seemsToLag(self parameterlessTarget) bool {
 	status := d.Status
 	if status.State != stateRunning {
 		return false
@@ -123,12 +123,12 @@ func (d patroniData) seemsToLag(self nodeTarget) bool {
 	}
 
 	replayLag := status.WAL.Received - status.WAL.Replayed
-	return replayLag > playbookMaxLagBytes || d.listingOf(self).Lag > playbookMaxLagBytes
+	return replayLag > playbookMaxLagBytes || d.findListedMember(self).Lag > playbookMaxLagBytes
 }
 
 // observePatroni queries Patroni's REST API on one node.
 // It sends all requests at once, so that a request that hangs on Consul cannot hide the member's own status.
-func observePatroni(ctx context.Context, host checks.Host, target nodeTarget) (patroniData, error) {
+func observePatroni(ctx context.Context, host checks.Host, target parameterlessTarget) (patroniData, error) {
 	if target.Address == "" {
 		return patroniData{}, checks.ErrNoAddress
 	}
@@ -156,7 +156,7 @@ func observePatroni(ctx context.Context, host checks.Host, target nodeTarget) (p
 			data.Contact, statusErr = statusClient.classifyFailure(ctx, statusErr)
 		}
 	})
-	requests.Go(func() { postgresContact = contactPostgres(ctx, gotStatus, host.Network, target.Address) })
+	requests.Go(func() { postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, host.Network, target.Address) })
 	requests.Go(func() { data.Cluster, clusterErr = dcsClient.fetchCluster(ctx) })
 	requests.Go(func() { data.History, _, historyErr = fetchJSON[[][]any](ctx, dcsClient, "/history") })
 	requests.Go(func() { data.Config = dcsClient.fetchConfig(ctx) })
@@ -180,7 +180,9 @@ func observePatroni(ctx context.Context, host checks.Host, target nodeTarget) (p
 
 // requeryWhileChanging fetches the status and the cluster again: repeatedly during an election, and once if
 // replication seems to lag. If time runs out or a request fails, the earlier data stays.
-func (d *patroniData) requeryWhileChanging(ctx context.Context, statusClient, dcsClient httpClient, self nodeTarget) {
+func (d *patroniData) requeryWhileChanging(
+	ctx context.Context, statusClient, dcsClient httpClient, self parameterlessTarget,
+) {
 	for attempt := range maxElectionRequeries {
 		isChanging := d.isElecting(self) || attempt == 0 && d.seemsToLag(self)
 		if !isChanging || !xtime.Sleep(ctx, requeryDelay) {
@@ -215,8 +217,8 @@ func (c httpClient) fetchStatus(ctx context.Context) (*memberStatus, time.Time, 
 		return nil, time.Time{}, err
 	}
 
-	isOversized := len(status.Replication) > maxListEntries || status.Tags.isOversized() ||
-		max(len(status.State), len(status.Role)) > maxFieldBytes
+	isOversized := len(status.Replication) > maxResponseListLength || status.Tags.isOversized() ||
+		max(len(status.State), len(status.Role)) > maxResponseStringBytes
 	if status.State == "" || status.Role == "" || isOversized {
 		return nil, time.Time{}, errors.New("/patroni: the response is not from Patroni")
 	}
@@ -232,8 +234,8 @@ func (c httpClient) fetchCluster(ctx context.Context) (*clusterListing, error) {
 		return nil, err
 	}
 
-	if len(listing.Members) > maxListEntries {
-		return nil, fmt.Errorf("/cluster: the response lists more than %d members", maxListEntries)
+	if len(listing.Members) > maxResponseListLength {
+		return nil, fmt.Errorf("/cluster: the response lists more than %d members", maxResponseListLength)
 	}
 	if slices.ContainsFunc(listing.Members, func(m listedMember) bool { return m.Tags.isOversized() }) {
 		return nil, errors.New("/cluster: the response is not from Patroni")
@@ -248,18 +250,18 @@ func (c httpClient) fetchConfig(ctx context.Context) map[string]json.RawMessage 
 
 	maps.DeleteFunc(config, func(key string, value json.RawMessage) bool {
 		isArrayObjectOrNull := strings.ContainsAny(string(value[:1]), "[{n")
-		return !slices.Contains(recordedConfigKeys, key) || len(value) > maxFieldBytes || isArrayObjectOrNull
+		return !slices.Contains(recordedPatroniConfigKeys, key) || len(value) > maxResponseStringBytes || isArrayObjectOrNull
 	})
 	return config
 }
 
-// contactPostgres reports whether PostgreSQL responds on a node whose Patroni does not. Such a PostgreSQL may still
-// accept writes. It sends an SSLRequest, the only message that needs no login
+// pingPostgresIfPatroniSilent reports whether PostgreSQL responds on a node whose Patroni does not. Such a PostgreSQL
+// may still accept writes. It sends an SSLRequest, the only message that needs no login
 // (https://www.postgresql.org/docs/16/protocol-flow.html#PROTOCOL-FLOW-SSL).
 //
 // It first waits up to half of the remaining time for Patroni's status.
 // If the channel gotStatus reports that the status arrived, it does not connect and returns the zero value.
-func contactPostgres(
+func pingPostgresIfPatroniSilent(
 	ctx context.Context, gotStatus <-chan bool, network checks.Network, patroniAddress string,
 ) peer.Contact {
 	waitCtx, cancel := checks.WithTimeFraction(ctx, 0.5)

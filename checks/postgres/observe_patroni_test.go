@@ -52,7 +52,7 @@ func servePatroni(t *testing.T, answers map[string]string) string {
 func observePatroniAt(t *testing.T, ctx context.Context, address string) (patroniData, error) {
 	t.Helper()
 	data, err := observePatroni(ctx, checks.Host{Network: checkstest.FakeNetwork{DialFunc: dialExceptPostgres}},
-		nodeTarget{Name: "svc1.example.com", Node: "svc1.example.com", Address: address})
+		parameterlessTarget{Name: "svc1.example.com", Node: "svc1.example.com", Address: address})
 	raw, failed := json.Marshal(data)
 	require.NoError(t, failed)
 	var a patroniData
@@ -286,12 +286,12 @@ func TestDialErrorsAreClassified(t *testing.T) {
 			Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil },
 		}
 		ctx = withManualDeadline(t.Context())
-		a, err := observePatroni(ctx, host, nodeTarget{Address: "10.0.0.1:8008"})
+		a, err := observePatroni(ctx, host, parameterlessTarget{Address: "10.0.0.1:8008"})
 		require.Equal(t, c.want, a.Contact)
 		require.Equal(t, c.want == peer.Contact{}, err != nil, "%v", err)
 		ctx = withManualDeadline(t.Context())
 		s, err := observeLogin(ctx, host, checks.Target[loginParams]{Address: "10.0.0.1:5432"})
-		require.Equal(t, sqlData{Contact: c.want}, s)
+		require.Equal(t, sqlSessionData{Contact: c.want}, s)
 		require.Equal(t, c.want == peer.Contact{}, err != nil, "%v", err)
 	}
 }
@@ -425,9 +425,9 @@ func TestContactPostgres(t *testing.T) {
 		}}
 		responded := make(chan bool, 1)
 		responded <- false
-		require.Equal(t, want, contactPostgres(timeoutContext(t, time.Minute), responded, network, "10.0.0.1:8008"), reply)
+		require.Equal(t, want, pingPostgresIfPatroniSilent(timeoutContext(t, time.Minute), responded, network, "10.0.0.1:8008"), reply)
 		responded <- true
-		require.Empty(t, contactPostgres(timeoutContext(t, time.Minute), responded, network, "10.0.0.1:8008"), reply)
+		require.Empty(t, pingPostgresIfPatroniSilent(timeoutContext(t, time.Minute), responded, network, "10.0.0.1:8008"), reply)
 	}
 }
 

@@ -91,8 +91,8 @@ func (s memberStatus) hasOtherSystemID(reference memberStatus) bool {
 	return reference.SystemID != "" && s.SystemID != "" && s.SystemID != reference.SystemID
 }
 
-// isForeignTo reports whether the member's cluster or database differs from that of the reference member.
-func (s memberStatus) isForeignTo(reference memberStatus) bool {
+// isFromOtherClusterThan reports whether the member's cluster or database differs from that of the reference member.
+func (s memberStatus) isFromOtherClusterThan(reference memberStatus) bool {
 	return s.Patroni.Scope != reference.Patroni.Scope || s.hasOtherSystemID(reference)
 }
 
@@ -180,7 +180,7 @@ func (t failoverTags) forbidsPromotion() bool {
 }
 
 func (t failoverTags) isOversized() bool {
-	return max(len(t.NoFailover), len(t.Priority)) > maxFieldBytes
+	return max(len(t.NoFailover), len(t.Priority)) > maxResponseStringBytes
 }
 
 // parseJSONNumber returns the number in raw and whether there is one. It also accepts a number in quotes.

@@ -22,20 +22,20 @@ var Module = &checks.Module{
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
 		loginSetting,
-		unverifiedNodesSetting,
+		unverifiedLoginNodesSetting,
 		replicaLagSetting,
 		connectionUsageSetting,
-		slotWALSetting,
+		slotRetainedWALSetting,
 	},
 	Judge:       judgePostgres,
 	RemedyScope: checks.RemedyInCluster,
 }
 
 var allChecks = []*checks.Check{
-	agreementCheck, unlockedCheck, leaderCheck, replicasCheck,
-	pausedCheck, timelineCheck, configurationCheck, pendingCheck,
-	serviceCheck, haproxyCheck, connectionsCheck, slotsCheck,
-	databasesCheck, collationCheck, versionCheck, toleranceCheck,
+	memberListAgreementCheck, leaderLockCheck, leaderCheck, replicasCheck,
+	failoverPausedCheck, timelineCheck, configurationCheck, pendingRestartCheck,
+	patroniUnitCheck, haproxyCheck, connectionsCheck, replicationSlotsCheck,
+	databaseOwnersCheck, collationCheck, versionCheck, failureToleranceCheck,
 }
 
 // clusterTarget is the target of findings about the database cluster as a whole.
@@ -61,9 +61,9 @@ var loginSetting = checks.LoginSetting("logins.postgres",
 	"{user: carbonio_adm, password: {file: /root/carbonio-inventory_postgrespassword}}",
 	platform.SourceManualTroubleshooting.WithDetail("databases"))
 
-// unverifiedNodesSetting lists the nodes that may receive the password without proving their identity. The setting
+// unverifiedLoginNodesSetting lists the nodes that may receive the password without proving their identity. The setting
 // is needed because Carbonio's PostgreSQL has no certificate.
-var unverifiedNodesSetting = &checks.Setting[[]string]{
+var unverifiedLoginNodesSetting = &checks.Setting[[]string]{
 	Key: "logins.postgres_unverified",
 	Doc: "The database nodes that may be logged in to over the network although their certificate cannot be " +
 		"verified, or without TLS. To all others the login is sent only over TLS with a certificate that is " +
@@ -91,7 +91,7 @@ var connectionUsageSetting = &checks.Setting[int]{
 	Within:  checks.Between(1, 100),
 }
 
-var slotWALSetting = &checks.Setting[int]{
+var slotRetainedWALSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_slot",
 	Default: 1024,
 	Unit:    "MiB",
@@ -106,15 +106,15 @@ var patroniProbe = &checks.Probe[checks.NoParams, patroniData]{
 	Observe: observePatroni,
 }
 
-var loginProbe = &checks.Probe[loginParams, sqlData]{
+var loginProbe = &checks.Probe[loginParams, sqlSessionData]{
 	Kind:    "sql",
 	Targets: loginTargets,
 	Observe: observeLogin,
 }
 
-var unitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
+var systemdUnitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
 	Kind:    "service",
-	Targets: unitTargets,
+	Targets: systemdUnitTargets,
 	Observe: observeUnits,
 }
 
@@ -125,26 +125,26 @@ var haproxyProbe = &checks.Probe[checks.NoParams, haproxyData]{
 }
 
 var (
-	patroniProbes         = []checks.AnyProbe{patroniProbe}
+	patroniProbeList      = []checks.AnyProbe{patroniProbe}
 	patroniAndLoginProbes = []checks.AnyProbe{patroniProbe, loginProbe}
 )
 
-var agreementCheck = &checks.Check{
+var memberListAgreementCheck = &checks.Check{
 	ID:    checks.PostgresAgreementID,
 	Title: "Every database node responds, and all report the same cluster",
 	Why: "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take " +
 		"over when the leader fails.",
 	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
 	Remedy: checks.Run(
-		"systemctl status patroni; journalctl -u patroni -n 50\n" + patronictlPrefix + "list" + rhelConfigHint,
+		"systemctl status patroni; journalctl -u patroni -n 50\n" + patronictlPrefix + "list" + rhelConfigPathComment,
 	),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbes,
+	Probes:     patroniProbeList,
 }
 
-var unlockedCheck = &checks.Check{
+var leaderLockCheck = &checks.Check{
 	ID:    "postgres.unlocked",
 	Title: "Every member can reach the store of the leader lock, and one of them holds the lock",
 	Why: "Patroni keeps the lock in the mesh. A leader that cannot renew it becomes read-only after 30 seconds, " +
@@ -155,7 +155,7 @@ grep -A4 ^consul: /etc/patroni/config.yml   # RHEL: patroni.yml; is the token st
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbes,
+	Probes:     patroniProbeList,
 }
 
 var leaderCheck = &checks.Check{
@@ -165,7 +165,7 @@ var leaderCheck = &checks.Check{
 		"writes that the other never sees.",
 	Manual: patronictlPrefix + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
 	Remedy: checks.Run(
-		patronictlPrefix + "list" + rhelConfigHint + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?",
+		patronictlPrefix + "list" + rhelConfigPathComment + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?",
 	),
 	Sources:    []platform.Source{platform.SourceManualRedundantStatus, platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
@@ -192,21 +192,21 @@ var replicasCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniAndLoginProbes,
-	Needs:      []*checks.Check{agreementCheck},
+	Needs:      []*checks.Check{memberListAgreementCheck},
 	Metrics:    []*checks.Metric{replayLagMetric},
 }
 
-var pausedCheck = &checks.Check{
+var failoverPausedCheck = &checks.Check{
 	ID:    "postgres.paused",
 	Title: "Automatic failover is not paused",
 	Why: "While Patroni is paused it only watches: when the leader fails, no other node takes over until " +
 		"someone intervenes.",
 	Manual:     patronictlPrefix + "list   # reports Maintenance mode: on",
-	Remedy:     checks.Run(patronictlPrefix + "resume --wait" + rhelConfigHint),
+	Remedy:     checks.Run(patronictlPrefix + "resume --wait" + rhelConfigPathComment),
 	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbes,
+	Probes:     patroniProbeList,
 }
 
 var timelineCheck = &checks.Check{
@@ -222,7 +222,7 @@ var timelineCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbes,
+	Probes:     patroniProbeList,
 }
 
 var configurationCheck = &checks.Check{
@@ -237,20 +237,20 @@ var configurationCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"), platform.SourcePatroniDocs.WithDetail("dynamic configuration")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbes,
+	Probes:     patroniProbeList,
 }
 
-var pendingCheck = &checks.Check{
+var pendingRestartCheck = &checks.Check{
 	ID:    "postgres.pending",
 	Title: "No restart of PostgreSQL is pending, and nothing is scheduled",
 	Why: "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart " +
 		"takes effect at the next failover, when nobody expects it.",
 	Manual:     patronictlPrefix + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
-	Remedy:     checks.Run(patronictlPrefix + "list" + rhelConfigHint),
+	Remedy:     checks.Run(patronictlPrefix + "list" + rhelConfigPathComment),
 	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("scheduled_switchover, scheduled_restart, pending_restart")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniProbes,
+	Probes:     patroniProbeList,
 	Since:      "0.2",
 }
 
@@ -271,7 +271,7 @@ var connectionsCheck = &checks.Check{
 	Since:      "0.2",
 }
 
-var slotsCheck = &checks.Check{
+var replicationSlotsCheck = &checks.Check{
 	ID:    "postgres.slots",
 	Title: "No replication slot keeps WAL that nobody fetches",
 	Why: "A slot keeps the WAL that its replica has not received yet. One that nobody uses any more fills the " +
@@ -288,7 +288,7 @@ var slotsCheck = &checks.Check{
 	Since:      "0.2",
 }
 
-var serviceCheck = &checks.Check{
+var patroniUnitCheck = &checks.Check{
 	ID:    "postgres.service",
 	Title: "PostgreSQL is started by Patroni, not by systemd",
 	Why: "A PostgreSQL that systemd starts at boot runs outside the cluster: Patroni cannot start its own, or " +
@@ -300,7 +300,7 @@ systemctl enable --now patroni.service`),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_patroni")},
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},
-	Probes:     []checks.AnyProbe{unitsProbe},
+	Probes:     []checks.AnyProbe{systemdUnitsProbe},
 }
 
 var haproxyCheck = &checks.Check{
@@ -318,7 +318,7 @@ journalctl -u haproxy -n 50   # why does its check fail?`).Repeatable(),
 	Probes: []checks.AnyProbe{haproxyProbe, patroniProbe},
 }
 
-var databasesCheck = &checks.Check{
+var databaseOwnersCheck = &checks.Check{
 	ID:    "postgres.databases",
 	Title: "Every database is owned by the user of the same name",
 	Why: "A service logs in as the user of its database and alters its tables during an upgrade, which " +
@@ -366,13 +366,13 @@ var versionCheck = &checks.Check{
 	Probes:     patroniAndLoginProbes,
 }
 
-var toleranceCheck = &checks.Check{
+var failureToleranceCheck = &checks.Check{
 	ID:     "postgres.tolerance",
 	Title:  "PostgreSQL can lose one more database node",
 	Why:    "With only one node left, the next failure or reboot stops Carbonio.",
 	Manual: patronictlPrefix + "list",
 	Remedy: checks.Run(
-		"systemctl start patroni   # on the node that is missing\n" + patronictlPrefix + "list" + rhelConfigHint,
+		"systemctl start patroni   # on the node that is missing\n" + patronictlPrefix + "list" + rhelConfigPathComment,
 	),
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,

@@ -121,7 +121,7 @@ func TestOneDatabaseNode(t *testing.T) {
 		}
 	}
 
-	findings, _ = judgePostgres(scope, singleObservation(t, "svc1.example.com", "sql", "svc1.example.com", sqlData{Version: 160004}))
+	findings, _ = judgePostgres(scope, singleObservation(t, "svc1.example.com", "sql", "svc1.example.com", sqlSessionData{Version: 160004}))
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == versionCheck })
 	require.Equal(t, checks.Pass, findings[i].Status)
 }
@@ -146,7 +146,7 @@ func TestClusters(t *testing.T) {
 		require.Len(t, clusters, len(read.Scope.Vantages), name)
 		for i, got := range clusters {
 			want := checks.Cluster{
-				Check: toleranceCheck, Vantage: read.Scope.Vantages[i].Node, Service: "PostgreSQL",
+				Check: failureToleranceCheck, Vantage: read.Scope.Vantages[i].Node, Service: "PostgreSQL",
 				Members: c.members, Able: c.able, Unseen: c.unseen, Needs: 1, Rests: []string{"mesh"},
 			}
 			require.Equal(t, want.Members, got.Members, name)
@@ -238,7 +238,9 @@ func TestSeenThroughTheLeader(t *testing.T) {
 			}
 		}
 		findings, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck && f.Vantage == "mbox2.example.com" })
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool {
+			return f.Check == failureToleranceCheck && f.Vantage == "mbox2.example.com"
+		})
 		require.Equal(t, c.want, findings[i].Status, name)
 		require.Equal(t, c.want == checks.Unknown, slices.Contains(clusters[1].Unseen, "svc2.example.com"), name)
 	}
@@ -268,7 +270,7 @@ func TestNoLeaderFromHereOnly(t *testing.T) {
 
 // Without an inventory, the leader may be a node that was not probed.
 func TestPartOfACluster(t *testing.T) {
-	for name, want := range map[string]*checks.Check{"no-leader": leaderCheck, "a-stranger": agreementCheck} {
+	for name, want := range map[string]*checks.Check{"no-leader": leaderCheck, "a-stranger": memberListAgreementCheck} {
 		c := checkstest.ReadCase(t, Module, name)
 		c.Scope.Topology.Inventory = nil
 		findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
@@ -287,7 +289,7 @@ func TestInterruptedProbesPassNothing(t *testing.T) {
 	}
 	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
 	for _, f := range findings {
-		if f.Target == clusterTarget && f.Check != databasesCheck {
+		if f.Target == clusterTarget && f.Check != databaseOwnersCheck {
 			require.Equal(t, checks.Unknown, f.Status, f.Check.ID)
 		}
 	}
@@ -298,7 +300,7 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 	const node = "svc1.example.com"
 	scope := twoDatabaseScope(node, false)
 	scope.Topology.Nodes = scope.Topology.Nodes[:1]
-	targets, err := unitTargets(scope, checks.Host{})
+	targets, err := systemdUnitTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
 	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadStateNotFound: checks.Skip} {
@@ -319,7 +321,7 @@ func TestNeverSynchronous(t *testing.T) {
 			c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"version": "4.0.4"`), []byte(`"version": "`+version+`"`))
 		}
 		findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == toleranceCheck })
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == failureToleranceCheck })
 		require.Equal(t, want, findings[i].Status, version)
 	}
 }

@@ -11,8 +11,8 @@ import (
 const (
 	// patronictlPrefix starts every patronictl command, because the tool needs the path of its configuration file.
 	patronictlPrefix = "patronictl -c /etc/patroni/config.yml "
-	// rhelConfigHint is a shell comment that gives the path of Patroni's configuration file on RHEL.
-	rhelConfigHint = "   # RHEL: -c /etc/patroni/patroni.yml"
+	// rhelConfigPathComment is a shell comment that gives the path of Patroni's configuration file on RHEL.
+	rhelConfigPathComment = "   # RHEL: -c /etc/patroni/patroni.yml"
 
 	showJournalCommand = "journalctl -u patroni -n 50"
 	// showWALDiskCommand shows whether the disk that holds the WAL is full.
@@ -53,9 +53,9 @@ func releaseLockRemedy(node string) checks.Remedy {
 		"Patroni keeps the lock for 5 minutes (primary_start_timeout); to let a replica take over now, with what it has received: systemctl stop patroni"))
 }
 
-// fenceRemedy returns the commands that stop a member from accepting writes. Stopping Patroni is not enough.
+// stopMemberWritesRemedy returns the commands that stop a member from accepting writes. Stopping Patroni is not enough.
 // Its unit has KillMode=process, so systemd kills a hanging Patroni but leaves PostgreSQL running.
-func fenceRemedy(member clusterMember) checks.Remedy {
+func stopMemberWritesRemedy(member clusterMember) checks.Remedy {
 	const script = `systemctl stop --no-block patroni
 runuser -u postgres -- /usr/lib/postgresql/%d/bin/pg_ctl stop -m fast -D /var/lib/postgresql/%[1]d/main   # RHEL: /usr/pgsql-%[1]d/bin/pg_ctl, /var/lib/pgsql/%[1]d/data`
 
@@ -78,13 +78,14 @@ CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' $config | tr -d '"') consul 
 
 // addHAProxyServersRemedy returns the commands that add the playbook's server line for each missing database node to
 // haproxy.cfg, below the line of anchor. It returns nil if Patroni lists no address for one of the nodes.
-func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor backendNode) checks.Remedy {
+func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor haproxyBackendNode) checks.Remedy {
 	const configPath = "/etc/haproxy/haproxy.cfg"
 	leader, _ := c.soleLeader()
 
 	var commands []string
 	for _, node := range missingNodes {
-		host := leader.listingOf(nodeTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}).Host
+		target := parameterlessTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
+		host := leader.findListedMember(target).Host
 		if !checks.IsShellSafe(node, host, anchor.Name) || strings.Contains(anchor.Name, "/") {
 			return nil
 		}

@@ -22,7 +22,7 @@ type clusterMember struct {
 	patroniName string
 	// sql is the state read in a PostgreSQL session.
 	// It is empty if no login is configured or PostgreSQL did not respond.
-	sql           sqlData
+	sql           sqlSessionData
 	sqlProvenance checks.Provenance
 }
 
@@ -108,7 +108,7 @@ func findPatroniName(member clusterMember, members []clusterMember) string {
 	}
 
 	for _, reporter := range append([]clusterMember{member}, members...) {
-		if name := reporter.listingOf(member.Target).Name; name != "" {
+		if name := reporter.findListedMember(member.Target).Name; name != "" {
 			return name
 		}
 	}
@@ -142,21 +142,21 @@ func (c clusterState) hasMemberWith(matches func(clusterMember) bool) bool {
 	return slices.ContainsFunc(c.Members, matches)
 }
 
-// membersWithListing returns the members that returned their list of the cluster.
-func (c clusterState) membersWithListing() []clusterMember {
+// membersThatListedCluster returns the members that returned their list of the cluster.
+func (c clusterState) membersThatListedCluster() []clusterMember {
 	return c.filterMembers(func(m clusterMember) bool { return m.Cluster != nil })
 }
 
-// isMissingFromListings reports whether the member is absent from every member list that Patroni returned.
+// isMissingFromMemberLists reports whether the member is absent from every member list that Patroni returned.
 // It returns false if there are no lists.
-func (c clusterState) isMissingFromListings(member clusterMember) bool {
+func (c clusterState) isMissingFromMemberLists(member clusterMember) bool {
 	listsMember := func(reporter clusterMember) bool {
 		return slices.ContainsFunc(reporter.Cluster.Members, func(listed listedMember) bool {
 			return strings.EqualFold(listed.Name, member.patroniName)
 		})
 	}
 
-	reporters := c.membersWithListing()
+	reporters := c.membersThatListedCluster()
 	return len(reporters) > 0 && !slices.ContainsFunc(reporters, listsMember)
 }
 
@@ -181,15 +181,15 @@ func (c clusterState) isLeader(member clusterMember) cluster.Tristate {
 	return cluster.No
 }
 
-// pollLeaders returns the members grouped by whether they are leaders.
-func (c clusterState) pollLeaders() cluster.PollResult[clusterMember] {
+// groupByLeadership returns the members grouped by whether they are leaders.
+func (c clusterState) groupByLeadership() cluster.PollResult[clusterMember] {
 	return cluster.Poll(c.Members, c.isLeader)
 }
 
 // soleLeader returns the leader and true if exactly one member is known to lead.
 // Otherwise it returns an empty member and false.
 func (c clusterState) soleLeader() (clusterMember, bool) {
-	leaders := c.pollLeaders().Yes
+	leaders := c.groupByLeadership().Yes
 	if len(leaders) != 1 {
 		return clusterMember{}, false
 	}
@@ -199,7 +199,7 @@ func (c clusterState) soleLeader() (clusterMember, bool) {
 // lockHolder returns the member that holds the leader lock.
 // It returns false if no member does, or if the members disagree about the holder.
 func (c clusterState) lockHolder() (clusterMember, bool) {
-	reporters := c.membersWithListing()
+	reporters := c.membersThatListedCluster()
 	holders := c.filterMembers(func(member clusterMember) bool {
 		return slices.ContainsFunc(reporters, func(reporter clusterMember) bool {
 			return strings.EqualFold(reporter.Cluster.lockHolder(), member.patroniName)
@@ -212,9 +212,9 @@ func (c clusterState) lockHolder() (clusterMember, bool) {
 	return holders[0], true
 }
 
-// referenceStatus returns the status with which each member is compared, to find members of another cluster.
+// leaderOrMajorityStatus returns the status with which each member is compared, to find members of another cluster.
 // That is the leader's status or, without one, the status that most members agree with.
-func (c clusterState) referenceStatus() memberStatus {
+func (c clusterState) leaderOrMajorityStatus() memberStatus {
 	if leader, _ := c.soleLeader(); leader.hasStatus() {
 		return *leader.Status
 	}
@@ -224,7 +224,7 @@ func (c clusterState) referenceStatus() memberStatus {
 	members := c.filterMembers(clusterMember.hasStatus)
 	for _, member := range members {
 		group := xslices.Filter(members, func(other clusterMember) bool {
-			return other.Status.SystemID == member.Status.SystemID && !other.Status.isForeignTo(*member.Status)
+			return other.Status.SystemID == member.Status.SystemID && !other.Status.isFromOtherClusterThan(*member.Status)
 		})
 		if len(group) > largestGroup {
 			reference, largestGroup = *member.Status, len(group)
@@ -233,9 +233,10 @@ func (c clusterState) referenceStatus() memberStatus {
 	return reference
 }
 
-// isForeign reports whether the member's status shows that it belongs to another cluster or holds another database.
-func (c clusterState) isForeign(member clusterMember) bool {
-	return member.hasStatus() && member.Status.isForeignTo(c.referenceStatus())
+// isFromOtherCluster reports whether the member's status shows that it belongs to another cluster or holds another
+// database.
+func (c clusterState) isFromOtherCluster(member clusterMember) bool {
+	return member.hasStatus() && member.Status.isFromOtherClusterThan(c.leaderOrMajorityStatus())
 }
 
 // acceptsWrites reports whether the cluster has exactly one leader, and that leader can commit transactions.
@@ -246,7 +247,7 @@ func (c clusterState) acceptsWrites() bool {
 
 // isStrictlySynchronous reports whether commits must wait for a synchronous standby even when there is none.
 func (c clusterState) isStrictlySynchronous() bool {
-	return c.isModeEnabled("synchronous_mode") && c.isModeEnabled("synchronous_mode_strict")
+	return c.isPatroniModeEnabled("synchronous_mode") && c.isPatroniModeEnabled("synchronous_mode_strict")
 }
 
 // areCommitsBlocked reports whether every commit waits for a synchronous standby that does not exist.
@@ -262,7 +263,7 @@ func (c clusterState) areCommitsBlocked() bool {
 	status := leader.latestStatus()
 	reportsSyncStates := xslices.All(status.Replication, func(s walSender) bool { return s.SyncState != "" })
 	if !status.isRunningLeader() || !reportsSyncStates {
-		return len(c.membersWithListing()) > 0 && !c.listsSynchronousStandby()
+		return len(c.membersThatListedCluster()) > 0 && !c.listsSynchronousStandby()
 	}
 	return !slices.ContainsFunc(status.Replication, func(s walSender) bool {
 		return s.SyncState == "sync" || s.SyncState == "quorum"
@@ -272,7 +273,7 @@ func (c clusterState) areCommitsBlocked() bool {
 // listsSynchronousStandby reports whether the member list in Consul has at least one synchronous standby.
 func (c clusterState) listsSynchronousStandby() bool {
 	// All members read the member list from the same Consul, so the first member's copy is enough.
-	reporters := c.membersWithListing()
+	reporters := c.membersThatListedCluster()
 	return len(reporters) > 0 && slices.ContainsFunc(reporters[0].Cluster.Members, listedMember.isSynchronousStandby)
 }
 
@@ -289,7 +290,7 @@ func (c clusterState) isReplicaStarting(node string) bool {
 // hasSharedAPIAddress reports whether all members advertise the same API address, as with Carbonio's 127.0.0.1.
 // A member that tries to query another one then queries itself.
 func (c clusterState) hasSharedAPIAddress() bool {
-	return slices.ContainsFunc(c.membersWithListing(), func(reporter clusterMember) bool {
+	return slices.ContainsFunc(c.membersThatListedCluster(), func(reporter clusterMember) bool {
 		listed := reporter.Cluster.Members
 		return len(listed) > 1 && xslices.All(listed, func(m listedMember) bool {
 			return m.APIURL != "" && m.APIURL == listed[0].APIURL
@@ -341,22 +342,23 @@ func (c clusterState) staleLockHolder(member clusterMember) string {
 
 // lockTTL returns how long a leader keeps the lock without renewing it. Patroni enforces a minimum of 20 seconds.
 func (c clusterState) lockTTL() time.Duration {
-	return time.Duration(min(max(c.numericSetting("ttl"), 20), 1<<31)) * time.Second
+	return time.Duration(min(max(c.numericPatroniSetting("ttl"), 20), 1<<31)) * time.Second
 }
 
-// numericSetting returns a number from Patroni's cluster-wide configuration. If no member reports a usable value,
+// numericPatroniSetting returns a number from Patroni's cluster-wide configuration. If no member reports a usable value,
 // it returns the playbook's value, which is also Patroni's default.
-func (c clusterState) numericSetting(key string) int64 {
+func (c clusterState) numericPatroniSetting(key string) int64 {
 	for _, member := range c.Members {
 		if value, ok := parseJSONNumber(member.Config[key]); ok && value >= 0 && value < 1<<53 {
 			return int64(value)
 		}
 	}
-	return playbookSettings[key]
+	return expectedPatroniSettings[key]
 }
 
-// isModeEnabled reports whether any member reports the Patroni mode as on. Patroni accepts the booleans of YAML 1.1.
-func (c clusterState) isModeEnabled(key string) bool {
+// isPatroniModeEnabled reports whether any member reports the Patroni mode as on.
+// Patroni accepts the booleans of YAML 1.1.
+func (c clusterState) isPatroniModeEnabled(key string) bool {
 	return c.hasMemberWith(func(member clusterMember) bool {
 		value := strings.ToLower(strings.Trim(string(member.Config[key]), `"`))
 		return slices.Contains([]string{"true", "on", "yes", "1", "quorum"}, value)

@@ -14,8 +14,8 @@ import (
 // postgresSocketPath is the Unix socket on which PostgreSQL accepts local logins, on both Ubuntu and RHEL.
 const postgresSocketPath = "/var/run/postgresql/.s.PGSQL.5432"
 
-// A nodeTarget is the target of a probe that has no parameters.
-type nodeTarget = checks.Target[checks.NoParams]
+// A parameterlessTarget is the target of a probe that has no parameters.
+type parameterlessTarget = checks.Target[checks.NoParams]
 
 // isPatroniCluster reports whether the platform runs Patroni. The playbook installs Patroni if the inventory has at
 // least two database nodes.
@@ -24,13 +24,13 @@ func isPatroniCluster(scope checks.Scope) bool {
 }
 
 // patroniTargets returns the Patroni API of every database node, or nothing if there is no cluster.
-func patroniTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+func patroniTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	if !isPatroniCluster(scope) {
 		return nil, nil
 	}
 
-	return xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) nodeTarget {
-		return nodeTarget{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(patroniPort)}
+	return xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) parameterlessTarget {
+		return parameterlessTarget{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(patroniPort)}
 	}), nil
 }
 
@@ -46,7 +46,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 		isThisNode := func(name string) bool { return strings.EqualFold(name, node.Name) }
 		params := loginParams{
 			Login:      login,
-			Unverified: slices.ContainsFunc(unverifiedNodesSetting.Value(scope), isThisNode),
+			Unverified: slices.ContainsFunc(unverifiedLoginNodesSetting.Value(scope), isThisNode),
 		}
 		if host.Files != nil && isThisNode(scope.Self().Node) {
 			if exists, _ := host.Exists(postgresSocketPath); exists {
@@ -64,24 +64,24 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	return targets, nil
 }
 
-// unitTargets returns the local node if it is a database node that may be part of a Patroni cluster.
-func unitTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+// systemdUnitTargets returns the local node if it is a database node that may be part of a Patroni cluster.
+func systemdUnitTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	node := scope.Node(scope.Self().Node)
 	mayBeClustered := isPatroniCluster(scope) || scope.Topology.Inventory == nil
 	if !mayBeClustered || !node.Has(platform.ComponentDatabase) {
 		return nil, nil
 	}
-	return []nodeTarget{{Name: node.Name, Node: node.Name}}, nil
+	return []parameterlessTarget{{Name: node.Name, Node: node.Name}}, nil
 }
 
 // haproxyTargets returns the local node if it should run HAProxy.
-func haproxyTargets(scope checks.Scope, _ checks.Host) ([]nodeTarget, error) {
+func haproxyTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	if len(expectedHAProxyPorts(scope, scope.Self().Node)) == 0 {
 		return nil, nil
 	}
 
 	node := scope.Node(scope.Self().Node)
-	return []nodeTarget{{Name: node.Name, Node: node.Name}}, nil
+	return []parameterlessTarget{{Name: node.Name, Node: node.Name}}, nil
 }
 
 // expectedHAProxyPorts returns the ports on which HAProxy must listen on a node. In a cluster the playbook installs

@@ -27,14 +27,14 @@ type platformState struct {
 	// moduleFindings holds the findings of the other modules in this run.
 	moduleFindings []checks.Finding
 	// alreadyStopped lists the services that are stopped even if every cluster member that could not be checked works.
-	alreadyStopped lossImpact
+	alreadyStopped nodeLossImpact
 	provenance     checks.Provenance
 }
 
 // concludeResilience returns a finding about the services that have already stopped, one for the loss of each node,
 // and the restart order.
 func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
-	clusters = slices.Concat(clusters, placeholderClusters(scope, findings, clusters))
+	clusters = slices.Concat(clusters, placeholdersForMissingClusters(scope, findings, clusters))
 	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
 	if len(clusters) == 0 {
 		return nil
@@ -47,12 +47,12 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 		)
 	})
 
-	provenance := checks.Inferred(commonVantage(clusters))
+	provenance := checks.Inferred(soleProbingNode(clusters))
 	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > maxClusterMembers }) {
 		const reason = "a cluster has more than %d members"
 		return []checks.Finding{
-			toleranceCheck.CouldNotCheck(provenance, platformTarget, reason, maxClusterMembers),
-			orderCheck.Skip(provenance, platformTarget, reason, maxClusterMembers),
+			failureToleranceCheck.CouldNotCheck(provenance, platformTarget, reason, maxClusterMembers),
+			restartOrderCheck.Skip(provenance, platformTarget, reason, maxClusterMembers),
 		}
 	}
 
@@ -61,19 +61,19 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 		services:         services,
 		reportedClusters: clusters,
 		moduleFindings:   findings,
-		alreadyStopped:   services.assumingUncheckedWork().impactOfLosing(),
+		alreadyStopped:   services.withUncheckedMembersWorking().impactOfLosing(),
 		provenance:       provenance,
 	}
 
-	conclusions := []checks.Finding{state.judgeCurrentState()}
+	conclusions := []checks.Finding{state.judgeRunningServices()}
 	for _, node := range services.possiblyWorkingNodes() {
 		conclusions = append(conclusions, state.judgeNodeLoss(node))
 	}
 	return append(conclusions, state.judgeRestartOrder(scope.Topology))
 }
 
-// commonVantage returns the node that observed all the clusters, or "" if several nodes did.
-func commonVantage(clusters []checks.Cluster) string {
+// soleProbingNode returns the node that observed all the clusters, or "" if several nodes did.
+func soleProbingNode(clusters []checks.Cluster) string {
 	vantage := clusters[0].Vantage
 	if xslices.All(clusters, func(c checks.Cluster) bool { return c.Vantage == vantage }) {
 		return vantage
@@ -81,10 +81,12 @@ func commonVantage(clusters []checks.Cluster) string {
 	return ""
 }
 
-// placeholderClusters returns a stand-in cluster for each service whose module reported no cluster, and whose
+// placeholdersForMissingClusters returns a stand-in cluster for each service whose module reported no cluster, and whose
 // failure-tolerance check failed or is unknown.
 // Every node that may run the service becomes a member whose state is unknown.
-func placeholderClusters(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Cluster {
+func placeholdersForMissingClusters(
+	scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster,
+) []checks.Cluster {
 	var placeholders []checks.Cluster
 	for _, finding := range findings {
 		check := finding.Check
@@ -117,8 +119,8 @@ func moduleName(check *checks.Check) string {
 	return name
 }
 
-// judgeCurrentState checks that no service has stopped. The evidence shows how many nodes each service can lose.
-func (p platformState) judgeCurrentState() checks.Finding {
+// judgeRunningServices checks that no service has stopped. The evidence shows how many nodes each service can lose.
+func (p platformState) judgeRunningServices() checks.Finding {
 	unchecked := p.services.describeUncheckedNodes()
 
 	var finding checks.Finding
@@ -126,11 +128,11 @@ func (p platformState) judgeCurrentState() checks.Finding {
 	case !p.alreadyStopped.isEmpty():
 		finding = p.reportStoppedServices()
 	case len(unchecked) > 0:
-		finding = toleranceCheck.Unknown(p.provenance, platformTarget,
+		finding = failureToleranceCheck.Unknown(p.provenance, platformTarget,
 			"could not tell whether a cluster has stopped: not every member was checked")
 		finding = p.addCausesOfUncheckedMembers(finding, p.reportedClusters)
 	default:
-		finding = toleranceCheck.Pass(p.provenance, platformTarget, "none of the checked clusters has stopped")
+		finding = failureToleranceCheck.Pass(p.provenance, platformTarget, "none of the checked clusters has stopped")
 	}
 
 	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
@@ -170,7 +172,7 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 // This finding therefore names that module's failures as its causes, and is only a warning if that module only warns.
 // A service that stops because of a dependency is reported nowhere else, so that case is marked as an outage.
 func (p platformState) reportStoppedServices() checks.Finding {
-	finding := toleranceCheck.Fail(p.provenance, platformTarget, "stopped: %s", p.alreadyStopped)
+	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "stopped: %s", p.alreadyStopped)
 
 	moduleWarned := false
 	for _, service := range p.reportedClusters {
@@ -205,8 +207,8 @@ func (p platformState) reportStoppedServices() checks.Finding {
 // Carbonio's Kafka transactions are an example: they require both of their two replicas. If a cluster on the node
 // was not fully checked, the result is unknown, unless the loss is certain to stop another service.
 func (p platformState) judgeNodeLoss(node string) checks.Finding {
-	certain := p.services.assumingUncheckedWork().impactOfLosing(node).excluding(p.alreadyStopped)
-	byDesign := p.services.assumingAllHealthy().impactOfLosing(node)
+	certain := p.services.withUncheckedMembersWorking().impactOfLosing(node).excluding(p.alreadyStopped)
+	byDesign := p.services.withAllMembersWorking().impactOfLosing(node)
 
 	var too, asWhenHealthy string
 	if len(p.services.describeFailedNodes()) > 0 {
@@ -215,18 +217,18 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	}
 
 	if !certain.excluding(byDesign).isEmpty() {
-		finding := toleranceCheck.Warn(p.provenance, node, "if %s fails%s, it takes down %s", node, too, certain).
+		finding := failureToleranceCheck.Warn(p.provenance, node, "if %s fails%s, it takes down %s", node, too, certain).
 			Got("stops %s", certain).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
 		return p.addRepairRemedy(finding, node)
 	}
 
 	if partlyChecked := p.services.partlyCheckedServicesOn(node); len(partlyChecked) > 0 {
-		finding := toleranceCheck.Unknown(p.provenance, node,
+		finding := failureToleranceCheck.Unknown(p.provenance, node,
 			"could not tell what stops if %s fails: not every member of %s was checked",
 			node, strings.Join(partlyChecked, ", ")).
 			WithEvidence("not seen", "%s", strings.Join(p.services.describeUncheckedNodes(), "\n")).
-			CausedBy(toleranceCheck.Ref(platformTarget))
+			CausedBy(failureToleranceCheck.Ref(platformTarget))
 		clusters := xslices.Filter(p.reportedClusters, func(c checks.Cluster) bool {
 			return slices.Contains(partlyChecked, c.Service)
 		})
@@ -234,11 +236,11 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	}
 
 	if certain.isEmpty() {
-		return toleranceCheck.Pass(p.provenance, node,
+		return failureToleranceCheck.Pass(p.provenance, node,
 			"if %s fails%s, none of the checked clusters will stop", node, too).
 			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
 	}
-	return toleranceCheck.Pass(p.provenance, node,
+	return failureToleranceCheck.Pass(p.provenance, node,
 		"if %s fails%s, it takes down only what is not redundant by design%s: %s", node, too, asWhenHealthy, certain).
 		WithEvidence("by design", "%s", certain)
 }

@@ -38,7 +38,7 @@ func TestPlaceholderClusters(t *testing.T) {
 		"one check, twice":        {slices.Repeat(findingsWithStatus(kafkaTolerance, checks.Unknown), 2), [][]string{{svc1}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			placeholders := placeholderClusters(scope, test.findings, nil)
+			placeholders := placeholdersForMissingClusters(scope, test.findings, nil)
 			require.Equal(t, test.wantMembers, xslices.Map(placeholders, func(c checks.Cluster) []string { return c.Unseen }))
 		})
 	}

@@ -15,14 +15,14 @@ import (
 // It skips the check unless every cluster is known to be healthy.
 func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Finding {
 	if topology.Inventory == nil {
-		return orderCheck.Skip(p.provenance, platformTarget,
+		return restartOrderCheck.Skip(p.provenance, platformTarget,
 			"the inventory (-i) is needed to tell which nodes share a component")
 	}
 	if len(p.services.describeUncheckedNodes()) > 0 {
-		return orderCheck.Skip(p.provenance, platformTarget, "not every cluster could be checked")
+		return restartOrderCheck.Skip(p.provenance, platformTarget, "not every cluster could be checked")
 	}
 	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
-		return orderCheck.Skip(p.provenance, platformTarget, "first bring back %s", strings.Join(failed, ", "))
+		return restartOrderCheck.Skip(p.provenance, platformTarget, "first bring back %s", strings.Join(failed, ", "))
 	}
 
 	rounds := p.services.planRestartRounds(topology.Nodes)
@@ -34,7 +34,7 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(nodeNames(round), ", "), impact))
 	}
 
-	return orderCheck.Pass(p.provenance, platformTarget,
+	return restartOrderCheck.Pass(p.provenance, platformTarget,
 		"%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
 		Got("%s", strings.Join(lines, "\n"))
 }

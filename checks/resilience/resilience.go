@@ -14,13 +14,13 @@ import (
 // Module holds the resilience checks, which are derived from the clusters of the other modules.
 var Module = &checks.Module{
 	Name:         "resilience",
-	Checks:       []*checks.Check{toleranceCheck, orderCheck},
+	Checks:       []*checks.Check{failureToleranceCheck, restartOrderCheck},
 	Conclude:     concludeResilience,
 	RemedyScope:  checks.RemedyInCluster,
 	BlamesNoNode: true,
 }
 
-var toleranceCheck = &checks.Check{
+var failureToleranceCheck = &checks.Check{
 	ID:    "resilience.tolerance",
 	Title: "The loss of one more node stops nothing that a healthy platform survives",
 	Why: "The clusters share their nodes and depend on each other: PostgreSQL finds its leader through the " +
@@ -37,9 +37,9 @@ var toleranceCheck = &checks.Check{
 	Phases: []checks.Phase{checks.Health},
 }
 
-// orderCheck is a check and not a separate command because the restart order follows from the clusters that the
+// restartOrderCheck is a check and not a separate command because the restart order follows from the clusters that the
 // other checks observe. It therefore also works from a single node, and from recorded observations.
-var orderCheck = &checks.Check{
+var restartOrderCheck = &checks.Check{
 	ID:    checks.ResilienceOrderID,
 	Title: "It is known which nodes can be restarted together, and in which order",
 	Why: "For a kernel update each node has to restart. One after the other takes a night; two that should not " +

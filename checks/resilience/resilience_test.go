@@ -112,7 +112,7 @@ func clustersWithUnobserved(service string) []checks.Cluster {
 
 // toleranceFindings returns the module's findings without those of resilience.order.
 func toleranceFindings(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
-	return slices.DeleteFunc(concludeResilience(scope, findings, clusters), func(f checks.Finding) bool { return f.Check == orderCheck })
+	return slices.DeleteFunc(concludeResilience(scope, findings, clusters), func(f checks.Finding) bool { return f.Check == restartOrderCheck })
 }
 
 // Nodes share a restart round if each component keeps one node. No order is given while a node is down.

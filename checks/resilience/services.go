@@ -81,8 +81,8 @@ func (s serviceSet) modulesWithFailedMembers() []string {
 	return xslices.SortedUnique(modules)
 }
 
-// assumingUncheckedWork returns a copy of the services in which every unchecked member counts as working.
-func (s serviceSet) assumingUncheckedWork() serviceSet {
+// withUncheckedMembersWorking returns a copy of the services in which every unchecked member counts as working.
+func (s serviceSet) withUncheckedMembersWorking() serviceSet {
 	optimistic := slices.Clone(s)
 	for i, service := range optimistic {
 		optimistic[i].Able = cluster.Union(service.Able, service.Unseen)
@@ -90,11 +90,11 @@ func (s serviceSet) assumingUncheckedWork() serviceSet {
 	return optimistic
 }
 
-// assumingAllHealthy returns a copy of the services as they were designed, with every member working.
+// withAllMembersWorking returns a copy of the services as they were designed, with every member working.
 //
 // A replica set that is smaller than the service's largest one has lost replicas. Its original members are unknown, so
 // it is left out. A set with a single replica is left out too, because no design keeps only one copy.
-func (s serviceSet) assumingAllHealthy() serviceSet {
+func (s serviceSet) withAllMembersWorking() serviceSet {
 	healthy := slices.Clone(s)
 	for i, service := range healthy {
 		fullSize := 2
@@ -110,20 +110,20 @@ func (s serviceSet) assumingAllHealthy() serviceSet {
 	return healthy
 }
 
-// A lossImpact lists the services that stop when some nodes are lost.
-type lossImpact struct {
+// A nodeLossImpact lists the services that stop when some nodes are lost.
+type nodeLossImpact struct {
 	// direct holds the services that stop because they have too few members left.
 	direct []string
 	// indirect holds the services that stop because they depend on a stopped service.
 	indirect []string
 }
 
-func (i lossImpact) isEmpty() bool { return len(i.direct)+len(i.indirect) == 0 }
+func (i nodeLossImpact) isEmpty() bool { return len(i.direct)+len(i.indirect) == 0 }
 
-func (i lossImpact) stoppedServices() []string { return slices.Concat(i.direct, i.indirect) }
+func (i nodeLossImpact) stoppedServices() []string { return slices.Concat(i.direct, i.indirect) }
 
 // String returns a list such as "Kafka, mesh, and therefore PostgreSQL".
-func (i lossImpact) String() string {
+func (i nodeLossImpact) String() string {
 	text := strings.Join(i.direct, ", ")
 	if len(i.indirect) > 0 {
 		text += ", and therefore " + strings.Join(i.indirect, ", ")
@@ -132,9 +132,9 @@ func (i lossImpact) String() string {
 }
 
 // excluding returns a copy of the impact without the services that the other impact also lists.
-func (i lossImpact) excluding(other lossImpact) lossImpact {
+func (i nodeLossImpact) excluding(other nodeLossImpact) nodeLossImpact {
 	excluded := other.stoppedServices()
-	return lossImpact{
+	return nodeLossImpact{
 		direct:   cluster.Difference(i.direct, excluded),
 		indirect: cluster.Difference(i.indirect, excluded),
 	}
@@ -142,8 +142,8 @@ func (i lossImpact) excluding(other lossImpact) lossImpact {
 
 // impactOfLosing returns the services that are stopped once the nodes are lost.
 // Without arguments it returns the services that have already stopped.
-func (s serviceSet) impactOfLosing(nodes ...string) lossImpact {
-	var impact lossImpact
+func (s serviceSet) impactOfLosing(nodes ...string) nodeLossImpact {
+	var impact nodeLossImpact
 	for _, service := range s {
 		if spare, _ := cluster.FailureTolerance(service, nodes...); spare < 0 {
 			impact.direct = append(impact.direct, service.Service)

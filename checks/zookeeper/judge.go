@@ -33,7 +33,7 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 
 	states := buildEnsembleStates(scope, observations)
 	for _, state := range states {
-		summary := state.toCluster()
+		summary := state.toToleranceCluster()
 		for _, finding := range state.judgeAllChecks(summary) {
 			// Attribute the finding to the probing node being judged, even if some data came from a probe on another
 			// node.
@@ -54,7 +54,8 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 
 func (e ensembleState) judgeAllChecks(summary checks.Cluster) []checks.Finding {
 	findings := xslices.Map(e.Members, e.judgeServerMode)
-	return append(findings, e.judgeLeader(), e.judgeAgreement(), e.judgeBrokers(), e.judgeTolerance(summary))
+	return append(findings,
+		e.judgeLeader(), e.judgeTransactionLag(), e.judgeRegisteredBrokers(), e.judgeFailureTolerance(summary))
 }
 
 // skipOnKRaftReleases returns a skipped finding for every check on every node whose release has no ZooKeeper.
@@ -79,7 +80,7 @@ func (e ensembleState) unknownWithoutInventory(check *checks.Check) checks.Findi
 // unknownWithoutLeader returns the finding for a check that needs data from the leader when there is no single leader.
 func (e ensembleState) unknownWithoutLeader(check *checks.Check) checks.Finding {
 	finding := check.Unknown(e, ensembleTarget, "there is no single leader to ask")
-	return cluster.CausedByMembers(finding, modeCheck, e.Members).CausedBy(modeCheck.Ref(ensembleTarget))
+	return cluster.CausedByMembers(finding, serverModeCheck, e.Members).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }
 
 // judgeServerMode checks that one server responds and takes part in the ensemble.
@@ -88,31 +89,31 @@ func (e ensembleState) judgeServerMode(member ensembleMember) checks.Finding {
 
 	switch {
 	case member.Target.Address == "":
-		return modeCheck.UnknownAddress(member, node, node)
-	case member.hasContactProblem():
+		return serverModeCheck.UnknownAddress(member, node, node)
+	case member.hasConnectionProblem():
 		return judgeUnreachableServer(member)
 	case member.Idle:
-		return e.judgeIdleServer(member)
+		return e.judgeLeaderlessServer(member)
 	case member.Mode == modeStandalone && len(e.Members) > 1:
-		return modeCheck.Fail(member, node,
+		return serverModeCheck.Fail(member, node,
 			"ZooKeeper on %s runs standalone, although there are %d others", node, len(e.Members)-1).
 			Got(modeStandalone).
 			Want("leader or follower").
 			WithRemedy(checks.RunOn(node, showMembershipCommand).Repeatable())
 	case member.Mode != "":
-		return modeCheck.Pass(member, node, "%s runs in %s mode", node, member.Mode)
+		return serverModeCheck.Pass(member, node, "%s runs in %s mode", node, member.Mode)
 	case member.Withheld:
-		return modeCheck.Unknown(member, node,
+		return serverModeCheck.Unknown(member, node,
 			"ZooKeeper on %s is running, but its whitelist (4lw.commands.whitelist) does not allow srvr", node)
 	}
-	return modeCheck.UnknownFromProbe(member, node)
+	return serverModeCheck.UnknownFromProbe(member, node)
 }
 
 // judgeUnreachableServer returns the finding for a server whose client port gave no usable reply.
 func judgeUnreachableServer(member ensembleMember) checks.Finding {
 	node := member.Node()
 	if member.isWorking() == cluster.Unknown {
-		return modeCheck.Unknown(member, node,
+		return serverModeCheck.Unknown(member, node,
 			"ZooKeeper on %s %s; its port is meant for the node itself: run carbonio-check there as well",
 			node, member.Contact).
 			CausedBy(checks.PingRef(node))
@@ -122,24 +123,25 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 	if member.Contact.ReachedHost() {
 		remedy = restartRemedy("carbonio-zookeeper.service", node)
 	}
-	return modeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
+	return serverModeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
 		Want("leader or follower").
 		WithRemedy(remedy).
 		CausedBy(checks.PingRef(node))
 }
 
-// judgeIdleServer returns the failure for a server that has no leader.
+// judgeLeaderlessServer returns the failure for a server that has no leader.
 // If too many servers are down to form a majority, those servers are the cause.
-func (e ensembleState) judgeIdleServer(member ensembleMember) checks.Finding {
+func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Finding {
 	node := member.Node()
-	finding := modeCheck.Fail(member, node, "ZooKeeper on %s is running but serves no requests: it has no leader", node).
+	finding := serverModeCheck.Fail(member, node,
+		"ZooKeeper on %s is running but serves no requests: it has no leader", node).
 		Got("not currently serving requests").
 		Want("leader or follower").
 		WithRemedy(checks.RunOn(node, showJournalCommand).Repeatable())
 
 	down := xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
 	if 2*len(down) >= len(e.Members) {
-		return cluster.CausedByMembers(finding, modeCheck, down)
+		return cluster.CausedByMembers(finding, serverModeCheck, down)
 	}
 	return finding
 }
@@ -150,51 +152,52 @@ func (e ensembleState) judgeLeader() checks.Finding {
 
 	switch {
 	case len(e.leaders) > 1:
-		return modeCheck.Fail(e, ensembleTarget, "%d servers claim to be the leader", len(e.leaders)).
+		return serverModeCheck.Fail(e, ensembleTarget, "%d servers claim to be the leader", len(e.leaders)).
 			Got("%s", leaderNames).
 			Want("one leader").
 			WithRemedy(cluster.RunOnEach(e.leaders, showMembershipCommand).Repeatable())
 	case !e.hasInventory():
-		return e.unknownWithoutInventory(modeCheck)
+		return e.unknownWithoutInventory(serverModeCheck)
 	case e.isSingleServer():
-		return modeCheck.Pass(e, ensembleTarget, "a single server needs no leader")
+		return serverModeCheck.Pass(e, ensembleTarget, "a single server needs no leader")
 	case e.hasOneLeader():
 		// The check passes even if some servers were not checked.
 		// A leader needs a majority, so there cannot be a second one.
-		return modeCheck.Pass(e, ensembleTarget, "%s is the leader", leaderNames)
+		return serverModeCheck.Pass(e, ensembleTarget, "%s is the leader", leaderNames)
 	case len(e.working.Unseen) > 0:
-		finding := modeCheck.Unknown(e, ensembleTarget,
+		finding := serverModeCheck.Unknown(e, ensembleTarget,
 			"no leader was seen, and %d of %d servers could not be checked", len(e.working.Unseen), len(e.Members))
-		return cluster.CausedByMembers(finding, modeCheck, e.Members)
+		return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 	}
 
 	// Followers without a visible leader follow a server outside the inventory, or lost their leader a moment ago.
 	if followers := e.working.Yes; len(followers) > 0 {
-		finding := modeCheck.Fail(e, ensembleTarget,
+		finding := serverModeCheck.Fail(e, ensembleTarget,
 			"no server of the inventory is the leader, and %d follow one", len(followers)).
 			Want("one leader").
 			WithRemedy(cluster.RunOnEach(followers, showMembershipCommand).Repeatable())
-		return cluster.CausedByMembers(finding, modeCheck, e.working.No)
+		return cluster.CausedByMembers(finding, serverModeCheck, e.working.No)
 	}
 
-	finding := modeCheck.Fail(e, ensembleTarget, "no server is the leader").
+	finding := serverModeCheck.Fail(e, ensembleTarget, "no server is the leader").
 		Want("one leader").
 		WithRemedy(cluster.RunOnEach(e.Members, showJournalCommand).Repeatable()).
 		AsOutage()
-	return cluster.CausedByMembers(finding, modeCheck, e.Members)
+	return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 }
 
-// judgeAgreement compares each server's last transaction with the leader's.
-func (e ensembleState) judgeAgreement() checks.Finding {
+// judgeTransactionLag compares each server's last transaction with the leader's.
+func (e ensembleState) judgeTransactionLag() checks.Finding {
 	if e.isSingleServer() {
-		return agreementCheck.Skip(e, ensembleTarget, "there is only one server: nothing to compare")
+		return transactionLagCheck.Skip(e, ensembleTarget, "there is only one server: nothing to compare")
 	}
 	if !e.hasOneLeader() {
-		return e.unknownWithoutLeader(agreementCheck)
+		return e.unknownWithoutLeader(transactionLagCheck)
 	}
 	leader := e.leaders[0]
 	if !leader.HasZxid {
-		return agreementCheck.Unknown(e, ensembleTarget, "%s does not report its last transaction (zxid)", leader.Node())
+		return transactionLagCheck.Unknown(e, ensembleTarget,
+			"%s does not report its last transaction (zxid)", leader.Node())
 	}
 
 	reportsZxid := cluster.Poll(e.Members, func(m ensembleMember) cluster.Tristate {
@@ -208,7 +211,7 @@ func (e ensembleState) judgeAgreement() checks.Finding {
 	var diverged []ensembleMember
 	for _, member := range reportsZxid.Yes {
 		zxids = append(zxids, checks.Textf("%s: %#x", member.Node(), member.Zxid))
-		if problem, ok := describeDivergence(member, leader); ok {
+		if problem, ok := describeZxidDivergence(member, leader); ok {
 			problems = append(problems, problem)
 			diverged = append(diverged, member)
 		}
@@ -217,30 +220,30 @@ func (e ensembleState) judgeAgreement() checks.Finding {
 
 	switch {
 	case len(problems) > 0:
-		return agreementCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
+		return transactionLagCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
 			Got("%s", zxidList).
 			Want("within %d changes of %s (policy)", maxFollowerLag, leader.Node()).
 			WithRemedy(cluster.RunOnEach(diverged, showMembershipCommand+"\n"+showJournalCommand).Repeatable())
 	case !e.hasInventory():
-		return e.unknownWithoutInventory(agreementCheck)
+		return e.unknownWithoutInventory(transactionLagCheck)
 	case len(zxids) == 1:
-		finding := agreementCheck.Unknown(e, ensembleTarget, "no follower reports its last transaction (zxid)")
-		return cluster.CausedByMembers(finding, modeCheck, slices.Concat(e.working.No, e.working.Unseen))
+		finding := transactionLagCheck.Unknown(e, ensembleTarget, "no follower reports its last transaction (zxid)")
+		return cluster.CausedByMembers(finding, serverModeCheck, slices.Concat(e.working.No, e.working.Unseen))
 	case len(reportsZxid.Unseen) > 0:
-		finding := agreementCheck.Unknown(e, ensembleTarget,
+		finding := transactionLagCheck.Unknown(e, ensembleTarget,
 			"%d of %d servers agree; the last transaction (zxid) of %s is unknown",
 			len(zxids), len(e.Members), strings.Join(cluster.NodeNames(reportsZxid.Unseen), ", ")).
 			Got("%s", zxidList)
-		return cluster.CausedByMembers(finding, modeCheck, reportsZxid.Unseen)
+		return cluster.CausedByMembers(finding, serverModeCheck, reportsZxid.Unseen)
 	}
-	return agreementCheck.Pass(e, ensembleTarget, "%d of %d servers agree", len(zxids), len(e.Members)).
+	return transactionLagCheck.Pass(e, ensembleTarget, "%d of %d servers agree", len(zxids), len(e.Members)).
 		Got("%s", zxidList)
 }
 
-// describeDivergence returns a description and true if a server is ahead of its leader or too far behind it.
+// describeZxidDivergence returns a description and true if a server is ahead of its leader or too far behind it.
 // An older epoch alone is no problem. Until a new leader commits a transaction, its followers keep the zxid from the
 // previous leader, or zero.
-func describeDivergence(member, leader ensembleMember) (checks.Text, bool) {
+func describeZxidDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	switch {
 	case member.zxidEpoch() > leader.zxidEpoch():
 		return checks.Textf("%s is ahead of its leader", member.Node()), true
@@ -252,14 +255,14 @@ func describeDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	return checks.Text{}, false
 }
 
-// judgeBrokers compares the Kafka brokers that are registered in ZooKeeper with those in the inventory.
-func (e ensembleState) judgeBrokers() checks.Finding {
+// judgeRegisteredBrokers compares the Kafka brokers that are registered in ZooKeeper with those in the inventory.
+func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	if !e.hasInventory() {
-		return e.unknownWithoutInventory(brokersCheck)
+		return e.unknownWithoutInventory(registeredBrokersCheck)
 	}
 	idByNode := e.scope.Topology.Inventory.KnownValuesByHost("broker_id")
 	if len(idByNode) == 0 {
-		return brokersCheck.Skip(e, ensembleTarget, "the inventory names no broker_id")
+		return registeredBrokersCheck.Skip(e, ensembleTarget, "the inventory names no broker_id")
 	}
 
 	leaders := e.leaders
@@ -267,11 +270,12 @@ func (e ensembleState) judgeBrokers() checks.Finding {
 		leaders = e.Members
 	}
 	if len(leaders) != 1 {
-		return e.unknownWithoutLeader(brokersCheck)
+		return e.unknownWithoutLeader(registeredBrokersCheck)
 	}
 	leader := leaders[0]
 	if leader.BrokersError != "" {
-		return brokersCheck.Unknown(e, ensembleTarget, "the AdminServer of %s does not list the brokers (port %s): %s",
+		return registeredBrokersCheck.Unknown(e, ensembleTarget,
+			"the AdminServer of %s does not list the brokers (port %s): %s",
 			leader.Node(), strconv.Itoa(adminServerPort), leader.BrokersError)
 	}
 	registered := cmp.Or(strings.Join(leader.Brokers, ", "), "none")
@@ -280,25 +284,26 @@ func (e ensembleState) judgeBrokers() checks.Finding {
 		return !slices.Contains(leader.Brokers, idByNode[node])
 	})
 	if len(missingNodes) > 0 {
-		finding := brokersCheck.Fail(e, ensembleTarget, "not registered: %s", strings.Join(missingNodes, ", ")).
+		finding := registeredBrokersCheck.Fail(e, ensembleTarget,
+			"not registered: %s", strings.Join(missingNodes, ", ")).
 			Got("brokers %s", registered).
 			Want("%d brokers", len(idByNode)).
 			WithRemedy(restartRemedy("carbonio-kafka.service", missingNodes...))
 		for _, node := range missingNodes {
 			// A Kafka broker can be missing because it is down or because its ZooKeeper is.
 			// It registers through the ZooKeeper server on its own node.
-			finding = finding.CausedBy(checks.KafkaBrokerRef(node), modeCheck.Ref(node))
+			finding = finding.CausedBy(checks.KafkaBrokerRef(node), serverModeCheck.Ref(node))
 		}
 		return finding
 	}
 
 	if extraIDs := cluster.Difference(leader.Brokers, slices.Collect(maps.Values(idByNode))); len(extraIDs) > 0 {
-		return brokersCheck.Warn(e, ensembleTarget,
+		return registeredBrokersCheck.Warn(e, ensembleTarget,
 			"registered, but not in the inventory: %s", strings.Join(extraIDs, ", ")).
 			Got("brokers %s", registered).
 			WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))
 	}
-	return brokersCheck.Pass(e, ensembleTarget, "every broker of the inventory is registered").
+	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker of the inventory is registered").
 		Got("brokers %s", registered)
 }
 
@@ -311,32 +316,32 @@ func restartRemedy(service string, nodes ...string) checks.Remedy {
 	return remedy
 }
 
-// judgeTolerance checks that the ensemble can lose at least one more server.
-func (e ensembleState) judgeTolerance(summary checks.Cluster) checks.Finding {
+// judgeFailureTolerance checks that the ensemble can lose at least one more server.
+func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Finding {
 	switch {
 	case !e.hasInventory():
-		return e.unknownWithoutInventory(toleranceCheck)
+		return e.unknownWithoutInventory(failureToleranceCheck)
 	case len(summary.Unseen) > 0:
-		finding := toleranceCheck.Unknown(e, ensembleTarget, "not every server could be checked")
-		return cluster.CausedByMembers(finding, modeCheck, e.working.Unseen)
+		finding := failureToleranceCheck.Unknown(e, ensembleTarget, "not every server could be checked")
+		return cluster.CausedByMembers(finding, serverModeCheck, e.working.Unseen)
 	case len(e.Members) == 1:
-		return toleranceCheck.Skip(e, ensembleTarget, "there is only one server: none can be lost")
+		return failureToleranceCheck.Skip(e, ensembleTarget, "there is only one server: none can be lost")
 	}
 
 	spare, _ := cluster.FailureTolerance(summary)
 	if spare > 0 && e.hasOneLeader() {
-		return toleranceCheck.Pass(e, ensembleTarget,
+		return failureToleranceCheck.Pass(e, ensembleTarget,
 			"ZooKeeper can lose any %d more of its %d servers", spare, len(summary.Members))
 	}
 
 	var finding checks.Finding
 	switch {
 	case spare < 0:
-		finding = toleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has lost its majority").AsOutage()
+		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has lost its majority").AsOutage()
 	case spare == 0:
-		finding = toleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server is lost")
+		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server is lost")
 	default:
-		finding = toleranceCheck.Fail(e, ensembleTarget,
+		finding = failureToleranceCheck.Fail(e, ensembleTarget,
 			"ZooKeeper does not have exactly one leader among the servers of the inventory")
 	}
 
@@ -344,5 +349,5 @@ func (e ensembleState) judgeTolerance(summary checks.Cluster) checks.Finding {
 		Got("%d of %d servers work", len(summary.Able), len(summary.Members)).
 		Want("more than %d", summary.Needs).
 		WithRemedy(cluster.RunOnEach(e.working.No, "systemctl status carbonio-zookeeper.service").Repeatable())
-	return cluster.CausedByMembers(finding, modeCheck, e.working.No).CausedBy(modeCheck.Ref(ensembleTarget))
+	return cluster.CausedByMembers(finding, serverModeCheck, e.working.No).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }

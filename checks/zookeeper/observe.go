@@ -58,8 +58,8 @@ func (s serverData) zxidEpoch() uint64 { return s.Zxid >> 32 }
 // zxidCounter returns the position of the server's last transaction within its epoch.
 func (s serverData) zxidCounter() uint64 { return s.Zxid & 0xffffffff }
 
-// hasContactProblem reports whether the connection to the server failed or returned no usable reply.
-func (s serverData) hasContactProblem() bool { return s.Contact != peer.Contact{} }
+// hasConnectionProblem reports whether the connection to the server failed or returned no usable reply.
+func (s serverData) hasConnectionProblem() bool { return s.Contact != peer.Contact{} }
 
 // serverTargets returns the servers of the ensemble. It returns none for releases that no longer use ZooKeeper.
 func serverTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {

@@ -37,7 +37,7 @@ func (m ensembleMember) isWorking() cluster.Tristate {
 		return cluster.FromBool(m.Mode != modeStandalone)
 	case m.Idle:
 		return cluster.No
-	case m.hasContactProblem() && (m.Contact.ReachedHost() || m.Vantage == m.Node()):
+	case m.hasConnectionProblem() && (m.Contact.ReachedHost() || m.Vantage == m.Node()):
 		return cluster.No
 	}
 	return cluster.Unknown
@@ -140,14 +140,14 @@ func (e ensembleState) isPlatformHost(host string) bool {
 	})
 }
 
-// toCluster returns the ensemble in the form from which failure tolerance is computed.
+// toToleranceCluster returns the ensemble in the form from which failure tolerance is computed.
 // A voter that is missing from the inventory counts as a member whose state is unknown.
-func (e ensembleState) toCluster() checks.Cluster {
+func (e ensembleState) toToleranceCluster() checks.Cluster {
 	nonObservers := xslices.Filter(e.Members, func(m ensembleMember) bool { return m.Mode != modeObserver })
 	votes := cmp.Or(len(e.voterHosts()), len(nonObservers))
 
 	summary := checks.Cluster{
-		Check:   toleranceCheck,
+		Check:   failureToleranceCheck,
 		Vantage: e.Vantage,
 		Service: "ZooKeeper",
 		Needs:   votes/2 + 1,

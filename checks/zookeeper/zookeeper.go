@@ -19,7 +19,7 @@ var Module = &checks.Module{
 	RemedyScope: checks.RemedyInCluster,
 }
 
-var allChecks = []*checks.Check{modeCheck, agreementCheck, brokersCheck, toleranceCheck}
+var allChecks = []*checks.Check{serverModeCheck, transactionLagCheck, registeredBrokersCheck, failureToleranceCheck}
 
 // ensembleTarget is the target of findings about the ensemble as a whole.
 const ensembleTarget = "zookeeper"
@@ -37,14 +37,14 @@ var serverProbe = &checks.Probe[checks.NoParams, serverData]{
 }
 
 var (
-	ensembleProbes  = []checks.AnyProbe{serverProbe}
+	serverProbeList = []checks.AnyProbe{serverProbe}
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
 	// serverComponents limits the checks to ZooKeeper nodes, because the client port is not meant for other nodes.
 	serverComponents = []platform.Component{platform.ComponentZooKeeper}
 )
 
-var modeCheck = &checks.Check{
+var serverModeCheck = &checks.Check{
 	ID:    "zookeeper.mode",
 	Title: "One ZooKeeper server leads, and all others follow",
 	Why: "Kafka elects its controller through ZooKeeper. A server that is down or standalone is missing from " +
@@ -56,10 +56,10 @@ var modeCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     ensembleProbes,
+	Probes:     serverProbeList,
 }
 
-var agreementCheck = &checks.Check{
+var transactionLagCheck = &checks.Check{
 	ID:    "zookeeper.agreement",
 	Title: "All ZooKeeper servers have the same history",
 	Why: "A follower that is far behind, or ahead of its leader, holds different data from the rest: it gives " +
@@ -71,10 +71,10 @@ var agreementCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the distance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     ensembleProbes,
+	Probes:     serverProbeList,
 }
 
-var brokersCheck = &checks.Check{
+var registeredBrokersCheck = &checks.Check{
 	ID:     "zookeeper.brokers",
 	Title:  "Every Kafka broker is registered with ZooKeeper",
 	Why:    "A broker that is not registered is not part of the cluster, even if its port is open.",
@@ -85,10 +85,10 @@ var brokersCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     ensembleProbes,
+	Probes:     serverProbeList,
 }
 
-var toleranceCheck = &checks.Check{
+var failureToleranceCheck = &checks.Check{
 	ID:     "zookeeper.tolerance",
 	Title:  "ZooKeeper can lose one more server",
 	Why:    "ZooKeeper works while a majority of its servers works. With none to spare, the next reboot stops it.",
@@ -98,6 +98,6 @@ var toleranceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     ensembleProbes,
+	Probes:     serverProbeList,
 	Clusters:   true,
 }

@@ -40,7 +40,7 @@ func TestZxidIsAnAmount(t *testing.T) {
 			c.Seen[i].Data = []byte(strings.ReplaceAll(string(o.Data), "4294967302", zxid))
 		}
 		findings, _ := judgeEnsemble(c.Scope, checks.NewObservations(c.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == agreementCheck })
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == transactionLagCheck })
 		return findings[i].Evidence["seen"]
 	}
 	one, next := evidenceFor("4294967302"), evidenceFor("4294969302")

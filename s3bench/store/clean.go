@@ -22,12 +22,12 @@ const cleanupTimeout = 30 * time.Second
 //
 // Cancelling ctx does not stop it. It runs until the deadline of ctx, but for no more than 30 seconds.
 func (n *Namespace) Clean(ctx context.Context) (left []string, err error) {
-	return n.cleanPhases(ctx, cleanupPhaseObjects, cleanupPhaseManifest)
+	return n.runCleanupPhases(ctx, cleanupPhaseObjects, cleanupPhaseManifest)
 }
 
 // CleanExceptManifest is like Clean, but keeps the manifest so that the run can continue.
 func (n *Namespace) CleanExceptManifest(ctx context.Context) (left []string, err error) {
-	return n.cleanPhases(ctx, cleanupPhaseObjects)
+	return n.runCleanupPhases(ctx, cleanupPhaseObjects)
 }
 
 // A cleanupPhase selects the keys that are deleted together: either the manifest or everything else.
@@ -38,16 +38,16 @@ const (
 	cleanupPhaseManifest
 )
 
-// phaseOfKey returns the cleanup phase in which the key is deleted.
-func (n *Namespace) phaseOfKey(key string) cleanupPhase {
+// cleanupPhaseOfKey returns the cleanup phase in which the key is deleted.
+func (n *Namespace) cleanupPhaseOfKey(key string) cleanupPhase {
 	if key == manifestKey(n.manifest.Run) {
 		return cleanupPhaseManifest
 	}
 	return cleanupPhaseObjects
 }
 
-// cleanPhases runs the cleanup phases in order, and stops at the first that leaves something behind.
-func (n *Namespace) cleanPhases(ctx context.Context, phases ...cleanupPhase) (left []string, err error) {
+// runCleanupPhases runs the cleanup phases in order, and stops at the first that leaves something behind.
+func (n *Namespace) runCleanupPhases(ctx context.Context, phases ...cleanupPhase) (left []string, err error) {
 	deadline := time.Now().Add(cleanupTimeout)
 	if callerDeadline, ok := ctx.Deadline(); ok && callerDeadline.Before(deadline) {
 		deadline = callerDeadline
@@ -56,19 +56,19 @@ func (n *Namespace) cleanPhases(ctx context.Context, phases ...cleanupPhase) (le
 	defer cancel()
 
 	for _, phase := range phases {
-		if err := n.cleanPhase(ctx, phase); err != nil {
-			return n.describeRemaining(), err
+		if err := n.runCleanupPhase(ctx, phase); err != nil {
+			return n.describeRemainingObjects(), err
 		}
 	}
 	return nil, nil
 }
 
-// cleanPhase deletes the keys of one phase, and retries as long as a retry may succeed.
+// runCleanupPhase deletes the keys of one phase, and retries as long as a retry may succeed.
 // It returns an error if any of them may remain.
-func (n *Namespace) cleanPhase(ctx context.Context, phase cleanupPhase) error {
+func (n *Namespace) runCleanupPhase(ctx context.Context, phase cleanupPhase) error {
 	previousRemaining := 0
 	for attempt := 0; n.tracksAnyKey(phase); attempt++ {
-		timedOut, err := runConcurrently(ctx, n.deleteRequests(phase))
+		timedOut, err := runConcurrently(ctx, n.buildDeleteRequests(phase))
 		if timedOut {
 			return err
 		}
@@ -96,7 +96,7 @@ func (n *Namespace) cleanPhase(ctx context.Context, phase cleanupPhase) error {
 }
 
 // shouldRetryCleanup reports whether a deletion that failed with err is worth repeating. A server that throttles is
-// retried until time runs out. One that is unreachable or failing gets maxAttempts. A refusal is final.
+// retried until time runs out. One that is unreachable or failing gets maxRequestAttempts. A refusal is final.
 func shouldRetryCleanup(err error, attempt int) bool {
 	storeErr, ok := errors.AsType[*Error](err)
 	if !ok {
@@ -104,14 +104,14 @@ func shouldRetryCleanup(err error, attempt int) bool {
 	}
 
 	isUnavailable := storeErr.Status == 0 || storeErr.Status >= 500
-	return storeErr.IsThrottled() || isUnavailable && attempt < maxAttempts
+	return storeErr.IsThrottled() || isUnavailable && attempt < maxRequestAttempts
 }
 
 // trackedKeys yields the tracked keys of a cleanup phase with their states. The caller must hold n.mu.
-func (n *Namespace) trackedKeys(phase cleanupPhase) iter.Seq2[string, *keyState] {
-	return func(yield func(string, *keyState) bool) {
+func (n *Namespace) trackedKeys(phase cleanupPhase) iter.Seq2[string, *objectKeyContents] {
+	return func(yield func(string, *objectKeyContents) bool) {
 		for key, state := range n.keys {
-			if n.phaseOfKey(key) == phase && !yield(key, state) {
+			if n.cleanupPhaseOfKey(key) == phase && !yield(key, state) {
 				return
 			}
 		}
@@ -153,13 +153,13 @@ func (n *Namespace) untrackKeys(phase cleanupPhase) {
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	maps.DeleteFunc(n.keys, func(key string, _ *keyState) bool { return n.phaseOfKey(key) == phase })
+	maps.DeleteFunc(n.keys, func(key string, _ *objectKeyContents) bool { return n.cleanupPhaseOfKey(key) == phase })
 }
 
-// deleteRequests returns one function for each key of a cleanup phase.
+// buildDeleteRequests returns one function for each key of a cleanup phase.
 // Each function deletes everything that may be stored under its key.
 // The versions of one key are deleted in sequence, because some servers fail if they are deleted concurrently.
-func (n *Namespace) deleteRequests(phase cleanupPhase) []requestFunc {
+func (n *Namespace) buildDeleteRequests(phase cleanupPhase) []requestFunc {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -282,8 +282,9 @@ func (n *Namespace) keysWithUnknownUploads() []string {
 	return keys
 }
 
-// describeRemaining returns a sorted description of each object, version and upload that may still be in the bucket.
-func (n *Namespace) describeRemaining() []string {
+// describeRemainingObjects returns a sorted description of each object, version and upload that may still be in the
+// bucket.
+func (n *Namespace) describeRemainingObjects() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 

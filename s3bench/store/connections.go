@@ -13,9 +13,9 @@ import (
 	"time"
 )
 
-// maxIdleTime is how long an idle connection remains eligible for reuse. Servers keep idle connections for longer,
-// so a connection that breaks was dropped during a request rather than closed for being idle.
-const maxIdleTime = time.Second
+// maxConnectionIdleTime is how long an idle connection remains eligible for reuse. Servers keep idle connections for
+// longer, so a connection that breaks was dropped during a request rather than closed for being idle.
+const maxConnectionIdleTime = time.Second
 
 // A connectionPool is an http.RoundTripper that reuses connections but never repeats a request.
 //
@@ -86,7 +86,7 @@ func (p *connectionPool) takeIdle(origin string) (pooledConn, bool) {
 		}
 
 		p.idle = slices.Delete(p.idle, i, i+1)
-		if time.Since(conn.idleSince) < maxIdleTime && conn.Available() > 0 {
+		if time.Since(conn.idleSince) < maxConnectionIdleTime && conn.Available() > 0 {
 			return conn, true
 		}
 		conn.Close()

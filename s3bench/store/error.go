@@ -88,20 +88,20 @@ func (e *Error) IsConnectionLost() bool {
 	return ok
 }
 
-// featureAbsentCodes lists the error codes which mean that a bucket does not have the requested configuration.
-var featureAbsentCodes = []string{
+// missingBucketConfigCodes lists the error codes which mean that a bucket does not have the requested configuration.
+var missingBucketConfigCodes = []string{
 	"NotImplemented", "MethodNotAllowed", "ObjectLockConfigurationNotFoundError", "NoSuchLifecycleConfiguration",
 }
 
-// isFeatureAbsent reports whether the bucket lacks the requested configuration, or the server does not implement it
-// at all. A refusal by a proxy proves neither.
-func (e *Error) isFeatureAbsent() bool {
+// isBucketConfigMissing reports whether the bucket lacks the requested configuration, or the server does not implement
+// it at all. A refusal by a proxy proves neither.
+func (e *Error) isBucketConfigMissing() bool {
 	if e.Alien {
 		return false
 	}
 	return e.Status == http.StatusNotImplemented ||
 		e.Status == http.StatusMethodNotAllowed ||
-		slices.Contains(featureAbsentCodes, e.Code)
+		slices.Contains(missingBucketConfigCodes, e.Code)
 }
 
 // CanonicalCode returns the code that Amazon S3 or most other servers would use for this error.
@@ -148,9 +148,9 @@ func isNotFound(err error, codes ...string) bool {
 	return isBare404 || slices.Contains(codes, storeErr.Code)
 }
 
-// isRejected reports whether the server clearly refused a write, so that nothing was stored.
+// isWriteRejected reports whether the server clearly refused a write, so that nothing was stored.
 // If the server stored the object regardless, the listing in Clean finds it.
-func isRejected(err error) bool {
+func isWriteRejected(err error) bool {
 	storeErr, ok := errors.AsType[*Error](err)
 	if !ok {
 		return false
@@ -160,16 +160,16 @@ func isRejected(err error) bool {
 	return isClientError || storeErr.IsThrottled() || storeErr.IsStorageFull()
 }
 
-// isInconclusive reports whether a request got no definite reply, because the server was unreachable, failed
+// lacksDefiniteReply reports whether a request got no definite reply, because the server was unreachable, failed
 // or throttled it.
-func isInconclusive(err error) bool {
+func lacksDefiniteReply(err error) bool {
 	storeErr, ok := errors.AsType[*Error](err)
 	return ok && (storeErr.Status == 0 || storeErr.IsServerFailure() || storeErr.IsThrottled())
 }
 
 // wrapError converts an error from the S3 library into an *Error without credentials. It returns nil for nil.
 // The server's own error, as recorded in trace, takes precedence over the library's interpretation of it.
-func (s *Store) wrapError(op string, trace *callTrace, err error) error {
+func (s *Store) wrapError(op string, trace *s3CallRecord, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -198,7 +198,7 @@ func (s *Store) wrapError(op string, trace *callTrace, err error) error {
 
 // describeTransportError returns the message and the cause for an error that is not a response from the server.
 // The cause is nil if the message needs scrubbing, because the cause would expose the unscrubbed text.
-func (s *Store) describeTransportError(trace *callTrace, err error) (message string, cause error) {
+func (s *Store) describeTransportError(trace *s3CallRecord, err error) (message string, cause error) {
 	// The URL is dropped from the error, because it tells the user nothing new.
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		err = urlErr.Err

@@ -5,8 +5,9 @@ import "slices"
 // nullVersionID is the version ID of an object in a bucket whose versioning is off or suspended.
 const nullVersionID = "null"
 
-// A keyState records the versions, delete markers and uploads that may exist under one object key of a Namespace.
-type keyState struct {
+// An objectKeyContents records the versions, delete markers and uploads that may exist under one object key of a
+// Namespace.
+type objectKeyContents struct {
 	// versionIDs lists the object versions and delete markers that must be deleted by their version ID.
 	versionIDs []string
 
@@ -27,17 +28,17 @@ type keyState struct {
 }
 
 // mayHaveUnversionedObject reports whether the key itself, as opposed to a version of it, needs to be deleted.
-func (s *keyState) mayHaveUnversionedObject() bool {
+func (s *objectKeyContents) mayHaveUnversionedObject() bool {
 	return s.hasUnversionedObject || s.writeUnconfirmed
 }
 
 // isEmpty reports whether it is certain that nothing is stored under the key.
-func (s *keyState) isEmpty() bool {
+func (s *objectKeyContents) isEmpty() bool {
 	return !s.mayHaveUnversionedObject() && !s.mayHaveUnknownUpload && len(s.versionIDs)+len(s.uploadIDs) == 0
 }
 
 // recordVersion records that a version exists under the key. An empty versionID stands for an unversioned object.
-func (s *keyState) recordVersion(versionID string) {
+func (s *objectKeyContents) recordVersion(versionID string) {
 	s.writeUnconfirmed = false
 
 	if versionID == "" {
@@ -49,7 +50,7 @@ func (s *keyState) recordVersion(versionID string) {
 
 // recordWrite records a successful write. The null version counts as an unversioned object, so that it is later
 // deleted by its key, which needs no permission to delete versions.
-func (s *keyState) recordWrite(versionID string) {
+func (s *objectKeyContents) recordWrite(versionID string) {
 	if versionID == nullVersionID {
 		versionID = ""
 	}
@@ -57,14 +58,14 @@ func (s *keyState) recordWrite(versionID string) {
 }
 
 // recordNoUnversionedObject records that the key itself is known not to exist. Versions of it may remain.
-func (s *keyState) recordNoUnversionedObject() {
+func (s *objectKeyContents) recordNoUnversionedObject() {
 	s.hasUnversionedObject = false
 	s.writeUnconfirmed = false
 }
 
 // applyListing updates the state from a bucket listing, in which the key appeared with the given version IDs.
 // If the listing does not include versions, it only shows whether there is a current object.
-func (s *keyState) applyListing(versionIDs []string, includesVersions bool) {
+func (s *objectKeyContents) applyListing(versionIDs []string, includesVersions bool) {
 	if includesVersions {
 		s.versionIDs = nil
 	}

@@ -47,9 +47,9 @@ type Leftover struct {
 // NeedsRunID reports whether the leftover is kept only because the user has not named its run.
 func (l Leftover) NeedsRunID() bool { return l.Foreign == keepReasonNeedsRunID }
 
-// isAttributable reports whether the leftover counts as written by carbonio-check, or would if the user gave its run
-// ID.
-func (l Leftover) isAttributable() bool { return l.Foreign == "" || l.NeedsRunID() }
+// isFromCarbonioCheck reports whether the leftover counts as written by carbonio-check, or would if the user gave its
+// run ID.
+func (l Leftover) isFromCarbonioCheck() bool { return l.Foreign == "" || l.NeedsRunID() }
 
 func (l Leftover) isManifest() bool { return l.Run != "" && l.Key == manifestKey(l.Run) }
 
@@ -88,7 +88,7 @@ func ListLeftovers(ctx context.Context, s *Store, runID string) ([]Leftover, err
 		return nil, err
 	}
 	if runID != "" {
-		acceptLegacyLeftovers(leftovers)
+		markLegacyLeftoversRemovable(leftovers)
 	}
 
 	if isTruncated {
@@ -97,9 +97,9 @@ func ListLeftovers(ctx context.Context, s *Store, runID string) ([]Leftover, err
 	return leftovers, nil
 }
 
-// acceptLegacyLeftovers marks the objects of carbonio-check 0.1.0 as removable.
+// markLegacyLeftoversRemovable marks the objects of carbonio-check 0.1.0 as removable.
 // Such objects are otherwise kept until the user gives their run ID.
-func acceptLegacyLeftovers(leftovers []Leftover) {
+func markLegacyLeftoversRemovable(leftovers []Leftover) {
 	for i := range leftovers {
 		if leftovers[i].NeedsRunID() {
 			leftovers[i].Foreign = ""
@@ -146,7 +146,7 @@ func (s *Store) listLeftoverUploads(ctx context.Context, prefix string) ([]liste
 		uploads, err = s.listUploads(ctx, prefix)
 		return err
 	})
-	if isInconclusive(err) {
+	if lacksDefiniteReply(err) {
 		return nil, err
 	}
 
@@ -190,13 +190,13 @@ func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) er
 			leftover.Early = true
 			leftover.Foreign = legacyRuns[match[1]]
 		} else {
-			leftover.Foreign = keepReasonFromKey(manifests, *leftover)
+			leftover.Foreign = reasonToKeepByKey(manifests, *leftover)
 		}
 
 		// Delete markers and uploads have no metadata.
 		// An upload's key is enough proof that we wrote it, because the key ends in a tag that nobody can guess.
 		hasMetadata := !leftover.Marker && leftover.UploadID == ""
-		if hasMetadata && leftover.isAttributable() {
+		if hasMetadata && leftover.isFromCarbonioCheck() {
 			metadataChecks = append(metadataChecks, func(ctx context.Context) error {
 				return s.verifyLeftoverMetadata(ctx, leftover)
 			})
@@ -215,7 +215,7 @@ func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) er
 func keepMarkersOverForeignVersions(leftovers []Leftover) {
 	hasForeignVersion := map[string]bool{}
 	for _, leftover := range leftovers {
-		if !leftover.Marker && !leftover.isAttributable() {
+		if !leftover.Marker && !leftover.isFromCarbonioCheck() {
 			hasForeignVersion[leftover.Key] = true
 		}
 	}
@@ -254,7 +254,7 @@ func (s *Store) readManifests(ctx context.Context, leftovers []Leftover) (map[st
 			manifest, err = s.readManifest(ctx, leftover.Run, versionID)
 			return err
 		})
-		if isInconclusive(err) {
+		if lacksDefiniteReply(err) {
 			return nil, err
 		}
 		if err == nil {
@@ -264,16 +264,16 @@ func (s *Store) readManifests(ctx context.Context, leftovers []Leftover) (map[st
 	return manifests, nil
 }
 
-// keepReasonFromKey returns the reason to keep a leftover whose key carbonio-check did not generate.
+// reasonToKeepByKey returns the reason to keep a leftover whose key carbonio-check did not generate.
 // It returns "" if the key matches the manifest of the leftover's run.
-func keepReasonFromKey(manifests map[string]runManifest, leftover Leftover) string {
+func reasonToKeepByKey(manifests map[string]runManifest, leftover Leftover) string {
 	manifest, hasManifest := manifests[leftover.Run]
 	switch {
 	case leftover.Run == "":
 		return "its key is not of the form that carbonio-check writes"
 	case !hasManifest:
 		return "its run has no manifest"
-	case leftover.Key != manifestKey(manifest.Run) && !manifest.producesKey(leftover.Key):
+	case leftover.Key != manifestKey(manifest.Run) && !manifest.ownsObjectKey(leftover.Key):
 		return "the manifest of the run does not give this key"
 	}
 	return ""
@@ -287,7 +287,7 @@ func (s *Store) verifyLeftoverMetadata(ctx context.Context, leftover *Leftover) 
 		object, err = s.statVersion(ctx, leftover.Key, leftover.VersionID)
 		return err
 	})
-	if isInconclusive(err) {
+	if lacksDefiniteReply(err) {
 		return err
 	}
 	if err != nil {
@@ -321,7 +321,7 @@ func RemoveLeftovers(ctx context.Context, s *Store, leftovers []Leftover) (left 
 
 	// It is safe to accept all objects of carbonio-check 0.1.0 here. Only those that the caller had already marked as
 	// removable are deleted, and that required the user to give their run ID.
-	acceptLegacyLeftovers(current)
+	markLegacyLeftoversRemovable(current)
 
 	var objects, manifests []Leftover
 	for i, leftover := range current {
@@ -391,7 +391,7 @@ func (s *Store) deleteLeftover(ctx context.Context, leftover Leftover) error {
 		return s.abortUpload(ctx, leftover.Key, leftover.UploadID)
 	}
 
-	namespace := &Namespace{store: s, keys: map[string]*keyState{leftover.Key: {hasUnversionedObject: true}}}
+	namespace := &Namespace{store: s, keys: map[string]*objectKeyContents{leftover.Key: {hasUnversionedObject: true}}}
 	if leftover.VersionID != "" {
 		return namespace.deleteVersion(ctx, leftover.Key, leftover.VersionID)
 	}

@@ -73,7 +73,7 @@ func (s *Store) collectListing(
 	limit int,
 	options minio.ListObjectsOptions,
 ) ([]ListedObject, error) {
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	var objects []ListedObject
 	for entry := range s.client.ListObjectsIter(ctx, s.bucket, options) {
@@ -105,7 +105,7 @@ func (s *Store) listVersionsOrObjects(
 	versions, err := s.ListVersions(ctx, prefix, maxListedObjects)
 	if err != nil {
 		if objects, err := s.List(ctx, prefix, maxListedObjects); err == nil {
-			return objects, false, truncationError(objects)
+			return objects, false, errorIfListingTruncated(objects)
 		}
 		return nil, false, err
 	}
@@ -120,11 +120,11 @@ func (s *Store) listVersionsOrObjects(
 			versions[i].VersionID = ""
 		}
 	}
-	return versions, true, truncationError(versions)
+	return versions, true, errorIfListingTruncated(versions)
 }
 
-// truncationError returns ErrListingTruncated if the listing has reached maxListedObjects, and nil otherwise.
-func truncationError(objects []ListedObject) error {
+// errorIfListingTruncated returns ErrListingTruncated if the listing has reached maxListedObjects, and nil otherwise.
+func errorIfListingTruncated(objects []ListedObject) error {
 	if len(objects) == maxListedObjects {
 		return ErrListingTruncated
 	}
@@ -148,7 +148,7 @@ type listedUpload struct {
 
 // listUploads returns the open multipart uploads whose keys start with prefix.
 func (s *Store) listUploads(ctx context.Context, prefix string) ([]listedUpload, error) {
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	var uploads []listedUpload
 	keyMarker, idMarker := "", ""

@@ -71,8 +71,8 @@ func (m runManifest) objectKey(name string) string {
 	return RootPrefix + m.Run + "/" + name + "-" + tag
 }
 
-// producesKey reports whether the object key belongs to this manifest's run, with the correct tag at its end.
-func (m runManifest) producesKey(key string) bool {
+// ownsObjectKey reports whether the object key belongs to this manifest's run, with the correct tag at its end.
+func (m runManifest) ownsObjectKey(key string) bool {
 	_, name, ok := ParseKey(key)
 	return ok && hmac.Equal([]byte(m.objectKey(name)), []byte(key))
 }
@@ -129,7 +129,7 @@ func (s *Store) readManifest(ctx context.Context, runID, versionID string) (runM
 
 // statVersion returns the metadata of one version of an object, or of the current one if versionID is empty.
 func (s *Store) statVersion(ctx context.Context, key, versionID string) (minio.ObjectInfo, error) {
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 	object, err := s.client.StatObject(ctx, s.bucket, key, minio.StatObjectOptions{VersionID: versionID})
 	return object, s.wrapError("head", trace, err)
 }

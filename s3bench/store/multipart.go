@@ -24,14 +24,14 @@ type UploadedPart struct {
 
 // CreateMultipart starts a multipart upload of the named object.
 func (n *Namespace) CreateMultipart(ctx context.Context, name string) (MultipartUpload, error) {
-	key, err := n.prepareWrite(ctx, name, func(state *keyState) { state.mayHaveUnknownUpload = true })
+	key, err := n.prepareWrite(ctx, name, func(state *objectKeyContents) { state.mayHaveUnknownUpload = true })
 	if err != nil {
 		return MultipartUpload{}, err
 	}
 
 	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	uploadID, err := n.store.client.NewMultipartUpload(ctx, n.store.bucket, key, n.putOptions())
 	if err == nil && uploadID == "" {
@@ -41,7 +41,7 @@ func (n *Namespace) CreateMultipart(ctx context.Context, name string) (Multipart
 		return MultipartUpload{}, n.store.wrapError("create multipart", trace, err)
 	}
 
-	n.updateKey(key, func(state *keyState) {
+	n.updateKey(key, func(state *objectKeyContents) {
 		state.mayHaveUnknownUpload = false
 		state.uploadIDs = append(state.uploadIDs, uploadID)
 	})
@@ -58,7 +58,7 @@ func (n *Namespace) UploadPart(
 ) (UploadedPart, error) {
 	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	var part minio.ObjectPart
 	err := n.store.sendPreferablyUnsigned(body, func(unsigned bool) (err error) {
@@ -84,7 +84,7 @@ func (n *Namespace) CompleteMultipart(
 
 	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	object, err := n.store.client.CompleteMultipartUpload(
 		ctx, n.store.bucket, upload.key, upload.ID, completeParts, minio.PutObjectOptions{},
@@ -93,7 +93,7 @@ func (n *Namespace) CompleteMultipart(
 		return ObjectInfo{}, n.store.wrapError("complete multipart", trace, err)
 	}
 
-	n.updateKey(upload.key, func(state *keyState) {
+	n.updateKey(upload.key, func(state *objectKeyContents) {
 		state.recordWrite(object.VersionID)
 		state.uploadIDs = removeID(state.uploadIDs, upload.ID)
 	})
@@ -111,13 +111,13 @@ func (n *Namespace) abortUpload(ctx context.Context, key, uploadID string) error
 		return err
 	}
 
-	n.updateKey(key, func(state *keyState) { state.uploadIDs = removeID(state.uploadIDs, uploadID) })
+	n.updateKey(key, func(state *objectKeyContents) { state.uploadIDs = removeID(state.uploadIDs, uploadID) })
 	return nil
 }
 
 // abortUpload cancels a multipart upload. It is not an error if the upload no longer exists.
 func (s *Store) abortUpload(ctx context.Context, key, uploadID string) error {
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	err := s.wrapError("abort multipart", trace, s.client.AbortMultipartUpload(ctx, s.bucket, key, uploadID))
 	if isNotFound(err, "NoSuchUpload") {

@@ -64,7 +64,7 @@ type Namespace struct {
 	manifestWritten bool
 
 	mu   sync.Mutex
-	keys map[string]*keyState
+	keys map[string]*objectKeyContents
 }
 
 // Namespace returns the area of the bucket that belongs to one run.
@@ -75,7 +75,7 @@ func (s *Store) Namespace(runID string) *Namespace {
 		runID:    runID,
 		prefix:   RootPrefix + runID + "/",
 		manifest: newRunManifest(runID),
-		keys:     map[string]*keyState{},
+		keys:     map[string]*objectKeyContents{},
 	}
 }
 
@@ -113,7 +113,9 @@ func withWriteGracePeriod(ctx context.Context) (context.Context, context.CancelF
 
 // prepareWrite returns the key for an object name. Before anything is sent under that key, it starts tracking the
 // key, makes sure that the manifest is written, and applies markPending to the key's state.
-func (n *Namespace) prepareWrite(ctx context.Context, name string, markPending func(*keyState)) (string, error) {
+func (n *Namespace) prepareWrite(
+	ctx context.Context, name string, markPending func(*objectKeyContents),
+) (string, error) {
 	if err := validateRunID(n.runID); err != nil {
 		return "", err
 	}
@@ -153,22 +155,22 @@ func (n *Namespace) ensureManifestWritten(ctx context.Context) error {
 }
 
 // trackKey records that the key belongs to this namespace.
-func (n *Namespace) trackKey(key string) { n.updateKey(key, func(*keyState) {}) }
+func (n *Namespace) trackKey(key string) { n.updateKey(key, func(*objectKeyContents) {}) }
 
 // updateKey applies update to the state of a key while holding the lock. It starts tracking the key if necessary.
-func (n *Namespace) updateKey(key string, update func(*keyState)) {
+func (n *Namespace) updateKey(key string, update func(*objectKeyContents)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
 	state := n.keys[key]
 	if state == nil {
-		state = &keyState{}
+		state = &objectKeyContents{}
 		n.keys[key] = state
 	}
 	update(state)
 }
 
-func markWriteUnconfirmed(state *keyState) { state.writeUnconfirmed = true }
+func markWriteUnconfirmed(state *objectKeyContents) { state.writeUnconfirmed = true }
 
 // Put writes an object. Any earlier version under the same name remains tracked for cleanup.
 // If body is an io.Seeker and the server rejects an unsigned payload, Put sends it again with a signature.
@@ -204,7 +206,7 @@ func (n *Namespace) PutWithChecksum(ctx context.Context, name string, body []byt
 	}
 
 	size := int64(len(body))
-	_, err = n.writeAndRecord(ctx, key, size, func(ctx context.Context, trace *callTrace) (minio.UploadInfo, error) {
+	_, err = n.writeAndRecord(ctx, key, size, func(ctx context.Context, trace *s3CallRecord) (minio.UploadInfo, error) {
 		uploaded, err := client.PutObject(ctx, n.store.bucket, key, bytes.NewReader(body), size, "", "", options)
 		return uploaded, n.store.wrapError("put with a checksum", trace, err)
 	})
@@ -213,7 +215,7 @@ func (n *Namespace) PutWithChecksum(ctx context.Context, name string, body []byt
 
 // putTrackedKey writes an object under a key that the namespace already tracks.
 func (n *Namespace) putTrackedKey(ctx context.Context, key string, body io.Reader, size int64) (ObjectInfo, error) {
-	return n.writeAndRecord(ctx, key, size, func(ctx context.Context, trace *callTrace) (minio.UploadInfo, error) {
+	return n.writeAndRecord(ctx, key, size, func(ctx context.Context, trace *s3CallRecord) (minio.UploadInfo, error) {
 		var uploaded minio.UploadInfo
 		err := n.store.sendPreferablyUnsigned(body, func(unsigned bool) (err error) {
 			options := n.putOptions()
@@ -231,21 +233,21 @@ func (n *Namespace) writeAndRecord(
 	ctx context.Context,
 	key string,
 	size int64,
-	put func(context.Context, *callTrace) (minio.UploadInfo, error),
+	put func(context.Context, *s3CallRecord) (minio.UploadInfo, error),
 ) (ObjectInfo, error) {
 	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	uploaded, err := put(ctx, trace)
 	if err != nil {
-		if isRejected(err) {
-			n.updateKey(key, func(state *keyState) { state.writeUnconfirmed = false })
+		if isWriteRejected(err) {
+			n.updateKey(key, func(state *objectKeyContents) { state.writeUnconfirmed = false })
 		}
 		return ObjectInfo{}, err
 	}
 
-	n.updateKey(key, func(state *keyState) { state.recordWrite(uploaded.VersionID) })
+	n.updateKey(key, func(state *objectKeyContents) { state.recordWrite(uploaded.VersionID) })
 	return trace.objectInfo(size, uploaded.ETag, uploaded.VersionID, time.Time{}), nil
 }
 
@@ -315,7 +317,7 @@ func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 
 	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	var firstErr error
 	results := n.store.client.RemoveObjectsWithResult(ctx, n.store.bucket, objects, minio.RemoveObjectsOptions{})
@@ -330,7 +332,7 @@ func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 			continue
 		}
 
-		n.updateKey(result.ObjectName, func(state *keyState) {
+		n.updateKey(result.ObjectName, func(state *objectKeyContents) {
 			state.recordNoUnversionedObject()
 			if result.DeleteMarkerVersionID != "" {
 				state.recordVersion(result.DeleteMarkerVersionID)
@@ -345,7 +347,7 @@ func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 func (n *Namespace) deleteVersion(ctx context.Context, key, versionID string) error {
 	ctx, cancel := withWriteGracePeriod(ctx)
 	defer cancel()
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	err := n.store.client.RemoveObject(ctx, n.store.bucket, key, minio.RemoveObjectOptions{VersionID: versionID})
 	err = n.store.wrapError("delete", trace, err)
@@ -355,7 +357,7 @@ func (n *Namespace) deleteVersion(ctx context.Context, key, versionID string) er
 	}
 
 	createdMarker := trace.isDeleteMarker || trace.versionID != "" && trace.versionID != nullVersionID
-	n.updateKey(key, func(state *keyState) {
+	n.updateKey(key, func(state *objectKeyContents) {
 		if versionID != "" {
 			state.versionIDs = removeID(state.versionIDs, versionID)
 			return

@@ -20,7 +20,7 @@ import (
 
 // inspectResponse records a response whose body is not object data, and prepares it for the library.
 // It returns an error if the response does not come from an S3 server.
-func (t *callTrace) inspectResponse(req *http.Request, resp *http.Response, body []byte) error {
+func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, body []byte) error {
 	// S3 defines an XML body only for responses to GET and POST.
 	expectsXML := (req.Method == http.MethodGet || req.Method == http.MethodPost) &&
 		resp.StatusCode != http.StatusNoContent
@@ -92,7 +92,7 @@ func describeNonS3Body(body []byte) string {
 		return `an HTML page titled "` + html.UnescapeString(string(match[1])) + `"`
 	}
 
-	head := strings.ToLower(string(bytes.TrimSpace(body[:min(len(body), maxMessageBytes)])))
+	head := strings.ToLower(string(bytes.TrimSpace(body[:min(len(body), maxDisplayedTextBytes)])))
 	switch {
 	case head == "":
 		return "empty"
@@ -167,12 +167,12 @@ func (e *Error) isRegionLookupUnsupported() bool {
 	return false
 }
 
-var timeElementPattern = regexp.MustCompile(`<(LastModified|Initiated)>([^<]*)</`)
+var xmlTimestampPattern = regexp.MustCompile(`<(LastModified|Initiated)>([^<]*)</`)
 
 // normalizeListingTimes returns a listing with all timestamps in RFC 3339 format.
 // Otherwise a single unusual or empty timestamp would make the library reject the whole listing.
 func normalizeListingTimes(body []byte) []byte {
-	first := timeElementPattern.FindSubmatch(body)
+	first := xmlTimestampPattern.FindSubmatch(body)
 	if first == nil {
 		return body
 	}
@@ -182,8 +182,8 @@ func normalizeListingTimes(body []byte) []byte {
 		return body
 	}
 
-	return timeElementPattern.ReplaceAllFunc(body, func(element []byte) []byte {
-		match := timeElementPattern.FindSubmatch(element)
+	return xmlTimestampPattern.ReplaceAllFunc(body, func(element []byte) []byte {
+		match := xmlTimestampPattern.FindSubmatch(element)
 		timestamp := parseListingTime(string(match[2]))
 		return fmt.Appendf(nil, "<%s>%s</", match[1], timestamp.UTC().Format(time.RFC3339))
 	})

@@ -22,8 +22,8 @@ const (
 	retryDelayStep = 300 * time.Millisecond
 	maxRetryDelay  = 2 * time.Second
 
-	// maxAttempts limits how often a request is sent to a server that is unavailable.
-	maxAttempts = 5
+	// maxRequestAttempts limits how often a request is sent to a server that is unavailable.
+	maxRequestAttempts = 5
 )
 
 // A requestFunc sends one or more requests to the server.
@@ -58,7 +58,7 @@ func runConcurrently(ctx context.Context, requests []requestFunc) (timedOut bool
 	return expired.Load(), err
 }
 
-// retryTransientErrors calls request up to maxAttempts times, for as long as the server throttles it,
+// retryTransientErrors calls request up to maxRequestAttempts times, for as long as the server throttles it,
 // fails or drops the connection. It returns the last error.
 func retryTransientErrors(ctx context.Context, request func() error) error {
 	for attempt := 1; ; attempt++ {
@@ -66,7 +66,7 @@ func retryTransientErrors(ctx context.Context, request func() error) error {
 
 		storeErr, ok := errors.AsType[*Error](err)
 		isTransient := ok && (storeErr.IsConnectionLost() || storeErr.IsThrottled() || storeErr.IsServerFailure())
-		if !isTransient || attempt == maxAttempts {
+		if !isTransient || attempt == maxRequestAttempts {
 			return err
 		}
 

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// maxMessageBytes limits the length of any text from the server that is shown to the user.
-const maxMessageBytes = 512
+// maxDisplayedTextBytes limits the length of any text from the server that is shown to the user.
+const maxDisplayedTextBytes = 512
 
 // Scrub returns text from the server in a form that is safe to display. It removes our credentials in any common
 // encoding, replaces terminal control characters, and limits the length.
@@ -24,7 +24,7 @@ const maxMessageBytes = 512
 func (s *Store) Scrub(text string) string { return sanitizeForTerminal(s.scrubber.scrub(text)) }
 
 // sanitizeForTerminal returns text without escape sequences or changes of writing direction,
-// truncated to maxMessageBytes.
+// truncated to maxDisplayedTextBytes.
 func sanitizeForTerminal(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
@@ -33,8 +33,8 @@ func sanitizeForTerminal(text string) string {
 		return r
 	}, strings.ToValidUTF8(text, "?"))
 
-	if len(text) > maxMessageBytes {
-		text = strings.ToValidUTF8(text[:maxMessageBytes], "")
+	if len(text) > maxDisplayedTextBytes {
+		text = strings.ToValidUTF8(text[:maxDisplayedTextBytes], "")
 	}
 	return text
 }
@@ -49,7 +49,7 @@ func newSecretScrubber(secrets ...string) secretScrubber {
 	var spellings []string
 	for _, secret := range secrets {
 		if secret != "" {
-			spellings = append(spellings, secretSpellings(secret)...)
+			spellings = append(spellings, secretEncodings(secret)...)
 		}
 	}
 
@@ -66,8 +66,8 @@ func (s secretScrubber) scrub(text string) string {
 	return text
 }
 
-// secretSpellings returns the secret as it is, and as it would appear in a URL, XML, JSON, hex and base64.
-func secretSpellings(secret string) []string {
+// secretEncodings returns the secret as it is, and as it would appear in a URL, XML, JSON, hex and base64.
+func secretEncodings(secret string) []string {
 	hexadecimal := hex.EncodeToString([]byte(secret))
 	spellings := []string{
 		secret,
@@ -83,17 +83,17 @@ func secretSpellings(secret string) []string {
 
 	for alignment := range 3 {
 		spellings = append(spellings,
-			base64Fragment(base64.StdEncoding, secret, alignment),
-			base64Fragment(base64.URLEncoding, secret, alignment),
+			base64FragmentOfSecret(base64.StdEncoding, secret, alignment),
+			base64FragmentOfSecret(base64.URLEncoding, secret, alignment),
 		)
 	}
 	return spellings
 }
 
-// base64Fragment returns the characters that appear in the base64 encoding of any text that contains the secret at
-// an offset of alignment, modulo 3. It omits the characters at both ends, which also depend on the adjacent bytes.
+// base64FragmentOfSecret returns the characters that appear in the base64 encoding of any text that contains the secret
+// at an offset of alignment, modulo 3. It omits the characters at both ends, which also depend on the adjacent bytes.
 // It returns "" if the fragment is too short to identify the secret.
-func base64Fragment(encoding *base64.Encoding, secret string, alignment int) string {
+func base64FragmentOfSecret(encoding *base64.Encoding, secret string, alignment int) string {
 	encoded := encoding.EncodeToString([]byte(strings.Repeat("\x00", alignment) + secret))
 
 	start := (alignment*8 + 5) / 6

@@ -40,7 +40,7 @@ type Store struct {
 	bucket        string
 	endpoint      *url.URL
 	region        string
-	transport     *tracingTransport
+	transport     *responseInspectingTransport
 	scrubber      secretScrubber
 
 	// requiresSignedPayload becomes true once the server has rejected an unsigned payload and accepted a signed one.
@@ -70,7 +70,7 @@ func Open(config Config) (*Store, error) {
 		return nil, errors.New("the access key or the secret key is empty")
 	}
 
-	transport, err := newTracingTransport(config)
+	transport, err := newResponseInspectingTransport(config)
 	if err != nil {
 		return nil, err
 	}
@@ -189,14 +189,14 @@ func (s *Store) HasObjectLock(ctx context.Context) (bool, error) {
 // The library's own decoding is bypassed, because it insists on one name for the root element and does not know
 // every lifecycle action.
 func (s *Store) readBucketConfig(ctx context.Context, op string, target any, request requestFunc) error {
-	tracedCtx, trace := startTrace(ctx)
+	tracedCtx, trace := startCallRecord(ctx)
 	err := s.wrapError(op, trace, request(tracedCtx))
 	if storeErr, ok := errors.AsType[*Error](err); ok && storeErr.IsConnectionLost() {
-		tracedCtx, trace = startTrace(ctx)
+		tracedCtx, trace = startCallRecord(ctx)
 		err = s.wrapError(op, trace, request(tracedCtx))
 	}
 
-	if storeErr, ok := errors.AsType[*Error](err); ok && storeErr.isFeatureAbsent() {
+	if storeErr, ok := errors.AsType[*Error](err); ok && storeErr.isBucketConfigMissing() {
 		return nil
 	}
 
@@ -233,7 +233,7 @@ func (s *Store) getObject(
 	key string,
 	options minio.GetObjectOptions,
 ) (io.ReadCloser, ObjectInfo, error) {
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 	trace.streamsBody = true
 
 	body, object, _, err := s.client.GetObject(ctx, s.bucket, key, options)
@@ -249,7 +249,7 @@ func (s *Store) getObject(
 type objectBody struct {
 	io.ReadCloser
 	store *Store
-	trace *callTrace
+	trace *s3CallRecord
 }
 
 func (b *objectBody) Read(p []byte) (int, error) {
@@ -262,7 +262,7 @@ func (b *objectBody) Read(p []byte) (int, error) {
 
 // Head returns the metadata of an object without downloading its content.
 func (s *Store) Head(ctx context.Context, key string) (ObjectInfo, error) {
-	ctx, trace := startTrace(ctx)
+	ctx, trace := startCallRecord(ctx)
 
 	object, err := s.client.StatObject(ctx, s.bucket, key, minio.StatObjectOptions{})
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// A callTrace collects the details of one call into the S3 library that the library does not report.
+// An s3CallRecord collects the details of one call into the S3 library that the library does not report.
 // It travels to the transport in the request's context. One call can send several requests, such as a region
 // lookup or the pages of a listing; unless noted otherwise, the fields describe the most recent one.
-type callTrace struct {
+type s3CallRecord struct {
 	// streamsBody is true if a successful response is object content, which is passed through at any size.
 	streamsBody bool
 
@@ -22,31 +22,31 @@ type callTrace struct {
 	serverError    *Error // serverError is the error in the most recent response, or nil if it was successful.
 	// lastBody is the body of the most recent response, unless that body was object content, which is streamed to the
 	// caller.
-	lastBody       []byte
+	lastBody []byte
 
 	// successfulResponses counts all responses of the call that were not errors.
 	successfulResponses int
 }
 
-type traceContextKey struct{}
+type callRecordContextKey struct{}
 
-// startTrace returns a new callTrace, and a context through which the transport fills it in.
-func startTrace(ctx context.Context) (context.Context, *callTrace) {
-	trace := &callTrace{}
-	return context.WithValue(ctx, traceContextKey{}, trace), trace
+// startCallRecord returns a new s3CallRecord, and a context through which the transport fills it in.
+func startCallRecord(ctx context.Context) (context.Context, *s3CallRecord) {
+	trace := &s3CallRecord{}
+	return context.WithValue(ctx, callRecordContextKey{}, trace), trace
 }
 
-// traceFromContext returns the callTrace in ctx, or a throwaway one if there is none.
-func traceFromContext(ctx context.Context) *callTrace {
-	if trace, ok := ctx.Value(traceContextKey{}).(*callTrace); ok {
+// callRecordFromContext returns the s3CallRecord in ctx, or a throwaway one if there is none.
+func callRecordFromContext(ctx context.Context) *s3CallRecord {
+	if trace, ok := ctx.Value(callRecordContextKey{}).(*s3CallRecord); ok {
 		return trace
 	}
-	return &callTrace{}
+	return &s3CallRecord{}
 }
 
 // beginRequest records the start of a request. It returns an error if the request repeats the previous, successful
 // one. That happens when a server keeps returning the same continuation marker, so that a listing would never end.
-func (t *callTrace) beginRequest(req *http.Request) error {
+func (t *s3CallRecord) beginRequest(req *http.Request) error {
 	previousRequest := t.lastRequest
 	t.lastRequest = req.Method + " " + req.URL.String()
 
@@ -63,7 +63,7 @@ func (t *callTrace) beginRequest(req *http.Request) error {
 }
 
 // recordHeaders records the arrival time and the relevant headers of a response.
-func (t *callTrace) recordHeaders(resp *http.Response) {
+func (t *s3CallRecord) recordHeaders(resp *http.Response) {
 	t.respondedAt = time.Now()
 	t.serverTime, _ = http.ParseTime(resp.Header.Get("Date"))
 	t.versionID = resp.Header.Get("X-Amz-Version-Id")
@@ -71,7 +71,7 @@ func (t *callTrace) recordHeaders(resp *http.Response) {
 }
 
 // objectInfo returns the given object attributes together with the timing of the traced response.
-func (t *callTrace) objectInfo(size int64, etag, versionID string, modified time.Time) ObjectInfo {
+func (t *s3CallRecord) objectInfo(size int64, etag, versionID string, modified time.Time) ObjectInfo {
 	return ObjectInfo{
 		Size:      size,
 		ETag:      etag,

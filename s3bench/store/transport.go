@@ -39,11 +39,11 @@ const (
 	writeBufferBytes = 256 << 10
 )
 
-// A tracingTransport is the http.RoundTripper under the S3 library.
-// It limits the size of each response and records the response in the request's callTrace.
-type tracingTransport struct{ pool connectionPool }
+// A responseInspectingTransport is the http.RoundTripper under the S3 library.
+// It limits the size of each response and records the response in the request's s3CallRecord.
+type responseInspectingTransport struct{ pool connectionPool }
 
-func newTracingTransport(config Config) (*tracingTransport, error) {
+func newResponseInspectingTransport(config Config) (*responseInspectingTransport, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		roots = x509.NewCertPool()
@@ -75,13 +75,13 @@ func newTracingTransport(config Config) (*tracingTransport, error) {
 		MaxResponseHeaderBytes: maxResponseHeaderBytes,
 		DisableCompression:     true,
 	}
-	return &tracingTransport{pool: connectionPool{dialer: dialer}}, nil
+	return &responseInspectingTransport{pool: connectionPool{dialer: dialer}}, nil
 }
 
 // RoundTrip sends one request and inspects the response before the S3 library sees it.
-func (t *tracingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+func (t *responseInspectingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Body != nil {
-		body := &requestBody{ReadCloser: req.Body, remaining: req.ContentLength}
+		body := &detachableRequestBody{ReadCloser: req.Body, remaining: req.ContentLength}
 		defer body.detach()
 
 		// WithContext makes a shallow copy, because a RoundTripper must not modify the caller's request.
@@ -89,7 +89,7 @@ func (t *tracingTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 		req.Body = body
 	}
 
-	trace := traceFromContext(req.Context())
+	trace := callRecordFromContext(req.Context())
 	if err := trace.beginRequest(req); err != nil {
 		return nil, err
 	}
@@ -156,16 +156,16 @@ func readLimitedBody(resp *http.Response) ([]byte, error) {
 	return body, nil
 }
 
-// A requestBody confines a reader to one request. net/http may still read from a request body after the response
-// has arrived, if only to verify its end. By then the caller may have reused the reader for another object.
-type requestBody struct {
+// A detachableRequestBody confines a reader to one request. net/http may still read from a request body after the
+// response has arrived, if only to verify its end. By then the caller may have reused the reader for another object.
+type detachableRequestBody struct {
 	io.ReadCloser
 
 	mu        sync.Mutex
 	remaining int64
 }
 
-func (b *requestBody) Read(p []byte) (int, error) {
+func (b *detachableRequestBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.remaining <= 0 {
@@ -178,7 +178,7 @@ func (b *requestBody) Read(p []byte) (int, error) {
 }
 
 // detach makes every later Read return io.EOF without touching the underlying reader.
-func (b *requestBody) detach() {
+func (b *detachableRequestBody) detach() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.remaining = 0

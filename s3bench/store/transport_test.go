@@ -12,12 +12,12 @@ import (
 // the reader belong to another object.
 func TestRequestBodyEndsWithItsRequest(t *testing.T) {
 	objects := strings.NewReader("firstsecond")
-	first := &requestBody{ReadCloser: io.NopCloser(objects), remaining: 5}
+	first := &detachableRequestBody{ReadCloser: io.NopCloser(objects), remaining: 5}
 	read, err := io.ReadAll(first)
 	require.NoError(t, err)
 	require.Equal(t, "first", string(read))
 
-	second := &requestBody{ReadCloser: io.NopCloser(objects), remaining: 6}
+	second := &detachableRequestBody{ReadCloser: io.NopCloser(objects), remaining: 6}
 	_, err = second.Read(make([]byte, 2))
 	require.NoError(t, err)
 
