@@ -9,9 +9,27 @@ import (
 // RedactionMarker is the text that replaces a secret.
 const RedactionMarker = "[redacted]"
 
+// secretWordRegexp matches the words that mark a setting, an option or a header as a secret.
+const secretWordRegexp = `password|passwd|passphrase|secret|token|credentials|(?:licen[cs]e|api|access|private)[_-]?key`
+
 // secretKeyRegexp matches the name of a setting whose value is a secret.
 // "pass" and "pwd" match only as whole words, so that compress=yes and passno=2 are left alone.
-const secretKeyRegexp = `\b(?:[\w.-]*(?:password|passwd|passphrase|secret|token|credentials|licen[cs]e_?key|api_?key|access_?key|private_?key)[\w.-]*|(?:[\w.-]*[._-])?(?:pass|pwd))`
+const secretKeyRegexp = `\b(?:[\w.-]*(?:` + secretWordRegexp + `)[\w.-]*|(?:[\w.-]*[._-])?(?:pass|pwd))`
+
+var (
+	secretNamePattern = regexp.MustCompile(`(?i)^-*` + secretKeyRegexp + `$`)
+
+	// likelySecretNamePattern adds abbreviations, and words that name a secret only in some programs.
+	likelySecretNamePattern = regexp.MustCompile(
+		`(?i)` + secretWordRegexp + `|pas|pwd|community|authorization|(?:pw|auth|key)$`)
+)
+
+// IsSecretName reports whether name is that of a setting whose value [Redact] removes, such as "proxy_password".
+func IsSecretName(name string) bool { return secretNamePattern.MatchString(name) }
+
+// ResemblesSecretName is like [IsSecretName], but also accepts names that only suggest a secret, such as "--authpass"
+// and "--community". Use it where redacting a harmless value cannot change a verdict.
+func ResemblesSecretName(name string) bool { return likelySecretNamePattern.MatchString(name) }
 
 // secretKeyHints lists substrings for a quick test before the slower secretKeyRegexp runs.
 // Every match of that regexp contains at least one of them.
@@ -27,9 +45,6 @@ type redactionRule struct {
 }
 
 var redactionRules = []redactionRule{
-	// This rule redacts user:password, or a token, before the @ of a URL (RFC 3986 §3.2.1).
-	{[]string{"@"}, regexp.MustCompile(`(\w://)[^/\s"'@]+(?:@[^/\s"'@]+)*(@)`)},
-
 	// This rule redacts the query of a URL, because a signed URL carries its signature there.
 	{[]string{"?"}, regexp.MustCompile(`((?i:https?|ftp)://[^\s?"'<>]+\?)[^\s"'<>]+`)},
 
@@ -48,12 +63,14 @@ var redactionRules = []redactionRule{
 	{[]string{"authorization"}, regexp.MustCompile(`(?i)(\bauthorization["']?[ \t]*[:=][ \t]*["']?\w+[ \t]+)[^\s"']+`)},
 
 	// This rule redacts the body of a PEM private key.
-	{[]string{"private key"}, regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^-]*`)},
+	{[]string{"private key"}, regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----)[^-]*`)},
 }
 
 // Redact returns text with every secret that is recognisable by its syntax replaced by [RedactionMarker].
 // The text may come from a file, a mount table, a URL or a remote server.
 func Redact(text string) string {
+	text = RedactURLLogins(text)
+
 	lowerCase := strings.ToLower(text)
 	for _, rule := range redactionRules {
 		if containsAnySubstring(lowerCase, rule.hints) {
@@ -68,11 +85,12 @@ func containsAnySubstring(s string, substrings []string) bool {
 }
 
 // mountPasswordPattern matches the password in a mount source such as curlftpfs#user:password@host
-// or //user%password@host/share.
-var mountPasswordPattern = regexp.MustCompile(`^((?://)?[^/:%]+[:%])(?:[^/].*)(@)`)
+// or //domain/user%password@host/share. A slash after the first colon begins a path, as in nas:/volume/@mail,
+// unless the source begins with two slashes.
+var mountPasswordPattern = regexp.MustCompile(`^(?:(//[^:%]+[:%]|[^/:%]+%).+|([^/:%]+:)[^/].*)@`)
 
 // RedactMountSource returns the source of a mount without its password. [Redact] does not apply this rule,
 // because in other texts the same syntax is a harmless address, such as mailto:reports@example.com.
 func RedactMountSource(source string) string {
-	return mountPasswordPattern.ReplaceAllString(source, "${1}"+RedactionMarker+"${2}")
+	return mountPasswordPattern.ReplaceAllString(source, "${1}${2}"+RedactionMarker+"@")
 }

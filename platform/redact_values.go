@@ -1,0 +1,40 @@
+package platform
+
+import (
+	"slices"
+	"strings"
+)
+
+// minSecretFragmentBytes is the length of the shortest part of a secret that is recognised where a text was cut.
+const minSecretFragmentBytes = 4
+
+// RedactValues returns text without the given secrets. Call it before the text is truncated.
+func RedactValues(text string, secrets []string) string {
+	// The longest secret goes first, because a shorter one may be a part of it.
+	longestFirst := slices.SortedFunc(slices.Values(secrets), func(a, b string) int { return len(b) - len(a) })
+
+	var replacements []string
+	for _, secret := range longestFirst {
+		if secret != "" {
+			replacements = append(replacements, secret, RedactionMarker)
+		}
+	}
+	return strings.NewReplacer(replacements...).Replace(text)
+}
+
+// RedactValuesInExcerpt is like [RedactValues] for a text that may already have been cut, such as the recorded line
+// of a command's standard error. It also redacts the part of a secret with which the text begins or ends.
+func RedactValuesInExcerpt(excerpt string, secrets []string) string {
+	var fragments []string
+	for _, secret := range secrets {
+		for length := minSecretFragmentBytes; length < len(secret); length++ {
+			if start := secret[:length]; strings.HasSuffix(excerpt, start) {
+				fragments = append(fragments, start)
+			}
+			if end := secret[len(secret)-length:]; strings.HasPrefix(excerpt, end) {
+				fragments = append(fragments, end)
+			}
+		}
+	}
+	return RedactValues(excerpt, slices.Concat(secrets, fragments))
+}
