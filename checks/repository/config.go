@@ -10,7 +10,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
@@ -82,7 +81,7 @@ func (r *configReport) runApt(
 
 	for line := range strings.Lines(output) {
 		message, isError := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "E: ")
-		message = platform.Redact(message)
+		message = redactMessage(message)
 
 		if file := configPathPattern.FindString(message); file != "" && strings.Contains(message, "Permission denied") {
 			r.DeniedPaths = appendUniqueCapped(r.DeniedPaths, file)

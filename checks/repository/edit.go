@@ -54,7 +54,7 @@ func sedLiteral(s string) string {
 	resemblesScript := strings.ContainsAny(s, "`;|\n")
 
 	var pattern strings.Builder
-	for _, r := range strings.ReplaceAll(s, platform.RedactionMarker, "…") {
+	for _, r := range strings.ReplaceAll(s, platform.RedactionMarker, omissionMark) {
 		switch {
 		case r == '…', r == utf8.RuneError:
 			pattern.WriteString(".*")
@@ -86,7 +86,18 @@ func sedCommand(file, format string, args ...any) string {
 }
 
 // commentOutCommand returns a command that turns the line raw into a comment.
+// Omitted words match any text, so it returns "" if too little of an entry is left to tell it from the others.
 func commentOutCommand(file, raw string) string {
+	isEntry := isListEntry(raw)
+	hasOmissions := strings.Contains(raw, omissionMark) && len(raw) < maxQuoteBytes
+
+	switch {
+	case hasOmissions && !isEntry:
+		// The command comments out every line that is not an entry, a comment or blank. apt rejects all of those.
+		return sedCommand(file, `-E '/^\s*(deb(-src)?\s|#|$)/!s/^/# /'`)
+	case hasOmissions && (strings.HasSuffix(raw, omissionMark) || !strings.Contains(raw, "://")):
+		return ""
+	}
 	return sedCommand(file, "'%ss/^/# /'", sedLineAddress(raw))
 }
 

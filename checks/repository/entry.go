@@ -170,11 +170,13 @@ func channelInURL(uri string) string {
 	return ""
 }
 
+// maxQuoteBytes limits the text that a finding quotes from a file.
+const maxQuoteBytes = 200
+
 // truncateQuote returns text from a file, shortened so that a finding can quote it.
 func truncateQuote(s string) string {
-	const maxBytes = 200
-	if len(s) > maxBytes {
-		return strings.ToValidUTF8(s[:maxBytes], "") + "…"
+	if len(s) > maxQuoteBytes {
+		return strings.ToValidUTF8(s[:maxQuoteBytes], "") + "…"
 	}
 	return s
 }

@@ -172,7 +172,7 @@ func TestRealWorldLists(t *testing.T) {
 			"etc/apt/trusted.gpg.d/zextras.gpg": binary,
 		}, nil, ""},
 		"names that apt does not read": {map[string]string{"etc/apt/sources.list.d/.hidden.list": "x", "etc/apt/sources.list.d/a b.list": "x", "etc/apt/sources.list.d/docker.list.save": "x"}, nil, ""},
-		"a name with a colon":          {map[string]string{"etc/apt/sources.list.d/a:b.list": "x"}, []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"}, "|s/^/# /' /etc/apt/sources.list.d/a:b.list"},
+		"a name with a colon":          {map[string]string{"etc/apt/sources.list.d/a:b.list": "x"}, []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"}, "/!s/^/# /' /etc/apt/sources.list.d/a:b.list"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{

@@ -140,8 +140,8 @@ func (d *sourcesData) readDNFSettings(host checks.Host) error {
 	sections, _, _ := parseINI(conf)
 	if i := slices.IndexFunc(sections, func(s iniSection) bool { return s.id == "main" }); i >= 0 {
 		d.DNFDefaults = map[string]string{
-			"gpgcheck":      truncateQuote(sections[i].options["gpgcheck"]),
-			"repo_gpgcheck": truncateQuote(sections[i].options["repo_gpgcheck"]),
+			"gpgcheck":      truncateQuote(omitUnknownWords(sections[i].options["gpgcheck"])),
+			"repo_gpgcheck": truncateQuote(omitUnknownWords(sections[i].options["repo_gpgcheck"])),
 		}
 	}
 	return errors.Join(moduleErr, confErr)

@@ -82,6 +82,7 @@ func (d *sourcesData) queryPackageManagers(ctx context.Context, host checks.Host
 	d.AptConfig.recordAptFlaws(host)
 
 	d.Rejected = d.Rejected[:min(len(d.Rejected), maxRecordedProblems)]
+	redactRejections(d.Rejected, aptLists)
 	for i, rejected := range d.Rejected {
 		if j := slices.IndexFunc(aptLists, func(file sourceFile) bool { return file.Path == rejected.Path }); j >= 0 {
 			d.Rejected[i] = rejected.withFlaw(aptLists[j].Flaw)
@@ -106,7 +107,8 @@ func findSyntaxErrors(entries []repoEntry) []rejectedList {
 	return rejected
 }
 
-// newRejectedList returns the record of an entry's problem, with secrets redacted.
+// newRejectedList returns the record of an entry's problem, without the secrets that are recognisable by
+// their syntax. For an entry of a file that is not redacted yet, redactRejections must follow.
 func newRejectedList(entry repoEntry) rejectedList {
 	return rejectedList{
 		Path:          entry.File,
@@ -178,7 +180,9 @@ func parseRelevantIndexes(output string, entries []repoEntry) []string {
 		})
 
 		if isURI && isIndex && isRelevant && len(indexes) < maxRecordedIndexes {
-			indexes = append(indexes, platform.Redact(dir+"/Packages"))
+			// apt escapes an @ that it takes for a part of the path, but that @ may end a login.
+			index := strings.ReplaceAll(dir, "%40", "@") + "/Packages"
+			indexes = append(indexes, platform.Redact(index))
 		}
 	}
 	return indexes
@@ -238,9 +242,9 @@ func (d *sourcesData) queryDNF(ctx context.Context, host checks.Host) {
 	if output.Error != "" {
 		_, err = host.ReadFile(dnfConfPath)
 		if environmentErrorPattern.MatchString(output.Error) {
-			err = errors.New(output.Error)
+			err = errors.New(redactMessage(output.Error))
 		} else if !errors.Is(err, fs.ErrPermission) {
-			d.DNFConfig.recordError(host, configPathPattern.FindString(output.Error), platform.Redact(output.Error))
+			d.DNFConfig.recordError(host, configPathPattern.FindString(output.Error), redactMessage(output.Error))
 			return
 		}
 	}
@@ -255,7 +259,7 @@ func (d *sourcesData) queryDNF(ctx context.Context, host checks.Host) {
 	d.DNF = &dnfReport{output.relevantRepos()}
 	for _, warning := range output.Logged {
 		if d.isConfigWarning(warning) {
-			d.DNFConfig.Warnings = appendUniqueCapped(d.DNFConfig.Warnings, truncateQuote(platform.Redact(warning)))
+			d.DNFConfig.Warnings = appendUniqueCapped(d.DNFConfig.Warnings, truncateQuote(redactMessage(warning)))
 		}
 	}
 }
@@ -286,10 +290,6 @@ func (d *sourcesData) isConfigWarning(warning string) bool {
 
 // relevantRepos returns the repositories of Carbonio and PostgreSQL, with their secrets redacted.
 func (o dnfScriptOutput) relevantRepos() []dnfRepo {
-	redact := func(urls []string) []string {
-		return xslices.Map(xslices.Filter(urls, func(url string) bool { return url != "" }), platform.Redact)
-	}
-
 	var repos []dnfRepo
 	for _, repo := range o.Repos {
 		searched := strings.Join(append([]string{repo.Path, repo.ID}, repo.URLs...), " ")
@@ -297,8 +297,8 @@ func (o dnfScriptOutput) relevantRepos() []dnfRepo {
 			isNamedAfterCarbonio(repo.Path) || isNamedAfterPGDG(repo.Path)
 
 		if isRelevant && len(repos) < maxRecordedIndexes {
-			repo.URLs = redact(repo.URLs)
-			repo.Keys = redact(repo.Keys)
+			repo.URLs = redactDNFURLs(repo.URLs)
+			repo.Keys = redactDNFURLs(repo.Keys)
 			repos = append(repos, repo)
 		}
 	}

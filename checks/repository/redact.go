@@ -1,59 +1,240 @@
 package repository
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
-// judgedRepoOptions are the options of a .repo file whose values the judges need.
-var judgedRepoOptions = []string{"baseurl", "mirrorlist", "metalink", "gpgkey", "enabled", "gpgcheck", "repo_gpgcheck"}
+// The functions in this file decide which parts of a source file are recorded. The values that the judges need are
+// kept, without logins. Any other text could be a password, so redact_words.go keeps only its known words.
+// The result must parse like the original, with the same entries on the same lines, and the same problems.
 
-// stripSecrets returns a source file without the places where people keep passwords: the logins in URLs, the text of
-// comments, and the values of options that no judge needs. Every line keeps its number.
+var (
+	// judgedRepoOptions are the options of a .repo file whose values the judges need.
+	judgedRepoOptions = []string{"baseurl", "mirrorlist", "metalink", "gpgkey", "enabled", "gpgcheck", "repo_gpgcheck"}
+
+	// aptOptionNames are the fields and options of sources.list(5). None of them takes a secret.
+	aptOptionNames = slices.Concat(judgedDeb822Fields, deb822OptionFields, []string{
+		"arch", "lang", "languages", "target", "targets", "pdiffs", "by-hash", "inrelease-path", "snapshot",
+		"allow-insecure", "allow-weak", "allow-downgrade-to-insecure",
+	})
+
+	// aptOptionModifierPattern matches the end of an option's name that adds to its default, or removes from it.
+	aptOptionModifierPattern = regexp.MustCompile(`(?:[+-]|-add|-remove)$`)
+
+	// linePartPattern matches the text between the characters that an editor or apt may take for the end of a line.
+	linePartPattern = regexp.MustCompile(`[^\r\x00]+`)
+
+	// listEntryPattern matches the start of a one-line entry.
+	listEntryPattern = regexp.MustCompile(`^\s*deb(?:-src)?(?:[\s\[]|$)`)
+
+	// listOptionsPattern captures the options of a one-line entry, even if their closing bracket is missing.
+	listOptionsPattern = regexp.MustCompile(`^\W*deb(?:-src)?[^\[\w]*\[(.*?)(?:\](?:\W|$|[a-z+]+:)|\shttps?:|$)`)
+)
+
+// stripSecrets returns a source file in the form in which it may be recorded. Every line keeps its number.
 func stripSecrets(file, content string) string {
-	lines := strings.Split(content, "\n")
-	keepContinuation := true
-
-	for i, line := range lines {
-		// start is the position after a byte order mark, if the line has one.
-		start := len(line) - len(text.TrimByteOrderMark(line))
-		isComment := strings.HasPrefix(line[start:], "#") || isRepoFile(file) && strings.HasPrefix(line[start:], ";")
-
-		switch {
-		case isOneLineList(file):
-			lines[i] = line[:min(len(cutListComment(line))+1, len(line))]
-		case isComment:
-			lines[i] = line[:start+1]
-		case isRepoFile(file):
-			lines[i], keepContinuation = redactRepoLine(line, keepContinuation)
-		}
-	}
+	redactor := sourceRedactor{file: file, keepsContinuation: true}
+	lines := xslices.Map(strings.Split(content, "\n"), redactor.redactLine)
 	return platform.Redact(strings.Join(lines, "\n"))
 }
 
+// A sourceRedactor redacts the lines of one source file, in order.
+type sourceRedactor struct {
+	file string
+	// keepsContinuation is set if an indented line would continue a value that the judges need.
+	keepsContinuation bool
+}
+
+func (r *sourceRedactor) redactLine(line string) string {
+	// start is the position after a byte order mark, if the line has one.
+	start := len(line) - len(text.TrimByteOrderMark(line))
+	if strings.HasPrefix(line[start:], "#") || isRepoFile(r.file) && strings.HasPrefix(line[start:], ";") {
+		return line[:start+1]
+	}
+
+	// The logins go first, because a password may contain any of the characters at which the line is split.
+	line = redactLogins(line)
+
+	switch {
+	case isOneLineList(r.file):
+		line = line[:min(len(cutListComment(line))+1, len(line))]
+		return linePartPattern.ReplaceAllStringFunc(line, redactListLine)
+	case isRepoFile(r.file):
+		return line[:start] + linePartPattern.ReplaceAllStringFunc(line[start:], r.redactRepoLine)
+	}
+	return linePartPattern.ReplaceAllStringFunc(line, r.redactDeb822Line)
+}
+
+// redactListLine returns the part of a line in apt's one-line format that may be recorded.
+func redactListLine(line string) string {
+	if !isListEntry(line) {
+		return omitUnknownWords(line)
+	}
+
+	match := listOptionsPattern.FindStringSubmatchIndex(line)
+	if match == nil {
+		return omitTrailingNote(line)
+	}
+
+	start, end := match[2], match[3]
+	options := wordPattern.ReplaceAllStringFunc(line[start:end], redactListOption)
+	return line[:start] + options + omitTrailingNote(line[end:])
+}
+
+// isListEntry reports whether a line, as a person sees it, begins with deb or deb-src.
+func isListEntry(line string) bool {
+	return listEntryPattern.MatchString(text.ReplaceOddCharacters(line))
+}
+
+func redactListOption(option string) string {
+	name, _, hasValue := strings.Cut(option, "=")
+
+	switch {
+	case isAptOption(name):
+		return option
+	case hasValue && platform.IsSecretName(name):
+		// With the name in place, platform.Redact would add square brackets, which would end the options.
+		return omissionMark + "=" + omissionMark
+	}
+	return omitUnknownWords(option)
+}
+
+func isAptOption(name string) bool {
+	return slices.Contains(aptOptionNames, aptOptionModifierPattern.ReplaceAllString(normalizeWord(name), ""))
+}
+
+// redactDeb822Line returns the part of a line in a .sources file that may be recorded.
+func (r *sourceRedactor) redactDeb822Line(line string) string {
+	if isSpaceByte(line[0]) {
+		if r.keepsContinuation {
+			return omitTrailingNote(line)
+		}
+		return omitUnknownWords(line)
+	}
+
+	name, value, isField := strings.Cut(line, ":")
+	isKnownField := isField && isAptOption(name)
+	r.keepsContinuation = false
+
+	switch field := normalizeWord(name); {
+	case !isKnownField, field == "types", field == "enabled":
+		return omitUnknownWords(line)
+	case field == "uris":
+		return name + ":" + keepFirstWord(value)
+	}
+
+	r.keepsContinuation = true
+	return name + ":" + omitTrailingNote(value)
+}
+
 // redactRepoLine returns the part of a line in a .repo file that may be recorded.
-// An indented line continues the previous option, and is kept only if keepContinuation is set.
-// The second result is the value of keepContinuation for the next line.
-func redactRepoLine(line string, keepContinuation bool) (string, bool) {
-	trimmed := strings.Trim(line, " \t\r")
+func (r *sourceRedactor) redactRepoLine(line string) string {
+	trimmed := strings.Trim(line, " \t")
 	if trimmed == "" {
-		return line, keepContinuation
+		return line
 	}
 
 	isIndented := line[0] != trimmed[0]
-	name, _, isOption := strings.Cut(line, "=")
+	name, value, isOption := strings.Cut(line, "=")
 
 	switch {
-	case isIndented && keepContinuation, trimmed[0] == '[':
-		return line, true
-	case isIndented:
-		// The usual mark for redacted text has square brackets, which would begin a section here.
-		return " …", false
-	case isOption && !slices.Contains(judgedRepoOptions, strings.TrimRight(name, " \t")):
-		return name + "=" + platform.RedactionMarker, false
+	case trimmed[0] == '[':
+		r.keepsContinuation = true
+		return redactSectionHeader(line)
+	case isIndented && !r.keepsContinuation:
+		return " " + omissionMark
+	case isIndented, !isOption:
+		return omitUnknownWords(line)
 	}
-	return line, true
+
+	r.keepsContinuation = slices.Contains(judgedRepoOptions, strings.TrimRight(name, " \t"))
+	if r.keepsContinuation {
+		return name + "=" + keepFirstWord(value)
+	}
+	return omitUnknownWords(name) + "=" + platform.RedactionMarker
+}
+
+// redactSectionHeader returns a line "[name]" without the text after it.
+// A single character stays, because dnf overlooks it but would not overlook the longer omissionMark.
+func redactSectionHeader(line string) string {
+	header, rest, isClosed := strings.Cut(line, "]")
+
+	switch {
+	case !isClosed:
+		return omitUnknownWords(line)
+	case len(strings.Trim(rest, " \t")) <= 1:
+		return line
+	}
+	return header + "]" + omitUnknownWords(rest)
+}
+
+// redactRejections replaces the text that the rejections quote from the source lists by its redacted form.
+func redactRejections(rejections []rejectedList, aptLists []sourceFile) {
+	for i := range rejections {
+		rejected := &rejections[i]
+		j := slices.IndexFunc(aptLists, func(file sourceFile) bool { return file.Path == rejected.Path })
+		if j >= 0 && rejected.Line > 0 {
+			rejected.requote(stripSecrets(rejected.Path, aptLists[j].Text))
+		}
+	}
+}
+
+// requote takes the rejection's line and offending word from the redacted content of its file.
+func (r *rejectedList) requote(redactedContent string) {
+	var entry repoEntry
+	if entries := parseSourceFile(r.Path, redactedContent); len(entries) > 0 {
+		entry = entries[entryIndexForLine(entries, r.Line)]
+	}
+	r.Raw = truncateQuote(entry.Raw)
+
+	// The word of a conflict is the name of an option.
+	isWordHarmless := r.Code == problemConflictingOptions || strings.Contains(redactedContent, r.Word)
+
+	switch {
+	case isWordHarmless:
+	case entry.Problem == r.Code:
+		r.Word = truncateQuote(entry.ProblemWord)
+	default:
+		r.Word = omissionMark
+	}
+}
+
+var (
+	// aptTypeErrorPattern captures the first word of a malformed line in an error message of apt.
+	aptTypeErrorPattern = regexp.MustCompile(`^Type '(.*)' is not known`)
+
+	// dnfValueErrorPattern captures the value in a message of dnf about an option, such as proxy.
+	dnfValueErrorPattern = regexp.MustCompile(`configuration (?:value|option): [^=]*=(.*?)(?: in /|$)`)
+
+	// misreadLoginPattern captures a word's text up to its last @. apt drops the colon from a login that it misreads.
+	misreadLoginPattern = regexp.MustCompile(`(?:^|\s)'?(?:[\w+]+://)?(\S+)(?:@|%40)`)
+)
+
+// redactMessage returns a message of apt or dnf without the secrets that it may quote from a file.
+func redactMessage(message string) string {
+	message = redactLogins(message)
+	message = replaceCaptured(aptTypeErrorPattern, message, redactListLine)
+	message = replaceCaptured(dnfValueErrorPattern, message, omitUnknownWords)
+	message = replaceCaptured(misreadLoginPattern, message, func(string) string { return platform.RedactionMarker })
+	return platform.Redact(message)
+}
+
+// redactDNFURLs returns the URLs that dnf reports for an option, without secrets and empty items.
+// dnf splits the value into words, so an item after the first may be any text, such as the rest of a password.
+func redactDNFURLs(urls []string) []string {
+	var redacted []string
+	for _, url := range xslices.Filter(urls, func(url string) bool { return url != "" }) {
+		url = redactLogins(url)
+		if len(redacted) > 0 {
+			url = omitUnknownWords(url)
+		}
+		redacted = append(redacted, platform.Redact(url))
+	}
+	return redacted
 }

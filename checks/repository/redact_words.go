@@ -1,0 +1,170 @@
+package repository
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/platform"
+	"carbonio-check/platform/text"
+)
+
+// omissionMark replaces a word that is not recorded. The usual platform.RedactionMarker has square brackets, which
+// would begin a section in a .repo file, and end the options of a one-line entry.
+const omissionMark = "…"
+
+// knownWords are recorded even in text that was not understood, because they help a person to recognise the line.
+var knownWords = slices.Concat(aptOptionNames, judgedRepoOptions, strings.Fields(`
+	deb deb-src dev debs src rpm type uri url urls suite component architecture signed_by signedby description
+	name x-repolib-name proxy username password proxy_username proxy_password machine login
+	main contrib non-free universe restricted multiverse stable bionic focal jammy noble bookworm amd64 arm64 i386
+	0 1 yes no true false on off with without enable disable http https
+	sudo echo tee cat curl wget apt apt-get sh eof head html doctype redacted`))
+
+var (
+	wordPattern = regexp.MustCompile(`\S+`)
+
+	// locationPattern matches a URL or a path, even a mistyped one, at the start of a text.
+	locationPattern = regexp.MustCompile(`^(?:` + strings.Join([]string{
+		`[a-z][a-z\d+]*:/`,
+		`[^\s:=,"'<>]{0,8}://`,
+		mistypedSchemeRegexp,
+		`\.?(?:[a-z\d-]+\.)+[a-z]{2,}(?::\d+)?/`, // A host name without a scheme.
+		`/[a-z]+/`,
+		`\$\{?[a-z_]+\}?(?:/|$)`, // A variable of dnf.
+	}, "|") + `)[^\s"'<>]*`)
+
+	// fragmentPattern matches the text up to the next character that has a meaning in some source file.
+	fragmentPattern = regexp.MustCompile(`^[^\s:=,;#|"'<>\[\]]+`)
+
+	// ownerPattern matches the text by which the judges recognise an entry as Carbonio's or PostgreSQL's.
+	ownerPattern = regexp.MustCompile(`(?i)repo\.zextras\.io|` + carbonioOrPGDGPattern.String())
+)
+
+// omitUnknownWords returns text with only its known words, locations, delimiters and white space.
+func omitUnknownWords(s string) string {
+	var kept strings.Builder
+	followsSecretName := false
+
+	for s != "" {
+		location := locationPattern.FindString(s)
+		fragment := fragmentPattern.FindString(s)
+
+		switch {
+		case location != "" && !followsSecretName:
+			fragment = location
+			kept.WriteString(location)
+		case fragment == "":
+			fragment = s[:1]
+			kept.WriteString(fragment)
+		case slices.Contains(knownWords, normalizeWord(fragment)):
+			kept.WriteString(fragment)
+		case followsSecretName:
+			kept.WriteString(omissionMark)
+		default:
+			kept.WriteString(omitAllButOwner(fragment))
+		}
+
+		followsSecretName = followsSecretName || platform.IsSecretName(fragment)
+		s = s[len(fragment):]
+	}
+	return kept.String()
+}
+
+// omitAllButOwner returns omissionMark in place of s, but keeps a name such as "zextras" in it.
+func omitAllButOwner(s string) string {
+	switch owner := ownerPattern.FindString(s); owner {
+	case "":
+		return omissionMark
+	case s:
+		return s
+	default:
+		return omissionMark + owner + omissionMark
+	}
+}
+
+// normalizeWord returns a word as a person reads it, in lower case.
+func normalizeWord(word string) string {
+	return strings.ToLower(text.TrimBlanks(text.ReplaceOddCharacters(word)))
+}
+
+// keepFirstWord returns a value with its first word, and with only the known words and locations after that.
+func keepFirstWord(value string) string {
+	first := wordPattern.FindStringIndex(value)
+	if first == nil {
+		return value
+	}
+	return value[:first[1]] + omitUnknownWords(value[first[1]:])
+}
+
+// omitTrailingNote returns a list of words without the unknown ones after a comment sign or a word such as "password".
+func omitTrailingNote(value string) string {
+	for _, bounds := range wordPattern.FindAllStringIndex(value, -1) {
+		start, end := bounds[0], bounds[1]
+		name := strings.TrimRight(value[start:end], ":=")
+
+		// A secret's name at the end introduces nothing. It may be a component, or a line of an embedded key.
+		introducesSecret := platform.IsSecretName(name) && text.TrimBlanks(value[end:]) != ""
+		if introducesSecret || startsLikeComment(name) {
+			return value[:start] + omitUnknownWords(value[start:])
+		}
+	}
+	return value
+}
+
+// mistypedSchemeRegexp matches "https://" without its colon or its second slash.
+const mistypedSchemeRegexp = `[htps]{3,6}(?::/|;?/+)`
+
+// passwordStartRegexp matches "user:" after a scheme, and the start of a password that cannot be a port or a variable.
+const passwordStartRegexp = `[^\s/:@\[]*:\d*[^\d\s/@"',;>)?$]`
+
+var (
+	// spacedLoginPattern captures a login whose password contains white space. It does not reach into a comment.
+	spacedLoginPattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*(?:\s+[^\s#@]\S*?)+)@`)
+
+	// unendedLoginPattern captures a URL from its user name onwards, if no @ ends the login.
+	unendedLoginPattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*)(?:\s|$)`)
+
+	// strayLoginPattern captures the login of a URL whose scheme is mistyped or missing.
+	strayLoginPattern = regexp.MustCompile(
+		`(?:^|[\s=,"'<\]])(?:` + mistypedSchemeRegexp + `)?([^\s/:=,"'<\[]+:[^\s/]\S*)@`)
+
+	// strayTokenPattern captures a login without a password after a mistyped scheme.
+	strayTokenPattern = regexp.MustCompile(`(?:^|[\s=,"<])` + mistypedSchemeRegexp + `([^\s/:]+)@`)
+)
+
+// redactLogins returns a line without the logins of its URLs, including those that are malformed.
+// A malformed URL stays malformed, so that the judges still report it.
+func redactLogins(line string) string {
+	const omittedLogin = omissionMark + ":" + omissionMark
+
+	line = platform.RedactURLLogins(line)
+	line = replaceCaptured(spacedLoginPattern, line, func(string) string { return omittedLogin + " " + omissionMark })
+	line = replaceCaptured(strayTokenPattern, line, func(string) string { return omissionMark })
+
+	line = replaceCaptured(unendedLoginPattern, line, func(location string) string {
+		// The name stays, because it may be a host with a mistyped port.
+		name, rest, _ := strings.Cut(location, ":")
+		return name + ":" + omitAllButOwner(rest)
+	})
+
+	return replaceCaptured(strayLoginPattern, line, func(login string) string {
+		// A well-formed URL follows, as in "URIs:https://…", and its login is already redacted.
+		if strings.Contains(login, "://") {
+			return login
+		}
+		return omittedLogin
+	})
+}
+
+// replaceCaptured returns s with the first group of each match of pattern replaced by the result of replace.
+func replaceCaptured(pattern *regexp.Regexp, s string, replace func(string) string) string {
+	var replaced strings.Builder
+	done := 0
+	for _, match := range pattern.FindAllStringSubmatchIndex(s, -1) {
+		start, end := match[2], match[3]
+		replaced.WriteString(s[done:start] + replace(s[start:end]))
+		done = end
+	}
+	return replaced.String() + s[done:]
+}
