@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 )
 
 // An autofsMap is a line of auto.master(5), which assigns a map file to a directory.
@@ -86,10 +87,12 @@ func parseAutoMasterLine(line string) (autofsMap, bool) {
 // A location such as :/dev/sdb1 is a local disk.
 func parseAutofsEntry(fields []string, key string, mapOptions []string) *mountEntry {
 	entry := mountEntry{Type: "nfs", Options: mapOptions}
+	var location string
 	for _, field := range fields {
 		if options, ok := strings.CutPrefix(field, "-"); ok {
 			entry.Options = append(entry.Options, splitOptions(options)...)
 		} else {
+			location = field
 			entry.Spec = strings.ReplaceAll(strings.TrimPrefix(field, ":"), "&", key)
 		}
 	}
@@ -102,6 +105,12 @@ func parseAutofsEntry(fields []string, key string, mapOptions []string) *mountEn
 	if entry.Type == "bind" {
 		entry.Type = "none"
 		entry.Options = append(entry.Options, "bind")
+	}
+
+	// A field that is no location may be the rest of a password with a space.
+	isLocation := strings.Contains(location, ":") || path.IsAbs(entry.Spec) || entry.namesDevice()
+	if entry.Spec != "" && !isLocation && entry.mayHaveCredentials() {
+		entry.Spec = platform.RedactionMarker
 	}
 	return new(entry.withoutCredentials())
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
@@ -27,9 +26,19 @@ type mountEntry struct {
 // fstabUnescaper decodes the escapes that getmntent(3) knows. systemd reads fstab with that function.
 var fstabUnescaper = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`, `\\`, `\`)
 
-// parseFstab returns the entries of fstab(5) that systemd-fstab-generator uses. resolve canonicalizes a mount point.
-// Of two lines for one mount point, systemd takes the first, whereas "mount -a" takes the last.
+// parseFstab returns the entries of fstab(5) that systemd-fstab-generator uses, without credentials.
+// resolve canonicalizes a mount point.
 func parseFstab(fstab string, resolve func(string) string) []mountEntry {
+	entries := parseUnredactedFstab(fstab, resolve)
+	for i, entry := range entries {
+		entries[i] = entry.withoutCredentials()
+	}
+	return entries
+}
+
+// parseUnredactedFstab is like parseFstab, but its entries must not be recorded.
+// Of two lines for one mount point, systemd takes the first, whereas "mount -a" takes the last.
+func parseUnredactedFstab(fstab string, resolve func(string) string) []mountEntry {
 	var entries []mountEntry
 	isListed := map[string]bool{}
 	lineNumber := 0
@@ -56,7 +65,7 @@ func parseFstab(fstab string, resolve func(string) string) []mountEntry {
 		if writtenPoint != point {
 			entry.WrittenPoint = writtenPoint
 		}
-		entries = append(entries, entry.withoutCredentials())
+		entries = append(entries, entry)
 	}
 	return entries
 }
@@ -66,38 +75,6 @@ func splitOptions(list string) []string {
 		return nil
 	}
 	return xslices.Map(strings.Split(list, ","), text.TrimBlanks)
-}
-
-// withoutCredentials returns the entry with any credentials for a remote file system redacted.
-func (e mountEntry) withoutCredentials() mountEntry {
-	// A local device is left alone, because a disk label may look like a login.
-	if !e.namesDevice() {
-		e.Spec = platform.RedactMountSource(e.Spec)
-	}
-	e.Options = redactOptions(e.Type, e.Options)
-	return e
-}
-
-// credentialFreeTypes are the file system types whose mount options never hold a credential.
-var credentialFreeTypes = []string{
-	"", "auto", "none", "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "autofs", "nfs", "nfs4",
-}
-
-// redactOptions returns the mount options with their values redacted, if the file system type may take a credential.
-// It keeps the values that the judges need, which are those of comment= and of the x-systemd options.
-func redactOptions(fsType string, options []string) []string {
-	if slices.Contains(credentialFreeTypes, fsType) {
-		return options
-	}
-
-	redacted := slices.Clone(options)
-	for i, option := range redacted {
-		name, _, hasValue := strings.Cut(option, "=")
-		if hasValue && name != "comment" && !strings.HasPrefix(name, "x-systemd.") {
-			redacted[i] = name + "=" + platform.RedactionMarker
-		}
-	}
-	return redacted
 }
 
 // mountsSameAs reports whether two entries have the same source, type and options.

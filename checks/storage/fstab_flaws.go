@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
@@ -28,13 +29,26 @@ func findFstabFlaws(fstab string) map[string]text.EncodingProblem {
 	for line := range strings.Lines(fstab) {
 		lineNumber++
 
-		flaw, found := text.FindMisreading(line, func(line string) any { return parseFstab(line, path.Clean) })
+		flaw, found := text.FindMisreading(line, parseForComparison)
 		if found && isAccidentalFlaw(flaw, line) {
 			flaw.Line = lineNumber
 			record(flaw, line)
 		}
 	}
 	return flaws
+}
+
+// parseForComparison returns the parts of a line in fstab in which an unusual character is a mistake.
+// It leaves out the values that may be passwords, because those may contain any character.
+func parseForComparison(line string) any {
+	entries := parseUnredactedFstab(line, path.Clean)
+	for i, entry := range entries {
+		if !entry.namesDevice() {
+			entries[i].Spec = platform.RedactMountSource(entry.Spec)
+		}
+		entries[i].Options = redactOptionValues(entry.Type, entry.Options)
+	}
+	return entries
 }
 
 // nonASCIIDevicePattern matches a device name at the start of a line, up to its first character that is not ASCII.

@@ -92,7 +92,7 @@ func parseMountinfo(mountinfo string) []activeMount {
 			Point:   unescapeOctal(mountFields[4]),
 			Type:    fsType,
 			Source:  platform.RedactMountSource(unescapeOctal(filesystemFields[1])),
-			Options: redactOptions(fsType, dedupeOptions(options)),
+			Options: redactOptionValues(fsType, dedupeOptions(options)),
 		})
 	}
 	return mounts
