@@ -52,13 +52,13 @@ func observeCommand(ctx context.Context, host checks.Host, target checks.Target[
 
 	program, args := entry.Command[0], entry.Command[1:]
 	output, err := host.Plugin(entry.User)(ctx, program, args...)
-	outcome := parsePluginOutput(redactPasswords(output, args))
+	outcome := parsePluginOutput(redactPasswords(output, entry.Command))
 
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	switch {
 	case exited:
 		outcome.Status = exit.Code
-		outcome.Stderr = toSingleLine(redactPasswords(exit.Stderr, args))
+		outcome.Stderr = toRecordedLine(redactPasswords(exit.Stderr, entry.Command))
 	case errors.Is(err, fs.ErrNotExist):
 		outcome.Missing = true
 	case err != nil:
@@ -86,43 +86,17 @@ func parsePluginOutput(output string) commandOutcome {
 	_, afterBar, _ := strings.Cut(rest, "|")
 	performance += " " + performanceDataPattern.FindString(afterBar)
 
-	return commandOutcome{Message: toSingleLine(message), Performance: toSingleLine(performance)}
+	return commandOutcome{Message: toRecordedLine(message), Performance: toRecordedLine(performance)}
 }
 
 // performanceDataPattern matches leading items of the form 'label'=value[unit];[warn];[crit];[min];[max].
 var performanceDataPattern = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
 
+// toRecordedLine returns a part of a command's output as one line, without anything that has the syntax of a secret.
+// The runner's own redaction comes too late for that, because it cannot recognise a login that was cut before its @.
+func toRecordedLine(output string) string { return toSingleLine(platform.Redact(output)) }
+
 // toSingleLine returns text as one line of valid UTF-8, truncated if it is too long.
 func toSingleLine(text string) string {
 	return checks.TruncateErrorDetail(strings.Join(strings.Fields(strings.ToValidUTF8(text, "\ufffd")), " "))
-}
-
-var (
-	// passwordOptionPattern matches an option that takes a password in some plugin, such as -P in check_smtp, -p in
-	// check_mysql and -a in check_http. It captures a short option and any attached value.
-	passwordOptionPattern = regexp.MustCompile(`^(?:(-[Ppa])|(?i:--[\w-]*(?:pas|pwd|secret|token|authorization|community)[\w-]*)=?)(.*)`)
-	// nonPasswordPattern matches the values that -P, -p and -a take in other plugins: a port, a path, or more flags.
-	nonPasswordPattern = regexp.MustCompile(`^(?:\d{1,5}|/[a-z\d/._-]*|.{1,3})$`)
-)
-
-// redactPasswords returns text with every argument that looks like a password redacted.
-// This is only a guess, so it does not use [checks.Host.RegisterSecret], which would also alter other modules' data.
-func redactPasswords(text string, args []string) string {
-	for i, arg := range args {
-		match := passwordOptionPattern.FindStringSubmatch(arg)
-		if match == nil {
-			continue
-		}
-
-		value := match[2]
-		if value == "" && i+1 < len(args) {
-			value = args[i+1]
-		}
-
-		isLongOption := match[1] == ""
-		if value != "" && (isLongOption || !nonPasswordPattern.MatchString(value)) {
-			text = strings.ReplaceAll(text, value, platform.RedactionMarker)
-		}
-	}
-	return text
 }
