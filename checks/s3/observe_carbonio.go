@@ -103,7 +103,7 @@ var connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
 // with 0. The Carbonio manual documents no other output, so the output is recorded as it is, without the secrets.
 func runCarbonioConnectionTest(ctx context.Context, host checks.Host, uuid string, secrets []string) *connectionTest {
 	output, err := carbonio.Run(ctx, host, "core", "testS3Connection", uuid)
-	output = redactSecrets(truncateOutput(output), secrets)
+	output = truncateOutput(redactSecrets(output, secrets))
 
 	if exit, exited := errors.AsType[*checks.ExitError](err); exited {
 		return &connectionTest{Exit: exit.Code, Output: strings.TrimSpace(output + "\n" + redactSecrets(exit.Stderr, secrets))}
@@ -120,9 +120,8 @@ func truncateOutput(output string) string {
 	return strings.ToValidUTF8(output[:min(len(output), maxOutputBytes)], "")
 }
 
+// redactSecrets returns a command's output or error without the given secrets, or anything with the syntax of one.
+// It must precede truncateOutput, which could cut a secret in two. Standard error has been truncated already.
 func redactSecrets(text string, secrets []string) string {
-	for _, secret := range secrets {
-		text = strings.ReplaceAll(text, secret, platform.RedactionMarker)
-	}
-	return text
+	return platform.Redact(platform.RedactValuesInExcerpt(text, secrets))
 }
