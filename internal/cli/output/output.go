@@ -11,6 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"slices"
 	"strings"
 
 	"carbonio-check/report/terminal"
@@ -97,6 +99,26 @@ func (d *Destinations[R]) SetVerbose() {
 	for i := range d.opened {
 		d.opened[i].terminal.Verbose = true
 	}
+}
+
+// Delivers reports whether the named format goes to a destination where somebody can read it.
+func (d *Destinations[R]) Delivers(formatName string) bool {
+	return slices.ContainsFunc(d.opened, func(opened destination[R]) bool {
+		return opened.format.Name == formatName && !isNullDevice(opened.writer)
+	})
+}
+
+// isNullDevice reports whether w writes to /dev/null. That includes a standard output that was closed when the program
+// started, because the Go runtime opens /dev/null in its place. Writing to it succeeds.
+func isNullDevice(w io.Writer) bool {
+	file, isFile := w.(interface{ Stat() (os.FileInfo, error) })
+	if !isFile {
+		return false
+	}
+
+	info, err := file.Stat()
+	null, nullErr := os.Stat(os.DevNull)
+	return err == nil && nullErr == nil && os.SameFile(info, null)
 }
 
 // Write renders the result to every destination. An error in one destination does not stop the others.

@@ -11,6 +11,9 @@ import (
 	"carbonio-check/report/terminal"
 )
 
+// changesFormat is the only output format that shows changes.
+const changesFormat = "tty"
+
 // A comparison is the result of comparing this run with the previous one.
 type comparison struct {
 	// isValid is false if the stored state could not be used. The terminal then shows the whole report.
@@ -18,15 +21,13 @@ type comparison struct {
 	previous history.Run
 	current  history.Run
 	changes  []report.Change
-	// wasRendered is set once the tty format, the only one that shows changes, has rendered the report.
-	wasRendered bool
 }
 
 // useChangeRenderers replaces the renderers of the formats that look different with --changes.
 func (p *Publisher) useChangeRenderers(formats []output.Format[report.Report]) {
 	for i, format := range formats {
 		switch format.Name {
-		case "tty":
+		case changesFormat:
 			formats[i].Render = p.renderChanges
 		case "html":
 			formats[i].Render = p.renderHTMLWithTrends
@@ -36,8 +37,6 @@ func (p *Publisher) useChangeRenderers(formats []output.Format[report.Report]) {
 
 // renderChanges writes the changes since the previous run, or the whole report if they are not known.
 func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen terminal.Terminal) error {
-	p.comparison.wasRendered = true
-
 	if !p.comparison.isValid {
 		// The next run treats every problem as reported, so a summary must not hide any of them.
 		screen.Verbose = true
@@ -67,7 +66,7 @@ func (p *Publisher) writeAndStore(result report.Report) error {
 	writeErr := p.destinations.Write(result)
 
 	run := p.comparison.current
-	wasShown := p.comparison.wasRendered || p.opts.FailOn == FailOnNew
+	wasShown := p.destinations.Delivers(changesFormat) || p.opts.FailOn == FailOnNew
 	if writeErr != nil || !wasShown {
 		run = run.WithChangesUnreported(p.comparison.previous)
 	}
