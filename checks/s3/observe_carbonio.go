@@ -92,7 +92,7 @@ func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[chec
 		data.Primaries, err = parseVolumes(output)
 	}
 	if err != nil {
-		data.VolumesErr = redactSecrets(err.Error(), secrets)
+		data.VolumesErr = redactErrorText(err.Error(), secrets)
 	}
 	return data, ctx.Err()
 }
@@ -103,13 +103,15 @@ var connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
 // with 0. The Carbonio manual documents no other output, so the output is recorded as it is, without the secrets.
 func runCarbonioConnectionTest(ctx context.Context, host checks.Host, uuid string, secrets []string) *connectionTest {
 	output, err := carbonio.Run(ctx, host, "core", "testS3Connection", uuid)
-	output = truncateOutput(redactSecrets(output, secrets))
+
+	// Redaction comes first, because a secret that is cut in two is no longer recognised.
+	output = truncateOutput(platform.Redact(platform.RedactValues(output, secrets)))
 
 	if exit, exited := errors.AsType[*checks.ExitError](err); exited {
-		return &connectionTest{Exit: exit.Code, Output: strings.TrimSpace(output + "\n" + redactSecrets(exit.Stderr, secrets))}
+		return &connectionTest{Exit: exit.Code, Output: strings.TrimSpace(output + "\n" + redactErrorText(exit.Stderr, secrets))}
 	}
 	if err != nil {
-		return &connectionTest{RunErr: redactSecrets(err.Error(), secrets)}
+		return &connectionTest{RunErr: redactErrorText(err.Error(), secrets)}
 	}
 	return &connectionTest{OK: connectionOKPattern.MatchString(output), Output: output}
 }
@@ -120,8 +122,8 @@ func truncateOutput(output string) string {
 	return strings.ToValidUTF8(output[:min(len(output), maxOutputBytes)], "")
 }
 
-// redactSecrets returns a command's output or error without the given secrets, or anything with the syntax of one.
-// It must precede truncateOutput, which could cut a secret in two. Standard error has been truncated already.
-func redactSecrets(text string, secrets []string) string {
-	return platform.Redact(platform.RedactValuesInExcerpt(text, secrets))
+// redactErrorText returns a command's error without the given secrets.
+// The error quotes standard error, which may already have been cut within a secret.
+func redactErrorText(text string, secrets []string) string {
+	return platform.RedactValuesInExcerpt(text, secrets)
 }

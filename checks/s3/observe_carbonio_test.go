@@ -31,3 +31,9 @@ func TestConnectionOutputKeepsNoPartOfASecret(t *testing.T) {
 		assert.NotContains(t, strings.TrimLeft(output, "."), "hunt", name)
 	}
 }
+
+func TestConnectionPassesIfASecretEndsLikeTheOutputBegins(t *testing.T) {
+	host := fakeCarbonioHost(map[string]string{"carbonio core testS3Connection " + sampleUUID: "connection ok\n"}, nil)
+
+	assert.True(t, testConnection(t.Context(), host, sampleUUID, []string{"minio-conn"}).OK)
+}
