@@ -26,7 +26,7 @@ func TestConnectionOutputKeepsNoPartOfASecret(t *testing.T) {
 			map[string]*checks.ExitError{command: {Code: 1, Stderr: test.stderr}},
 		)
 
-		output := testConnection(t.Context(), host, sampleUUID, secrets).Output
+		output := runCarbonioConnectionTest(t.Context(), host, sampleUUID, secrets).Output
 
 		assert.NotContains(t, strings.TrimLeft(output, "."), "hunt", name)
 	}
@@ -35,5 +35,5 @@ func TestConnectionOutputKeepsNoPartOfASecret(t *testing.T) {
 func TestConnectionPassesIfASecretEndsLikeTheOutputBegins(t *testing.T) {
 	host := fakeCarbonioHost(map[string]string{"carbonio core testS3Connection " + sampleUUID: "connection ok\n"}, nil)
 
-	assert.True(t, testConnection(t.Context(), host, sampleUUID, []string{"minio-conn"}).OK)
+	assert.True(t, runCarbonioConnectionTest(t.Context(), host, sampleUUID, []string{"minio-conn"}).OK)
 }
