@@ -35,17 +35,27 @@ unused devices: <none>
 `
 	)
 
-	for name, c := range map[string]struct {
+	for name, test := range map[string]struct {
 		files map[string]string
 		want  string
 	}{
-		"XFS":     {nil, `{}`},
-		"healthy": {map[string]string{"sys/fs/ext4/sda2/errors_count": "0\n", "sys/fs/ext4/dm-0/errors_count": "0\n"}, `{"looked": 2}`},
-		"errors, of a volume that has another name": {
-			map[string]string{"sys/fs/ext4/dm-0/errors_count": "3\n", "sys/fs/ext4/dm-0/last_error_time": "1798078328\n", "sys/class/block/dm-0/dev": "253:0\n"},
+		"XFS": {nil, `{}`},
+		"healthy": {
+			map[string]string{"sys/fs/ext4/sda2/errors_count": "0\n", "sys/fs/ext4/dm-0/errors_count": "0\n"},
+			`{"looked": 2}`,
+		},
+		"errors on a volume with another name": {
+			map[string]string{
+				"sys/fs/ext4/dm-0/errors_count":    "3\n",
+				"sys/fs/ext4/dm-0/last_error_time": "1798078328\n",
+				"sys/class/block/dm-0/dev":         "253:0\n",
+			},
 			`{"looked": 1, "files": [{"point": "/opt", "source": "/dev/mapper/vg-opt", "errors": 3, "last": "2026-12-24T02:12:08Z"}]}`,
 		},
-		"errors, of one that is not mounted here": {map[string]string{"sys/fs/ext4/sdx1/errors_count": "1\n"}, `{"looked": 1, "files": [{"source": "/dev/sdx1", "errors": 1}]}`},
+		"errors on a volume that is not mounted": {
+			map[string]string{"sys/fs/ext4/sdx1/errors_count": "1\n"},
+			`{"looked": 1, "files": [{"source": "/dev/sdx1", "errors": 1}]}`,
+		},
 		"arrays": {
 			map[string]string{"proc/mdstat": arrays},
 			`{"looked": 3, "arrays": [{"name": "md1", "disks": 3, "missing": 1}, {"name": "md2", "disks": 2, "missing": 1, "rebuilding": true}]}`,
@@ -54,19 +64,22 @@ unused devices: <none>
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{"proc/self/mountinfo": root}
-			if strings.Contains(c.want, "/opt") {
+			if strings.Contains(test.want, "/opt") {
 				files["proc/self/mountinfo"] += opt
 			}
-			maps.Copy(files, c.files)
+			maps.Copy(files, test.files)
+
 			got, err := observeDiskErrors(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)})
 			require.NoError(t, err)
-			text, err := json.Marshal(got)
+
+			encoded, err := json.Marshal(got)
 			require.NoError(t, err)
-			require.JSONEq(t, c.want, string(text))
+			require.JSONEq(t, test.want, string(encoded))
 		})
 	}
 
 	// The files of another system, read with --root, do not show the kernel's error counts.
-	_, err := observeDiskErrors(t.Context(), checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": root + opt})})
+	files := checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": root + opt})
+	_, err := observeDiskErrors(t.Context(), checks.Host{Files: files})
 	require.Error(t, err)
 }

@@ -13,15 +13,29 @@ import (
 	"carbonio-check/platform"
 )
 
-func TestFstabWithInvisibleCharacters(t *testing.T) {
-	judged := func(fstab string) checks.Finding {
-		found := checkstest.ObserveAndJudge(t, Module, singleNodeScope(platform.ComponentMailstore), checks.Host{
-			Files: withUdevDisks(map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": fstab}), Machine: checkstest.FakeMachine{},
-		})
-
-		return found[slices.IndexFunc(found, func(f checks.Finding) bool { return f.Check == optMountCheck })]
+// judgeOptWithFstab returns the finding on the mount of /opt for a node with this fstab.
+func judgeOptWithFstab(t *testing.T, fstab string) checks.Finding {
+	t.Helper()
+	host := checks.Host{
+		Files:   withUdevDisks(map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": fstab}),
+		Machine: checkstest.FakeMachine{},
 	}
 
+	findings := checkstest.ObserveAndJudge(t, Module, singleNodeScope(platform.ComponentMailstore), host)
+	return findings[slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == optMountCheck })]
+}
+
+// repairFstab returns the fstab after the finding's remedy has run on it.
+func repairFstab(t *testing.T, fstab string, finding checks.Finding) string {
+	t.Helper()
+	disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": fstab})
+	disk.RunRemedy(t, strings.TrimSuffix(finding.Remedy.String(), "systemctl daemon-reload"))
+
+	repaired, _ := fs.ReadFile(disk.Files(), "etc/fstab")
+	return string(repaired)
+}
+
+func TestFstabWithInvisibleCharacters(t *testing.T) {
 	const good = "UUID=0c6d /opt ext4 defaults 0 2\n"
 
 	for fstab, want := range map[string]string{
@@ -32,27 +46,34 @@ func TestFstabWithInvisibleCharacters(t *testing.T) {
 		"UUID=0c6d\u00a0/opt ext4\n":         "a no-break space at line 1, column 10",
 		"UUID=0c6d /opt ext4 rw\u00a00 2\n":  "a no-break space at line 1, column 23",
 	} {
-		if f := judged(fstab); assert.Contains(t, f.Message.String(), want) {
-			disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": fstab})
-			disk.RunRemedy(t, strings.TrimSuffix(f.Remedy.String(), "systemctl daemon-reload"))
-			mended, _ := fs.ReadFile(disk.Files(), "etc/fstab")
-			assert.Equal(t, checks.Pass, judged(string(mended)).Status, want)
+		finding := judgeOptWithFstab(t, fstab)
+		if assert.Contains(t, finding.Message.String(), want) {
+			assert.Equal(t, checks.Pass, judgeOptWithFstab(t, repairFstab(t, fstab, finding)).Status, want)
 		}
 	}
-	assert.Equal(t, checks.Pass, judged("\ufeff# ours\r\nUUID=0c6d /opt ext4 defaults 0 2 # a\u00a0b\r\n").Status)
-	assert.Contains(t, judged("UUID=0c6d\xa0/opt ext4\n").Message.String(), "not UTF-8 (Latin-1?) at line 1, column 10")
 
+	inComments := judgeOptWithFstab(t, "\ufeff# ours\r\nUUID=0c6d /opt ext4 defaults 0 2 # a\u00a0b\r\n")
+	assert.Equal(t, checks.Pass, inComments.Status)
+
+	latin1 := judgeOptWithFstab(t, "UUID=0c6d\xa0/opt ext4\n")
+	assert.Contains(t, latin1.Message.String(), "not UTF-8 (Latin-1?) at line 1, column 10")
+
+	// The remedy must leave the dash in another line's password alone.
 	const share = "//nas/a /mnt cifs pass=a–b\n"
-	dashed := judged("UUID=0c6d–11 /opt ext4\n" + share)
-	assert.Contains(t, dashed.Message.String(), "a typographic dash at line 1, column 10")
+	const dashedFstab = "UUID=0c6d–11 /opt ext4\n" + share
+	dashInUUID := judgeOptWithFstab(t, dashedFstab)
+	assert.Contains(t, dashInUUID.Message.String(), "a typographic dash at line 1, column 10")
+	assert.Equal(t, "UUID=0c6d-11 /opt ext4\n"+share, repairFstab(t, dashedFstab, dashInUUID))
 
-	disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": "UUID=0c6d–11 /opt ext4\n" + share})
-	disk.RunRemedy(t, strings.TrimSuffix(dashed.Remedy.String(), "systemctl daemon-reload"))
-	mended, _ := fs.ReadFile(disk.Files(), "etc/fstab")
-	assert.Equal(t, "UUID=0c6d-11 /opt ext4\n"+share, string(mended))
-	assert.Contains(t, judged("/dev/disk/by–uuid/0c6d /opt ext4\n").Message.String(), "a typographic dash at line 1, column 13")
+	dashInPath := judgeOptWithFstab(t, "/dev/disk/by–uuid/0c6d /opt ext4\n")
+	assert.Contains(t, dashInPath.Message.String(), "a typographic dash at line 1, column 13")
 
-	for _, meant := range []string{"LABEL=a–b /opt ext4\n", "/dev/disk/by-label/a–b /opt ext4\n", "LABEL=caf\xe9 /opt ext4\n"} {
-		assert.NotContains(t, judged(meant).Message.String(), "column")
+	// A label may contain any character.
+	for _, fstab := range []string{
+		"LABEL=a–b /opt ext4\n",
+		"/dev/disk/by-label/a–b /opt ext4\n",
+		"LABEL=caf\xe9 /opt ext4\n",
+	} {
+		assert.NotContains(t, judgeOptWithFstab(t, fstab).Message.String(), "column")
 	}
 }

@@ -12,15 +12,20 @@ import (
 
 func TestARemedyFindsItsLineOfFstab(t *testing.T) {
 	const (
-		seen   = "LABEL=mail /opt/ xfs noexec 0 2\n"
-		others = "tmpfs /tmp tmpfs noexec\n#" + seen + "LABEL=mail /opt/x xfs noexec\nLABEL=new /opt/ xfs noexec\n"
+		observed = "LABEL=mail /opt/ xfs noexec 0 2\n"
+		others   = "tmpfs /tmp tmpfs noexec\n#" + observed + "LABEL=mail /opt/x xfs noexec\nLABEL=new /opt/ xfs noexec\n"
 	)
+	volume := mountedVolume{activeMount{Point: optDir}, bootMount{Fstab: &parseFstab(observed, path.Clean)[0]}}
+	remedy := volume.replaceOptionsCommand(permissiveOptions) + "\n" + volume.setFieldCommand(2, "Type", "ext4")
 
-	v := mountedVolume{activeMount{Point: optDir}, bootMount{Fstab: &parseFstab(seen, path.Clean)[0]}}
+	for laterFstab, want := range map[string]string{
+		others + observed: others + "LABEL=mail /opt/ ext4 exec 0 2\n",
+		others:            others,
+	} {
+		disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": laterFstab})
 
-	for later, want := range map[string]string{others + seen: others + "LABEL=mail /opt/ ext4 exec 0 2\n", others: others} {
-		disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": later})
-		disk.RunRemedy(t, v.replaceOptionsCommand(permissiveOptions)+"\n"+v.setFieldCommand(2, "Type", "ext4"))
+		disk.RunRemedy(t, remedy)
+
 		got, err := fs.ReadFile(disk.Files(), "etc/fstab")
 		require.NoError(t, err)
 		require.Equal(t, want, string(got))
