@@ -29,6 +29,7 @@ func (n Net) Connect(ctx context.Context, address netip.Addr, ports []int) []err
 	errs := n.connectAll(ctx, address, ports)
 
 	if isDebugEnabled(ctx) {
+		// Write a debug record for each port.
 		// The ports are tried together, so each record has the duration of the whole batch.
 		for i, port := range ports {
 			logNetworkOperation(ctx, "port probed", netip.AddrPortFrom(address, uint16(port)).String(), started, errs[i])
@@ -157,7 +158,8 @@ func (b *connectBatch) waitForAny(ctx context.Context) {
 
 // collectFinished stores the results of the finished attempts without blocking, and reports whether there were any.
 func (b *connectBatch) collectFinished() bool {
-	count, _ := unix.EpollWait(b.epollFD, b.events, 0) // The descriptor is valid, and a timeout of 0 never waits.
+	// The error is ignored, because the descriptor is valid and a timeout of 0 never waits.
+	count, _ := unix.EpollWait(b.epollFD, b.events, 0)
 
 	for _, event := range b.events[:max(count, 0)] {
 		fd := int(event.Fd)

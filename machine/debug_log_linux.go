@@ -29,12 +29,12 @@ func withCommandLog(command checks.Command, username string) checks.Command {
 	}
 }
 
-// loggedPluginCommand is [pluginCommand] with a debug record after each run.
+// newLoggedPluginCommand is [newPluginCommand] with a debug record after each run.
 // The record leaves out the arguments, because a site's own command may take a password as an argument.
-func loggedPluginCommand(username string, trustedUIDs ...string) checks.Command {
+func newLoggedPluginCommand(username string, trustedUIDs ...string) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
 		started := time.Now()
-		output, err := pluginCommand(username, trustedUIDs...)(ctx, name, args...)
+		output, err := newPluginCommand(username, trustedUIDs...)(ctx, name, args...)
 		logCommand(ctx, username, name, nil, started, err)
 		return output, err
 	}
@@ -62,7 +62,7 @@ func logCommand(ctx context.Context, username, name string, args []string, start
 	} else if err == nil {
 		attrs = append(attrs, "exit_status", 0)
 	} else {
-		attrs = append(attrs, "outcome", describeOutcome(err))
+		attrs = append(attrs, "outcome", errorCategoryForLog(err))
 	}
 	slog.DebugContext(ctx, "command ended", attrs...)
 }
@@ -74,13 +74,17 @@ func logNetworkOperation(ctx context.Context, message, address string, started t
 		return
 	}
 
-	attrs := []any{"address", platform.Redact(address), "duration", time.Since(started), "outcome", describeOutcome(err)}
+	attrs := []any{
+		"address", platform.Redact(address),
+		"duration", time.Since(started),
+		"outcome", errorCategoryForLog(err),
+	}
 	slog.DebugContext(ctx, message, append(attrs, details...)...)
 }
 
-// describeOutcome returns a few fixed words for the cause of err, or "ok" for nil. It never returns the error's own
+// errorCategoryForLog returns a few fixed words for the cause of err, or "ok" for nil. It never returns the error's own
 // text, which may quote the output of a program or a peer.
-func describeOutcome(err error) string {
+func errorCategoryForLog(err error) string {
 	if rejected, ok := errors.AsType[*checks.RejectedError](err); ok {
 		return "rejected by " + rejected.By.String() + ": " + rejected.Reason
 	}

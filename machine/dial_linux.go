@@ -32,8 +32,8 @@ func dialTCP(ctx context.Context, dialer net.Dialer, network, address string) (n
 		return nil, withICMPSender(err, queueFD, netip.Addr{})
 	}
 
-	// With IP_RECVERR, any ICMP error would end the established connection. The call cannot fail, because the
-	// option was set before.
+	// With IP_RECVERR, any ICMP error would end the established connection.
+	// Switching the option off cannot fail, because switching it on has succeeded.
 	_ = unix.SetsockoptInt(queueFD, unix.IPPROTO_IP, unix.IP_RECVERR, 0)
 	return conn, nil
 }
@@ -76,7 +76,9 @@ func dialUDP(ctx context.Context, dialer net.Dialer, network string, target neti
 	dialer.Control = func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(fd uintptr) {
 			_ = enableErrorQueue(int(fd))
-			_ = path.EnableTimestamps(int(fd)) // Without timestamps, Received returns the zero time.
+			// The error is ignored, because without timestamps the connection's Received method just returns the zero
+			// time.
+			_ = path.EnableTimestamps(int(fd))
 		})
 	}
 
@@ -104,7 +106,8 @@ type timestampedUDPConn struct {
 }
 
 func (c *timestampedUDPConn) Read(b []byte) (int, error) {
-	var control [64]byte // The control message holds only a timestamp.
+	// A small buffer is enough for the ancillary data of recvmsg(2), which holds only a timestamp.
+	var control [64]byte
 	n, controlLen, _, _, err := c.ReadMsgUDP(b, control[:])
 	c.lastReceived = path.ParseTimestamp(control[:controlLen])
 	return n, c.explainError(err)
@@ -124,7 +127,7 @@ func (c *timestampedUDPConn) explainError(err error) error {
 		return err
 	}
 
-	// Control fails only for a closed socket, which err already reports.
+	// The error of Control is ignored. It fails only for a closed socket, which err already reports.
 	_ = c.raw.Control(func(fd uintptr) { err = withICMPSender(err, int(fd), c.target) })
 	return err
 }

@@ -19,10 +19,10 @@ func TestFilesAlone(t *testing.T) {
 	require.Equal(t, "[kafka]\n", text)
 
 	_, err = h.Run(t.Context(), "true")
-	require.ErrorIs(t, err, errNotRunning)
+	require.ErrorIs(t, err, errOfflineSystem)
 	require.Equal(t, os.Getuid(), h.Machine.UID())
 	_, err = h.Machine.Hostname()
-	require.ErrorIs(t, err, errNotRunning)
+	require.ErrorIs(t, err, errOfflineSystem)
 
 	h, err = FilesOnlyHost("")
 	require.NoError(t, err)

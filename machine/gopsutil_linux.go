@@ -20,9 +20,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// maxHangingStatfs limits the calls of statfs that may hang on dead mounts at the same time.
+// maxHangingStatfsCalls limits the calls of statfs that may hang on dead mounts at the same time.
 // Each of them blocks a thread until its mount responds.
-const maxHangingStatfs = 8
+const maxHangingStatfsCalls = 8
 
 // localMachine is the checks.Machine for the running Linux kernel.
 type localMachine struct {
@@ -31,7 +31,7 @@ type localMachine struct {
 }
 
 func newLocalMachine() localMachine {
-	return localMachine{statfsSlots: make(chan struct{}, maxHangingStatfs)}
+	return localMachine{statfsSlots: make(chan struct{}, maxHangingStatfsCalls)}
 }
 
 func (localMachine) Hostname() (string, error) { return os.Hostname() }
@@ -101,7 +101,7 @@ func (m localMachine) Usage(ctx context.Context, path string) (checks.Usage, err
 	select {
 	case m.statfsSlots <- struct{}{}:
 	case <-ctx.Done():
-		return checks.Usage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxHangingStatfs, ctx.Err())
+		return checks.Usage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxHangingStatfsCalls, ctx.Err())
 	}
 
 	type statfsResult struct {

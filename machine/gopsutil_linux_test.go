@@ -120,7 +120,7 @@ func TestUsage(t *testing.T) {
 
 func TestUsageWaitsForNoDeadMount(t *testing.T) {
 	m := newLocalMachine()
-	for range maxHangingStatfs {
+	for range maxHangingStatfsCalls {
 		m.statfsSlots <- struct{}{}
 	}
 

@@ -19,9 +19,9 @@ const (
 	maxInterpreterDepth = 8
 )
 
-// verifyProgram returns an error if an untrusted user could change the program or, if it is a script, one of its
-// interpreters. The error matches fs.ErrNotExist only if the program itself is missing.
-func verifyProgram(programPath string, trustedUIDs []string) error {
+// verifyProgramIsTrusted returns an error if an untrusted user could change the program or, if it is a script, one of
+// its interpreters. The error matches fs.ErrNotExist only if the program itself is missing.
+func verifyProgramIsTrusted(programPath string, trustedUIDs []string) error {
 	err := verifyWithInterpreters(programPath, trustedUIDs, 0)
 	if ownerErr, ok := errors.AsType[*untrustedOwnerError](err); ok {
 		ownerErr.isProgram = true
@@ -63,13 +63,13 @@ func findInterpreters(programPath string) ([]string, error) {
 		return nil, err
 	}
 
-	// Commands run in /, so a relative path starts there.
+	// Commands run in the root directory, so a relative interpreter path is resolved from "/".
 	interpreter := "/" + words[0]
 	if filepath.Base(interpreter) != "env" {
 		return []string{interpreter}, nil
 	}
 
-	name, ok := parseEnvArguments(words[1:])
+	name, ok := programRunByEnv(words[1:])
 	if !ok {
 		return nil, fmt.Errorf("the #! line of %s is too complex to examine; name the interpreter by its full path", programPath)
 	}
@@ -108,13 +108,13 @@ func readInterpreterLine(programPath string) ([]string, error) {
 		line = line[:end]
 	}
 
-	// For Linux, a carriage return is part of the last word.
+	// Split only at spaces and tabs, because Linux treats a carriage return on a #! line as part of the last word.
 	return strings.FieldsFunc(string(line), func(r rune) bool { return r == ' ' || r == '\t' }), nil
 }
 
-// parseEnvArguments returns the program that env(1) runs for the arguments on a #! line.
+// programRunByEnv returns the program that env(1) runs for the arguments on a #! line.
 // It returns false if an option, a quote, a variable or a new PATH could make env run a different one.
-func parseEnvArguments(args []string) (program string, ok bool) {
+func programRunByEnv(args []string) (program string, ok bool) {
 	for _, arg := range args {
 		arg = strings.TrimPrefix(arg, "-S")
 

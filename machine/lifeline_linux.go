@@ -2,7 +2,7 @@ package machine
 
 import "golang.org/x/sys/unix"
 
-// attachLifeline makes the kernel kill a process group when this process ends, even by SIGKILL.
+// killGroupWhenParentExits makes the kernel kill a process group when this process ends, even by SIGKILL.
 // The function that it returns kills the group at once, and must be called exactly once.
 //
 // The parent-death signal is not enough, because a program's own children do not inherit it (prctl(2)). The lifeline
@@ -10,7 +10,7 @@ import "golang.org/x/sys/unix"
 // end (O_ASYNC, F_SETOWN and F_SETSIG in fcntl(2)). Both ends are set up alike, because either may be closed first.
 //
 // Errors are ignored, because the program is already running and still has its deadline and parent-death signal.
-func attachLifeline(groupID int) (killGroup func()) {
+func killGroupWhenParentExits(groupID int) (killGroup func()) {
 	var ends [2]int
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
 		return func() {}

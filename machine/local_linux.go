@@ -23,14 +23,14 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 			Files:   os.DirFS("/"),
 			Run:     withCommandLog(runCommand, ""),
 			Zextras: withCommandLog(newZextrasCommand(), zextrasUsername),
-			Plugin:  func(username string) checks.Command { return loggedPluginCommand(username) },
+			Plugin:  func(username string) checks.Command { return newLoggedPluginCommand(username) },
 			SudoCallerPlugin: func(username string) checks.Command {
-				return loggedPluginCommand(username, SudoCallerUID())
+				return newLoggedPluginCommand(username, SudoCallerUID())
 			},
 			Machine: newLocalMachine(),
 			Network: network,
 			Secret:  ReadSecret,
-			Owner:   peerOwner,
+			Owner:   localPeerUsername,
 		}, nil
 	}
 
@@ -41,6 +41,6 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 
 	host := newOfflineHost(files)
 	host.Network = network
-	host.Owner = peerOwner
+	host.Owner = localPeerUsername
 	return host, nil
 }

@@ -110,7 +110,8 @@ func (c *resendingDNSConn) Read(response []byte) (int, error) {
 			return 0, err
 		}
 		if c.ctx.Err() != nil {
-			// The new read deadline may have replaced the one that the end of the context had set.
+			// The context has ended. Return now, because the new read deadline may have replaced the expired one that
+			// was meant to interrupt this read.
 			return 0, os.ErrDeadlineExceeded
 		}
 

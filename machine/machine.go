@@ -22,9 +22,9 @@ import (
 	"carbonio-check/checks"
 )
 
-// errNotRunning is returned for every command and kernel fact of a system that is only mounted, as with --root.
+// errOfflineSystem is returned for every command and kernel fact of a system that is only mounted, as with --root.
 // The facts of the running machine would not describe that system.
-var errNotRunning = errors.New("not run: --root reads another system")
+var errOfflineSystem = errors.New("not run: --root reads another system")
 
 // FilesOnlyHost returns a host that can read the files below root, but has no commands, kernel facts or network.
 func FilesOnlyHost(root string) (checks.Host, error) {
@@ -38,16 +38,18 @@ func FilesOnlyHost(root string) (checks.Host, error) {
 func newOfflineHost(files fs.FS) checks.Host {
 	return checks.Host{
 		Files:   files,
-		Run:     refuseCommand,
-		Zextras: refuseCommand,
-		Plugin:  func(string) checks.Command { return refuseCommand },
+		Run:     refuseOfflineCommand,
+		Zextras: refuseOfflineCommand,
+		Plugin:  func(string) checks.Command { return refuseOfflineCommand },
 		Machine: offlineMachine{},
 		Secret:  ReadSecret,
 	}
 }
 
-// refuseCommand is the checks.Command of a system that is not running.
-func refuseCommand(context.Context, string, ...string) (string, error) { return "", errNotRunning }
+// refuseOfflineCommand is the checks.Command of a system that is not running.
+func refuseOfflineCommand(context.Context, string, ...string) (string, error) {
+	return "", errOfflineSystem
+}
 
 // offlineMachine is the checks.Machine of a system that is not running.
 type offlineMachine struct{}
@@ -55,18 +57,21 @@ type offlineMachine struct{}
 // UID returns the user of this process, because that user reads the system's files.
 func (offlineMachine) UID() int { return os.Getuid() }
 
-func (offlineMachine) Hostname() (string, error)              { return "", errNotRunning }
+func (offlineMachine) Hostname() (string, error)              { return "", errOfflineSystem }
 func (offlineMachine) Architecture() string                   { return "" }
-func (offlineMachine) CPUs(context.Context) (int, error)      { return 0, errNotRunning }
-func (offlineMachine) Memory(context.Context) (uint64, error) { return 0, errNotRunning }
-func (offlineMachine) Clock() (checks.Clock, error)           { return checks.Clock{}, errNotRunning }
+func (offlineMachine) CPUs(context.Context) (int, error)      { return 0, errOfflineSystem }
+func (offlineMachine) Memory(context.Context) (uint64, error) { return 0, errOfflineSystem }
+func (offlineMachine) Clock() (checks.Clock, error)           { return checks.Clock{}, errOfflineSystem }
 
 func (offlineMachine) Usage(context.Context, string) (checks.Usage, error) {
-	return checks.Usage{}, errNotRunning
+	return checks.Usage{}, errOfflineSystem
 }
 
 func (offlineMachine) Listeners(context.Context) ([]checks.Listener, error) {
-	return nil, errNotRunning
+	return nil, errOfflineSystem
 }
-func (offlineMachine) Processes(context.Context) ([]checks.Process, error) { return nil, errNotRunning }
-func (offlineMachine) Interfaces() ([]checks.Interface, error)             { return nil, errNotRunning }
+
+func (offlineMachine) Processes(context.Context) ([]checks.Process, error) {
+	return nil, errOfflineSystem
+}
+func (offlineMachine) Interfaces() ([]checks.Interface, error) { return nil, errOfflineSystem }

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxErrorLineBytes limits the line of standard error that an error message quotes.
-const maxErrorLineBytes = 300
+// maxStderrLineBytes limits the line of standard error that an error message quotes.
+const maxStderrLineBytes = 300
 
 var errOutputTooLarge = errors.New("output too large")
 
@@ -59,10 +59,12 @@ func (p *outputPipe) copyBuffered(destination io.Writer) error {
 	return err
 }
 
-// finish must be called when the program has exited. Its children may still write to the pipe until deadline.
+// finish ends the copying of the output, and must be called when the program has exited.
+// The program's children may still write to the pipe until deadline.
 func (p *outputPipe) finish(deadline time.Time) {
 	p.writer.Close()
-	_ = p.reader.SetReadDeadline(deadline) // The call fails only if the copy has already ended.
+	// The error is ignored, because the call fails only if the copying of the output has already ended.
+	_ = p.reader.SetReadDeadline(deadline)
 }
 
 // A headBuffer keeps the first bytes that are written to it, and fails once they exceed its limit.
@@ -97,9 +99,9 @@ func (t *tailBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// lastLine returns the last non-empty line as valid UTF-8, cut to maxErrorLineBytes.
+// lastLine returns the last non-empty line as valid UTF-8, cut to maxStderrLineBytes.
 func (t *tailBuffer) lastLine() string {
 	text := bytes.TrimSpace(t.data)
 	line := bytes.TrimSpace(text[bytes.LastIndexByte(text, '\n')+1:])
-	return strings.ToValidUTF8(string(line[:min(len(line), maxErrorLineBytes)]), "")
+	return strings.ToValidUTF8(string(line[:min(len(line), maxStderrLineBytes)]), "")
 }

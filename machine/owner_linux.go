@@ -19,8 +19,8 @@ import (
 // tcpStateListen is the state column of a listening socket in /proc/net/tcp.
 const tcpStateListen = "0A"
 
-// peerOwner returns the name of the user who listens at the other end of a connection within this machine.
-func peerOwner(conn net.Conn) (string, error) {
+// localPeerUsername returns the name of the user who listens at the other end of a connection within this machine.
+func localPeerUsername(conn net.Conn) (string, error) {
 	var uid string
 	var err error
 	if unixConn, ok := conn.(*net.UnixConn); ok {
@@ -93,7 +93,7 @@ func findListenerUID(table io.Reader, target netip.AddrPort) string {
 
 		hexAddress, hexPort, _ := strings.Cut(fields[1], ":")
 		port, _ := strconv.ParseUint(hexPort, 16, 16)
-		address := parseKernelAddress(hexAddress)
+		address := parseProcNetAddress(hexAddress)
 		if uint16(port) == target.Port() && (address == target.Addr().Unmap() || address.IsUnspecified()) {
 			return fields[7]
 		}
@@ -101,9 +101,10 @@ func findListenerUID(table io.Reader, target netip.AddrPort) string {
 	return ""
 }
 
-// parseKernelAddress returns the IP address that the kernel prints in hexadecimal, as little-endian 32-bit words.
-func parseKernelAddress(hexAddress string) netip.Addr {
-	raw, _ := hex.DecodeString(hexAddress) // The kernel writes valid hexadecimal.
+// parseProcNetAddress returns the IP address that the kernel prints in hexadecimal, as little-endian 32-bit words.
+func parseProcNetAddress(hexAddress string) netip.Addr {
+	// The error is ignored, because the kernel writes valid hexadecimal.
+	raw, _ := hex.DecodeString(hexAddress)
 	for word := range slices.Chunk(raw, 4) {
 		slices.Reverse(word)
 	}

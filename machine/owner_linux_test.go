@@ -28,7 +28,7 @@ func TestOwner(t *testing.T) {
 		conn, err := net.Dial(network, address)
 		require.NoError(t, err)
 		defer conn.Close()
-		username, err := peerOwner(conn)
+		username, err := localPeerUsername(conn)
 		require.NoError(t, err, address)
 		require.Equal(t, current.Username, username)
 	}

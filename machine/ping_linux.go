@@ -24,12 +24,13 @@ func isLargePingAnswered(ctx context.Context, target netip.Addr, packetBytes int
 		switch {
 		case hasReply && replier == target:
 			return true
-		case isSocketDenied(err) && !useRawSocket:
+		case isSocketCreationDenied(err) && !useRawSocket:
 			useRawSocket = true
 		case err != nil || !hasReply:
 			return false
 		default:
-			// pro-bing stops at the first reply from any address. Only the target's reply counts, so try again.
+			// Another address than the target replied.
+			// The ping library, pro-bing, stops at any first reply, so try again.
 		}
 	}
 	return false
@@ -57,9 +58,9 @@ func sendLargePing(
 	return replier, hasReply, err
 }
 
-// isSocketDenied reports whether the kernel refused to create the socket.
+// isSocketCreationDenied reports whether the kernel refused to create the socket.
 // It is false for the permission error with which a local firewall refuses a packet.
-func isSocketDenied(err error) bool {
+func isSocketCreationDenied(err error) bool {
 	syscallErr, ok := errors.AsType[*os.SyscallError](err)
 	return ok && syscallErr.Syscall == "socket" && errors.Is(err, fs.ErrPermission)
 }

@@ -20,10 +20,10 @@ import (
 // directories that nobody has examined. It ends with the directories in which Ubuntu and RHEL install Nagios plugins.
 var pluginSearchPath = slices.Concat(systemBinDirs, []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"})
 
-// pluginCommand is the [checks.Host.Plugin] of this machine. The command that it returns runs a site's own program
-// as the named user. It refuses a program that anyone could have changed except root, the current user, the named
-// user and the users in trustedUIDs.
-func pluginCommand(username string, trustedUIDs ...string) checks.Command {
+// newPluginCommand is the [checks.Host.Plugin] of this machine. The command that it returns runs a site's own program
+// as the named user. It refuses a program that an untrusted user could have changed. The trusted users are root, the
+// current user, the named user and those in trustedUIDs.
+func newPluginCommand(username string, trustedUIDs ...string) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
 		account, err := lookupPluginUser(username)
 		if err != nil {
@@ -38,7 +38,7 @@ func pluginCommand(username string, trustedUIDs ...string) checks.Command {
 		if err != nil {
 			return "", err
 		}
-		if err := verifyProgram(programPath, append([]string{account.Uid}, trustedUIDs...)); err != nil {
+		if err := verifyProgramIsTrusted(programPath, append([]string{account.Uid}, trustedUIDs...)); err != nil {
 			return "", fmt.Errorf("%s was not run: %w", name, err)
 		}
 
@@ -82,7 +82,7 @@ func pluginEnvironment(account *user.User, pluginName string) (runEnvironment, e
 		searchPath:     pluginSearchPath,
 		env:            []string{"LC_ALL=C", "HOME=" + account.HomeDir, "USER=" + account.Username, "LOGNAME=" + account.Username},
 		credential:     credential,
-		maxOutputBytes: maxOutputBytes,
+		maxOutputBytes: maxCommandOutputBytes,
 	}, nil
 }
 

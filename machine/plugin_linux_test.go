@@ -36,7 +36,7 @@ func TestPluginRuns(t *testing.T) {
 		`sed -i '1c#!/usr/bin/env -S TZ=UTC sh -e' bin/check`,
 	} {
 		plugin := installPlugin(t, change)
-		output, err := pluginCommand("")(t.Context(), plugin)
+		output, err := newPluginCommand("")(t.Context(), plugin)
 		assert.NoError(t, err, change)
 		assert.Equal(t, "ran\n", output, change)
 	}
@@ -64,7 +64,7 @@ func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 		{"sed -i 's/echo ran/kill $$/' bin/check", "was ended by a signal: terminated"},
 	} {
 		plugin := installPlugin(t, tt[0])
-		output, err := pluginCommand("")(t.Context(), plugin)
+		output, err := newPluginCommand("")(t.Context(), plugin)
 		assert.ErrorContains(t, err, tt[1], tt[0])
 		assert.NotErrorIs(t, err, fs.ErrNotExist, tt[0])
 		assert.Empty(t, output, tt[0])
@@ -74,17 +74,17 @@ func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 func TestPluginIsMissing(t *testing.T) {
 	installPlugin(t, "")
 	for _, name := range []string{"check", "/no/such/check"} {
-		_, err := pluginCommand("")(t.Context(), name)
+		_, err := newPluginCommand("")(t.Context(), name)
 		assert.ErrorIs(t, err, fs.ErrNotExist, name)
 	}
 
-	_, err := pluginCommand("no-such-user")(t.Context(), "true")
+	_, err := newPluginCommand("no-such-user")(t.Context(), "true")
 	assert.EqualError(t, err, "true was not run: there is no user no-such-user in /etc/passwd")
 }
 
 func TestPluginOfAnotherUser(t *testing.T) {
 	if os.Getuid() != 0 {
-		_, err := pluginCommand("root")(t.Context(), "true")
+		_, err := newPluginCommand("root")(t.Context(), "true")
 		require.ErrorIs(t, err, fs.ErrPermission)
 		return
 	}
@@ -92,10 +92,10 @@ func TestPluginOfAnotherUser(t *testing.T) {
 	checkstest.SkipUnlessRoot(t)
 	plugin := installPlugin(t, `echo 'id -un; env' >> bin/check; chown nobody bin/check`)
 	t.Setenv("SSH_AUTH_SOCK", "/run/agent")
-	_, err := pluginCommand("")(t.Context(), plugin)
+	_, err := newPluginCommand("")(t.Context(), plugin)
 	require.ErrorContains(t, err, "/bin/check belongs to another user, nobody")
 
-	output, err := pluginCommand("nobody")(t.Context(), plugin)
+	output, err := newPluginCommand("nobody")(t.Context(), plugin)
 	require.NoError(t, err)
 	assert.Contains(t, output, "ran\nnobody\n")
 	assert.Contains(t, output, "\nUSER=nobody\n")
@@ -110,7 +110,7 @@ func TestPluginOfAnotherUser(t *testing.T) {
 
 func TestPluginGetsAFixedPath(t *testing.T) {
 	plugin := installPlugin(t, `echo 'echo $PATH' >> bin/check`)
-	output, err := pluginCommand("")(t.Context(), plugin)
+	output, err := newPluginCommand("")(t.Context(), plugin)
 	require.NoError(t, err)
 	assert.Equal(t,
 		"ran\n/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/lib/nagios/plugins:/usr/lib64/nagios/plugins\n",
@@ -121,9 +121,9 @@ func TestPluginWithInterpreterOfAnotherUser(t *testing.T) {
 	checkstest.SkipUnlessRoot(t)
 	plugin := installPlugin(t, `cp /bin/sh safe; chown nobody safe/sh; sed -i "1c#!$PWD/safe/sh" bin/check`)
 
-	_, err := pluginCommand("")(t.Context(), plugin)
+	_, err := newPluginCommand("")(t.Context(), plugin)
 	assert.ErrorContains(t, err, "/safe/sh belongs to another user, nobody")
-	_, err = pluginCommand("nobody")(t.Context(), plugin)
+	_, err = newPluginCommand("nobody")(t.Context(), plugin)
 	assert.NoError(t, err)
 }
 

@@ -25,7 +25,7 @@ const (
 // replacing a directory or link on its path. The trusted users are root, the current user, and the users whose IDs
 // are given. The error says how to proceed.
 func VerifyProtected(file string, trustedUIDs ...string) error {
-	return visitPath(file, func(name string, info fs.FileInfo) error {
+	return visitPathElements(file, func(name string, info fs.FileInfo) error {
 		if owner := OwnerUID(info); !IsTrustedUser(owner, trustedUIDs...) {
 			return &untrustedOwnerError{path: name, owner: usernameForUID(owner)}
 		}
@@ -57,12 +57,13 @@ func OwnerUID(info fs.FileInfo) string {
 type untrustedOwnerError struct {
 	path  string
 	owner string
-	// isProgram is set if the file is a site's command or its interpreter, which root may run as its owner instead.
+	// isProgram is set if the file is a command configured under "site:", or its interpreter.
+	// The error can then advise running the command as the file's owner.
 	isProgram bool
 }
 
 func (e *untrustedOwnerError) Error() string {
-	advice := copyAdvice()
+	advice := adviceToCopyFile()
 	if e.isProgram && os.Getuid() == 0 {
 		advice = "set user: " + e.owner + " for this command, or " + advice
 	}
@@ -73,24 +74,25 @@ func (e *untrustedOwnerError) Error() string {
 func writableByOthersError(name string) error {
 	switch {
 	case strings.HasPrefix(name+"/", carbonioDir+"/"):
-		return fmt.Errorf("%s is writable by group or others; %s", name, copyAdvice())
+		return fmt.Errorf("%s is writable by group or others; %s", name, adviceToCopyFile())
 	case !checks.IsShellSafe(name):
 		return fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
 	}
 	return fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
 }
 
-// copyAdvice returns the advice for a refused file whose owner and permissions must stay as they are.
-func copyAdvice() string {
+// adviceToCopyFile returns the advice to use a copy of an untrusted file, for a file whose owner and permissions must
+// stay as they are.
+func adviceToCopyFile() string {
 	if os.Getuid() == 0 {
 		return "use a copy that belongs to root, in a directory of root"
 	}
 	return "use a copy that belongs to you, in a directory of your own"
 }
 
-// visitPath calls visit for each directory and link on the way to file, and for the file itself.
+// visitPathElements calls visit for each directory and link on the way to file, and for the file itself.
 // It follows links, and returns the first error.
-func visitPath(file string, visit func(name string, info fs.FileInfo) error) error {
+func visitPathElements(file string, visit func(name string, info fs.FileInfo) error) error {
 	if !path.IsAbs(file) {
 		workDir, err := os.Getwd()
 		if err != nil {
@@ -100,18 +102,18 @@ func visitPath(file string, visit func(name string, info fs.FileInfo) error) err
 		file = workDir + "/" + file
 	}
 
-	files := visitingFS{ReadLinkFS: os.DirFS("/").(fs.ReadLinkFS), visit: visit}
+	files := lstatCallbackFS{ReadLinkFS: os.DirFS("/").(fs.ReadLinkFS), visit: visit}
 	_, err := chrootFS{files}.resolveLinks(file, finalLinkFollow)
 	return err
 }
 
-// A visitingFS is a file system whose Lstat passes each entry to visit, and fails if visit does.
-type visitingFS struct {
+// A lstatCallbackFS is a file system whose Lstat passes each entry to visit, and fails if visit does.
+type lstatCallbackFS struct {
 	fs.ReadLinkFS
 	visit func(name string, info fs.FileInfo) error
 }
 
-func (v visitingFS) Lstat(name string) (fs.FileInfo, error) {
+func (v lstatCallbackFS) Lstat(name string) (fs.FileInfo, error) {
 	info, err := v.ReadLinkFS.Lstat(name)
 	if err != nil {
 		return nil, err
@@ -130,7 +132,8 @@ func isWritableByOthers(mode fs.FileMode) bool {
 		return false
 	}
 
-	// This also covers an ACL, because the group bits then hold the most that the ACL grants.
+	// Testing the write bits of group and others also covers a file with an ACL, whose group bits hold the most that
+	// the ACL grants.
 	return mode&0o022 != 0
 }
 

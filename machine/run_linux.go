@@ -23,10 +23,11 @@ import (
 )
 
 const (
-	// maxOutputBytes limits a command's standard output. The commands that probes run print a few kilobytes.
-	maxOutputBytes = 1 << 20
-	// childOutputGrace is how long a program's children may keep its output open after it has exited or was killed.
-	childOutputGrace = 500 * time.Millisecond
+	// maxCommandOutputBytes limits a command's standard output. The commands that probes run print a few kilobytes.
+	maxCommandOutputBytes = 1 << 20
+	// childOutputGracePeriod is how long a program's children may keep its output open after it has exited or was
+	// killed.
+	childOutputGracePeriod = 500 * time.Millisecond
 	// sshAgentVariable is the environment variable with the socket of the user's SSH agent.
 	// Commands inherit it, because otherwise ssh would fail where Ansible succeeds.
 	sshAgentVariable = "SSH_AUTH_SOCK"
@@ -53,7 +54,7 @@ func runCommand(ctx context.Context, name string, args ...string) (string, error
 	environment := runEnvironment{
 		searchPath:     append(inheritedSearchPath(), systemBinDirs...),
 		env:            []string{"LC_ALL=C", "HOME=/"},
-		maxOutputBytes: maxOutputBytes,
+		maxOutputBytes: maxCommandOutputBytes,
 	}
 	if agentSocket := os.Getenv(sshAgentVariable); agentSocket != "" {
 		environment.env = append(environment.env, sshAgentVariable+"="+agentSocket)
@@ -71,7 +72,8 @@ func inheritedSearchPath() []string {
 	}
 
 	return xslices.Filter(dirs, func(dir string) bool {
-		// VerifyProtected accepts a sticky directory such as /tmp, in which anyone may create files.
+		// The directory's mode is tested as well, because VerifyProtected accepts a sticky directory such as /tmp, to
+		// which anyone may add a program.
 		info, err := os.Stat(dir)
 		return err == nil && !isWritableByOthers(info.Mode().Perm()) && VerifyProtected(dir) == nil
 	})
@@ -120,7 +122,7 @@ func runProgram(
 	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
 
 	stdout := &headBuffer{limit: environment.maxOutputBytes}
-	stderr := &tailBuffer{limit: 8 * maxErrorLineBytes}
+	stderr := &tailBuffer{limit: 8 * maxStderrLineBytes}
 	err := runAndCapture(cmd, environment.nice, stdout, stderr)
 	return stdout.text.String(), commandError(ctx, name, err, stdout, stderr)
 }
@@ -137,7 +139,8 @@ func killSession(leaderPID int) error {
 			continue
 		}
 		if sessionID, _ := unix.Getsid(pid); sessionID == leaderPID {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // The process may have ended in the meantime.
+			// The error is ignored, because the process may have ended in the meantime.
+			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 	}
 	return err
@@ -157,12 +160,13 @@ func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
 	cmd.Stdout = stdoutPipe.writer
 	cmd.Stderr = stderrPipe.writer
 
-	// The parent-death signal is sent when the thread that started the program ends (prctl(2)).
+	// Stay on this thread, because the kernel sends the program its parent-death signal as soon as the thread that
+	// started it ends (prctl(2)).
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
 	if err = cmd.Start(); err == nil {
-		killGroup := attachLifeline(cmd.Process.Pid)
+		killGroup := killGroupWhenParentExits(cmd.Process.Pid)
 		defer killGroup()
 
 		// The priority is set for the process group, to include children that have already started.
@@ -171,7 +175,7 @@ func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
 		err = cmd.Wait()
 	}
 
-	readDeadline := time.Now().Add(childOutputGrace)
+	readDeadline := time.Now().Add(childOutputGracePeriod)
 	stdoutPipe.finish(readDeadline)
 	stderrPipe.finish(readDeadline)
 	return cmp.Or(err, <-stdoutPipe.copied, <-stderrPipe.copied)

@@ -65,10 +65,10 @@ func TestRunReportsFailures(t *testing.T) {
 func TestRunBoundsOutput(t *testing.T) {
 	output, err := runCommand(t.Context(), "yes")
 	require.ErrorContains(t, err, "yes: output larger than 1048576 bytes")
-	require.Len(t, output, maxOutputBytes)
+	require.Len(t, output, maxCommandOutputBytes)
 	output, err = runCommand(t.Context(), "head", "-c", "1048576", "/dev/zero")
 	require.NoError(t, err)
-	require.Len(t, output, maxOutputBytes)
+	require.Len(t, output, maxCommandOutputBytes)
 }
 
 func TestRunEndsGrandchildrenWithoutWaiting(t *testing.T) {

@@ -24,8 +24,9 @@ const (
 // errNoAccess ends the walk along a path at the first entry that the user may not access.
 var errNoAccess = errors.New("no access")
 
-// ReadSecretFor is like [ReadSecret] for a configuration that belongs to the user with the given ID. It refuses a
-// file which that user cannot read, because the configuration also names the server to which the secret is sent.
+// ReadSecretFor is like [ReadSecret] for a configuration that belongs to the user with the given ID. It refuses a file
+// which that user cannot read. Otherwise the user could obtain the secret, because the configuration also names the
+// server to which the secret is sent.
 func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 	if ref.File == "" || IsTrustedUser(ownerUID) {
 		return ReadSecret(ref)
@@ -34,9 +35,9 @@ func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 		return "", err
 	}
 
-	owner := lookupFileUser(ownerUID)
+	owner := lookupAccessingUser(ownerUID)
 	var verified fs.FileInfo
-	err := visitPath(ref.File, func(name string, info fs.FileInfo) error {
+	err := visitPathElements(ref.File, func(name string, info fs.FileInfo) error {
 		if !owner.canAccess(name, info) {
 			return errNoAccess
 		}
@@ -47,12 +48,13 @@ func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 	switch {
 	case errors.Is(err, errNoAccess):
 		return "", fmt.Errorf("the configuration belongs to %s, who cannot read %s; for the configuration, %s",
-			usernameForUID(ownerUID), ref.File, copyAdvice())
+			usernameForUID(ownerUID), ref.File, adviceToCopyFile())
 	case err != nil:
 		return "", &fs.PathError{Op: "open", Path: ref.File, Err: err}
 	}
 
-	// The user may have replaced a link on the path in the meantime.
+	// Make sure that the opened file is the one whose permissions were verified, because the user may have replaced a
+	// link on the path since then.
 	return readSecretFile(ref.File, func(opened fs.FileInfo) error {
 		if !os.SameFile(opened, verified) || OwnerUID(opened) != OwnerUID(verified) {
 			return fmt.Errorf("%s was replaced while it was read", ref.File)
@@ -61,25 +63,26 @@ func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 	})
 }
 
-// A fileUser is a user whose access to files is examined.
-type fileUser struct {
+// A accessingUser is a user whose access to files is examined.
+type accessingUser struct {
 	uid      string
 	groupIDs []string
 }
 
-// lookupFileUser returns the user with the given ID. A user who is not in /etc/passwd has no groups.
-func lookupFileUser(uid string) fileUser {
+// lookupAccessingUser returns the user with the given ID. A user who is not in /etc/passwd has no groups.
+func lookupAccessingUser(uid string) accessingUser {
 	account, err := user.LookupId(uid)
 	if err != nil {
-		return fileUser{uid: uid}
+		return accessingUser{uid: uid}
 	}
 
-	groupIDs, _ := account.GroupIds() // Without groups, the user is granted less.
-	return fileUser{uid: uid, groupIDs: groupIDs}
+	// The error is ignored, because a missing list of groups can only reduce the user's access.
+	groupIDs, _ := account.GroupIds()
+	return accessingUser{uid: uid, groupIDs: groupIDs}
 }
 
 // canAccess reports whether the user may search a directory, follow a link, or read a file.
-func (u fileUser) canAccess(name string, info fs.FileInfo) bool {
+func (u accessingUser) canAccess(name string, info fs.FileInfo) bool {
 	switch {
 	case info.Mode().Type() == fs.ModeSymlink:
 		return true
@@ -90,7 +93,7 @@ func (u fileUser) canAccess(name string, info fs.FileInfo) bool {
 }
 
 // permissions returns the permission bits that apply to the user, in the lowest three bits.
-func (u fileUser) permissions(name string, info fs.FileInfo) fs.FileMode {
+func (u accessingUser) permissions(name string, info fs.FileInfo) fs.FileMode {
 	mode := info.Mode().Perm()
 	groupID := strconv.FormatUint(uint64(info.Sys().(*syscall.Stat_t).Gid), 10)
 
@@ -98,7 +101,8 @@ func (u fileUser) permissions(name string, info fs.FileInfo) fs.FileMode {
 	case OwnerUID(info) == u.uid:
 		return mode >> 6
 	case slices.Contains(u.groupIDs, groupID) && !hasACL(name):
-		// With an ACL, the group bits hold the most that any entry grants, which the group may not have (acl(5)).
+		// The group bits are used only for a file without an ACL.
+		// With an ACL they hold the most that any entry grants, which may be more than the group has (acl(5)).
 		return mode >> 3
 	}
 	return mode

@@ -17,9 +17,9 @@ import (
 // packageQueryTimeout limits the query for the installed packages. rpm normally needs well under a second.
 const packageQueryTimeout = 10 * time.Second
 
-// versionFilePath is the file that holds a node's Carbonio release in one line, such as "26.6.0".
+// carbonioVersionFilePath is the file that holds a node's Carbonio release in one line, such as "26.6.0".
 // It belongs to the package carbonio-core, which not every node has.
-const versionFilePath = "/opt/zextras/.version"
+const carbonioVersionFilePath = "/opt/zextras/.version"
 
 // ReadOS returns the host's distribution, as described by os-release(5).
 func ReadOS(host checks.Host) (checks.OS, error) {
@@ -68,7 +68,7 @@ func trimQuotes(value string) string {
 // ReadRelease returns the installed Carbonio release, and the path of the file from which it was read.
 // If that file does not exist, as on a node without carbonio-core, it returns the zero release and no error.
 func ReadRelease(host checks.Host) (platform.Release, string, error) {
-	content, err := host.ReadFile(versionFilePath)
+	content, err := host.ReadFile(carbonioVersionFilePath)
 	if errors.Is(err, fs.ErrNotExist) {
 		return platform.Release{}, "", nil
 	}
@@ -78,9 +78,9 @@ func ReadRelease(host checks.Host) (platform.Release, string, error) {
 
 	release, err := platform.ParseRelease(content)
 	if err != nil {
-		return platform.Release{}, "", fmt.Errorf("%s: %w", versionFilePath, err)
+		return platform.Release{}, "", fmt.Errorf("%s: %w", carbonioVersionFilePath, err)
 	}
-	return release, versionFilePath, nil
+	return release, carbonioVersionFilePath, nil
 }
 
 // InstalledComponents returns the Carbonio components whose packages are installed on the host. It returns nil
@@ -110,9 +110,9 @@ func componentsFromPackages(installed []string) []platform.Component {
 
 	var components []platform.Component
 	for _, info := range platform.Components {
-		// The -db packages start on the database node and move to the connectors with high availability, so only the
-		// PostgreSQL server identifies a database node (the variables of zextras/carbonio-install-ansible;
-		// zextras/sps-carbonio-ha-ansible-setup).
+		// Only the PostgreSQL server package identifies a database node.
+		// Carbonio's "-db" packages do not, because a high-availability setup moves them to the database connector
+		// nodes (sources: the variables of zextras/carbonio-install-ansible; zextras/sps-carbonio-ha-ansible-setup).
 		var isPresent bool
 		switch info.Component {
 		case platform.ComponentDatabase:

@@ -18,7 +18,7 @@ func TestRunAsAnotherUser(t *testing.T) {
 	credential, err := credentialForUser(nobody, "it runs")
 	require.NoError(t, err)
 
-	output, err := findAndRun(t.Context(), runEnvironment{searchPath: systemBinDirs, env: zextrasEnv, credential: credential, nice: carbonioNiceness, maxOutputBytes: maxOutputBytes}, "sh", []string{"-c", "while [ $(nice) != 10 ]; do :; done; id -u; echo $HOME $TERM"})
+	output, err := findAndRun(t.Context(), runEnvironment{searchPath: systemBinDirs, env: zextrasEnv, credential: credential, nice: carbonioNiceness, maxOutputBytes: maxCommandOutputBytes}, "sh", []string{"-c", "while [ $(nice) != 10 ]; do :; done; id -u; echo $HOME $TERM"})
 	require.NoError(t, err)
 	require.Equal(t, nobody.Uid+"\n/opt/zextras xterm-256color\n", output)
 }

@@ -16,8 +16,8 @@ import (
 // parseAptLists returns the entries of all source lists, in the order in which apt reads them. It follows
 // pkgSourceList::ReadMainList in https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/sourcelist.cc.
 //
-// apt stops at a file's first entry with a problem. The later entries are still returned, to show their intent, but
-// they are not tested for conflicts.
+// apt stops at a file's first entry with a problem. The later entries are still returned, to show which repositories
+// the administrator meant to use, but they are not tested for conflicts.
 func parseAptLists(files []sourceFile) []repoEntry {
 	files = slices.Clone(files)
 	slices.SortStableFunc(files, func(a, b sourceFile) int {
@@ -29,7 +29,7 @@ func parseAptLists(files []sourceFile) []repoEntry {
 	for _, file := range files {
 		fileEntries := parseSourceFile(file.Path, file.Text)
 		for i := range fileEntries {
-			fileEntries[i].detectConflict(optionsByArchive)
+			fileEntries[i].detectOptionConflict(optionsByArchive)
 			if fileEntries[i].Problem != "" {
 				break
 			}
@@ -53,7 +53,7 @@ func (e repoEntry) validateAptFields() (entryProblem, string) {
 	for _, suite := range e.Suites {
 		isExactPath := strings.HasSuffix(suite, "/")
 		if isExactPath && len(e.Components) > 0 {
-			return problemPathWithComponent, suite
+			return problemPathSuiteWithComponent, suite
 		}
 		if !isExactPath && len(e.Components) == 0 {
 			return problemNoComponent, ""
@@ -72,23 +72,24 @@ func (e repoEntry) validateAptFields() (entryProblem, string) {
 func parseAptBool(word string) string {
 	word = strings.ToLower(word)
 	switch {
-	case slices.Contains([]string{"no", "false", "without", "off", "disable"}, word), numberZeroPattern.MatchString(word):
+	case slices.Contains([]string{"no", "false", "without", "off", "disable"}, word),
+		aptNumericFalsePattern.MatchString(word):
 		return "no"
-	case slices.Contains([]string{"yes", "true", "with", "on", "enable"}, word), numberOnePattern.MatchString(word):
+	case slices.Contains([]string{"yes", "true", "with", "on", "enable"}, word), aptNumericTruePattern.MatchString(word):
 		return "yes"
 	}
 	return ""
 }
 
 var (
-	numberZeroPattern    = regexp.MustCompile(`^[+-]?(0x)?0+$`)
-	numberOnePattern     = regexp.MustCompile(`^\+?(0x)?0*1$`)
-	leadingDigitsPattern = regexp.MustCompile(`^\d*`)
-	fingerprintPattern   = regexp.MustCompile(`^[0-9A-F]{40}!?$`)
+	aptNumericFalsePattern = regexp.MustCompile(`^[+-]?(0x)?0+$`)
+	aptNumericTruePattern  = regexp.MustCompile(`^\+?(0x)?0*1$`)
+	leadingDigitsPattern   = regexp.MustCompile(`^\d*`)
+	keyFingerprintPattern  = regexp.MustCompile(`^[0-9A-F]{40}!?$`)
 )
 
 // architectures returns the architectures that apt fetches for an entry with these options.
-// It returns nil if no option selects any, which means the system's own.
+// It returns nil if no option selects any, in which case apt uses the system's architecture.
 func (o entryOptions) architectures() []string {
 	base, hasBase := o["arch"]
 	added, removed := o["arch+"], o["arch-"]
@@ -104,14 +105,15 @@ func (o entryOptions) architectures() []string {
 	})
 }
 
-// detectConflict sets the entry's problem if it contradicts an earlier entry for the same archive, and records its own
-// options in optionsByArchive. An archive is a URL, without its scheme and login, together with a suite.
+// detectOptionConflict sets the entry's problem if it contradicts an earlier entry for the same archive, and records
+// its own options in optionsByArchive. An archive is a URL, without its scheme and login, together with a suite.
 //
 // It follows debSLTypeDebian::CreateItemInternal in
 // https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/deb/debmetaindex.cc.
 // apt 2.0 to 2.8 accept an entry without a key that is followed by one with a key, but reject the opposite order.
-func (e *repoEntry) detectConflict(optionsByArchive map[string]entryOptions) {
-	// This pseudo-option holds the location of the first entry for an archive.
+func (e *repoEntry) detectOptionConflict(optionsByArchive map[string]entryOptions) {
+	// firstEntryKey is not an option of apt.
+	// Under this key, an archive's options hold the file and line of its first entry.
 	const firstEntryKey = "first"
 
 	if e.Problem != "" || e.Disabled {
@@ -124,7 +126,7 @@ func (e *repoEntry) detectConflict(optionsByArchive map[string]entryOptions) {
 		return
 	}
 
-	for _, archive := range e.archiveKeys() {
+	for _, archive := range e.archiveIdentifiers() {
 		earlier, isKnown := optionsByArchive[archive]
 		if !isKnown {
 			optionsByArchive[archive] = maps.Clone(current)
@@ -143,8 +145,8 @@ func (e *repoEntry) detectConflict(optionsByArchive map[string]entryOptions) {
 	}
 }
 
-// mergeArchiveOptions adds to earlier the options that a later entry may set for the first time.
-// It returns the name of the first option in which the two conflict, or "".
+// mergeArchiveOptions copies into the earlier entry's options those that apt lets a later entry set for the first time.
+// It returns the name of the first option in which the two entries conflict, or "".
 func mergeArchiveOptions(earlier, later entryOptions) (conflictingOption string) {
 	for _, name := range slices.Sorted(maps.Keys(later)) {
 		if earlier[name] == later[name] {
@@ -186,9 +188,10 @@ func (e *repoEntry) archiveOptions() entryOptions {
 // maxArchivesPerEntry limits the combinations of URL and suite in one entry. A real entry has only a few.
 const maxArchivesPerEntry = 100
 
-// archiveKeys returns a string for each combination of the entry's URLs and suites, such as "host/path/dists/noble/".
+// archiveIdentifiers returns a string for each combination of the entry's URLs and suites, such as
+// "host/path/dists/noble/".
 // apt treats entries with the same string as one archive.
-func (e repoEntry) archiveKeys() []string {
+func (e repoEntry) archiveIdentifiers() []string {
 	var keys []string
 	for _, uri := range e.URIs {
 		for _, suite := range e.Suites {
@@ -244,9 +247,9 @@ func normalizeSignedBy(signedBy string) string {
 }
 
 // isFingerprint reports whether a value of signed-by is a fingerprint, which names a key in apt's system-wide keyring.
-func isFingerprint(key string) bool { return fingerprintPattern.MatchString(strings.ToUpper(key)) }
+func isFingerprint(key string) bool { return keyFingerprintPattern.MatchString(strings.ToUpper(key)) }
 
-// embeddedKeyMarker stands in repoEntry.Keys for a key that is written into the deb822 stanza itself.
+// embeddedKeyMarker is the placeholder in repoEntry.Keys for a signing key whose text is embedded in a .sources file.
 const embeddedKeyMarker = "in the file itself"
 
 // splitSignedBy returns the paths and fingerprints in a value of signed-by, or embeddedKeyMarker for an embedded key.

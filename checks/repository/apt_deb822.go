@@ -19,7 +19,7 @@ func parseDeb822(content string) []repoEntry {
 		stanza := rest[:len(rest)-len(remainder)]
 
 		if len(fields) > 0 || !ok {
-			entry := repoEntry{Problem: problemNotField}
+			entry := repoEntry{Problem: problemMalformedField}
 			if ok {
 				entry = entryFromStanza(fields)
 			}
@@ -116,7 +116,7 @@ var deb822OptionFields = []string{
 func entryFromStanza(fields map[string]string) repoEntry {
 	types, hasTypes := fields["types"]
 	if !hasTypes {
-		return repoEntry{Problem: problemNoTypes}
+		return repoEntry{Problem: problemNoTypesField}
 	}
 	for _, entryType := range text.Fields(types) {
 		if entryType != "deb" && entryType != "deb-src" {

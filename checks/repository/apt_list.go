@@ -8,17 +8,17 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// parseOneLineList returns the entries of a file in apt's one-line format (sources.list(5)).
-func parseOneLineList(content string) []repoEntry {
+// parseOneLineAptList returns the entries of a file in apt's one-line format (sources.list(5)).
+func parseOneLineAptList(content string) []repoEntry {
 	var entries []repoEntry
 	for i, line := range strings.Split(content, "\n") {
 		line, _, _ = strings.Cut(line, "\x00")
-		line = strings.Trim(cutListComment(line), " \t\r")
+		line = strings.Trim(stripAptListComment(line), " \t\r")
 		if line == "" || len(entries) > maxEntriesPerFile {
 			continue
 		}
 
-		entry := parseListLine(line)
+		entry := parseAptListLine(line)
 		entry.Line = i + 1
 		entry.Raw = line
 		entries = append(entries, entry)
@@ -26,8 +26,8 @@ func parseOneLineList(content string) []repoEntry {
 	return entries
 }
 
-// cutListComment returns the line up to its comment. A "#" within square brackets does not begin a comment.
-func cutListComment(line string) string {
+// stripAptListComment returns the line up to its comment. A "#" within square brackets does not begin a comment.
+func stripAptListComment(line string) string {
 	bracketDepth := 0
 	for i := range len(line) {
 		switch line[i] {
@@ -44,8 +44,8 @@ func cutListComment(line string) string {
 	return line
 }
 
-// parseListLine returns the entry in a line "deb [options] uri suite component…". It follows apt's Type::ParseLine.
-func parseListLine(line string) repoEntry {
+// parseAptListLine returns the entry in a line "deb [options] uri suite component…". It follows apt's Type::ParseLine.
+func parseAptListLine(line string) repoEntry {
 	typeEnd := strings.IndexAny(line, " \t\v")
 	if typeEnd < 0 {
 		typeEnd = len(line)
@@ -69,7 +69,7 @@ func parseListLine(line string) repoEntry {
 		}
 	}
 
-	// A line without a URI has no suite either.
+	// A missing URI need not be tested here, because such a line also lacks the suite that follows the URI.
 	uri, _ := scanner.nextWord()
 	suite, hasSuite := scanner.nextWord()
 	if !hasSuite {

@@ -13,9 +13,9 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A configReport describes the problems in a package manager's general configuration and pins, apart from its source
-// files. The content of these files is not recorded, because it may include proxy passwords.
-type configReport struct {
+// A managerConfigReport describes the problems in a package manager's general configuration and pins, apart from its
+// source files. The content of these files is not recorded, because it may include proxy passwords.
+type managerConfigReport struct {
 	Errors []configError `json:"errors,omitempty"`
 	// Flawed lists the configuration files that have an invisible character or a wrong encoding.
 	Flawed []sourceFile `json:"flawed,omitempty"`
@@ -57,8 +57,9 @@ var (
 	configPathPattern       = regexp.MustCompile(`/etc/dnf/dnf\.conf|/etc/apt/(?:apt\.conf|preferences)(?:\.d(?:/[\w.-]+)?)?`)
 	missingSemicolonPattern = regexp.MustCompile("(?m)" + missingSemicolonRegexp)
 
-	// environmentErrorPattern matches errors about privileges, locks and resources, which say nothing about the files.
-	environmentErrorPattern = regexp.MustCompile(
+	// privilegeOrResourceErrorPattern matches errors about privileges, locks and resources, which do not indicate a
+	// mistake in the configuration files.
+	privilegeOrResourceErrorPattern = regexp.MustCompile(
 		`Permission denied|Operation not permitted|Read-only file system|Could not (get|open) lock|` +
 			`Cannot allocate memory|Too many open files|Resource temporarily unavailable`)
 )
@@ -74,7 +75,7 @@ func mayHaveAptConfig(host checks.Host, file string) bool {
 
 // runApt runs an apt command and returns its output and its distinct error messages.
 // It returns an error only if apt did not get as far as validating its files.
-func (r *configReport) runApt(
+func (r *managerConfigReport) runApt(
 	ctx context.Context, host checks.Host, command string,
 ) (output string, messages []string, err error) {
 	output, err = host.Run(ctx, "sh", "-c", command)
@@ -87,12 +88,12 @@ func (r *configReport) runApt(
 			r.DeniedPaths = appendUniqueCapped(r.DeniedPaths, file)
 		}
 
-		// apt prints this summary after the error that names the cause.
+		// This message of apt is only a summary. It follows the error that names the real cause.
 		isSummary := message == "The list of sources could not be read."
 		if !isError || isSummary {
 			continue
 		}
-		if environmentErrorPattern.MatchString(message) {
+		if privilegeOrResourceErrorPattern.MatchString(message) {
 			return "", nil, errors.New(message)
 		}
 		messages = appendUniqueCapped(messages, message)
@@ -113,7 +114,7 @@ func appendUniqueCapped[T comparable](items []T, item T) []T {
 }
 
 // queryAptPins records the errors that apt finds in its pins, if there are any pins.
-func (r *configReport) queryAptPins(ctx context.Context, host checks.Host) {
+func (r *managerConfigReport) queryAptPins(ctx context.Context, host checks.Host) {
 	if !mayHaveAptConfig(host, aptPreferencesPath) {
 		return
 	}
@@ -150,18 +151,18 @@ func findPinWithoutPriority(host checks.Host) string {
 }
 
 // recordError records an error message, and searches the file for a cause that the message does not name.
-func (r *configReport) recordError(host checks.Host, file, message string) {
-	configErr := configError{Message: truncateQuote(message), Path: file}
+func (r *managerConfigReport) recordError(host checks.Host, file, message string) {
+	configErr := configError{Message: truncateQuotedText(message), Path: file}
 	if content, err := host.ReadFile(file); err == nil {
-		configErr.Flaw = findConfigFlaw(content)
+		configErr.Flaw = findConfigEncodingFlaw(content)
 		configErr.LacksSemicolon = strings.HasPrefix(file, aptConfPath) && missingSemicolonPattern.MatchString(content)
 	}
 	r.Errors = appendUniqueCapped(r.Errors, configErr)
 }
 
-// recordAptFlaws records the configuration files that apt may misread without an error.
+// recordAptEncodingFlaws records the configuration files that apt may misread without an error.
 // For example, apt accepts an option with a byte order mark before its name, but that option then has no effect.
-func (r *configReport) recordAptFlaws(host checks.Host) {
+func (r *managerConfigReport) recordAptEncodingFlaws(host checks.Host) {
 	files := slices.Concat(
 		listAptConfigFiles(host, aptConfPath, ".conf"),
 		listAptConfigFiles(host, aptPreferencesPath, ".pref"),
@@ -170,7 +171,7 @@ func (r *configReport) recordAptFlaws(host checks.Host) {
 	for _, file := range files {
 		// The error is ignored, because apt itself reports the files that it may not read.
 		content, _ := host.ReadFile(file)
-		if flaw := findConfigFlaw(content); flaw != (text.EncodingProblem{}) {
+		if flaw := findConfigEncodingFlaw(content); flaw != (text.EncodingProblem{}) {
 			r.Flawed = appendUniqueCapped(r.Flawed, sourceFile{Path: file, Flaw: flaw})
 		}
 	}

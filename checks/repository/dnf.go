@@ -77,7 +77,7 @@ func (p *iniParser) parseLine(line string, number int) entryProblem {
 	p.endOption()
 	name, value, ok := strings.Cut(trimmed, "=")
 	if !ok || name == "" {
-		return problemNotOption
+		return problemMalformedOptionLine
 	}
 	p.optionName = strings.TrimRight(name, " \t")
 	p.optionLines = []string{strings.Trim(value, " \t\r")}

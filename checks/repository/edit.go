@@ -16,28 +16,29 @@ import (
 // The commands in this file find a line by its content and not by its number, because another remedy may have moved
 // the lines, or the same command may have run before. A function returns "" if its command would not be safe to paste.
 
-// A trustedText is an argument of formatCommand that this package has built or escaped itself, so it is not validated.
-type trustedText string
+// A shellSafeText is a part of a shell command that this package has built or escaped itself, so it is inserted without
+// validation.
+type shellSafeText string
 
-// A quotedListLine is an argument of formatCommand that holds a one-line apt entry and stands between single quotes.
-type quotedListLine string
+// A singleQuotedAptLine is a one-line apt entry that is inserted between single quotes in a shell command.
+type singleQuotedAptLine string
 
 // These are the characters from a file that are safe to paste into a shell, unquoted or between single quotes.
 const (
-	safeWordCharacters   = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-"
-	safeQuotedCharacters = safeWordCharacters + " []=,+@~"
+	shellSafeWordCharacters   = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-"
+	shellSafeQuotedCharacters = shellSafeWordCharacters + " []=,+@~"
 )
 
-// formatCommand is like fmt.Sprintf, but returns "" if a string argument is redacted or is not safe to paste into a
+// formatSafeCommand is like fmt.Sprintf, but returns "" if a string argument is redacted or is not safe to paste into a
 // shell. A finding with an empty remedy shows the general remedy from the catalogue.
-func formatCommand(format string, args ...any) string {
+func formatSafeCommand(format string, args ...any) string {
 	for _, arg := range args {
 		var value, allowed string
 		switch arg := arg.(type) {
 		case string:
-			value, allowed = arg, safeWordCharacters
-		case quotedListLine:
-			value, allowed = string(arg), safeQuotedCharacters
+			value, allowed = arg, shellSafeWordCharacters
+		case singleQuotedAptLine:
+			value, allowed = string(arg), shellSafeQuotedCharacters
 		}
 
 		if strings.Trim(value, allowed) != "" || strings.Contains(value, platform.RedactionMarker) {
@@ -60,7 +61,7 @@ func sedLiteral(s string) string {
 			pattern.WriteString(".*")
 		case strings.ContainsRune(`[*.^$\`, r):
 			pattern.WriteString(`\` + string(r))
-		case r == ']', !resemblesScript && strings.ContainsRune(safeQuotedCharacters+`<>"()`, r):
+		case r == ']', !resemblesScript && strings.ContainsRune(shellSafeQuotedCharacters+`<>"()`, r):
 			pattern.WriteRune(r)
 		default:
 			for _, b := range []byte(string(r)) {
@@ -72,21 +73,22 @@ func sedLiteral(s string) string {
 }
 
 // sedLineAddress returns a sed address that selects a one-line entry, with or without a trailing comment.
-func sedLineAddress(raw string) trustedText {
-	return trustedText(`\|^\s*` + sedLiteral(truncateQuote(raw)) + `\s*\(#.*\)\?$|`)
+func sedLineAddress(raw string) shellSafeText {
+	return shellSafeText(`\|^\s*` + sedLiteral(truncateQuotedText(raw)) + `\s*\(#.*\)\?$|`)
 }
 
 // sedCommand returns a command that edits file in place, if the file still exists. format gives sed's arguments.
 func sedCommand(file, format string, args ...any) string {
-	sedArguments := formatCommand(format, args...)
+	sedArguments := formatSafeCommand(format, args...)
 	if sedArguments == "" {
 		return ""
 	}
-	return formatCommand("[ ! -e %s ] || sed -i %s %[1]s", file, trustedText(sedArguments))
+	return formatSafeCommand("[ ! -e %s ] || sed -i %s %[1]s", file, shellSafeText(sedArguments))
 }
 
-// commentOutCommand returns a command that turns the line raw into a comment.
-// Omitted words match any text, so it returns "" if too little of an entry is left to tell it from the others.
+// commentOutCommand returns a command that turns the given line of the file into a comment.
+// A redacted word matches any text, so the result is "" if too little of the entry is left to distinguish it from other
+// lines.
 func commentOutCommand(file, raw string) string {
 	isEntry := isListEntry(raw)
 	hasOmissions := strings.Contains(raw, omissionMark) && len(raw) < maxQuoteBytes
@@ -101,23 +103,25 @@ func commentOutCommand(file, raw string) string {
 	return sedCommand(file, "'%ss/^/# /'", sedLineAddress(raw))
 }
 
-// commentOutDuplicatesCommand returns a command that turns every occurrence of the line raw but the first into a comment.
+// commentOutDuplicatesCommand returns a command that turns every occurrence of the given line but the first into a
+// comment.
 func commentOutDuplicatesCommand(file, raw string) string {
 	return sedCommand(file, "'0,%sb; %[1]ss/^/# /'", sedLineAddress(raw))
 }
 
-// replaceLineCommand returns a command that replaces the line raw with newLine.
+// replaceLineCommand returns a command that replaces the given line of the file with newLine.
 func replaceLineCommand(file, raw, newLine string) string {
-	return sedCommand(file, "'%sc %s'", sedLineAddress(raw), quotedListLine(newLine))
+	return sedCommand(file, "'%sc %s'", sedLineAddress(raw), singleQuotedAptLine(newLine))
 }
 
 // replaceWordCommand returns a command that replaces a whole word, such as a URL.
 func replaceWordCommand(file, oldWord, newWord string) string {
 	return sedCommand(file,
-		`'s|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|'`, trustedText(sedLiteral(oldWord)), newWord)
+		`'s|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|'`, shellSafeText(sedLiteral(oldWord)), newWord)
 }
 
-// rewriteEntryCommand returns a command that replaces a one-line entry with a copy that modify has changed.
+// rewriteEntryCommand returns a command that replaces a one-line entry with a copy that the function modify has
+// changed.
 // It returns "" for any other format, and if a part of the entry is redacted or not safe to paste.
 func rewriteEntryCommand(entry repoEntry, modify func(*repoEntry)) string {
 	if !isOneLineList(entry.File) || len(entry.URIs) != 1 {
@@ -154,33 +158,34 @@ func limitToAMD64(entry *repoEntry) {
 // disableFileCommand returns a command that renames a file so that the package manager ignores it.
 // A file that was disabled earlier is kept as a numbered backup.
 func disableFileCommand(file string) string {
-	return formatCommand("[ ! -e %s ] || mv --backup=numbered %[1]s %[1]s.disabled", file)
+	return formatSafeCommand("[ ! -e %s ] || mv --backup=numbered %[1]s %[1]s.disabled", file)
 }
 
-// removeFlawCommand returns a command that removes a flaw from every line of a file, because no line needs it.
-func removeFlawCommand(file string, flaw text.EncodingProblem) string {
+// removeEncodingFlawCommand returns a command that removes an invisible character or an encoding problem from a file.
+// It treats every line, because no line needs such a character.
+func removeEncodingFlawCommand(file string, flaw text.EncodingProblem) string {
 	command := flaw.FixCommand(file)
 	if command == "" {
 		return ""
 	}
-	return formatCommand("[ ! -e %s ] || %s", file, trustedText(command))
+	return formatSafeCommand("[ ! -e %s ] || %s", file, shellSafeText(command))
 }
 
 // downloadKeyCommand returns a command that downloads a key to file, and converts it if binary is set.
 // The old file is replaced only if a valid key has arrived.
 func downloadKeyCommand(url, file string, binary bool) string {
-	var convert trustedText
+	var convert shellSafeText
 	if binary {
 		convert = " | gpg --dearmor"
 	}
 
-	return formatCommand(
+	return formatSafeCommand(
 		"wget -O- -T 20 -t 2 \"%s\"%s > %s.new &&\ngpg --show-keys %[3]s.new && chmod 644 %[3]s.new && mv %[3]s.new %[3]s",
-		trustedText(url), convert, file)
+		shellSafeText(url), convert, file)
 }
 
-// unlessConfiguredCommand returns a command that runs commands only if file still has no repository entry.
-func unlessConfiguredCommand(file, commands string) string {
+// commandIfNoRepoEntry returns a command that runs commands only if file still has no repository entry.
+func commandIfNoRepoEntry(file, commands string) string {
 	if commands == "" {
 		return ""
 	}
@@ -189,7 +194,7 @@ func unlessConfiguredCommand(file, commands string) string {
 
 // manualRemedy returns a remedy that a person must approve, because it discards configuration or chooses a source.
 func (s packageSystem) manualRemedy(command string) checks.Remedy {
-	return s.thenRefresh(checks.RunHere(command))
+	return s.withPackageListRefresh(checks.RunHere(command))
 }
 
 // automaticRemedy returns a remedy that a playbook may apply, because its change to the files needs no decision.
@@ -197,12 +202,12 @@ func (s packageSystem) automaticRemedy(command string, files ...string) checks.R
 	if !checks.IsShellSafe(files...) {
 		return s.manualRemedy(command)
 	}
-	return s.thenRefresh(checks.RunHere(command).Automatable("cat " + strings.Join(files, " ")))
+	return s.withPackageListRefresh(checks.RunHere(command).Automatable("cat " + strings.Join(files, " ")))
 }
 
-// thenRefresh returns the remedy followed by a refresh of the package lists, or nil for an empty remedy.
+// withPackageListRefresh returns the remedy followed by a refresh of the package lists, or nil for an empty remedy.
 // A playbook does not run the refresh, because it fails as long as any other source list is wrong.
-func (s packageSystem) thenRefresh(remedy checks.Remedy) checks.Remedy {
+func (s packageSystem) withPackageListRefresh(remedy checks.Remedy) checks.Remedy {
 	if remedy == nil {
 		return nil
 	}

@@ -32,7 +32,7 @@ type repoEntry struct {
 	Disabled bool
 	// Problem is the reason why the package manager cannot use the entry.
 	Problem entryProblem
-	// ProblemWord is the word of the entry that the problem's description quotes.
+	// ProblemWord is the offending word of the entry, which the error message quotes.
 	ProblemWord string
 	// ConflictsWith is the location of an earlier entry that sets other options for the same URL and suite.
 	ConflictsWith string
@@ -55,7 +55,7 @@ func parseSourceFile(file, content string) []repoEntry {
 	var entries []repoEntry
 	switch path.Ext(file) {
 	case ".list":
-		entries = parseOneLineList(content)
+		entries = parseOneLineAptList(content)
 	case ".sources":
 		entries = parseDeb822(content)
 	case ".repo":
@@ -92,28 +92,28 @@ func splitList(list string) []string {
 
 // isPostgres reports whether the entry belongs to the PostgreSQL project (PGDG).
 func (e repoEntry) isPostgres() bool {
-	return e.mentions("postgresql.org", "-pgdg") || isNamedAfterPGDG(e.File)
+	return e.mentionsAnyKeyword("postgresql.org", "-pgdg") || isNamedAfterPGDG(e.File)
 }
 
 // isCarbonio reports whether the entry is for Carbonio's repository.
 // The file name counts too, because mirrors are common and some customers have had repository hosts of their own.
 func (e repoEntry) isCarbonio() bool {
-	return !e.isPostgres() && (e.mentions("zextras") || isNamedAfterCarbonio(e.File))
+	return !e.isPostgres() && (e.mentionsAnyKeyword("zextras") || isNamedAfterCarbonio(e.File))
 }
 
 // providesPackages reports whether the entry is enabled and is meant for binary packages.
 func (e repoEntry) providesPackages() bool { return !e.Disabled && !e.SourceOnly }
 
-// providesRelevantPackages reports whether the entry is meant to provide Carbonio's or PostgreSQL's packages.
-func (e repoEntry) providesRelevantPackages() bool {
+// providesCarbonioOrPostgres reports whether the entry is meant to provide Carbonio's or PostgreSQL's packages.
+func (e repoEntry) providesCarbonioOrPostgres() bool {
 	return e.providesPackages() && (e.isCarbonio() || e.isPostgres())
 }
 
 // includesAMD64 reports whether apt fetches the entry for amd64, which is assumed to be the system's architecture.
 func (e repoEntry) includesAMD64() bool { return e.Arches == nil || slices.Contains(e.Arches, "amd64") }
 
-// mentions reports whether the entry's first line, ID, URIs or suites contain one of the lower-case keywords.
-func (e repoEntry) mentions(keywords ...string) bool {
+// mentionsAnyKeyword reports whether the entry's first line, ID, URIs or suites contain one of the lower-case keywords.
+func (e repoEntry) mentionsAnyKeyword(keywords ...string) bool {
 	searched := strings.ToLower(strings.Join(slices.Concat([]string{e.Raw, e.ID}, e.URIs, e.Suites), " "))
 	return slices.ContainsFunc(keywords, func(keyword string) bool { return strings.Contains(searched, keyword) })
 }
@@ -139,7 +139,8 @@ const (
 func (e repoEntry) channels() []string {
 	var channels []string
 	for _, uri := range e.URIs {
-		// The rest of the line was meant as a comment. The check repository.syntax reports that mistake.
+		// A "URL" that begins with "#" was meant to start a comment, so the remaining words are ignored.
+		// The check "repository.syntax" reports that mistake.
 		if strings.HasPrefix(uri, "#") {
 			break
 		}
@@ -173,8 +174,8 @@ func channelInURL(uri string) string {
 // maxQuoteBytes limits the text that a finding quotes from a file.
 const maxQuoteBytes = 200
 
-// truncateQuote returns text from a file, shortened so that a finding can quote it.
-func truncateQuote(s string) string {
+// truncateQuotedText returns text from a file, shortened so that a finding can quote it.
+func truncateQuotedText(s string) string {
 	if len(s) > maxQuoteBytes {
 		return strings.ToValidUTF8(s[:maxQuoteBytes], "") + "…"
 	}

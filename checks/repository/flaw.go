@@ -13,9 +13,9 @@ var judgedDeb822Fields = []string{
 	"types", "uris", "suites", "components", "architectures", "signed-by", "enabled", "trusted",
 }
 
-// findSourceFlaw returns the first invisible character or encoding problem that changes how the package manager reads
-// a source file. It ignores a flaw in a comment, a description or a disabled entry.
-func findSourceFlaw(file, content string) text.EncodingProblem {
+// findSourceEncodingFlaw returns the first invisible character or encoding problem that changes how the package manager
+// reads a source file. It ignores a flaw in a comment, a description or a disabled entry.
+func findSourceEncodingFlaw(file, content string) text.EncodingProblem {
 	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
 		return flaw
 	}
@@ -38,7 +38,7 @@ func findSourceFlaw(file, content string) text.EncodingProblem {
 		}
 
 		entry := entries[entryIndexForLine(entries, flaw.Line)]
-		changesEntry := !entry.Disabled && isSignificantLine(file, line)
+		changesEntry := !entry.Disabled && isJudgedSettingLine(file, line)
 		breaksSyntax := entry.Problem != "" && !strings.ContainsAny(line, ":=")
 		if changesEntry || breaksSyntax {
 			return flaw
@@ -57,16 +57,16 @@ func entryIndexForLine(entries []repoEntry, line int) int {
 func cutSourceComment(file, line string) string {
 	switch {
 	case isOneLineList(file):
-		line, _, _ = strings.Cut(cutListComment(line), "\x00")
+		line, _, _ = strings.Cut(stripAptListComment(line), "\x00")
 	case strings.HasPrefix(line, "#"), strings.HasPrefix(line, ";"):
 		return ""
 	}
 	return strings.TrimRight(line, "\r")
 }
 
-// isSignificantLine reports whether a line, as a person sees it, holds a setting that is judged.
-// It is also true for a line that only appears to be a comment, because a flaw precedes its "#".
-func isSignificantLine(file, line string) bool {
+// isJudgedSettingLine reports whether a line, as it appears on screen, holds a setting that the checks examine.
+// It is also true for a line that looks like a comment but has an invisible character before its "#".
+func isJudgedSettingLine(file, line string) bool {
 	line = text.TrimBlanks(text.ReplaceOddCharacters(line))
 	option, _, _ := strings.Cut(line, "=")
 	field, _, _ := strings.Cut(strings.ToLower(line), ":")
@@ -75,8 +75,8 @@ func isSignificantLine(file, line string) bool {
 		slices.Contains(judgedRepoOptions, text.TrimBlanks(option)) || slices.Contains(judgedDeb822Fields, text.TrimBlanks(field))
 }
 
-// markFlawedEntries sets problemTextFlaw on those of the entries that the file's flaw affects.
-// A flaw without a line number, such as a wrong encoding, affects all of the file's entries.
+// markFlawedEntries sets problemEncodingFlaw on the entries that the file's invisible character or encoding problem
+// affects. A problem without a line number, such as a wrong encoding, affects all of the file's entries.
 func (f sourceFile) markFlawedEntries(entries []repoEntry) {
 	first := slices.IndexFunc(entries, func(entry repoEntry) bool { return entry.File == f.Path })
 	if first < 0 || f.Flaw == (text.EncodingProblem{}) {
@@ -90,7 +90,7 @@ func (f sourceFile) markFlawedEntries(entries []repoEntry) {
 
 	for i := range fileEntries {
 		if f.Flaw.Line == 0 || i == entryIndexForLine(fileEntries, f.Flaw.Line) {
-			fileEntries[i].Problem, fileEntries[i].ProblemWord = problemTextFlaw, f.Flaw.String()
+			fileEntries[i].Problem, fileEntries[i].ProblemWord = problemEncodingFlaw, f.Flaw.String()
 		}
 	}
 }
@@ -101,9 +101,9 @@ var (
 	nonNewlinePattern     = regexp.MustCompile(`[^\n]`)
 )
 
-// findConfigFlaw returns a configuration file's wrong encoding, or its first invisible character outside quotes and
-// comments.
-func findConfigFlaw(content string) text.EncodingProblem {
+// findConfigEncodingFlaw returns a configuration file's wrong encoding, or its first invisible character outside quotes
+// and comments.
+func findConfigEncodingFlaw(content string) text.EncodingProblem {
 	if flaw, found := text.FindWrongEncodingOrBOM(content); found {
 		return flaw
 	}

@@ -9,7 +9,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judge returns the findings on each node, followed by those that compare the nodes. This module has no clusters.
+// judge returns the findings on each node, followed by those that compare the nodes.
+// Its second result, the cluster summaries, is always nil.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var nodes []nodeSources
@@ -20,7 +21,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	findings = append(findings, compareChannels(scope, nodes)...)
-	return applyPlaybookRule(scope, nodes, findings), nil
+	return addPlaybookURLFailures(scope, nodes, findings), nil
 }
 
 // judgeNode returns the findings of every check for one node.
@@ -44,28 +45,28 @@ func (n nodeSources) judgeNode() []checks.Finding {
 
 	nonEmptyFiles := xslices.Filter(n.carbonioFiles, func(file parsedFile) bool { return file.Text != "" })
 	return slices.Concat(
-		judgeEachOr(n.carbonioFiles, n.judgeFile, n.judgeMissingFile()),
-		judgeEachOr(nonEmptyFiles, n.judgeSyntax, n.noEntryFinding(syntaxCheck)),
-		n.judgeOtherFiles(),
+		judgeEachOrFallback(n.carbonioFiles, n.judgeFile, n.judgeMissingFile()),
+		judgeEachOrFallback(nonEmptyFiles, n.judgeSyntax, n.noCarbonioEntryFinding(syntaxCheck)),
+		n.judgeNonCarbonioFiles(),
 		n.judgeManagerConfig(),
 		n.judgeSuites(),
-		judgeEachOr(n.carbonioEntries, n.judgeChannel, n.noEntryFinding(channelCheck)),
+		judgeEachOrFallback(n.carbonioEntries, n.judgeChannel, n.noCarbonioEntryFinding(channelCheck)),
 		n.judgeKeys(),
-		[]checks.Finding{n.judgePGDG(), n.judgeMixed()},
+		[]checks.Finding{n.judgePGDG(), n.judgeMixedEntries()},
 	)
 }
 
-// judgeEachOr returns the finding for each item, or only fallback if there are no items.
-func judgeEachOr[T any](items []T, judgeItem func(T) checks.Finding, fallback checks.Finding) []checks.Finding {
+// judgeEachOrFallback returns the finding for each item, or only fallback if there are no items.
+func judgeEachOrFallback[T any](items []T, judgeItem func(T) checks.Finding, fallback checks.Finding) []checks.Finding {
 	if len(items) == 0 {
 		return []checks.Finding{fallback}
 	}
 	return xslices.Map(items, judgeItem)
 }
 
-// noEntryFinding returns a check's finding for a node without a usable Carbonio entry.
-// It is no failure, because repository.file or repository.syntax reports the cause.
-func (n nodeSources) noEntryFinding(check *checks.Check) checks.Finding {
+// noCarbonioEntryFinding returns a check's finding for a node without a usable Carbonio entry.
+// The finding is not a failure, because the check "repository.file" or "repository.syntax" reports the cause.
+func (n nodeSources) noCarbonioEntryFinding(check *checks.Check) checks.Finding {
 	if n.incompleteReason != "" {
 		return check.Unknown(n, n.standardPath, "%s", n.incompleteReason)
 	}

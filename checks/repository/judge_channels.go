@@ -16,7 +16,7 @@ const allNodesTarget = "all nodes"
 
 // judgeChannel returns the finding on whether a Carbonio entry uses the release channel.
 func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
-	urls := truncateQuote(strings.Join(entry.URIs, " "))
+	urls := truncateQuotedText(strings.Join(entry.URIs, " "))
 	channels := entry.channels()
 	unknownChannels := xslices.Filter(channels, func(channel string) bool {
 		return channel != channelRelease && channel != channelRC && channel != ""
@@ -30,7 +30,7 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 			WithRemedy(n.manualRemedy(sedCommand(entry.File, "'s|/rc/|/release/|'")))
 
 	case len(unknownChannels) > 0:
-		return channelCheck.Warn(n, entry.String(), "%s is neither RELEASE nor RC", truncateQuote(unknownChannels[0])).
+		return channelCheck.Warn(n, entry.String(), "%s is neither RELEASE nor RC", truncateQuotedText(unknownChannels[0])).
 			Got("%s", urls).
 			Want("the release channel")
 
@@ -45,27 +45,27 @@ func (n nodeSources) channelsInUse() []string {
 	var channels []string
 	for _, entry := range n.carbonioEntries {
 		for _, channel := range entry.channels() {
-			channels = append(channels, cmp.Or(truncateQuote(channel), channelUnnamed))
+			channels = append(channels, cmp.Or(truncateQuotedText(channel), channelUnnamed))
 		}
 	}
 	return xslices.SortedUnique(channels)
 }
 
-// mixedChannelsVerdict returns the method that reports a mixture of these channels.
-// It is Warn if one of them is unnamed, because that repository may be a mirror of another. Otherwise it is Fail.
+// mixedChannelsVerdict returns the method, Warn or Fail, that reports a mixture of the given release channels.
+// It is Warn if a URL names no channel, because that repository may be a mirror of another.
 func mixedChannelsVerdict(channels []string) func(b checks.Basis, target, format string, args ...any) checks.Finding {
 	if slices.Contains(channels, channelUnnamed) {
-		return mixedCheck.Warn
+		return mixedChannelsCheck.Warn
 	}
-	return mixedCheck.Fail
+	return mixedChannelsCheck.Fail
 }
 
-// judgeMixed returns the finding on whether one node has several channels, several suites or a duplicate entry.
-func (n nodeSources) judgeMixed() checks.Finding {
+// judgeMixedEntries returns the finding on whether one node has several channels, several suites or a duplicate entry.
+func (n nodeSources) judgeMixedEntries() checks.Finding {
 	const maxEvidenceLines = 6
 
 	if len(n.carbonioEntries) == 0 {
-		return n.noEntryFinding(mixedCheck)
+		return n.noCarbonioEntryFinding(mixedChannelsCheck)
 	}
 
 	var evidence []string
@@ -75,12 +75,12 @@ func (n nodeSources) judgeMixed() checks.Finding {
 	for _, entry := range n.carbonioEntries {
 		repository := strings.Join(slices.Concat(entry.URIs, entry.Suites), " ")
 		repositories[repository] = true
-		evidence = append(evidence, entry.String()+" "+truncateQuote(repository))
+		evidence = append(evidence, entry.String()+" "+truncateQuotedText(repository))
 
 		for _, suite := range entry.Suites {
 			suites[suite] = true
 			if suite != n.osRelease {
-				wrongSuiteRefs = append(wrongSuiteRefs, suiteCheck.Ref(entry.String()))
+				wrongSuiteRefs = append(wrongSuiteRefs, osSuiteCheck.Ref(entry.String()))
 			}
 		}
 	}
@@ -92,15 +92,16 @@ func (n nodeSources) judgeMixed() checks.Finding {
 		finding = mixedChannelsVerdict(channels)(n, n.Vantage,
 			"the node takes Carbonio from %d channels: %s", len(channels), listNames(channels))
 	case len(suites) > 1:
-		finding = mixedCheck.Fail(n, n.Vantage, "the node takes Carbonio from %d suites", len(suites)).
+		finding = mixedChannelsCheck.Fail(n, n.Vantage, "the node takes Carbonio from %d suites", len(suites)).
 			CausedBy(wrongSuiteRefs...)
 	case len(repositories) < len(n.carbonioEntries):
-		finding = mixedCheck.Warn(n, n.Vantage,
+		finding = mixedChannelsCheck.Warn(n, n.Vantage,
 			"the same repository is configured more than once: the package manager warns at every update")
 	case n.incompleteReason != "":
-		return mixedCheck.Unknown(n, n.Vantage, "one channel was seen, %s, but %s", listNames(channels), n.incompleteReason)
+		return mixedChannelsCheck.Unknown(n, n.Vantage,
+			"one channel was seen, %s, but %s", listNames(channels), n.incompleteReason)
 	default:
-		return mixedCheck.Pass(n, n.Vantage, "one channel: %s", listNames(channels))
+		return mixedChannelsCheck.Pass(n, n.Vantage, "one channel: %s", listNames(channels))
 	}
 
 	return finding.
@@ -151,11 +152,12 @@ func (n nodeSources) rankEntry(entry repoEntry) int {
 	return rank
 }
 
-// disableEntryCommand returns a command that disables entry without affecting kept, or "" if there is none.
+// disableEntryCommand returns a command that disables one repository entry without affecting the entry to keep, or ""
+// if there is no such command.
 func disableEntryCommand(entry, kept repoEntry) string {
 	switch {
 	case entry.ID != "":
-		return formatCommand("dnf config-manager --save --setopt=%s.enabled=0", entry.ID)
+		return formatSafeCommand("dnf config-manager --save --setopt=%s.enabled=0", entry.ID)
 	case isOneLineList(entry.File) && entry.File == kept.File && entry.Raw == kept.Raw:
 		return commentOutDuplicatesCommand(entry.File, entry.Raw)
 	case isOneLineList(entry.File):
@@ -169,7 +171,7 @@ func disableEntryCommand(entry, kept repoEntry) string {
 // compareChannels returns the finding on whether all nodes use the same channel, or nil if there is nothing to compare.
 // The result cannot be a pass while any node was not fully observed, because that node may use another channel.
 func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
-	expected, unreachableRefs := expectedNodes(scope)
+	expected, unreachableRefs := expectedNodeNames(scope)
 	unobserved := xslices.Filter(expected, func(name string) bool {
 		return !slices.ContainsFunc(nodes, func(n nodeSources) bool { return n.Vantage == name && n.isFullyObserved() })
 	})
@@ -196,21 +198,21 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(scope.Vantages) < 2:
-		finding = mixedCheck.Skip(checks.Unobserved(""), allNodesTarget, "checked from one node only")
+		finding = mixedChannelsCheck.Skip(checks.Unobserved(""), allNodesTarget, "checked from one node only")
 
 	case nodesWithChannel < 2:
-		finding = mixedCheck.Unknown(basis, allNodesTarget, "could not check the channel of every node").
+		finding = mixedChannelsCheck.Unknown(basis, allNodesTarget, "could not check the channel of every node").
 			WithEvidence("unseen", "%s", listNames(unobserved)).
 			CausedBy(unreachableRefs...)
 
 	case len(labels) == 1 && len(unobserved) > 0:
-		finding = mixedCheck.Unknown(basis, allNodesTarget,
+		finding = mixedChannelsCheck.Unknown(basis, allNodesTarget,
 			"%d nodes take Carbonio from one channel, %s; could not check the others", nodesWithChannel, labels[0]).
 			WithEvidence("unseen", "%s", listNames(unobserved)).
 			CausedBy(unreachableRefs...)
 
 	case len(labels) == 1:
-		finding = mixedCheck.Pass(basis, allNodesTarget,
+		finding = mixedChannelsCheck.Pass(basis, allNodesTarget,
 			"all %d nodes take Carbonio from one channel: %s", nodesWithChannel, labels[0])
 
 	default:
@@ -219,9 +221,9 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// expectedNodes returns the names of the nodes that ran probes, followed by the inventory's other Carbonio nodes.
-// For each of the latter it also returns the ping finding, which may explain why the node ran no probes.
-func expectedNodes(scope checks.Scope) (names []string, unreachableRefs []checks.FindingRef) {
+// expectedNodeNames returns the names of the nodes that ran probes, followed by the inventory's other Carbonio nodes.
+// For each node that ran no probes it also returns the finding of the ping check, which may explain why.
+func expectedNodeNames(scope checks.Scope) (names []string, unreachableRefs []checks.FindingRef) {
 	vantages := xslices.Map(scope.Vantages, func(vantage checks.Vantage) string { return vantage.Node })
 
 	names = slices.Clone(vantages)

@@ -33,21 +33,22 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 			"user %d cannot read it, and one malformed line stops apt: run carbonio-check as root", n.UID))
 	}
 	if len(findings) == 0 {
-		findings = n.judgeQueryOutcome(generalTarget, config)
+		findings = n.judgeManagerQueryProblems(generalTarget, config)
 	}
 
 	for _, file := range config.Flawed {
 		if !hasError[file.Path] {
 			findings = append(findings, syntaxCheck.Warn(n, file.Path,
 				"it has %s, so %s may ignore what it says", file.Flaw.String(), n.managerName()).
-				WithRemedy(n.automaticRemedy(removeFlawCommand(file.Path, file.Flaw), file.Path)))
+				WithRemedy(n.automaticRemedy(removeEncodingFlawCommand(file.Path, file.Flaw), file.Path)))
 		}
 	}
 	return findings
 }
 
-// judgeQueryOutcome returns a finding if the package manager could not be run or printed warnings, and nil otherwise.
-func (n nodeSources) judgeQueryOutcome(target string, config configReport) []checks.Finding {
+// judgeManagerQueryProblems returns a finding if the package manager could not be run or printed warnings, and nil
+// otherwise.
+func (n nodeSources) judgeManagerQueryProblems(target string, config managerConfigReport) []checks.Finding {
 	if config.QueryErr.Code != "" {
 		return []checks.Finding{syntaxCheck.Unknown(n, target,
 			"only %s can judge it, and could not be asked: %s", n.managerName(), config.QueryErr)}
@@ -76,7 +77,7 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 	file, manager := configErr.Path, n.managerName()
 
 	if configErr.LacksSemicolon {
-		addSemicolon := sedCommand(file, `-E 's/%s/\1;/'`, trustedText(missingSemicolonRegexp))
+		addSemicolon := sedCommand(file, `-E 's/%s/\1;/'`, shellSafeText(missingSemicolonRegexp))
 		return syntaxCheck.Fail(n, target, "a line does not end with a semicolon, and apt therefore ends with an error").
 			WithEvidence("apt", "%s", configErr.Message).
 			WithRemedy(n.automaticRemedy(addSemicolon, file))
@@ -85,7 +86,7 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 	if configErr.Flaw != (text.EncodingProblem{}) {
 		return syntaxCheck.Fail(n, target, "it has %s, and %s ends with an error", configErr.Flaw.String(), manager).
 			WithEvidence(manager, "%s", configErr.Message).
-			WithRemedy(n.automaticRemedy(removeFlawCommand(file, configErr.Flaw), file))
+			WithRemedy(n.automaticRemedy(removeEncodingFlawCommand(file, configErr.Flaw), file))
 	}
 
 	validate := "dnf repolist"

@@ -12,38 +12,40 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 
 	switch {
 	case file.ReadErr.Code == checks.CodePermissionDenied:
-		return fileCheck.Unknown(n, file.Path, "user %d cannot read it: run carbonio-check as root, as Ansible does", n.UID)
+		return sourceFileCheck.Unknown(n, file.Path,
+			"user %d cannot read it: run carbonio-check as root, as Ansible does", n.UID)
 
 	case file.ReadErr.Code == checks.CodeOverloaded, file.ReadErr.Code == checks.CodeTooLarge:
-		return fileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
+		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
 
 	case file.ReadErr.Code != "":
-		moveAway := formatCommand("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", file.Path)
-		return fileCheck.Fail(n, file.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
+		moveAway := formatSafeCommand("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", file.Path)
+		return sourceFileCheck.Fail(n, file.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
 			Got("%s", file.ReadErr).
 			Want("a regular file").
-			WithRemedy(n.manualRemedy(moveAway + n.configureCommand()))
+			WithRemedy(n.manualRemedy(moveAway + n.configureCarbonioRepoCommand()))
 
 	case isEmpty && len(n.carbonioEntries) > 0:
-		return fileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.carbonioEntries[0].File)
+		return sourceFileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.carbonioEntries[0].File)
 
 	case isEmpty:
-		return fileCheck.Fail(n, file.Path, "it is empty, and the playbook will write one for RELEASE instead").
+		return sourceFileCheck.Fail(n, file.Path, "it is empty, and the playbook will write one for RELEASE instead").
 			WithRemedy(n.addRepositoryRemedy())
 	}
-	return fileCheck.Pass(n, file.Path, "it exists and is readable")
+	return sourceFileCheck.Pass(n, file.Path, "it exists and is readable")
 }
 
 // judgeMissingFile returns the finding for a node without a source file for Carbonio.
 // That is a failure before the installation. Afterwards it is a warning, because the node only misses updates.
 func (n nodeSources) judgeMissingFile() checks.Finding {
 	if n.incompleteReason != "" {
-		return n.noEntryFinding(fileCheck)
+		return n.noCarbonioEntryFinding(sourceFileCheck)
 	}
 
-	finding := fileCheck.Fail(n, n.standardPath, "no Carbonio repository is configured: the playbook will choose RELEASE")
+	finding := sourceFileCheck.Fail(n, n.standardPath,
+		"no Carbonio repository is configured: the playbook will choose RELEASE")
 	if n.node.Phase == checks.Health {
-		finding = fileCheck.Warn(n, n.standardPath, "no Carbonio repository is configured: the node gets no updates")
+		finding = sourceFileCheck.Warn(n, n.standardPath, "no Carbonio repository is configured: the node gets no updates")
 	}
 
 	if len(n.IgnoredPaths) > 0 {
@@ -56,7 +58,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 // addRepositoryRemedy returns a remedy that configures Carbonio's repository on a node that has none.
 // On an installed node a person must decide, because the node may use another channel or be meant to get no updates.
 func (n nodeSources) addRepositoryRemedy() checks.Remedy {
-	command := unlessConfiguredCommand(n.standardPath, n.writeEntryCommand(" >> "))
+	command := commandIfNoRepoEntry(n.standardPath, n.writeEntryCommand(" >> "))
 	if n.node.Phase == checks.Health {
 		return n.manualRemedy(command)
 	}

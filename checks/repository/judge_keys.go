@@ -15,7 +15,8 @@ import (
 func (n nodeSources) judgeKeys() []checks.Finding {
 	var findings []checks.Finding
 
-	// isJudged holds key paths and entry locations. The empty path stands for the keys that are not local files.
+	// isJudged prevents duplicate findings, by key path or entry location.
+	// It starts with the empty path, so that keys which are not local files are skipped.
 	isJudged := map[string]bool{"": true}
 
 	for _, entry := range slices.Concat(n.carbonioEntries, n.postgresEntries) {
@@ -32,7 +33,7 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 
 			if key == embeddedKeyMarker && entry.embedsWrongKey() {
 				findings = append(findings,
-					keyCheck.Warn(n, entry.String(), "the key in the entry is not the one that the manual names").
+					signingKeyCheck.Warn(n, entry.String(), "the key in the entry is not the one that the manual names").
 						Want("key %s", zextrasKeyID).
 						WithRemedy(n.manualRemedy(n.reconfigureCommand(entry))))
 			}
@@ -46,63 +47,65 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 
 	switch {
 	case len(n.carbonioEntries) == 0:
-		findings = append(findings, n.noEntryFinding(keyCheck))
+		findings = append(findings, n.noCarbonioEntryFinding(signingKeyCheck))
 	case len(findings) == 0:
 		findings = append(findings,
-			keyCheck.Pass(n, n.carbonioEntries[0].String(), "the entry contains its key, or says where to get it"))
+			signingKeyCheck.Pass(n, n.carbonioEntries[0].String(), "the entry contains its key, or says where to get it"))
 	}
 	return findings
 }
 
 // embedsWrongKey reports whether the entry is for repo.zextras.io but its embedded key is not Zextras' key.
 func (e repoEntry) embedsWrongKey() bool {
-	return e.mentions("repo.zextras.io") && !containsZextrasKeyID(unfoldEmbeddedKey(e.options["signed-by"]))
+	return e.mentionsAnyKeyword("repo.zextras.io") && !containsZextrasKeyID(unfoldEmbeddedKey(e.options["signed-by"]))
 }
 
 // judgeEntryWithoutKey returns the finding for an entry that uses no key of its own.
-// That is correct for dnf without signature checks, which is how the playbook configures it. It is also correct for
-// apt if the key is in the system-wide keyring, as on Ubuntu 20.04.
+// Having no key is correct for dnf without signature checks, which is how the playbook configures it.
+// It is also correct for apt if the key is in the system-wide keyring, as on Ubuntu 20.04.
 func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 	target := entry.String()
 
 	switch {
 	case entry.Unsigned && n.usesApt:
-		_, keyringPath := entry.vendorKey()
-		return keyCheck.Warn(n, target, "trusted=yes: apt installs packages without checking who signed them").
+		_, keyringPath := entry.vendorKeyURLAndPath()
+		return signingKeyCheck.Warn(n, target, "trusted=yes: apt installs packages without checking who signed them").
 			Want("signed-by=%s", keyringPath).
 			WithRemedy(n.addSignedByRemedy(entry))
 
 	case entry.Unsigned:
-		return keyCheck.Pass(n, target, "dnf does not need a key, as in the playbook's own file")
+		return signingKeyCheck.Pass(n, target, "dnf does not need a key, as in the playbook's own file")
 
 	case !n.usesApt:
-		setKey := formatCommand("dnf config-manager --save --setopt=%s.gpgkey="+zextrasDNFKeyURL, entry.ID)
-		return keyCheck.Warn(n, target, "dnf is configured to check signatures, but has no key for it").
+		setKey := formatSafeCommand("dnf config-manager --save --setopt=%s.gpgkey="+zextrasDNFKeyURL, entry.ID)
+		return signingKeyCheck.Warn(n, target, "dnf is configured to check signatures, but has no key for it").
 			Want("gpgkey=%s", zextrasDNFKeyURL).
 			WithRemedy(checks.RunHere(setKey))
 	}
 
 	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
-		return keyCheck.Pass(n, target, "the key is in the system-wide keyring, %s", keyring)
+		return signingKeyCheck.Pass(n, target, "the key is in the system-wide keyring, %s", keyring)
 	}
-	return keyCheck.Warn(n, target, "the entry names no key, and the system-wide keyring does not contain that of Zextras").
+	return signingKeyCheck.Warn(n, target,
+		"the entry names no key, and the system-wide keyring does not contain that of Zextras").
 		Got("no signed-by").
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
 		WithRemedy(n.addSignedByRemedy(entry))
 }
 
-// vendorKey returns the URL of the key that signs the entry's repository, and the path where the manual stores it.
-func (e repoEntry) vendorKey() (url, keyringPath string) {
+// vendorKeyURLAndPath returns the URL of the key that signs the entry's repository, and the path where the manual
+// stores it.
+func (e repoEntry) vendorKeyURLAndPath() (url, keyringPath string) {
 	if e.isPostgres() {
 		return postgresKeyURL, postgresKeyringPath
 	}
 	return zextrasKeyURL, zextrasKeyringPath
 }
 
-// vendorKeyRemedy returns a remedy that runs command, which installs the vendor's key for the entry.
+// installVendorKeyRemedy returns a remedy that runs command, which installs the vendor's key for the entry.
 // A playbook may apply it only for apt and the vendor's own host, because a mirror may sign with its own key.
-func (n nodeSources) vendorKeyRemedy(entry repoEntry, command string, files ...string) checks.Remedy {
-	if !n.usesApt || !entry.mentions("//repo.zextras.io/", "//apt.postgresql.org/") {
+func (n nodeSources) installVendorKeyRemedy(entry repoEntry, command string, files ...string) checks.Remedy {
+	if !n.usesApt || !entry.mentionsAnyKeyword("//repo.zextras.io/", "//apt.postgresql.org/") {
 		return n.manualRemedy(command)
 	}
 	return n.automaticRemedy(command, files...)
@@ -110,7 +113,7 @@ func (n nodeSources) vendorKeyRemedy(entry repoEntry, command string, files ...s
 
 // addSignedByRemedy returns a remedy that downloads the vendor's key and makes the entry use it.
 func (n nodeSources) addSignedByRemedy(entry repoEntry) checks.Remedy {
-	url, keyringPath := entry.vendorKey()
+	url, keyringPath := entry.vendorKeyURLAndPath()
 
 	rewrite := rewriteEntryCommand(entry, func(e *repoEntry) {
 		delete(e.options, "trusted")
@@ -121,7 +124,7 @@ func (n nodeSources) addSignedByRemedy(entry repoEntry) checks.Remedy {
 	}
 
 	command := downloadKeyCommand(url, keyringPath, true) + " &&\n(" + rewrite + ")"
-	return n.vendorKeyRemedy(entry, command, keyringPath, entry.File)
+	return n.installVendorKeyRemedy(entry, command, keyringPath, entry.File)
 }
 
 // findSystemKeyringWithZextrasKey returns the file of apt's system-wide keyring that has Zextras' key, or "".
@@ -137,14 +140,14 @@ func (n nodeSources) findSystemKeyringWithZextrasKey() string {
 // judgeFingerprint returns the finding for an entry that names a key in the system-wide keyring by its fingerprint.
 func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) checks.Finding {
 	if !strings.HasSuffix(strings.TrimSuffix(strings.ToUpper(fingerprint), "!"), zextrasKeyID) {
-		return keyCheck.Unknown(n, entry.String(),
+		return signingKeyCheck.Unknown(n, entry.String(),
 			"the entry names its key by a fingerprint that is not that of Zextras: could not check whether the system-wide keyring contains it")
 	}
 
 	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
-		return keyCheck.Pass(n, entry.String(), "the key is in the system-wide keyring, %s", keyring)
+		return signingKeyCheck.Pass(n, entry.String(), "the key is in the system-wide keyring, %s", keyring)
 	}
-	return keyCheck.Fail(n, entry.String(),
+	return signingKeyCheck.Fail(n, entry.String(),
 		"the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
 		Got("%s", fingerprint).
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
@@ -155,33 +158,33 @@ func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) check
 func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Finding {
 	i := slices.IndexFunc(n.Keys, func(key keyFile) bool { return key.Path == keyPath })
 	if i < 0 {
-		return keyCheck.Unknown(n, keyPath, "the key of %s was not examined", entry)
+		return signingKeyCheck.Unknown(n, keyPath, "the key of %s was not examined", entry)
 	}
 	key := n.Keys[i]
 	replaceKey := cmp.Or(redownloadKeyCommand(keyPath, entry), n.importKeyCommand())
 
 	if fault := key.findFault(n.usesApt); fault.message != "" {
-		return keyCheck.Fail(n, keyPath, "%s", fault.message).
+		return signingKeyCheck.Fail(n, keyPath, "%s", fault.message).
 			Got("%s", fault.got).
 			Want("%s", fault.want).
 			WithEvidence("for", "%s", entry).
-			WithRemedy(remedyOrFallback(fault.remedy, n.vendorKeyRemedy(entry, replaceKey, keyPath)))
+			WithRemedy(remedyOrFallback(fault.remedy, n.installVendorKeyRemedy(entry, replaceKey, keyPath)))
 	}
 
 	if key.ReadErr.Code != "" {
-		return keyCheck.Unknown(n, keyPath, "the key could not be read: %s", key.ReadErr)
+		return signingKeyCheck.Unknown(n, keyPath, "the key could not be read: %s", key.ReadErr)
 	}
-	if entry.mentions("repo.zextras.io") && !key.HasZextrasID {
-		return keyCheck.Warn(n, keyPath, "the key is not the one that the manual names").
+	if entry.mentionsAnyKeyword("repo.zextras.io") && !key.HasZextrasID {
+		return signingKeyCheck.Warn(n, keyPath, "the key is not the one that the manual names").
 			Want("key %s", zextrasKeyID).
 			WithEvidence("for", "%s", entry).
 			WithRemedy(checks.RunHere(replaceKey))
 	}
-	return keyCheck.Pass(n, keyPath, "the key exists, is readable and has the right format")
+	return signingKeyCheck.Pass(n, keyPath, "the key exists, is readable and has the right format")
 }
 
-// importKeyCommand returns the command that gives dnf Zextras' key regardless of the entry. It returns "" for apt,
-// which has no such command.
+// importKeyCommand returns the command that imports Zextras' signing key for dnf, whichever key the repository entry
+// names. It returns "" for apt, which has no such command.
 func (s packageSystem) importKeyCommand() string {
 	if s.usesApt {
 		return ""
@@ -192,7 +195,7 @@ func (s packageSystem) importKeyCommand() string {
 // redownloadKeyCommand returns a command that downloads the entry's key again, in the format that the file name calls
 // for. It returns "" if the file name implies no format.
 func redownloadKeyCommand(keyPath string, entry repoEntry) string {
-	url, _ := entry.vendorKey()
+	url, _ := entry.vendorKeyURLAndPath()
 	extension := path.Ext(keyPath)
 
 	switch {
@@ -206,8 +209,8 @@ func redownloadKeyCommand(keyPath string, entry repoEntry) string {
 	return ""
 }
 
-// A keyFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
-type keyFault struct {
+// A keyFileFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
+type keyFileFault struct {
 	message, got, want string
 	// remedy is nil if the fault is fixed by downloading the key again.
 	remedy checks.Remedy
@@ -215,29 +218,29 @@ type keyFault struct {
 
 // findFault returns the first reason why the package manager cannot use the key file.
 // apt reads keys as its own user, _apt, so the file must be readable by everybody.
-func (k keyFile) findFault(usesApt bool) keyFault {
+func (k keyFile) findFault(usesApt bool) keyFileFault {
 	switch {
 	case k.Missing:
-		return keyFault{message: "the key does not exist", got: "no such file", want: k.Path}
+		return keyFileFault{message: "the key does not exist", got: "no such file", want: k.Path}
 
 	case usesApt && k.ClosedDir != "":
-		return keyFault{
+		return keyFileFault{
 			message: "apt's own user _apt cannot enter the directory of the key",
 			got:     k.ClosedDir + " is closed to other users",
 			want:    "mode 0755",
-			remedy:  checks.RunHere(formatCommand("chmod 755 %s", k.ClosedDir)),
+			remedy:  checks.RunHere(formatSafeCommand("chmod 755 %s", k.ClosedDir)),
 		}
 
 	case k.Mode == 0:
 		// The probe could not read the file's metadata, so nothing more is known.
-		return keyFault{}
+		return keyFileFault{}
 
 	case !k.Mode.IsRegular():
-		return keyFault{message: "the key is not a regular file", got: k.Mode.Type().String(), want: "a regular file"}
+		return keyFileFault{message: "the key is not a regular file", got: k.Mode.Type().String(), want: "a regular file"}
 
 	case usesApt && k.Mode.Perm()&0o004 == 0:
-		makeReadable := formatCommand("[ ! -e %s ] || chmod 644 %[1]s", k.Path)
-		return keyFault{
+		makeReadable := formatSafeCommand("[ ! -e %s ] || chmod 644 %[1]s", k.Path)
+		return keyFileFault{
 			message: "apt's own user _apt cannot read the key",
 			got:     fmt.Sprintf("mode %04o", k.Mode.Perm()),
 			want:    "mode 0644",
@@ -245,10 +248,10 @@ func (k keyFile) findFault(usesApt bool) keyFault {
 		}
 
 	case k.Size == 0:
-		return keyFault{message: "the key is empty: its download failed", got: "0 bytes", want: "an OpenPGP key"}
+		return keyFileFault{message: "the key is empty: its download failed", got: "0 bytes", want: "an OpenPGP key"}
 
 	case k.ReadErr.Code != "":
-		return keyFault{}
+		return keyFileFault{}
 	}
 	return k.findFormatFault(usesApt)
 }
@@ -259,14 +262,14 @@ var publicKeyPacketTags = []byte{0x98, 0x99, 0xc6}
 // findFormatFault returns the reason why the file's content is not a key that the package manager accepts.
 // apt reads binary keys from .gpg files, armoured keys from .asc files, and no other files (is_supported_keyring in
 // apt-key).
-func (k keyFile) findFormatFault(usesApt bool) keyFault {
+func (k keyFile) findFormatFault(usesApt bool) keyFileFault {
 	extension := path.Ext(k.Path)
 	isKeybox := len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf"
 	isBinary := len(k.Head) > 0 && slices.Contains(publicKeyPacketTags, k.Head[0])
 	isArmoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
 
-	wrongContent := func(message, want string) keyFault {
-		return keyFault{message: message, got: fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)]), want: want}
+	wrongContent := func(message, want string) keyFileFault {
+		return keyFileFault{message: message, got: fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)]), want: want}
 	}
 
 	switch {
@@ -276,7 +279,7 @@ func (k keyFile) findFormatFault(usesApt bool) keyFault {
 	case !isArmoured && !isBinary:
 		return wrongContent("the file is not an OpenPGP key", "an OpenPGP public key")
 	case usesApt && extension != ".gpg" && extension != ".asc":
-		return keyFault{
+		return keyFileFault{
 			message: "apt reads keys only from files named .gpg or .asc",
 			got:     k.Path,
 			want:    "a name that ends in .gpg",
@@ -287,5 +290,5 @@ func (k keyFile) findFormatFault(usesApt bool) keyFault {
 	case usesApt && extension == ".asc" && isBinary:
 		return wrongContent("the key is binary, but apt accepts only armoured keys in an .asc file", armourHeader)
 	}
-	return keyFault{}
+	return keyFileFault{}
 }

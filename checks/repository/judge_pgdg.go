@@ -38,11 +38,11 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 		}
 
 		description := entry.Problem.describe(entry.ProblemWord)
-		if entry.Problem.isUndecided() {
+		if entry.Problem.isLimitOfOurParser() {
 			return pgdgCheck.Unknown(n, pgdgTarget, "%s: %s", entry, description)
 		}
 		return pgdgCheck.Fail(n, pgdgTarget, "%s is not understood: %s", entry, description).
-			Got("%s", truncateQuote(entry.Raw)).
+			Got("%s", truncateQuotedText(entry.Raw)).
 			CausedBy(syntaxCheck.Ref(entry.File)).
 			WithRemedy(n.manualRemedy(n.configurePGDGCommand()))
 	}
@@ -57,7 +57,8 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 }
 
 // judgeAptPGDG returns a failure unless the entries have this system's suite and the component main for amd64.
-// The servers are in main. A component such as "15" holds only the packages that main no longer has.
+// The PostgreSQL server packages are in the component "main".
+// A component such as "15" holds only the packages that "main" no longer has.
 func (n nodeSources) judgeAptPGDG() checks.Finding {
 	wantSuite := n.osRelease + "-pgdg"
 	rewriteRemedy := func(entry repoEntry, modify func(*repoEntry)) checks.Remedy {
@@ -67,9 +68,9 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 
 	for _, entry := range n.postgresEntries {
 		hasSuite := slices.ContainsFunc(entry.Suites, func(suite string) bool { return strings.HasPrefix(suite, wantSuite) })
-		if entry.mentions("-pgdg") && !hasSuite {
+		if entry.mentionsAnyKeyword("-pgdg") && !hasSuite {
 			return pgdgCheck.Fail(n, pgdgTarget, "%s is for another release of the operating system", entry).
-				Got("%s", truncateQuote(strings.Join(entry.Suites, " "))).
+				Got("%s", truncateQuotedText(strings.Join(entry.Suites, " "))).
 				Want("%s", wantSuite).
 				WithRemedy(rewriteRemedy(entry, func(e *repoEntry) { e.Suites = []string{wantSuite} }))
 		}
@@ -79,9 +80,9 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 	providesServers := slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool {
 		return slices.Contains(entry.Components, "main") && entry.includesAMD64()
 	})
-	if first.mentions("-pgdg") && !providesServers {
+	if first.mentionsAnyKeyword("-pgdg") && !providesServers {
 		return pgdgCheck.Fail(n, pgdgTarget, "%s does not take the component main for amd64, in which PostgreSQL 16 is", first).
-			Got("%s", truncateQuote(first.Raw)).
+			Got("%s", truncateQuotedText(first.Raw)).
 			Want("%s main", wantSuite).
 			WithRemedy(rewriteRemedy(first, func(e *repoEntry) {
 				limitToAMD64(e)
@@ -102,9 +103,9 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 	}
 
 	switch {
-	case !slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool { return entry.mentions("16") }):
+	case !slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool { return entry.mentionsAnyKeyword("16") }):
 		return pgdgCheck.Fail(n, pgdgTarget, "it is configured, but not enabled for PostgreSQL 16").
-			Got("%s", truncateQuote(n.postgresEntries[0].Raw)).
+			Got("%s", truncateQuotedText(n.postgresEntries[0].Raw)).
 			Want("[pgdg16] with enabled=1").
 			WithRemedy(checks.RunHere("dnf config-manager --set-enabled pgdg16"))
 
@@ -132,7 +133,7 @@ func (n nodeSources) addPGDGRemedy() checks.Remedy {
 
 	downloadKey := downloadKeyCommand(postgresKeyURL, postgresKeyringPath, true)
 	appendEntry := fmt.Sprintf(`printf '\n%%s\n' '`+pgdgAptLineFormat+`' >> `+pgdgListPath, n.osRelease)
-	return n.automaticRemedy(unlessConfiguredCommand(pgdgListPath, downloadKey+" &&\n"+appendEntry), pgdgListPath)
+	return n.automaticRemedy(commandIfNoRepoEntry(pgdgListPath, downloadKey+" &&\n"+appendEntry), pgdgListPath)
 }
 
 // configurePGDGCommand returns the manual's commands for PostgreSQL's repository, or "" on an unsupported system.

@@ -12,14 +12,16 @@ import (
 	"carbonio-check/platform"
 )
 
-// applyPlaybookRule returns findings with the failures added at which the next playbook would stop.
+// addPlaybookURLFailures returns the given findings, plus a failure wherever Carbonio's next Ansible playbook would
+// stop.
 //
-// Newer playbooks require exactly one repository URL on all nodes, which is stricter than one channel. Such a failure
-// replaces a milder finding of repository.mixed. An existing failure stays, because it describes the same fault.
-func applyPlaybookRule(scope checks.Scope, nodes []nodeSources, findings []checks.Finding) []checks.Finding {
+// Newer playbooks require exactly one repository URL on all nodes, which is stricter than one channel.
+// Such a failure replaces a milder finding of the check "repository.mixed".
+// An existing failure stays, because it describes the same fault.
+func addPlaybookURLFailures(scope checks.Scope, nodes []nodeSources, findings []checks.Finding) []checks.Finding {
 	for _, failure := range predictPlaybookFailures(scope, nodes, findings) {
 		i := slices.IndexFunc(findings, func(finding checks.Finding) bool {
-			return finding.Check == mixedCheck && finding.Vantage == failure.Vantage
+			return finding.Check == mixedChannelsCheck && finding.Vantage == failure.Vantage
 		})
 
 		switch {
@@ -44,14 +46,14 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 	var failures []checks.Finding
 	nodesByURL := map[string][]string{}
 	for _, n := range nodes {
-		urls := n.playbookURLs()
+		urls := n.urlsRecognisedByPlaybook()
 
 		switch {
 		case len(urls) == 1:
 			nodesByURL[urls[0]] = append(nodesByURL[urls[0]], n.Vantage)
 
 		case len(urls) > 1:
-			failures = append(failures, mixedCheck.Fail(n, n.Vantage,
+			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
 				"the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
 				Got("%s", listNames(urls)).
 				Want("one entry").
@@ -60,11 +62,11 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 		case isUpgrade && len(n.carbonioEntries) == 0:
 			failures = append(failures, n.missingRepositoryFailure(findings))
 
-		case isUpgrade, n.dnfPrintsVendorName():
+		case isUpgrade, n.dnfOutputMentionsZextras():
 			const advice = "serve the mirror under a host name or a path with zextras in it, and use that URL on every node"
-			failures = append(failures, mixedCheck.Fail(n, n.Vantage,
+			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
 				"the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
-				Got("%s", truncateQuote(strings.Join(n.carbonioEntries[0].URIs, " "))).
+				Got("%s", truncateQuotedText(strings.Join(n.carbonioEntries[0].URIs, " "))).
 				WithRemedy(checks.Advise(advice)))
 
 		default:
@@ -79,22 +81,22 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 	return failures
 }
 
-// dnfPrintsVendorName reports whether "zextras" is in the ID or file name of a Carbonio repository.
+// dnfOutputMentionsZextras reports whether "zextras" is in the ID or file name of a Carbonio repository.
 // dnf prints both, so the installer then considers the repository configured and does not fall back to its default.
-func (n nodeSources) dnfPrintsVendorName() bool {
+func (n nodeSources) dnfOutputMentionsZextras() bool {
 	return !n.usesApt && slices.ContainsFunc(n.carbonioEntries, func(entry repoEntry) bool {
-		return containsVendorName(entry.ID + entry.File)
+		return mentionsZextras(entry.ID + entry.File)
 	})
 }
 
 // missingRepositoryFailure returns the failure for a node without a usable Carbonio entry.
-// Its causes are the node's failures of repository.file and repository.syntax among findings.
+// It names as its causes the node's failures of the checks "repository.file" and "repository.syntax".
 func (n nodeSources) missingRepositoryFailure(findings []checks.Finding) checks.Finding {
-	failure := mixedCheck.Fail(n, n.Vantage, "the node has no repository of Carbonio, and the playbook stops").
-		WithRemedy(fileCheck.Remedy)
+	failure := mixedChannelsCheck.Fail(n, n.Vantage, "the node has no repository of Carbonio, and the playbook stops").
+		WithRemedy(sourceFileCheck.Remedy)
 
 	for _, other := range findings {
-		mayExplain := other.Check == fileCheck || other.Check == syntaxCheck
+		mayExplain := other.Check == sourceFileCheck || other.Check == syntaxCheck
 		if mayExplain && other.Vantage == n.Vantage && other.Status == checks.Fail {
 			failure = failure.CausedBy(other.Check.Ref(other.Target))
 		}
@@ -104,35 +106,35 @@ func (n nodeSources) missingRepositoryFailure(findings []checks.Finding) checks.
 
 func differentURLsFailure(nodes []nodeSources, nodesByURL map[string][]string) checks.Finding {
 	evidence := xslices.Map(slices.Sorted(maps.Keys(nodesByURL)), func(url string) string {
-		return truncateQuote(url) + " on " + listNames(nodesByURL[url])
+		return truncateQuotedText(url) + " on " + listNames(nodesByURL[url])
 	})
 
-	return mixedCheck.Fail(checks.Combine(nodes...).PlatformWide(), allNodesTarget,
+	return mixedChannelsCheck.Fail(checks.Combine(nodes...).PlatformWide(), allNodesTarget,
 		"the nodes take Carbonio from %d URLs, and the playbook stops unless all have the same", len(nodesByURL)).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("one URL on all nodes")
 }
 
-// printedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the
+// aptPrintedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the
 // login and the final slash.
-var printedURLPattern = regexp.MustCompile(`^(https?://)(?:[^/]*@)?(.*?)/?$`)
+var aptPrintedURLPattern = regexp.MustCompile(`^(https?://)(?:[^/]*@)?(.*?)/?$`)
 
-func containsVendorName(s string) bool { return strings.Contains(strings.ToLower(s), "zextras") }
+func mentionsZextras(s string) bool { return strings.Contains(strings.ToLower(s), "zextras") }
 
-// playbookURLs returns the distinct URLs that the playbook recognises as Carbonio's repository.
-func (n nodeSources) playbookURLs() []string {
+// urlsRecognisedByPlaybook returns the distinct URLs that the playbook recognises as Carbonio's repository.
+func (n nodeSources) urlsRecognisedByPlaybook() []string {
 	variables := strings.NewReplacer("$releasever", n.osRelease, "${releasever}", n.osRelease)
 
 	var urls []string
 	for _, entry := range n.carbonioEntries {
 		// dnf prints all URLs of a repository on one line, so the playbook counts them all if any one matches.
-		if !n.usesApt && len(entry.URIs) > 1 && slices.ContainsFunc(entry.URIs, containsVendorName) {
+		if !n.usesApt && len(entry.URIs) > 1 && slices.ContainsFunc(entry.URIs, mentionsZextras) {
 			return entry.URIs
 		}
 
 		for _, uri := range entry.URIs {
-			match := printedURLPattern.FindStringSubmatch(variables.Replace(uri))
-			if match != nil && containsVendorName(match[2]) {
+			match := aptPrintedURLPattern.FindStringSubmatch(variables.Replace(uri))
+			if match != nil && mentionsZextras(match[2]) {
 				urls = append(urls, match[1]+match[2])
 			}
 		}

@@ -13,12 +13,12 @@ import (
 func (n nodeSources) judgeSuites() []checks.Finding {
 	switch {
 	case n.osRelease == "":
-		return []checks.Finding{suiteCheck.Unknown(n, n.standardPath,
+		return []checks.Finding{osSuiteCheck.Unknown(n, n.standardPath,
 			"/etc/os-release does not say which release of the operating system this is")}
 
 	case !n.isSupportedRelease():
 		want := n.osName + " " + strings.Join(n.supportedReleases, " or ")
-		finding := suiteCheck.Fail(n, n.osRelease,
+		finding := osSuiteCheck.Fail(n, n.osRelease,
 			"Carbonio %s has no packages for %s", n.node.Release, cmp.Or(n.node.OS.Pretty, n.osRelease)).
 			Got("%s", n.osRelease).
 			Want("%s", want).
@@ -28,22 +28,22 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 		return []checks.Finding{finding}
 
 	case n.usesApt:
-		return judgeEachOr(n.carbonioEntries, n.judgeAptSuite, n.noEntryFinding(suiteCheck))
+		return judgeEachOrFallback(n.carbonioEntries, n.judgeAptSuite, n.noCarbonioEntryFinding(osSuiteCheck))
 	}
-	return judgeEachOr(n.carbonioEntries, n.judgeRHELVersionInURL, n.noEntryFinding(suiteCheck))
+	return judgeEachOrFallback(n.carbonioEntries, n.judgeRHELVersionInURL, n.noCarbonioEntryFinding(osSuiteCheck))
 }
 
 func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 	suites := strings.Join(entry.Suites, " ")
 	if strings.HasSuffix(suites, "/") {
-		return suiteCheck.Skip(n, entry.String(), "the entry names a path, not a suite")
+		return osSuiteCheck.Skip(n, entry.String(), "the entry names a path, not a suite")
 	}
 	if suites == n.osRelease {
-		return suiteCheck.Pass(n, entry.String(), "%s, like the system", suites)
+		return osSuiteCheck.Pass(n, entry.String(), "%s, like the system", suites)
 	}
 
-	finding := suiteCheck.Fail(n, entry.String(), "the suite is not the one for this system").
-		Got("%s", truncateQuote(suites)).
+	finding := osSuiteCheck.Fail(n, entry.String(), "the suite is not the one for this system").
+		Got("%s", truncateQuotedText(suites)).
 		Want("%s", n.osRelease)
 
 	if isOneLineList(entry.File) {
@@ -55,9 +55,10 @@ func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 			remedyOrFallback(n.automaticRemedy(command, entry.File), n.manualRemedy(n.reconfigureCommand(entry))))
 	}
 
-	// The command changes every stanza with these suites, so it is offered only for a file that is Carbonio's alone.
+	// The suggested command changes the suite in every stanza of the file that has the same suites, so it is offered
+	// only for a file that is named after Carbonio.
 	if isNamedAfterCarbonio(entry.File) {
-		suitesPattern := trustedText(strings.ReplaceAll(sedLiteral(truncateQuote(suites)), " ", `\s\+`))
+		suitesPattern := shellSafeText(strings.ReplaceAll(sedLiteral(truncateQuotedText(suites)), " ", `\s\+`))
 		command := sedCommand(entry.File, "'s|^Suites:\\s*%s\\s*$|Suites: %s|I'", suitesPattern, n.osRelease)
 		return finding.WithRemedy(n.automaticRemedy(command, entry.File))
 	}
@@ -70,15 +71,15 @@ var rhelVersionInURLPattern = regexp.MustCompile(`(?:^|[/ ])(rhel([0-9]+))(?:[/ 
 func (n nodeSources) judgeRHELVersionInURL(entry repoEntry) checks.Finding {
 	match := rhelVersionInURLPattern.FindStringSubmatch(strings.Join(entry.URIs, " "))
 	if match == nil {
-		return suiteCheck.Skip(n, entry.String(), "the URL does not say which release of the operating system it is for")
+		return osSuiteCheck.Skip(n, entry.String(), "the URL does not say which release of the operating system it is for")
 	}
 
 	segment, version := match[1], match[2]
 	if version == n.osRelease {
-		return suiteCheck.Pass(n, entry.String(), "%s, like the system", segment)
+		return osSuiteCheck.Pass(n, entry.String(), "%s, like the system", segment)
 	}
 
-	return suiteCheck.Fail(n, entry.String(), "the repository is for another release of the operating system").
+	return osSuiteCheck.Fail(n, entry.String(), "the repository is for another release of the operating system").
 		Got("%s", segment).
 		Want("rhel%s", n.osRelease).
 		WithRemedy(n.automaticRemedy(sedCommand(entry.File, "'s|/%s|/rhel%s|'", segment, n.osRelease), entry.File))

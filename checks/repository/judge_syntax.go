@@ -40,13 +40,14 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 		return syntaxCheck.Skip(n, file.Path, "it has no enabled entry; %s is in use", n.carbonioEntries[0].File)
 	}
 	return syntaxCheck.Fail(n, file.Path, "it has no enabled entry, only comments or disabled ones").
-		Want("%s", n.sampleEntry()).
+		Want("%s", n.sampleCarbonioEntry()).
 		WithRemedy(n.manualRemedy(n.enableEntryCommand(file)))
 }
 
 // findEntryMistake returns the finding for a Carbonio entry that is well-formed but will not work as intended.
 func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, found bool) {
-	// Only the entries of apt have architectures and components.
+	// An entry without components, as every dnf entry is, cannot lack "main".
+	// Only apt's entries have architectures and components.
 	lacksMain := len(entry.Components) > 0 && !slices.Contains(entry.Components, "main")
 
 	switch {
@@ -54,31 +55,31 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 		return syntaxCheck.Warn(n, entry.File,
 			"%s names no key for the same URL and suite: apt takes both only as long as that one comes first, and else reads no list at all",
 			entry.ConflictsWith).
-			Got("%s", truncateQuote(entry.Raw)).
+			Got("%s", truncateQuotedText(entry.Raw)).
 			Want("one entry").
 			WithRemedy(n.manualRemedy(n.removeEntryCommand(entry.ConflictsWith))), true
 
 	case !entry.includesAMD64():
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d is not for amd64, the only architecture that Carbonio has", entry.Line).
-			Got("%s", truncateQuote(strings.Join(entry.Arches, ", "))).
+			Got("%s", truncateQuotedText(strings.Join(entry.Arches, ", "))).
 			Want("amd64").
 			WithRemedy(n.automaticRemedy(rewriteEntryCommand(entry, limitToAMD64), entry.File)), true
 
-	case entry.mentions("repo.zextras.io") && lacksMain:
+	case entry.mentionsAnyKeyword("repo.zextras.io") && lacksMain:
 		command := rewriteEntryCommand(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d does not name the component main, the only one that Carbonio has", entry.Line).
-			Got("%s", truncateQuote(strings.Join(entry.Components, " "))).
+			Got("%s", truncateQuotedText(strings.Join(entry.Components, " "))).
 			Want("main").
 			WithRemedy(n.automaticRemedy(command, entry.File)), true
 	}
 	return n.judgeURLs(syntaxCheck, entry.File, entry)
 }
 
-// judgeOtherFiles returns at most one finding for each faulty source file that is not Carbonio's.
+// judgeNonCarbonioFiles returns at most one finding for each faulty source file that is not Carbonio's.
 // Such files matter because one malformed list stops apt altogether, and an unreadable list may be malformed.
-func (n nodeSources) judgeOtherFiles() []checks.Finding {
+func (n nodeSources) judgeNonCarbonioFiles() []checks.Finding {
 	isJudged := map[string]bool{}
 	for _, file := range n.carbonioFiles {
 		isJudged[file.Path] = true
@@ -125,16 +126,19 @@ func (n nodeSources) judgeOtherFiles() []checks.Finding {
 	return findings
 }
 
-// findFileProblem returns the problem that affects a whole file: apt's rejection of any entry in it, or else its flaw.
-func (n nodeSources) findFileProblem(file sourceFile) (rejectedList, bool) {
+// findFileProblem returns the problem that affects a whole file: apt's rejection of any entry in it, or else an
+// invisible character or a wrong encoding.
+func (n nodeSources) findFileProblem(file sourceFile) (rejectedSourceList, bool) {
 	if rejected, ok := n.rejectionForFile(file.Path); ok {
 		return rejected, true
 	}
-	return rejectedList{Path: file.Path, Code: problemTextFlaw, Flaw: file.Flaw}, file.Flaw != text.EncodingProblem{}
+	hasFlaw := file.Flaw != text.EncodingProblem{}
+	return rejectedSourceList{Path: file.Path, Code: problemEncodingFlaw, Flaw: file.Flaw}, hasFlaw
 }
 
-// rejectionForEntry returns the rejection that the probe recorded for a faulty entry, or one made from the entry.
-func (n nodeSources) rejectionForEntry(entry repoEntry) rejectedList {
+// rejectionForEntry returns why the package manager rejects a faulty entry: as the probe recorded it, or else as our
+// parser found it.
+func (n nodeSources) rejectionForEntry(entry repoEntry) rejectedSourceList {
 	for _, rejected := range n.Rejected {
 		if rejected.Path == entry.File && rejected.coversLine(entry.Line) {
 			return rejected
@@ -144,23 +148,23 @@ func (n nodeSources) rejectionForEntry(entry repoEntry) rejectedList {
 }
 
 // judgeRejection returns the finding for a source file that the package manager cannot use.
-func (n nodeSources) judgeRejection(rejected rejectedList) checks.Finding {
+func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding {
 	target := cmp.Or(rejected.Path, "the lists of apt")
 
 	message := rejected.Code.describe(rejected.Word)
 	if rejected.Line > 0 {
 		message = fmt.Sprintf("line %d: %s", rejected.Line, message)
 	}
-	if rejected.Code.isUndecided() {
-		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuote(rejected.Raw))
+	if rejected.Code.isLimitOfOurParser() {
+		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuotedText(rejected.Raw))
 	}
 	if rejected.Flaw != (text.EncodingProblem{}) {
-		message = problemTextFlaw.describe(rejected.Flaw.String())
+		message = problemEncodingFlaw.describe(rejected.Flaw.String())
 	}
 
-	finding := syntaxCheck.Fail(n, target, "%s", message+n.consequenceClause(rejected.Code))
+	finding := syntaxCheck.Fail(n, target, "%s", message+n.managerReactionClause(rejected.Code))
 	if rejected.Raw != "" {
-		finding = finding.Got("%s", truncateQuote(rejected.Raw))
+		finding = finding.Got("%s", truncateQuotedText(rejected.Raw))
 	}
 	if rejected.AptMessage != "" {
 		finding = finding.WithEvidence("apt", "%s", rejected.AptMessage)
@@ -168,33 +172,33 @@ func (n nodeSources) judgeRejection(rejected rejectedList) checks.Finding {
 	return n.withRejectionRemedy(finding, rejected)
 }
 
-// consequenceClause returns the end of a message, which states how the package manager reacts to the problem.
-func (n nodeSources) consequenceClause(problem entryProblem) string {
+// managerReactionClause returns the end of a message, which states how the package manager reacts to the problem.
+func (n nodeSources) managerReactionClause(problem entryProblem) string {
 	switch {
-	case problem == problemTextFlaw:
+	case problem == problemEncodingFlaw:
 		return ", so " + n.managerName() + " misreads it"
-	case problem == problemNoMethod:
+	case problem == problemNoDownloadMethod:
 		return ", and apt therefore ends with an error"
-	case n.usesApt && problem != problemNotRead:
+	case n.usesApt && problem != problemNotReadByManager:
 		return ", and apt therefore reads no list at all"
 	}
 	return ""
 }
 
 // withRejectionRemedy returns the finding with a remedy that repairs the rejected entry if possible, or else removes it.
-func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected rejectedList) checks.Finding {
+func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected rejectedSourceList) checks.Finding {
 	file := rejected.Path
 	remove := n.manualRemedy(n.removeRejectedCommand(rejected))
 
-	repairedLine := repairListLine(rejected.Raw)
+	repairedLine := repairAptListLine(rejected.Raw)
 	isRepairable := isOneLineList(file) && rejected.Line > 0 && repairedLine != "" &&
-		rejected.Code != problemConflictingOptions && rejected.Code != problemNotRead
+		rejected.Code != problemConflictingOptions && rejected.Code != problemNotReadByManager
 
 	switch {
 	case rejected.Flaw != text.EncodingProblem{}:
-		return finding.WithRemedy(n.automaticRemedy(removeFlawCommand(file, rejected.Flaw), file))
+		return finding.WithRemedy(n.automaticRemedy(removeEncodingFlawCommand(file, rejected.Flaw), file))
 
-	case rejected.Code == problemNoMethod:
+	case rejected.Code == problemNoDownloadMethod:
 		return finding.WithRemedy(remedyOrFallback(n.automaticRemedy(n.correctSchemeCommand(rejected), file), remove))
 
 	case isRepairable:
@@ -202,14 +206,14 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 		return finding.Want("%s", repairedLine).WithRemedy(remedyOrFallback(repair, remove))
 
 	case n.isCarbonioFile(file):
-		return finding.Want("%s", n.sampleEntry()).WithRemedy(remove)
+		return finding.Want("%s", n.sampleCarbonioEntry()).WithRemedy(remove)
 	}
 	return finding.WithRemedy(remove)
 }
 
 // correctSchemeCommand returns a command that corrects a mistyped URL scheme in the rejected entry, or "".
-func (n nodeSources) correctSchemeCommand(rejected rejectedList) string {
-	urls := parseListLine(rejected.Raw).URIs
+func (n nodeSources) correctSchemeCommand(rejected rejectedSourceList) string {
+	urls := parseAptListLine(rejected.Raw).URIs
 	for _, entry := range n.entries {
 		if entry.File == rejected.Path && entry.Line == rejected.Line {
 			urls = entry.URIs
@@ -230,7 +234,7 @@ func (n nodeSources) isCarbonioFile(path string) bool {
 
 // removeRejectedCommand returns commands that disable the rejected line or file.
 // If that would leave the node without a Carbonio entry, the commands also write the manual's entry.
-func (n nodeSources) removeRejectedCommand(rejected rejectedList) string {
+func (n nodeSources) removeRejectedCommand(rejected rejectedSourceList) string {
 	file := rejected.Path
 	isConflict := rejected.Code == problemConflictingOptions
 
@@ -240,19 +244,20 @@ func (n nodeSources) removeRejectedCommand(rejected rejectedList) string {
 	}
 
 	switch {
-	case file == "" || rejected.Code == problemNotRead || disable == "":
+	case file == "" || rejected.Code == problemNotReadByManager || disable == "":
 		return ""
 	case isConflict && file == n.standardPath:
-		// Of two conflicting entries, the one in the standard file stays.
+		// Of two conflicting entries, keep the one in the source file that the Carbonio manual names, and remove the
+		// other.
 		return n.removeEntryCommand(rejected.ConflictsWith)
 	case !n.isCarbonioFile(file) || isConflict || len(n.carbonioEntries) > 0:
 		return disable
-	case n.configureCommand() == "":
+	case n.configureCarbonioRepoCommand() == "":
 		return ""
 	case file == n.standardPath:
-		return n.configureCommand()
+		return n.configureCarbonioRepoCommand()
 	}
-	return disable + "\n" + n.configureCommand()
+	return disable + "\n" + n.configureCarbonioRepoCommand()
 }
 
 // removeEntryCommand returns a command that comments out the one-line entry at location.
@@ -266,7 +271,7 @@ func (n nodeSources) removeEntryCommand(location string) string {
 			return command
 		}
 	}
-	return n.configureCommand()
+	return n.configureCarbonioRepoCommand()
 }
 
 // enableEntryCommand returns a command that enables the file's disabled Carbonio entry, or else writes a new entry.
@@ -277,11 +282,11 @@ func (n nodeSources) enableEntryCommand(file parsedFile) string {
 		}
 
 		if entry.ID != "" {
-			return formatCommand("dnf config-manager --save --setopt=%s.enabled=1", entry.ID)
+			return formatSafeCommand("dnf config-manager --save --setopt=%s.enabled=1", entry.ID)
 		}
 		return sedCommand(file.Path, "'s/^[Ee]nabled:.*/Enabled: yes/'")
 	}
-	return n.configureCommand()
+	return n.configureCarbonioRepoCommand()
 }
 
 var (
@@ -289,9 +294,9 @@ var (
 	noBlankAfterOptionsPattern  = regexp.MustCompile(`^(deb(?:-src)?\s+\[[^\]]*\])([^\s])`)
 )
 
-// repairListLine returns a one-line entry without the mistakes that come from copying it from a web page.
+// repairAptListLine returns a one-line entry without the mistakes that come from copying it from a web page.
 // It returns "" if it changed nothing, or if apt would still reject the line.
-func repairListLine(raw string) string {
+func repairAptListLine(raw string) string {
 	line := strings.Join(text.Fields(text.ReplaceOddCharacters(raw)), " ")
 	line = noBlankBeforeOptionsPattern.ReplaceAllString(line, "$1 [")
 	if strings.Count(line, "[") == 1 && !strings.Contains(line, "]") {
@@ -299,9 +304,9 @@ func repairListLine(raw string) string {
 	}
 	line = noBlankAfterOptionsPattern.ReplaceAllString(line, "$1 $2")
 
-	entry := parseListLine(line)
+	entry := parseAptListLine(line)
 	switch entry.Problem {
-	case problemPathWithComponent:
+	case problemPathSuiteWithComponent:
 		suite := entry.ProblemWord
 		if strings.Trim(suite, "./") == "" {
 			return ""
@@ -313,9 +318,10 @@ func repairListLine(raw string) string {
 		}
 	}
 
-	// With no other entries to conflict with, detectConflict only validates signed-by.
-	repaired := parseListLine(line)
-	repaired.detectConflict(map[string]entryOptions{})
+	// Parse the repaired line to see whether apt would accept it.
+	// For a single entry, conflict detection only validates the option signed-by.
+	repaired := parseAptListLine(line)
+	repaired.detectOptionConflict(map[string]entryOptions{})
 	if repaired.Problem != "" || line == raw {
 		return ""
 	}

@@ -397,8 +397,8 @@ func FuzzLists(f *testing.F) {
 			require.True(t, known || e.Problem == "", "%q", e.Problem)
 		}
 
-		if fixed := repairListLine(list); fixed != "" {
-			require.Empty(t, parseListLine(fixed).Problem)
+		if fixed := repairAptListLine(list); fixed != "" {
+			require.Empty(t, parseAptListLine(fixed).Problem)
 		}
 	})
 }

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A nodeSources is one node's probe result, parsed and ready to be judged.
+// A nodeSources holds one node's apt or dnf repository configuration, parsed and ready to be judged.
 type nodeSources struct {
 	checks.LocalResult[sourcesData]
 	sourcesData
@@ -41,7 +41,7 @@ func newNodeSources(result checks.LocalResult[sourcesData], scope checks.Scope) 
 	n := nodeSources{LocalResult: result, sourcesData: data, packageSystem: packageSystemFor(node), node: node}
 
 	files := xslices.Filter(data.Files, func(file sourceFile) bool { return n.readsFile(file.Path) })
-	n.incompleteReason = n.explainIncomplete(files)
+	n.incompleteReason = n.incompleteEntriesReason(files)
 
 	if n.usesApt {
 		n.entries = n.reconcileWithApt(parseAptLists(files))
@@ -56,8 +56,9 @@ func newNodeSources(result checks.LocalResult[sourcesData], scope checks.Scope) 
 	return n
 }
 
-// explainIncomplete returns the first reason why the files may not show all entries, or "".
-func (n nodeSources) explainIncomplete(files []sourceFile) string {
+// incompleteEntriesReason returns the first reason why the recorded source files may lack some of the node's repository
+// entries, or "".
+func (n nodeSources) incompleteEntriesReason(files []sourceFile) string {
 	for _, file := range files {
 		switch file.ReadErr.Code {
 		case checks.CodePermissionDenied:
@@ -115,36 +116,37 @@ func (n nodeSources) reconcileWithApt(entries []repoEntry) []repoEntry {
 
 		// apt accepted this file, so a problem that our parser found is syntax that only apt knows.
 		if entry.Problem != "" {
-			entry.Problem = problemNewSyntax
-		} else if len(n.Rejected) == 0 && entry.providesRelevantPackages() && !n.Apt.fetchesEntry(*entry) {
-			entry.Problem = problemNotRead
+			entry.Problem = problemSyntaxOnlyAptKnows
+		} else if len(n.Rejected) == 0 && entry.providesCarbonioOrPostgres() && !n.Apt.fetchesEntry(*entry) {
+			entry.Problem = problemNotReadByManager
 		}
 	}
 	return entries
 }
 
-// rejectionForFile returns the first rejection that the probe recorded for a file.
-func (n nodeSources) rejectionForFile(file string) (rejectedList, bool) {
-	i := slices.IndexFunc(n.Rejected, func(rejected rejectedList) bool { return rejected.Path == file })
+// rejectionForFile returns the first error for which the package manager rejects the file, as the probe recorded it.
+func (n nodeSources) rejectionForFile(file string) (rejectedSourceList, bool) {
+	i := slices.IndexFunc(n.Rejected, func(rejected rejectedSourceList) bool { return rejected.Path == file })
 	if i < 0 {
-		return rejectedList{}, false
+		return rejectedSourceList{}, false
 	}
 	return n.Rejected[i], true
 }
 
-// coversLine reports whether the rejection is about that line or about the whole file.
-func (r rejectedList) coversLine(line int) bool { return r.Line == line || r.Line == 0 }
+// coversLine reports whether the rejection applies to the given line, because it is about that line or about the whole
+// file.
+func (r rejectedSourceList) coversLine(line int) bool { return r.Line == line || r.Line == 0 }
 
 // fetchesEntry reports whether apt would fetch at least one package index of the entry.
 // One is enough, because apt skips the architectures and components that it knows the archive lacks.
 func (r aptReport) fetchesEntry(entry repoEntry) bool {
-	components := entry.Components[:min(len(entry.Components), maxRecordedIndexes)]
+	components := entry.Components[:min(len(entry.Components), maxRecordedIndexURLs)]
 	if len(components) == 0 {
 		components = []string{""}
 	}
 
 	var candidates []string
-	for _, archive := range entry.archiveKeys() {
+	for _, archive := range entry.archiveIdentifiers() {
 		for _, component := range components {
 			for _, arch := range append([]string{"amd64", "all"}, entry.Arches...) {
 				candidates = append(candidates, archive+path.Join(component, "binary-"+arch, "Packages"))
@@ -186,8 +188,8 @@ func (n nodeSources) reconcileWithDNF(entries []repoEntry) []repoEntry {
 func (r dnfReport) overrideEntry(entry *repoEntry) {
 	i := slices.IndexFunc(r.Repos, func(repo dnfRepo) bool { return repo.Path == entry.File && repo.ID == entry.ID })
 	if i < 0 {
-		if entry.Problem == "" && entry.providesRelevantPackages() {
-			entry.Problem = problemNotRead
+		if entry.Problem == "" && entry.providesCarbonioOrPostgres() {
+			entry.Problem = problemNotReadByManager
 		}
 		return
 	}

@@ -26,13 +26,13 @@ type sourcesData struct {
 	// IgnoredPaths lists the files that are named after Carbonio but that the package manager does not read.
 	IgnoredPaths []string `json:"ignored,omitempty"`
 	// Rejected holds the source lists of any vendor that apt cannot parse. One such list stops apt altogether.
-	Rejected []rejectedList `json:"refused,omitempty"`
+	Rejected []rejectedSourceList `json:"refused,omitempty"`
 	// Apt is apt's own view of the source lists. It is nil if apt is absent or did not answer.
 	Apt *aptReport `json:"apt,omitempty"`
 	// DNF is dnf's own view of the repositories. It is nil if dnf is absent or did not answer.
-	DNF       *dnfReport   `json:"dnf,omitempty"`
-	AptConfig configReport `json:"apt_setup,omitzero"`
-	DNFConfig configReport `json:"dnf_setup,omitzero"`
+	DNF       *dnfReport          `json:"dnf,omitempty"`
+	AptConfig managerConfigReport `json:"apt_setup,omitzero"`
+	DNFConfig managerConfigReport `json:"dnf_setup,omitzero"`
 	// DNFDefaults holds the signature options in dnf.conf, which apply to a repository that does not set them.
 	DNFDefaults map[string]string `json:"main,omitempty"`
 	Keys        []keyFile         `json:"keys,omitempty"`
@@ -58,8 +58,8 @@ const (
 
 	// maxFilesPerDir limits the files that are read from one directory. A real directory has about a dozen.
 	maxFilesPerDir = 200
-	// maxTotalBytes limits the size of all source files together. A real machine has a few kilobytes.
-	maxTotalBytes = 8 << 20
+	// maxTotalSourceBytes limits the size of all source files together. A real machine has a few kilobytes.
+	maxTotalSourceBytes = 8 << 20
 )
 
 // dnfReposDirs is the default value of dnf's option reposdir, which dnf.conf may override.
@@ -105,8 +105,8 @@ func (d *sourcesData) readFiles(host checks.Host, paths []string) (aptLists []so
 			}
 			continue
 		}
-		if totalBytes > maxTotalBytes {
-			return aptLists, fmt.Errorf("the files are larger than %d bytes together", maxTotalBytes)
+		if totalBytes > maxTotalSourceBytes {
+			return aptLists, fmt.Errorf("the files are larger than %d bytes together", maxTotalSourceBytes)
 		}
 
 		file, content, isRelevant := readSourceFile(host, filePath)
@@ -133,15 +133,15 @@ func (d *sourcesData) readDNFSettings(host checks.Host) error {
 	if errors.Is(confErr, fs.ErrNotExist) {
 		confErr = nil
 	}
-	if flaw := findConfigFlaw(text.TrimByteOrderMark(conf)); flaw != (text.EncodingProblem{}) {
+	if flaw := findConfigEncodingFlaw(text.TrimByteOrderMark(conf)); flaw != (text.EncodingProblem{}) {
 		d.DNFConfig.Flawed = []sourceFile{{Path: dnfConfPath, Flaw: flaw}}
 	}
 
 	sections, _, _ := parseINI(conf)
 	if i := slices.IndexFunc(sections, func(s iniSection) bool { return s.id == "main" }); i >= 0 {
 		d.DNFDefaults = map[string]string{
-			"gpgcheck":      truncateQuote(omitUnknownWords(sections[i].options["gpgcheck"])),
-			"repo_gpgcheck": truncateQuote(omitUnknownWords(sections[i].options["repo_gpgcheck"])),
+			"gpgcheck":      truncateQuotedText(omitUnknownWords(sections[i].options["gpgcheck"])),
+			"repo_gpgcheck": truncateQuotedText(omitUnknownWords(sections[i].options["repo_gpgcheck"])),
 		}
 	}
 	return errors.Join(moduleErr, confErr)
@@ -190,13 +190,14 @@ func readSourceFile(host checks.Host, filePath string) (file sourceFile, content
 	if err != nil {
 		file.ReadErr = checks.ClassifyError(err)
 
-		// The size limit is carbonio-check's own, so the package manager may still read the file.
+		// A file that is too large gets its own error code.
+		// The size limit is only carbonio-check's, so the package manager may still read the file.
 		if info, err := fs.Stat(host.Files, filePath[1:]); err == nil && info.Size() > checks.MaxFileSize {
 			file.ReadErr.Code = checks.CodeTooLarge
 		}
 		return file, "", file.ReadErr.Code != checks.CodeOther || hasRelevantName
 	}
-	file.Flaw = findSourceFlaw(filePath, content)
+	file.Flaw = findSourceEncodingFlaw(filePath, content)
 
 	// A file in another encoding is decoded first. Otherwise its comments and secrets would not be recognised.
 	decoded := content

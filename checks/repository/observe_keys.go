@@ -88,7 +88,7 @@ func keyFilePath(key string) string {
 }
 
 func readKeyFile(host checks.Host, keyPath string) keyFile {
-	key := keyFile{Path: keyPath, ClosedDir: findClosedDir(host, keyPath)}
+	key := keyFile{Path: keyPath, ClosedDir: findInaccessibleDir(host, keyPath)}
 
 	info, err := fs.Stat(host.Files, keyPath[1:])
 	if errors.Is(err, fs.ErrNotExist) {
@@ -113,8 +113,8 @@ func readKeyFile(host checks.Host, keyPath string) keyFile {
 	return key
 }
 
-// findClosedDir returns the first directory on a file's path that other users may not enter, or "".
-func findClosedDir(host checks.Host, file string) string {
+// findInaccessibleDir returns the first directory on a file's path that other users may not enter, or "".
+func findInaccessibleDir(host checks.Host, file string) string {
 	for i, r := range file {
 		if r != '/' || i == 0 {
 			continue

@@ -11,7 +11,7 @@ import (
 
 // A packageSystem describes a node's package manager, and the values that select Carbonio's repository for it.
 type packageSystem struct {
-	// usesApt is set for apt and clear for dnf.
+	// usesApt is true if the package manager is apt, and false if it is dnf.
 	usesApt bool
 	osName  string
 	// osRelease selects the repository. It is the codename on Ubuntu and the major version on RHEL.
@@ -70,8 +70,9 @@ func (s packageSystem) managerName() string {
 // readsFile reports whether a source file belongs to this package manager and not to the other one.
 func (s packageSystem) readsFile(file string) bool { return isRepoFile(file) != s.usesApt }
 
-// sampleEntry returns Carbonio's entry as the manual prints it. For an unsupported system it uses the newest release.
-func (s packageSystem) sampleEntry() string {
+// sampleCarbonioEntry returns Carbonio's entry as the manual prints it. For an unsupported system it uses the newest
+// release.
+func (s packageSystem) sampleCarbonioEntry() string {
 	release := s.osRelease
 	if !s.isSupportedRelease() {
 		release = s.supportedReleases[len(s.supportedReleases)-1]
@@ -83,9 +84,10 @@ func (s packageSystem) sampleEntry() string {
 	return "[zextras]\nname=zextras\nbaseurl=https://repo.zextras.io/release/rhel" + release + "\nenabled=1"
 }
 
-// configureCommand returns the manual's commands that configure Carbonio's repository, overwriting the standard file.
+// configureCarbonioRepoCommand returns the manual's commands that configure Carbonio's repository, overwriting the
+// standard file.
 // It returns "" on an unsupported system.
-func (s packageSystem) configureCommand() string { return s.writeEntryCommand(" > ") }
+func (s packageSystem) configureCarbonioRepoCommand() string { return s.writeEntryCommand(" > ") }
 
 // writeEntryCommand returns commands that write Carbonio's entry to the standard file with the given shell redirection.
 func (s packageSystem) writeEntryCommand(redirect string) string {
@@ -94,9 +96,9 @@ func (s packageSystem) writeEntryCommand(redirect string) string {
 		return ""
 	case s.usesApt:
 		downloadKey := downloadKeyCommand(zextrasKeyURL, zextrasKeyringPath, true)
-		return downloadKey + " &&\n" + `echo "` + s.sampleEntry() + `"` + redirect + s.standardPath
+		return downloadKey + " &&\n" + `echo "` + s.sampleCarbonioEntry() + `"` + redirect + s.standardPath
 	}
-	return fmt.Sprintf(printZextrasRepoFormat, s.osRelease) + redirect + s.standardPath
+	return fmt.Sprintf(zextrasRepoPrintfCommandFormat, s.osRelease) + redirect + s.standardPath
 }
 
 // reconfigureCommand returns commands that replace an entry for repo.zextras.io with the manual's entry.
@@ -104,10 +106,10 @@ func (s packageSystem) writeEntryCommand(redirect string) string {
 func (s packageSystem) reconfigureCommand(entry repoEntry) string {
 	disable := disableFileCommand(entry.File)
 	switch {
-	case !entry.mentions("repo.zextras.io"), disable == "":
+	case !entry.mentionsAnyKeyword("repo.zextras.io"), disable == "":
 		return ""
 	case entry.File == s.standardPath:
-		return s.configureCommand()
+		return s.configureCarbonioRepoCommand()
 	}
-	return disable + "\n" + s.configureCommand()
+	return disable + "\n" + s.configureCarbonioRepoCommand()
 }

@@ -18,7 +18,7 @@ func TestParseListLineProblems(t *testing.T) {
 		`deb "" noble main`:             problemNotURL,
 		"deb [=x] http://a/ noble main": problemBadOption,
 	} {
-		assert.Equal(t, want, parseListLine(line).Problem, line)
+		assert.Equal(t, want, parseAptListLine(line).Problem, line)
 	}
 }
 
@@ -72,13 +72,13 @@ func TestEntryLimit(t *testing.T) {
 		fmt.Fprintf(&content, format, maxEntriesPerFile)
 		entries = parseSourceFile(file, content.String())
 		require.Len(t, entries, maxEntriesPerFile+1, file)
-		assert.True(t, entries[maxEntriesPerFile].Problem.isUndecided(), file)
+		assert.True(t, entries[maxEntriesPerFile].Problem.isLimitOfOurParser(), file)
 	}
 }
 
 // The parsers stop one entry after the limit, so that a huge file costs little memory.
 func TestParsersStopAfterEntryLimit(t *testing.T) {
-	assert.Len(t, parseOneLineList(strings.Repeat("deb\n", maxEntriesPerFile+5)), maxEntriesPerFile+1)
+	assert.Len(t, parseOneLineAptList(strings.Repeat("deb\n", maxEntriesPerFile+5)), maxEntriesPerFile+1)
 	assert.Len(t, parseDeb822(strings.Repeat("Types: deb\n\n", maxEntriesPerFile+5)), maxEntriesPerFile+1)
 }
 
@@ -87,7 +87,7 @@ func TestParseDeb822EdgeCases(t *testing.T) {
 
 	entries := parseDeb822("no field\n")
 	require.Len(t, entries, 1)
-	assert.Equal(t, problemNotField, entries[0].Problem)
+	assert.Equal(t, problemMalformedField, entries[0].Problem)
 
 	entries = parseDeb822("Types:\n")
 	require.Len(t, entries, 1)
@@ -141,8 +141,8 @@ func TestChannelOnMirror(t *testing.T) {
 
 func TestTruncateQuote(t *testing.T) {
 	longest := strings.Repeat("x", 200)
-	assert.Equal(t, longest, truncateQuote(longest))
-	assert.Equal(t, longest+"…", truncateQuote(longest+"x"))
+	assert.Equal(t, longest, truncateQuotedText(longest))
+	assert.Equal(t, longest+"…", truncateQuotedText(longest+"x"))
 }
 
 func TestCorrectURL(t *testing.T) {
@@ -152,12 +152,12 @@ func TestCorrectURL(t *testing.T) {
 }
 
 func TestRepairListLine(t *testing.T) {
-	assert.Equal(t, "deb http://repo.zextras.io/a noble main", repairListLine("deb http://repo.zextras.io/a noble"))
-	assert.Empty(t, repairListLine("deb http://a/ noble main"), "there is nothing to repair")
+	assert.Equal(t, "deb http://repo.zextras.io/a noble main", repairAptListLine("deb http://repo.zextras.io/a noble"))
+	assert.Empty(t, repairAptListLine("deb http://a/ noble main"), "there is nothing to repair")
 }
 
 func TestCommandsQuoteNothingUnsafe(t *testing.T) {
-	assert.Empty(t, formatCommand("'%s'", quotedListLine("deb https://"+platform.RedactionMarker+"@a/ noble main")))
+	assert.Empty(t, formatSafeCommand("'%s'", singleQuotedAptLine("deb https://"+platform.RedactionMarker+"@a/ noble main")))
 	assert.Equal(t, `\x61\x3b\x62`, sedLiteral("a;b"))
 	assert.Empty(t, keyFilePath("file:///etc/pki/key-$releasever"))
 }

@@ -33,7 +33,7 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 		findings := checkstest.ObserveAndJudge(t, Module, scope, hostWithoutPackageManager(files))
 
 		hasFailure := slices.ContainsFunc(findings, func(finding checks.Finding) bool {
-			return finding.Check == mixedCheck && finding.Status == checks.Fail
+			return finding.Check == mixedChannelsCheck && finding.Status == checks.Fail
 		})
 		assert.Equal(t, test.wantFailure, hasFailure, test)
 	}

@@ -16,14 +16,14 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A rejectedList is a source list that the package manager cannot use, with the first entry that is at fault.
-type rejectedList struct {
+// A rejectedSourceList is a source list that the package manager cannot use, with the first entry that is at fault.
+type rejectedSourceList struct {
 	Path string `json:"path,omitempty"`
 	Line int    `json:"line,omitempty"`
 	// Raw is the text of the faulty line.
 	Raw  string       `json:"raw,omitempty"`
 	Code entryProblem `json:"code"`
-	// Word is the word of the faulty line that the problem's description quotes.
+	// Word is the offending word of the faulty line, which the error message quotes.
 	Word string `json:"word,omitempty"`
 	// ConflictsWith is the location of an earlier entry that sets other options for the same URL and suite.
 	ConflictsWith string `json:"rival,omitempty"`
@@ -54,24 +54,25 @@ type dnfRepo struct {
 }
 
 const (
-	maxRecordedProblems = 20
-	maxRecordedIndexes  = 100
+	maxRecordedProblems  = 20
+	maxRecordedIndexURLs = 100
 
-	// queryTimeFraction is the part of the probe's time in which the package managers must answer.
+	// managerQueryTimeFraction is the part of the probe's time in which the package managers must answer.
 	// If they are slower, the judges rely on the parsed files alone.
-	queryTimeFraction = 0.6
+	managerQueryTimeFraction = 0.6
 )
 
 // queryPackageManagers records the problems of the source files, as far as possible from apt and dnf themselves.
 // Their answers take precedence over the results of our parsers.
 func (d *sourcesData) queryPackageManagers(ctx context.Context, host checks.Host, aptLists []sourceFile) {
-	ctx, cancel := checks.WithTimeFraction(ctx, queryTimeFraction)
+	ctx, cancel := checks.WithTimeFraction(ctx, managerQueryTimeFraction)
 	defer cancel()
 
 	entries := parseAptLists(aptLists)
 	d.Rejected = findSyntaxErrors(entries)
 	if len(d.Rejected) == 0 {
-		// apt searches for its download methods only after it has parsed every list.
+		// Unsupported URL schemes count only if there is no syntax error, because apt looks for its download methods
+		// after it has parsed every list.
 		d.Rejected = findUnsupportedSchemes(host, entries)
 	}
 
@@ -79,13 +80,13 @@ func (d *sourcesData) queryPackageManagers(ctx context.Context, host checks.Host
 		d.queryApt(ctx, host, entries)
 	}
 	d.AptConfig.queryAptPins(ctx, host)
-	d.AptConfig.recordAptFlaws(host)
+	d.AptConfig.recordAptEncodingFlaws(host)
 
 	d.Rejected = d.Rejected[:min(len(d.Rejected), maxRecordedProblems)]
 	redactRejections(d.Rejected, aptLists)
 	for i, rejected := range d.Rejected {
 		if j := slices.IndexFunc(aptLists, func(file sourceFile) bool { return file.Path == rejected.Path }); j >= 0 {
-			d.Rejected[i] = rejected.withFlaw(aptLists[j].Flaw)
+			d.Rejected[i] = rejected.withEncodingFlaw(aptLists[j].Flaw)
 		}
 	}
 
@@ -95,8 +96,8 @@ func (d *sourcesData) queryPackageManagers(ctx context.Context, host checks.Host
 }
 
 // findSyntaxErrors returns the first problem of each file that has one.
-func findSyntaxErrors(entries []repoEntry) []rejectedList {
-	var rejected []rejectedList
+func findSyntaxErrors(entries []repoEntry) []rejectedSourceList {
+	var rejected []rejectedSourceList
 	isRejected := map[string]bool{}
 	for _, entry := range entries {
 		if entry.Problem != "" && !isRejected[entry.File] {
@@ -109,20 +110,21 @@ func findSyntaxErrors(entries []repoEntry) []rejectedList {
 
 // newRejectedList returns the record of an entry's problem, without the secrets that are recognisable by
 // their syntax. For an entry of a file that is not redacted yet, redactRejections must follow.
-func newRejectedList(entry repoEntry) rejectedList {
-	return rejectedList{
+func newRejectedList(entry repoEntry) rejectedSourceList {
+	return rejectedSourceList{
 		Path:          entry.File,
 		Line:          entry.Line,
-		Raw:           truncateQuote(platform.Redact(entry.Raw)),
+		Raw:           truncateQuotedText(platform.Redact(entry.Raw)),
 		Code:          entry.Problem,
-		Word:          truncateQuote(platform.Redact(entry.ProblemWord)),
+		Word:          truncateQuotedText(platform.Redact(entry.ProblemWord)),
 		ConflictsWith: entry.ConflictsWith,
 	}
 }
 
-// withFlaw returns r with its file's flaw as the cause, unless the flaw is in another one-line entry.
+// withEncodingFlaw returns the rejection with the file's invisible character or wrong encoding as its cause, unless
+// that is in another one-line entry.
 // Text in a wrong encoding is dropped, because secrets in it cannot be recognised.
-func (r rejectedList) withFlaw(flaw text.EncodingProblem) rejectedList {
+func (r rejectedSourceList) withEncodingFlaw(flaw text.EncodingProblem) rejectedSourceList {
 	if flaw.Line == 0 || flaw.Line == r.Line || strings.HasSuffix(r.Path, ".sources") {
 		r.Flaw = flaw
 	}
@@ -133,7 +135,8 @@ func (r rejectedList) withFlaw(flaw text.EncodingProblem) rejectedList {
 }
 
 // queryApt records the indexes that apt would fetch, and the errors that it prints.
-// An error is about a source list or about apt's configuration. After the latter kind, apt has not read the lists.
+// An error is about a source list or about apt's configuration.
+// After an error in its configuration, apt has not read the lists.
 func (d *sourcesData) queryApt(ctx context.Context, host checks.Host, entries []repoEntry) {
 	output, messages, err := d.AptConfig.runApt(ctx, host, AptListsCommand)
 	if err != nil {
@@ -146,7 +149,7 @@ func (d *sourcesData) queryApt(ctx context.Context, host checks.Host, entries []
 	var listMessages []string
 	for _, message := range messages {
 		isAboutList := sourceListPathPattern.MatchString(message) || aptOptionErrorPattern.MatchString(message) ||
-			slices.ContainsFunc(d.Rejected, func(r rejectedList) bool { return r.matchesAptError(message) })
+			slices.ContainsFunc(d.Rejected, func(r rejectedSourceList) bool { return r.matchesAptError(message) })
 		if isAboutList {
 			listMessages = append(listMessages, message)
 		} else {
@@ -155,18 +158,18 @@ func (d *sourcesData) queryApt(ctx context.Context, host checks.Host, entries []
 	}
 
 	if len(messages) == 0 || len(listMessages) > 0 {
-		d.Apt = &aptReport{Indexes: parseRelevantIndexes(output, entries)}
-		d.Rejected = confirmRejections(d.Rejected, listMessages)
+		d.Apt = &aptReport{Indexes: parseCarbonioAndPGDGIndexes(output, entries)}
+		d.Rejected = rejectionsConfirmedByApt(d.Rejected, listMessages)
 	}
 }
 
-// parseRelevantIndexes returns the URLs of Carbonio's and PostgreSQL's package indexes in the output of
+// parseCarbonioAndPGDGIndexes returns the URLs of Carbonio's and PostgreSQL's package indexes in the output of
 // "apt-get update --print-uris".
-func parseRelevantIndexes(output string, entries []repoEntry) []string {
+func parseCarbonioAndPGDGIndexes(output string, entries []repoEntry) []string {
 	var archives []string
 	for _, entry := range entries {
 		if entry.isCarbonio() || entry.isPostgres() {
-			archives = append(archives, entry.archiveKeys()...)
+			archives = append(archives, entry.archiveIdentifiers()...)
 		}
 	}
 
@@ -179,7 +182,7 @@ func parseRelevantIndexes(output string, entries []repoEntry) []string {
 			return strings.HasPrefix(stripSchemeAndLogin(uri), archive)
 		})
 
-		if isURI && isIndex && isRelevant && len(indexes) < maxRecordedIndexes {
+		if isURI && isIndex && isRelevant && len(indexes) < maxRecordedIndexURLs {
 			// apt escapes an @ that it takes for a part of the path, but that @ may end a login.
 			index := strings.ReplaceAll(dir, "%40", "@") + "/Packages"
 			indexes = append(indexes, platform.Redact(index))
@@ -196,8 +199,8 @@ var (
 )
 
 // matchesAptError reports whether an error message of apt describes the same problem as r.
-func (r rejectedList) matchesAptError(message string) bool {
-	if r.Code == problemNoMethod || r.Code == problemOptionalMethod {
+func (r rejectedSourceList) matchesAptError(message string) bool {
+	if r.Code == problemNoDownloadMethod || r.Code == problemOptionalDownloadMethod {
 		return strings.Contains(message, "/methods/"+r.Word+" ") || strings.Contains(message, "method '"+r.Word+"'")
 	}
 
@@ -206,20 +209,20 @@ func (r rejectedList) matchesAptError(message string) bool {
 		isOptionProblem && aptOptionErrorPattern.MatchString(message)
 }
 
-// confirmRejections returns a rejection for each of apt's error messages, with the details from our parser if it found
-// the same problem. It drops the problems that only our parser found.
-func confirmRejections(parsed []rejectedList, aptMessages []string) []rejectedList {
-	var confirmed []rejectedList
+// rejectionsConfirmedByApt returns a rejection for each of apt's error messages, with the details from our parser if it
+// found the same problem. It drops the problems that only our parser found.
+func rejectionsConfirmedByApt(parsed []rejectedSourceList, aptMessages []string) []rejectedSourceList {
+	var confirmed []rejectedSourceList
 	for _, message := range aptMessages {
-		matching := xslices.Filter(parsed, func(r rejectedList) bool { return r.matchesAptError(message) })
+		matching := xslices.Filter(parsed, func(r rejectedSourceList) bool { return r.matchesAptError(message) })
 		if len(matching) == 0 {
-			matching = []rejectedList{{Path: sourceListPathPattern.FindString(message), Code: problemRejectedByApt}}
+			matching = []rejectedSourceList{{Path: sourceListPathPattern.FindString(message), Code: problemRejectedByApt}}
 		}
 
 		for _, rejected := range matching {
-			rejected.AptMessage = truncateQuote(message)
-			if rejected.Code == problemOptionalMethod {
-				rejected.Code = problemNoMethod
+			rejected.AptMessage = truncateQuotedText(message)
+			if rejected.Code == problemOptionalDownloadMethod {
+				rejected.Code = problemNoDownloadMethod
 			}
 			confirmed = append(confirmed, rejected)
 		}
@@ -238,10 +241,11 @@ type dnfScriptOutput struct {
 func (d *sourcesData) queryDNF(ctx context.Context, host checks.Host) {
 	output, err := runDNFScript(ctx, host)
 
-	// An error from dnf blames its configuration, unless it comes from a lack of privileges or resources.
+	// An error from dnf counts as a mistake in its configuration, unless it comes from a lack of privileges or
+	// resources.
 	if output.Error != "" {
 		_, err = host.ReadFile(dnfConfPath)
-		if environmentErrorPattern.MatchString(output.Error) {
+		if privilegeOrResourceErrorPattern.MatchString(output.Error) {
 			err = errors.New(redactMessage(output.Error))
 		} else if !errors.Is(err, fs.ErrPermission) {
 			d.DNFConfig.recordError(host, configPathPattern.FindString(output.Error), redactMessage(output.Error))
@@ -256,10 +260,10 @@ func (d *sourcesData) queryDNF(ctx context.Context, host checks.Host) {
 		return
 	}
 
-	d.DNF = &dnfReport{output.relevantRepos()}
+	d.DNF = &dnfReport{output.carbonioAndPGDGRepos()}
 	for _, warning := range output.Logged {
 		if d.isConfigWarning(warning) {
-			d.DNFConfig.Warnings = appendUniqueCapped(d.DNFConfig.Warnings, truncateQuote(redactMessage(warning)))
+			d.DNFConfig.Warnings = appendUniqueCapped(d.DNFConfig.Warnings, truncateQuotedText(redactMessage(warning)))
 		}
 	}
 }
@@ -285,18 +289,18 @@ func (d *sourcesData) isConfigWarning(warning string) bool {
 	// A repository without a name is harmless, because dnf uses its ID instead.
 	isAboutMissingName := strings.Contains(warning, "is missing name")
 
-	return !isAboutDeniedFile && !isAboutMissingName && !environmentErrorPattern.MatchString(warning)
+	return !isAboutDeniedFile && !isAboutMissingName && !privilegeOrResourceErrorPattern.MatchString(warning)
 }
 
-// relevantRepos returns the repositories of Carbonio and PostgreSQL, with their secrets redacted.
-func (o dnfScriptOutput) relevantRepos() []dnfRepo {
+// carbonioAndPGDGRepos returns the repositories of Carbonio and PostgreSQL, with their secrets redacted.
+func (o dnfScriptOutput) carbonioAndPGDGRepos() []dnfRepo {
 	var repos []dnfRepo
 	for _, repo := range o.Repos {
 		searched := strings.Join(append([]string{repo.Path, repo.ID}, repo.URLs...), " ")
 		isRelevant := carbonioOrPGDGPattern.MatchString(searched) ||
 			isNamedAfterCarbonio(repo.Path) || isNamedAfterPGDG(repo.Path)
 
-		if isRelevant && len(repos) < maxRecordedIndexes {
+		if isRelevant && len(repos) < maxRecordedIndexURLs {
 			repo.URLs = redactDNFURLs(repo.URLs)
 			repo.Keys = redactDNFURLs(repo.Keys)
 			repos = append(repos, repo)

@@ -58,12 +58,13 @@ func (r *sourceRedactor) redactLine(line string) string {
 		return line[:start+1]
 	}
 
-	// The logins go first, because a password may contain any of the characters at which the line is split.
+	// The logins in URLs are redacted first, because a password may contain any of the characters at which the line is
+	// split.
 	line = redactLogins(line)
 
 	switch {
 	case isOneLineList(r.file):
-		line = line[:min(len(cutListComment(line))+1, len(line))]
+		line = line[:min(len(stripAptListComment(line))+1, len(line))]
 		return linePartPattern.ReplaceAllStringFunc(line, redactListLine)
 	case isRepoFile(r.file):
 		return line[:start] + linePartPattern.ReplaceAllStringFunc(line[start:], r.redactRepoLine)
@@ -79,12 +80,12 @@ func redactListLine(line string) string {
 
 	match := listOptionsPattern.FindStringSubmatchIndex(line)
 	if match == nil {
-		return omitTrailingNote(line)
+		return omitTrailingComment(line)
 	}
 
 	start, end := match[2], match[3]
 	options := wordPattern.ReplaceAllStringFunc(line[start:end], redactListOption)
-	return line[:start] + options + omitTrailingNote(line[end:])
+	return line[:start] + options + omitTrailingComment(line[end:])
 }
 
 // isListEntry reports whether a line, as a person sees it, begins with deb or deb-src.
@@ -99,7 +100,8 @@ func redactListOption(option string) string {
 	case isAptOption(name):
 		return option
 	case hasValue && platform.IsSecretName(name):
-		// With the name in place, platform.Redact would add square brackets, which would end the options.
+		// The option's name is omitted too. With the name in place, platform.Redact would later insert a marker in
+		// square brackets, which would end apt's list of options.
 		return omissionMark + "=" + omissionMark
 	}
 	return omitUnknownWords(option)
@@ -113,7 +115,7 @@ func isAptOption(name string) bool {
 func (r *sourceRedactor) redactDeb822Line(line string) string {
 	if isSpaceByte(line[0]) {
 		if r.keepsContinuation {
-			return omitTrailingNote(line)
+			return omitTrailingComment(line)
 		}
 		return omitUnknownWords(line)
 	}
@@ -130,7 +132,7 @@ func (r *sourceRedactor) redactDeb822Line(line string) string {
 	}
 
 	r.keepsContinuation = true
-	return name + ":" + omitTrailingNote(value)
+	return name + ":" + omitTrailingComment(value)
 }
 
 // redactRepoLine returns the part of a line in a .repo file that may be recorded.
@@ -175,31 +177,31 @@ func redactSectionHeader(line string) string {
 }
 
 // redactRejections replaces the text that the rejections quote from the source lists by its redacted form.
-func redactRejections(rejections []rejectedList, aptLists []sourceFile) {
+func redactRejections(rejections []rejectedSourceList, aptLists []sourceFile) {
 	for i := range rejections {
 		rejected := &rejections[i]
 		j := slices.IndexFunc(aptLists, func(file sourceFile) bool { return file.Path == rejected.Path })
 		if j >= 0 && rejected.Line > 0 {
-			rejected.requote(stripSecrets(rejected.Path, aptLists[j].Text))
+			rejected.requoteFromRedacted(stripSecrets(rejected.Path, aptLists[j].Text))
 		}
 	}
 }
 
-// requote takes the rejection's line and offending word from the redacted content of its file.
-func (r *rejectedList) requote(redactedContent string) {
+// requoteFromRedacted takes the rejection's line and offending word from the redacted content of its file.
+func (r *rejectedSourceList) requoteFromRedacted(redactedContent string) {
 	var entry repoEntry
 	if entries := parseSourceFile(r.Path, redactedContent); len(entries) > 0 {
 		entry = entries[entryIndexForLine(entries, r.Line)]
 	}
-	r.Raw = truncateQuote(entry.Raw)
+	r.Raw = truncateQuotedText(entry.Raw)
 
-	// The word of a conflict is the name of an option.
+	// For conflicting options, the offending word is an option's name, which is no secret.
 	isWordHarmless := r.Code == problemConflictingOptions || strings.Contains(redactedContent, r.Word)
 
 	switch {
 	case isWordHarmless:
 	case entry.Problem == r.Code:
-		r.Word = truncateQuote(entry.ProblemWord)
+		r.Word = truncateQuotedText(entry.ProblemWord)
 	default:
 		r.Word = omissionMark
 	}

@@ -13,8 +13,8 @@ import (
 // would begin a section in a .repo file, and end the options of a one-line entry.
 const omissionMark = "…"
 
-// knownWords are recorded even in text that was not understood, because they help a person to recognise the line.
-var knownWords = slices.Concat(aptOptionNames, judgedRepoOptions, strings.Fields(`
+// recordableWords are recorded even in text that was not understood, because they help a person to recognise the line.
+var recordableWords = slices.Concat(aptOptionNames, judgedRepoOptions, strings.Fields(`
 	deb deb-src dev debs src rpm type uri url urls suite component architecture signed_by signedby description
 	name x-repolib-name proxy username password proxy_username proxy_password machine login
 	main contrib non-free universe restricted multiverse stable bionic focal jammy noble bookworm amd64 arm64 i386
@@ -24,8 +24,8 @@ var knownWords = slices.Concat(aptOptionNames, judgedRepoOptions, strings.Fields
 var (
 	wordPattern = regexp.MustCompile(`\S+`)
 
-	// locationPattern matches a URL or a path, even a mistyped one, at the start of a text.
-	locationPattern = regexp.MustCompile(`^(?:` + strings.Join([]string{
+	// urlOrPathPattern matches a URL or a path, even a mistyped one, at the start of a text.
+	urlOrPathPattern = regexp.MustCompile(`^(?:` + strings.Join([]string{
 		`[a-z][a-z\d+]*:/`,
 		`[^\s:=,"'<>]{0,8}://`,
 		mistypedSchemeRegexp,
@@ -37,8 +37,9 @@ var (
 	// fragmentPattern matches the text up to the next character that has a meaning in some source file.
 	fragmentPattern = regexp.MustCompile(`^[^\s:=,;#|"'<>\[\]]+`)
 
-	// ownerPattern matches the text by which the judges recognise an entry as Carbonio's or PostgreSQL's.
-	ownerPattern = regexp.MustCompile(`(?i)repo\.zextras\.io|` + carbonioOrPGDGPattern.String())
+	// vendorNamePattern matches the text by which the checks recognise a repository entry as Carbonio's or
+	// PostgreSQL's.
+	vendorNamePattern = regexp.MustCompile(`(?i)repo\.zextras\.io|` + carbonioOrPGDGPattern.String())
 )
 
 // omitUnknownWords returns text with only its known words, locations, delimiters and white space.
@@ -47,7 +48,7 @@ func omitUnknownWords(s string) string {
 	followsSecretName := false
 
 	for s != "" {
-		location := locationPattern.FindString(s)
+		location := urlOrPathPattern.FindString(s)
 		fragment := fragmentPattern.FindString(s)
 
 		switch {
@@ -57,12 +58,12 @@ func omitUnknownWords(s string) string {
 		case fragment == "":
 			fragment = s[:1]
 			kept.WriteString(fragment)
-		case slices.Contains(knownWords, normalizeWord(fragment)):
+		case slices.Contains(recordableWords, normalizeWord(fragment)):
 			kept.WriteString(fragment)
 		case followsSecretName:
 			kept.WriteString(omissionMark)
 		default:
-			kept.WriteString(omitAllButOwner(fragment))
+			kept.WriteString(omitAllButVendorName(fragment))
 		}
 
 		followsSecretName = followsSecretName || platform.IsSecretName(fragment)
@@ -71,9 +72,9 @@ func omitUnknownWords(s string) string {
 	return kept.String()
 }
 
-// omitAllButOwner returns omissionMark in place of s, but keeps a name such as "zextras" in it.
-func omitAllButOwner(s string) string {
-	switch owner := ownerPattern.FindString(s); owner {
+// omitAllButVendorName returns omissionMark in place of s, but keeps a name such as "zextras" in it.
+func omitAllButVendorName(s string) string {
+	switch owner := vendorNamePattern.FindString(s); owner {
 	case "":
 		return omissionMark
 	case s:
@@ -97,13 +98,15 @@ func keepFirstWord(value string) string {
 	return value[:first[1]] + omitUnknownWords(value[first[1]:])
 }
 
-// omitTrailingNote returns a list of words without the unknown ones after a comment sign or a word such as "password".
-func omitTrailingNote(value string) string {
+// omitTrailingComment returns a list of words without the unknown ones after a comment sign or a word such as
+// "password".
+func omitTrailingComment(value string) string {
 	for _, bounds := range wordPattern.FindAllStringIndex(value, -1) {
 		start, end := bounds[0], bounds[1]
 		name := strings.TrimRight(value[start:end], ":=")
 
-		// A secret's name at the end introduces nothing. It may be a component, or a line of an embedded key.
+		// A word such as "password" at the very end is kept, because no secret follows it.
+		// It may be an apt component, or a line of an embedded key.
 		introducesSecret := platform.IsSecretName(name) && text.TrimBlanks(value[end:]) != ""
 		if introducesSecret || startsLikeComment(name) {
 			return value[:start] + omitUnknownWords(value[start:])
@@ -119,18 +122,18 @@ const mistypedSchemeRegexp = `[htps]{3,6}(?::/|;?/+)`
 const passwordStartRegexp = `[^\s/:@\[]*:\d*[^\d\s/@"',;>)?$]`
 
 var (
-	// spacedLoginPattern captures a login whose password contains white space. It does not reach into a comment.
-	spacedLoginPattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*(?:\s+[^\s#@]\S*?)+)@`)
+	// loginWithSpacePattern captures a login whose password contains white space. It does not reach into a comment.
+	loginWithSpacePattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*(?:\s+[^\s#@]\S*?)+)@`)
 
-	// unendedLoginPattern captures a URL from its user name onwards, if no @ ends the login.
-	unendedLoginPattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*)(?:\s|$)`)
+	// loginWithoutAtSignPattern captures a URL from its user name onwards, if no @ ends the login.
+	loginWithoutAtSignPattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*)(?:\s|$)`)
 
-	// strayLoginPattern captures the login of a URL whose scheme is mistyped or missing.
-	strayLoginPattern = regexp.MustCompile(
+	// loginAfterBadSchemePattern captures the login of a URL whose scheme is mistyped or missing.
+	loginAfterBadSchemePattern = regexp.MustCompile(
 		`(?:^|[\s=,"'<\]])(?:` + mistypedSchemeRegexp + `)?([^\s/:=,"'<\[]+:[^\s/]\S*)@`)
 
-	// strayTokenPattern captures a login without a password after a mistyped scheme.
-	strayTokenPattern = regexp.MustCompile(`(?:^|[\s=,"<])` + mistypedSchemeRegexp + `([^\s/:]+)@`)
+	// tokenAfterBadSchemePattern captures a login without a password after a mistyped scheme.
+	tokenAfterBadSchemePattern = regexp.MustCompile(`(?:^|[\s=,"<])` + mistypedSchemeRegexp + `([^\s/:]+)@`)
 )
 
 // redactLogins returns a line without the logins of its URLs, including those that are malformed.
@@ -139,16 +142,16 @@ func redactLogins(line string) string {
 	const omittedLogin = omissionMark + ":" + omissionMark
 
 	line = platform.RedactURLLogins(line)
-	line = replaceCaptured(spacedLoginPattern, line, func(string) string { return omittedLogin + " " + omissionMark })
-	line = replaceCaptured(strayTokenPattern, line, func(string) string { return omissionMark })
+	line = replaceCaptured(loginWithSpacePattern, line, func(string) string { return omittedLogin + " " + omissionMark })
+	line = replaceCaptured(tokenAfterBadSchemePattern, line, func(string) string { return omissionMark })
 
-	line = replaceCaptured(unendedLoginPattern, line, func(location string) string {
-		// The name stays, because it may be a host with a mistyped port.
+	line = replaceCaptured(loginWithoutAtSignPattern, line, func(location string) string {
+		// The text before the colon is kept, because it may be a host with a mistyped port and not a user name.
 		name, rest, _ := strings.Cut(location, ":")
-		return name + ":" + omitAllButOwner(rest)
+		return name + ":" + omitAllButVendorName(rest)
 	})
 
-	return replaceCaptured(strayLoginPattern, line, func(login string) string {
+	return replaceCaptured(loginAfterBadSchemePattern, line, func(login string) string {
 		// A well-formed URL follows, as in "URIs:https://…", and its login is already redacted.
 		if strings.Contains(login, "://") {
 			return login

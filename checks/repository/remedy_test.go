@@ -18,7 +18,7 @@ func isAutomatable(remedy checks.Remedy) bool {
 func TestVendorKeyRemedyIsAutomatable(t *testing.T) {
 	remedy := func(os checks.OS, uri string) checks.Remedy {
 		node := nodeSources{packageSystem: packageSystemFor(checks.Vantage{OS: os})}
-		return node.vendorKeyRemedy(repoEntry{URIs: []string{uri}}, "true", "/key.gpg")
+		return node.installVendorKeyRemedy(repoEntry{URIs: []string{uri}}, "true", "/key.gpg")
 	}
 
 	assert.True(t, isAutomatable(remedy(jammy, "https://repo.zextras.io/release/ubuntu")))

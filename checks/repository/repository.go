@@ -25,7 +25,9 @@ var Module = &checks.Module{
 	Local:  true,
 }
 
-var catalogue = []*checks.Check{fileCheck, syntaxCheck, suiteCheck, channelCheck, keyCheck, pgdgCheck, mixedCheck}
+var catalogue = []*checks.Check{
+	sourceFileCheck, syntaxCheck, osSuiteCheck, channelCheck, signingKeyCheck, pgdgCheck, mixedChannelsCheck,
+}
 
 var sourcesProbe = &checks.LocalProbe[sourcesData]{Kind: "sources", Targets: sourcesTargets, Observe: observeSources}
 
@@ -36,7 +38,7 @@ func sourcesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.N
 	return []checks.Target[checks.NoParams]{{Name: "package sources", Node: scope.Self().Node}}, nil
 }
 
-var fileCheck = &checks.Check{
+var sourceFileCheck = &checks.Check{
 	ID:    "repository.file",
 	Title: "Carbonio's repository is configured, and root can read it",
 	Why: "The playbook becomes root and looks for carbonio packages. If it finds none (no file, or one that is unreadable or empty) " +
@@ -59,11 +61,11 @@ var syntaxCheck = &checks.Check{
 	Manual:  "apt-get update --print-uris; apt-cache policy   # RHEL: dnf repolist -v zextras",
 	Remedy:  checks.Advise("write the entry as the manual says under Preliminaries, Repositories: for Ubuntu in zextras.list, for RHEL in zextras.repo"),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("sources.list(5), dnf.conf(5)")},
-	Needs:   []*checks.Check{fileCheck},
+	Needs:   []*checks.Check{sourceFileCheck},
 	Probes:  allProbes,
 }
 
-var suiteCheck = &checks.Check{
+var osSuiteCheck = &checks.Check{
 	ID:    "repository.suite",
 	Title: "The repository is the one for this release of the operating system",
 	Why: "Packages built for another release do not install, or install and fail later because libraries are " +
@@ -88,7 +90,7 @@ var channelCheck = &checks.Check{
 	Lines:   true,
 }
 
-var keyCheck = &checks.Check{
+var signingKeyCheck = &checks.Check{
 	ID:    "repository.key",
 	Title: "The key that signs the repository exists, and apt can read it",
 	Why: "apt reads keys as its own user, _apt. If the key is readable only by root, empty or in the wrong " +
@@ -112,7 +114,7 @@ var pgdgCheck = &checks.Check{
 	Probes:     allProbes,
 }
 
-var mixedCheck = &checks.Check{
+var mixedChannelsCheck = &checks.Check{
 	ID:    "repository.mixed",
 	Title: "The whole platform takes Carbonio from one channel",
 	Why: "With two channels, the newer version of each package wins: the node, or the platform, becomes a " +
@@ -136,7 +138,7 @@ const (
 	postgresKeyringPath = "/usr/share/keyrings/postgres.gpg"
 	pgdgListPath        = aptSourcesDir + "/pgdg.list"
 
-	zextrasAptLineFormat   = "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://repo.zextras.io/%s/ubuntu %s main"
-	pgdgAptLineFormat      = "deb [signed-by=/usr/share/keyrings/postgres.gpg] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
-	printZextrasRepoFormat = `printf '%%s\n' '[zextras]' 'name=zextras' 'baseurl=https://repo.zextras.io/release/rhel%s' 'enabled=1' 'repo_gpgcheck=1' 'gpgcheck=0' 'gpgkey=` + zextrasDNFKeyURL + `'`
+	zextrasAptLineFormat           = "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://repo.zextras.io/%s/ubuntu %s main"
+	pgdgAptLineFormat              = "deb [signed-by=/usr/share/keyrings/postgres.gpg] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
+	zextrasRepoPrintfCommandFormat = `printf '%%s\n' '[zextras]' 'name=zextras' 'baseurl=https://repo.zextras.io/release/rhel%s' 'enabled=1' 'repo_gpgcheck=1' 'gpgcheck=0' 'gpgkey=` + zextrasDNFKeyURL + `'`
 )

@@ -97,7 +97,7 @@ func TestObserveBounds(t *testing.T) {
 
 	for _, f := range judgeObservations(ubuntuNoble, seen...) {
 		switch f.Check {
-		case fileCheck:
+		case sourceFileCheck:
 			require.Equal(t, checks.Unknown, f.Status)
 			require.Contains(t, f.Message.String(), "more than 200 files")
 		case pgdgCheck:
@@ -156,7 +156,7 @@ func TestParseList(t *testing.T) {
 		"deb":                                 {Problem: problemUnknownType, ProblemWord: "deb"},
 		"deb noble https://h/ main":           {Problem: problemNotURL, ProblemWord: "noble"},
 		"deb https://h/ noble":                {Problem: problemNoComponent},
-		"deb https://h/ noble/ main":          {Problem: problemPathWithComponent, ProblemWord: "noble/"},
+		"deb https://h/ noble/ main":          {Problem: problemPathSuiteWithComponent, ProblemWord: "noble/"},
 	} {
 		got := parseSourceFile("/x.list", "\n# comment\n"+content+"\r\n")
 		require.Len(t, got, 1, content)
@@ -213,8 +213,8 @@ components: main
 	require.Equal(t, []string{"a", "b"}, got[1].Suites)
 	require.Equal(t, 22, got[2].Line)
 	require.Equal(t, problemNoURL, got[2].Problem, "the line without a colon takes the next field's name")
-	require.Equal(t, problemNotField, parseSourceFile("/x.sources", "Types: deb\nnonsense\n")[0].Problem)
-	require.Equal(t, problemNoTypes, parseSourceFile("/x.sources", "\ufeff"+"Types: deb\nURIs: https://h/\n")[0].Problem)
+	require.Equal(t, problemMalformedField, parseSourceFile("/x.sources", "Types: deb\nnonsense\n")[0].Problem)
+	require.Equal(t, problemNoTypesField, parseSourceFile("/x.sources", "\ufeff"+"Types: deb\nURIs: https://h/\n")[0].Problem)
 }
 
 func TestParseRepo(t *testing.T) {
@@ -237,8 +237,8 @@ func TestParseRepo(t *testing.T) {
 		"[a] bc\nbaseurl=x\n":               problemTextAfterSection,
 		"baseurl=x\n[a]\n":                  problemNoSection,
 		"[a]\n baseurl=x\n":                 problemStrayIndent,
-		"[a]\nbaseurl\n":                    problemNotOption,
-		"[a]\n=x\n":                         problemNotOption,
+		"[a]\nbaseurl\n":                    problemMalformedOptionLine,
+		"[a]\n=x\n":                         problemMalformedOptionLine,
 	} {
 		require.Equal(t, want, parseSourceFile("/x.repo", text)[0].Problem, text)
 	}

@@ -25,8 +25,8 @@ var (
 )
 
 // findUnsupportedSchemes returns a rejection for each enabled entry whose URL scheme apt may have no method for.
-func findUnsupportedSchemes(host checks.Host, entries []repoEntry) []rejectedList {
-	var rejected []rejectedList
+func findUnsupportedSchemes(host checks.Host, entries []repoEntry) []rejectedSourceList {
+	var rejected []rejectedSourceList
 	for _, entry := range entries {
 		for _, uri := range entry.URIs {
 			scheme, _, _ := strings.Cut(uri, ":")
@@ -34,10 +34,10 @@ func findUnsupportedSchemes(host checks.Host, entries []repoEntry) []rejectedLis
 				continue
 			}
 
-			entry.Problem, entry.ProblemWord = problemNoMethod, scheme
+			entry.Problem, entry.ProblemWord = problemNoDownloadMethod, scheme
 			hasMethod, _ := host.Exists("usr/lib/apt/methods/" + scheme)
 			if hasMethod || slices.Contains(optionalAptSchemes, scheme) {
-				entry.Problem = problemOptionalMethod
+				entry.Problem = problemOptionalDownloadMethod
 			}
 			rejected = appendUniqueCapped(rejected, newRejectedList(entry))
 		}
@@ -144,7 +144,7 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 	}
 
 	if len(problems) == 0 {
-		hasUnexpandedVariable := !n.usesApt && n.DNF == nil && entry.mentions("$")
+		hasUnexpandedVariable := !n.usesApt && n.DNF == nil && entry.mentionsAnyKeyword("$")
 		if !hasUnexpandedVariable {
 			return checks.Finding{}, false
 		}
@@ -156,7 +156,7 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 		report = check.Fail
 	}
 	first := problems[0]
-	finding := report(n, target, "%s %s", truncateQuote(first.url), first.reason)
+	finding := report(n, target, "%s %s", truncateQuotedText(first.url), first.reason)
 
 	if startsLikeComment(first.url) {
 		removeComment := sedCommand(entry.File, `-E '/^baseurl/s/\s+[#;].*//'`)
@@ -166,7 +166,7 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 		return finding, true
 	}
 
-	finding = finding.Want("%s", truncateQuote(first.corrected))
+	finding = finding.Want("%s", truncateQuotedText(first.corrected))
 	if n.fileContains(entry.File, first.url) {
 		finding = finding.WithRemedy(n.automaticRemedy(replaceWordCommand(entry.File, first.url, first.corrected), entry.File))
 	}

@@ -14,12 +14,12 @@ import (
 
 // An Entry is one command under "site:" in the configuration.
 type Entry struct {
-	// Name identifies the entry. It is the target of the entry's findings.
+	// Name identifies the entry. The report shows it as the target of the entry's findings.
 	Name string `json:"name" yaml:"name"`
 	// Command is the program and its arguments. It may contain a password, so it is left out of the JSON form,
 	// which is stored with the observations.
 	Command []string `json:"-" yaml:"command"`
-	// Components selects the nodes that run the command by their Ansible groups.
+	// Components lists the Ansible groups whose nodes run the command.
 	Components []platform.Component `json:"components,omitempty" yaml:"components"`
 	// Nodes selects further nodes by their full or short names.
 	Nodes []string `json:"nodes,omitempty" yaml:"nodes"`
@@ -38,7 +38,8 @@ type Entry struct {
 	trustsSudoCaller bool
 }
 
-// entryNamePattern matches a single word. Colons are excluded because a colon follows the node name in a target.
+// entryNamePattern matches a single word.
+// Colons are excluded because a finding's target uses a colon as the separator after a node name.
 var entryNamePattern = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
 
 // UnmarshalYAML decodes an entry, and returns an error if the entry cannot be run.
@@ -53,7 +54,7 @@ func (e *Entry) UnmarshalYAML(node *platform.YAMLNode) error {
 	if !entryNamePattern.MatchString(e.Name) {
 		return errors.New("site: each entry needs a name: one word of up to 64 letters, digits, dots, - and _")
 	}
-	if err := cmp.Or(e.validateCommand(), rejectNullListItems(node), e.validatePlacement()); err != nil {
+	if err := cmp.Or(e.validateCommand(), rejectNullListItems(node), e.validateNodeSelection()); err != nil {
 		return fmt.Errorf("site: %s: %w", e.Name, err)
 	}
 	return nil
@@ -84,8 +85,8 @@ func rejectNullListItems(entry *platform.YAMLNode) error {
 	return nil
 }
 
-// validatePlacement returns an error if the entry selects no nodes, or names an unknown component.
-func (e *Entry) validatePlacement() error {
+// validateNodeSelection returns an error if the entry selects no nodes, or names an unknown component.
+func (e *Entry) validateNodeSelection() error {
 	if len(e.Components)+len(e.Nodes) == 0 {
 		return errors.New(`want the components or nodes that it runs on; components: ["*"] is every node`)
 	}

@@ -12,18 +12,18 @@ import (
 
 // These are the exit statuses of a Nagios plugin.
 const (
-	exitOK       = 0
-	exitWarning  = 1
-	exitCritical = 2
-	exitUnknown  = 3
+	nagiosExitOK       = 0
+	nagiosExitWarning  = 1
+	nagiosExitCritical = 2
+	nagiosExitUnknown  = 3
 )
 
-type commandResult = checks.ProbeResult[commandParams, commandOutcome]
+type commandResult = checks.ProbeResult[commandParams, commandData]
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	byNode := map[string][]checks.Finding{}
 	for result := range commandProbe.Results(observations) {
-		finding := addEntryTexts(judgeCommand(result), entriesSetting.Value(scope))
+		finding := addConfiguredTexts(judgeCommand(result), siteCommandsSetting.Value(scope))
 		byNode[result.Vantage] = append(byNode[result.Vantage], finding)
 	}
 
@@ -61,33 +61,33 @@ func judgeCommand(result commandResult) checks.Finding {
 	return finding
 }
 
-func judgeExitStatus(result commandResult, outcome commandOutcome) checks.Finding {
+func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 	name := result.Target.Name
 	exited := checks.Textf("%s exited with status %s", result.Target.Ask.Program, strconv.Itoa(outcome.Status))
 
 	summary := outcome.summaryLine()
-	message := markAmounts(summary)
+	message := markNumbersAndDates(summary)
 	if summary == "" {
 		message = checks.Textf("%s and no message", exited)
 	}
 
 	switch outcome.Status {
-	case exitOK:
+	case nagiosExitOK:
 		return commandCheck.Pass(result, name, "%s", message)
-	case exitWarning:
+	case nagiosExitWarning:
 		return commandCheck.Warn(result, name, "%s", message)
-	case exitCritical:
+	case nagiosExitCritical:
 		return commandCheck.Fail(result, name, "%s", message)
-	case exitUnknown:
+	case nagiosExitUnknown:
 		return commandCheck.Unknown(result, name, "%s", message)
 	}
 	return commandCheck.Unknown(result, name,
-		"%s, not 0 to 3: %s", exited, markAmounts(cmp.Or(outcome.Stderr, summary, "no message")))
+		"%s, not 0 to 3: %s", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
 }
 
 // summaryLine returns the most informative line of the output.
 // After a usage message it prefers standard error, where a plugin names the wrong option.
-func (o commandOutcome) summaryLine() string {
+func (o commandData) summaryLine() string {
 	switch {
 	case o.Binary:
 		return "its output is not text"
@@ -97,17 +97,18 @@ func (o commandOutcome) summaryLine() string {
 	return o.Message
 }
 
-// amountPattern matches a number with its optional unit, a weekday, or a month.
+// numberOrDatePattern matches a number with its optional unit, a weekday, or a month.
 // It does not match a digit inside a word, as in "mta2".
-var amountPattern = regexp.MustCompile(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
+var numberOrDatePattern = regexp.MustCompile(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
 	`|\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
 
-// markAmounts returns a plugin's message with its numbers and dates marked as amounts.
-// A finding then does not count as changed when only a timing or a date differs from the last run.
-func markAmounts(message string) checks.Text {
+// markNumbersAndDates returns a plugin's message with its numbers and dates marked as checks.Amount, which the
+// comparison of runs ignores. A finding then does not count as changed when only a timing or a date differs from the
+// last run.
+func markNumbersAndDates(message string) checks.Text {
 	var parts []checks.Text
 	done := 0
-	for _, match := range amountPattern.FindAllStringIndex(message, -1) {
+	for _, match := range numberOrDatePattern.FindAllStringIndex(message, -1) {
 		start, end := match[0], match[1]
 		parts = append(parts, checks.Textf("%s%s", message[done:start], checks.Amount(message[start:end])))
 		done = end
@@ -115,9 +116,10 @@ func markAmounts(message string) checks.Text {
 	return checks.JoinTexts(append(parts, checks.Textf("%s", message[done:])), "")
 }
 
-// addEntryTexts returns the finding with the title, reason and remedy of its entry.
-// The texts come from the judging machine's configuration, so that a node cannot supply commands for a person to paste.
-func addEntryTexts(finding checks.Finding, entries []Entry) checks.Finding {
+// addConfiguredTexts returns the finding with the title, reason and remedy of its entry.
+// The texts come from the configuration of the machine that writes the report, so that a probed node cannot supply
+// commands for a person to paste.
+func addConfiguredTexts(finding checks.Finding, entries []Entry) checks.Finding {
 	i := slices.IndexFunc(entries, func(entry Entry) bool { return entry.Name == finding.Target })
 	if i < 0 {
 		return finding
@@ -153,15 +155,15 @@ func parseRemedy(text string) checks.Remedy {
 	return remedy
 }
 
-// judgeCommandsNotRun returns findings for the entries that a node did not run.
-// A node without commands gets an ordinary skip. The runner's "not configured" would appear in every report,
-// although having no site commands is not an omission.
+// judgeCommandsNotRun returns findings for the configured commands that a node did not run.
+// A node without any command gets a skipped finding.
+// Otherwise every report would list the check as "not configured", although site commands are optional.
 func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.Finding) []checks.Finding {
 	node := scope.Node(vantage)
 	basis := checks.Unobserved(vantage)
 
 	var findings []checks.Finding
-	for _, entry := range entriesSetting.Value(scope) {
+	for _, entry := range siteCommandsSetting.Value(scope) {
 		if slices.ContainsFunc(executed, func(f checks.Finding) bool { return f.Target == entry.Name }) {
 			continue
 		}
@@ -193,7 +195,7 @@ func judgeUnknownNodeNames(scope checks.Scope) []checks.Finding {
 	isUnknown := func(name string) bool { return !slices.Contains(known, strings.ToLower(name)) }
 
 	var findings []checks.Finding
-	for _, entry := range entriesSetting.Value(scope) {
+	for _, entry := range siteCommandsSetting.Value(scope) {
 		if i := slices.IndexFunc(entry.Nodes, isUnknown); i >= 0 {
 			findings = append(findings, commandCheck.Unknown(checks.Unobserved(""), "nodes of "+entry.Name,
 				"the entry on line %d of the configuration names %s, which is not in the inventory%s",

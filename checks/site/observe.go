@@ -18,8 +18,8 @@ type commandParams struct {
 	entry   Entry
 }
 
-// commandOutcome is the exit status and the output of a command.
-type commandOutcome struct {
+// commandData is the exit status and the output of a command.
+type commandData struct {
 	// Missing is set if the program is not installed.
 	Missing bool `json:"missing,omitempty"`
 	Status  int  `json:"status"`
@@ -31,11 +31,11 @@ type commandOutcome struct {
 	Stderr string `json:"stderr,omitempty"`
 }
 
-// commandTargets returns a target for each entry that applies to this node.
-// The targets have no Node, so that hanging commands cannot use up the node's quota of concurrent probes.
+// commandTargets returns a probe target for each configured command that applies to this node. The field Target.Node
+// stays empty, so that hanging commands do not count against the limit of concurrent probes per node.
 func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandParams], error) {
 	var targets []checks.Target[commandParams]
-	for _, entry := range entriesSetting.Value(scope) {
+	for _, entry := range siteCommandsSetting.Value(scope) {
 		if entry.runsOn(scope.Node(scope.Self().Node)) {
 			params := commandParams{Program: entry.Command[0], entry: entry}
 			targets = append(targets, checks.Target[commandParams]{Name: entry.Name, Ask: params})
@@ -44,10 +44,10 @@ func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandP
 	return targets, nil
 }
 
-func observeCommand(ctx context.Context, host checks.Host, target checks.Target[commandParams]) (commandOutcome, error) {
+func observeCommand(ctx context.Context, host checks.Host, target checks.Target[commandParams]) (commandData, error) {
 	entry := target.Ask.entry
 	if entry.distrustReason != "" {
-		return commandOutcome{}, fmt.Errorf("not run, because others could change the configuration: %s", entry.distrustReason)
+		return commandData{}, fmt.Errorf("not run, because others could change the configuration: %s", entry.distrustReason)
 	}
 
 	program, args := entry.Command[0], entry.Command[1:]
@@ -58,11 +58,11 @@ func observeCommand(ctx context.Context, host checks.Host, target checks.Target[
 	switch {
 	case exited:
 		outcome.Status = exit.Code
-		outcome.Stderr = toRecordedLine(redactPasswords(exit.Stderr, entry.Command))
+		outcome.Stderr = toRedactedLine(redactPasswords(exit.Stderr, entry.Command))
 	case errors.Is(err, fs.ErrNotExist):
 		outcome.Missing = true
 	case err != nil:
-		return commandOutcome{}, err
+		return commandData{}, err
 	}
 	return outcome, nil
 }
@@ -74,27 +74,29 @@ func observeCommand(ctx context.Context, host checks.Host, target checks.Target[
 //	long text
 //	long text | more performance data,
 //	to the end
-func parsePluginOutput(output string) commandOutcome {
+func parsePluginOutput(output string) commandData {
 	if strings.ContainsRune(output, 0) {
-		return commandOutcome{Binary: true}
+		return commandData{Binary: true}
 	}
 
 	firstLine, rest, _ := strings.Cut(strings.TrimSpace(output), "\n")
 	message, performance, _ := strings.Cut(firstLine, "|")
 
-	// A bar does not always start performance data, as in "Usage: check_smtp [-4|-6]".
+	// In a plugin's output, "|" does not always start performance data.
+	// It can also be part of the text, as in "Usage: check_smtp [-4|-6]".
 	_, afterBar, _ := strings.Cut(rest, "|")
 	performance += " " + performanceDataPattern.FindString(afterBar)
 
-	return commandOutcome{Message: toRecordedLine(message), Performance: toRecordedLine(performance)}
+	return commandData{Message: toRedactedLine(message), Performance: toRedactedLine(performance)}
 }
 
 // performanceDataPattern matches leading items of the form 'label'=value[unit];[warn];[crit];[min];[max].
 var performanceDataPattern = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
 
-// toRecordedLine returns a part of a command's output as one line, without anything that has the syntax of a secret.
-// The runner's own redaction comes too late for that, because it cannot recognise a login that was cut before its @.
-func toRecordedLine(output string) string { return toSingleLine(platform.Redact(output)) }
+// toRedactedLine returns a part of a command's output as one line, without anything that has the syntax of a secret.
+// It redacts before it truncates, because the runner's later redaction cannot recognise a URL's login that was cut
+// before its @.
+func toRedactedLine(output string) string { return toSingleLine(platform.Redact(output)) }
 
 // toSingleLine returns text as one line of valid UTF-8, truncated if it is too long.
 func toSingleLine(text string) string {

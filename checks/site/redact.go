@@ -16,9 +16,9 @@ var (
 	// -P in check_smtp, -p in check_mysql, -a in check_http, -C, -A and -X in check_snmp, and -w in ldapsearch.
 	shortPasswordOptionPattern = regexp.MustCompile(`(?s)^(-[PpaCAXw])(.*)`)
 
-	// nonPasswordPattern matches the values that those options take in other plugins: a port, a number of days,
-	// a path, or more flags.
-	nonPasswordPattern = regexp.MustCompile(`^(?:\d{1,5}(?:,\d{1,5})*|/[a-z\d/._-]*|.{0,3})$`)
+	// nonPasswordValuePattern matches the values that password options such as -P, -p and -C take in other plugins: a
+	// port, a number of days, a path, or more flags.
+	nonPasswordValuePattern = regexp.MustCompile(`^(?:\d{1,5}(?:,\d{1,5})*|/[a-z\d/._-]*|.{0,3})$`)
 
 	// thresholdPattern matches the limits that most plugins take after -w, such as "80%", "@10:20" or "5.0,4.0".
 	thresholdPattern = regexp.MustCompile(`^[-@~:\d.,%]+(?i:[kmgt]i?b?|[mu]?s|[hd])?$`)
@@ -45,7 +45,7 @@ func redactPasswords(output string, command []string) string {
 		}
 	}
 
-	// The machine limits the size of a command's output, and may have cut it within a password.
+	// A command's output is truncated at a size limit, so it may end with the first part of a password.
 	return platform.RedactValuesInExcerpt(output, spellings)
 }
 
@@ -64,7 +64,7 @@ func guessPasswords(command []string, output string) []string {
 		if !isProcessCheck || !strings.HasPrefix(arg, "-C") {
 			passwords = append(passwords, shortOptionPasswords(arg, next)...)
 		}
-		passwords = append(passwords, namedPasswords(arg, next, output)...)
+		passwords = append(passwords, passwordsInNamedValue(arg, next, output)...)
 
 		if match := urlPasswordPattern.FindStringSubmatch(arg); match != nil && platform.RedactURLLogins(arg) != arg {
 			passwords = append(passwords, match[1])
@@ -91,15 +91,15 @@ func shortOptionPasswords(arg, next string) []string {
 		value = next
 	}
 
-	if nonPasswordPattern.MatchString(value) || option == "-w" && thresholdPattern.MatchString(value) {
+	if nonPasswordValuePattern.MatchString(value) || option == "-w" && thresholdPattern.MatchString(value) {
 		return nil
 	}
-	return withBarePassword(value)
+	return valueAndItsPasswordPart(value)
 }
 
-// namedPasswords returns the password that a long option, a variable or an HTTP header sets.
+// passwordsInNamedValue returns the password that a long option, a variable or an HTTP header sets.
 // next is the following argument.
-func namedPasswords(arg, next, output string) []string {
+func passwordsInNamedValue(arg, next, output string) []string {
 	match := namedValuePattern.FindStringSubmatch(arg)
 	if match == nil {
 		return nil
@@ -110,21 +110,22 @@ func namedPasswords(arg, next, output string) []string {
 		value = next
 	}
 
-	// A plugin names an option in order to reject it. The option may then be a misspelling of any other.
+	// If a plugin's output names an option, the plugin has rejected it.
+	// The option may then be a misspelled password option.
 	isRejected := strings.HasPrefix(name, "--") && name != "--" && strings.Contains(output, name)
-	isOrdinaryValue := nonPasswordPattern.MatchString(value) || thresholdPattern.MatchString(value)
+	isOrdinaryValue := nonPasswordValuePattern.MatchString(value) || thresholdPattern.MatchString(value)
 
 	if platform.ResemblesSecretName(name) || isRejected && !isOrdinaryValue {
-		return withBarePassword(value)
+		return valueAndItsPasswordPart(value)
 	}
 
 	// The value may have a name of its own, as in "--header=X-Token: value".
-	return namedPasswords(match[2], "", output)
+	return passwordsInNamedValue(match[2], "", output)
 }
 
-// withBarePassword returns a value, and also its last part if it has the form "user:password" or "Bearer token".
-func withBarePassword(value string) []string {
-	if i := strings.IndexAny(value, ": "); i >= 0 && !nonPasswordPattern.MatchString(value[i+1:]) {
+// valueAndItsPasswordPart returns a value, and also its last part if it has the form "user:password" or "Bearer token".
+func valueAndItsPasswordPart(value string) []string {
+	if i := strings.IndexAny(value, ": "); i >= 0 && !nonPasswordValuePattern.MatchString(value[i+1:]) {
 		return []string{value, value[i+1:]}
 	}
 	return []string{value}

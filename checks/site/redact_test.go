@@ -13,11 +13,11 @@ import (
 )
 
 // observeFailingCommand returns the recorded outcome of a command that prints stdout and stderr, and then fails.
-func observeFailingCommand(t *testing.T, command []string, stdout, stderr string) commandOutcome {
+func observeFailingCommand(t *testing.T, command []string, stdout, stderr string) commandData {
 	t.Helper()
 	host := checks.Host{Plugin: func(string) checks.Command {
 		return func(context.Context, string, ...string) (string, error) {
-			return stdout, &checks.ExitError{Code: exitCritical, Stderr: stderr}
+			return stdout, &checks.ExitError{Code: nagiosExitCritical, Stderr: stderr}
 		}
 	}}
 	target := checks.Target[commandParams]{Ask: commandParams{entry: Entry{Command: command}}}

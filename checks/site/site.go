@@ -17,12 +17,12 @@ import (
 var Module = &checks.Module{
 	Name:     "site",
 	Checks:   []*checks.Check{commandCheck},
-	Settings: []checks.AnySetting{entriesSetting},
+	Settings: []checks.AnySetting{siteCommandsSetting},
 	Judge:    judge,
 	Local:    true,
 }
 
-var entriesSetting = &checks.Setting[[]Entry]{
+var siteCommandsSetting = &checks.Setting[[]Entry]{
 	Key: "site",
 	Doc: "Checks of your own: Nagios plugins, or scripts that exit as they do (0 pass, 1 warn, 2 fail, 3 " +
 		"unknown). Each has a name, a command (a list, run without a shell), and the components (Ansible " +
@@ -42,12 +42,12 @@ var entriesSetting = &checks.Setting[[]Entry]{
 // commandTimeout is long enough for a plugin to report its own timeout, which is usually 10 seconds.
 const commandTimeout = 60 * time.Second
 
-var commandProbe = &checks.Probe[commandParams, commandOutcome]{
+var commandProbe = &checks.Probe[commandParams, commandData]{
 	Kind:    "run",
 	Timeout: commandTimeout,
 	Targets: commandTargets,
-	Observe: observeWithTrust,
-	Certain: func(outcome commandOutcome) bool { return outcome.Status == 0 },
+	Observe: observeCommandWithSudoTrust,
+	Certain: func(outcome commandData) bool { return outcome.Status == 0 },
 }
 
 var commandCheck = &checks.Check{
@@ -60,5 +60,5 @@ var commandCheck = &checks.Check{
 	Remedy:  checks.Advise("run the command by hand for its full output: it is under site: in the configuration"),
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Probes:  []checks.AnyProbe{commandProbe},
-	Wants:   entriesSetting,
+	Wants:   siteCommandsSetting,
 }

@@ -16,12 +16,12 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // On an overloaded machine, a plugin may fail only because its own timeout expired.
 func TestOnlySuccessIsConclusive(t *testing.T) {
-	assert.True(t, commandProbe.Certain(commandOutcome{Message: "OK"}))
-	assert.False(t, commandProbe.Certain(commandOutcome{Status: 2, Message: "CRITICAL - Socket timeout"}))
+	assert.True(t, commandProbe.Certain(commandData{Message: "OK"}))
+	assert.False(t, commandProbe.Certain(commandData{Status: 2, Message: "CRITICAL - Socket timeout"}))
 }
 
 // pluginOutputs maps a plugin's output to its parsed form. The first three outputs are from monitoring-plugins 2.3.3.
-var pluginOutputs = map[string]commandOutcome{
+var pluginOutputs = map[string]commandData{
 	"PROCS WARNING: 117 processes | procs=117;1;;0;\n": {Message: "PROCS WARNING: 117 processes", Performance: "procs=117;1;;0;"},
 	"connect to address 127.0.0.1 and port 25: Connection refused\nSMTP CRITICAL - 0.000 sec. response time|time=0.000303s;;;0.000000\n": {
 		Message: "connect to address 127.0.0.1 and port 25: Connection refused", Performance: "time=0.000303s;;;0.000000",
@@ -48,7 +48,7 @@ func FuzzParse(f *testing.F) {
 		r := parsePluginOutput(output)
 		assert.True(t, utf8.ValidString(r.Message+r.Performance))
 		assert.NotContains(t, r.Message+r.Performance, "\n")
-		assert.Equal(t, r.Message, markAmounts(r.Message).String())
+		assert.Equal(t, r.Message, markNumbersAndDates(r.Message).String())
 	})
 }
 
@@ -60,7 +60,7 @@ func TestOnlyChangesBeyondAmountsCount(t *testing.T) {
 		{"port 25: Connection refused", "port 25: No route to host"}:                            true,
 		{"relay1 is down", "relay2 is down"}:                                                    true,
 	} {
-		assert.Equal(t, news, markAmounts(nights[0]).WithoutAmounts() != markAmounts(nights[1]).WithoutAmounts(), nights)
+		assert.Equal(t, news, markNumbersAndDates(nights[0]).WithoutAmounts() != markNumbersAndDates(nights[1]).WithoutAmounts(), nights)
 	}
 }
 

@@ -107,7 +107,7 @@ func parseAutofsEntry(fields []string, key string, mapOptions []string) *mountEn
 		entry.Options = append(entry.Options, "bind")
 	}
 
-	// A field that is no location may be the rest of a password with a space.
+	// A field that does not look like a mount source may be the rest of a password that contains a space.
 	isLocation := strings.Contains(location, ":") || path.IsAbs(entry.Spec) || entry.namesDevice()
 	if entry.Spec != "" && !isLocation && entry.mayHaveCredentials() {
 		entry.Spec = platform.RedactionMarker

@@ -41,7 +41,7 @@ func readBootConfig(host checks.Host, mounts []activeMount) bootConfig {
 	if isFstabDisabled(host) {
 		return config
 	}
-	config.fstabFlaws = findFstabFlaws(content)
+	config.fstabFlaws = findFstabEncodingFlaws(content)
 
 	// systemd-fstab-generator ignores devices in a container whose /sys is read-only. Outside a container, a read-only
 	// /sys only means that this process runs as a service with ProtectKernelTunables.
@@ -55,7 +55,7 @@ func readBootConfig(host checks.Host, mounts []activeMount) bootConfig {
 	for _, entry := range config.fstab {
 		if entry.isAutomount() {
 			config.started.paths = append(config.started.paths, path.Dir(entry.point))
-		} else if config.started.includesAny(entry.startingUnits()) {
+		} else if config.started.startsAnyUnit(entry.unitsThatStartMount()) {
 			config.started.paths = append(config.started.paths, entry.point)
 		}
 	}
@@ -69,9 +69,10 @@ func isFstabDisabled(host checks.Host) bool {
 	return slices.Contains(parameters, "fstab=no") || slices.Contains(parameters, "fstab=0")
 }
 
-// predictMount returns how the next boot treats point, compared with the mount that holds point now.
-func (c bootConfig) predictMount(current activeMount, point string) bootMount {
-	boot := bootMount{
+// predictMount returns how the next boot treats the given mount point, compared with the mount that holds that
+// directory now.
+func (c bootConfig) predictMount(current activeMount, point string) nextBootMount {
+	boot := nextBootMount{
 		ReadErr:    c.fstabErr,
 		UUID:       findDeviceUUID(c.host, current.Source),
 		BindSource: c.findBindSource(current),
@@ -81,7 +82,7 @@ func (c bootConfig) predictMount(current activeMount, point string) bootMount {
 		boot.Fstab = &c.fstab[i]
 	}
 	c.applyMountUnit(&boot, point)
-	c.setBootState(&boot, point)
+	c.setEnabledAndAutomount(&boot, point)
 
 	if boot.Fstab == nil && boot.Unit == "" {
 		if boot.Entry, boot.AutofsMap = findAutofsEntry(c.host, point); boot.AutofsMap != "" {
@@ -90,9 +91,10 @@ func (c bootConfig) predictMount(current activeMount, point string) bootMount {
 		}
 	}
 
-	// A corrupted line matters only if fstab decides and no other line for the mount point takes effect.
+	// An invisible character or a wrong encoding in an fstab line matters only if no unit file overrides fstab, and no
+	// other line for the mount point takes effect.
 	flaw := c.fstabFlaws[point]
-	if boot.sourceFile() == fstabPath && (boot.Fstab == nil || boot.Fstab.Line == flaw.Line) {
+	if boot.configFilePath() == fstabPath && (boot.Fstab == nil || boot.Fstab.Line == flaw.Line) {
 		boot.Flaw = flaw
 	}
 
@@ -116,7 +118,7 @@ func (c bootConfig) findMissingMounts() []missingMount {
 		boot := c.predictMount(parent, point)
 		entry := boot.effectiveEntry()
 		isUnknown := entry == nil && boot.Unit == "" && boot.ReadErr != checks.ProbeError{}
-		isExpected := entry != nil && boot.isMountedAfterBoot() && !(activeMount{Type: entry.Type}).hasNoDiskSpace()
+		isExpected := entry != nil && boot.isMountedAfterBoot() && !(activeMount{Type: entry.Type}).isFreeSpaceMeaningless()
 
 		if isUnknown || isExpected {
 			missing = append(missing, missingMount{point, parent, boot})
@@ -129,10 +131,10 @@ func (c bootConfig) findMissingMounts() []missingMount {
 func (c bootConfig) candidateMountPoints() []string {
 	var points []string
 
-	// Lines that nothing can start are left out here, because examining thousands of lines would take seconds.
+	// Leave out the fstab lines that the boot cannot mount, because examining thousands of lines would take seconds.
 	required := c.started.requiredDirectories()
 	for _, entry := range c.fstab {
-		if entry.isAutomount() || len(entry.startingUnits()) > 0 || required[entry.point] {
+		if entry.isAutomount() || len(entry.unitsThatStartMount()) > 0 || required[entry.point] {
 			points = append(points, entry.point)
 		}
 	}
@@ -149,11 +151,13 @@ func (c bootConfig) candidateMountPoints() []string {
 	return xslices.SortedUnique(points)
 }
 
-// applyMountUnit sets boot.Unit and boot.Entry, or boot.Fault, if a unit file or a drop-in overrides fstab for point.
-func (c bootConfig) applyMountUnit(boot *bootMount, point string) {
+// applyMountUnit sets boot.Unit and boot.Entry, or boot.Fault, if a unit file or a drop-in overrides fstab for the
+// given mount point.
+func (c bootConfig) applyMountUnit(boot *nextBootMount, point string) {
 	name := pathToUnitName(point, ".mount")
 
-	// A line in fstab generates a unit that overrides packaged units, but not the administrator's.
+	// A line in fstab generates a systemd unit, which overrides a packaged unit file but not one that the administrator
+	// wrote.
 	dirs := allUnitDirs
 	settings := unitSettings{}
 	if boot.Fstab != nil {
@@ -185,7 +189,7 @@ func (c bootConfig) applyMountUnit(boot *bootMount, point string) {
 		Options: splitOptions(settings.lastValue("Mount.Options")),
 	}.withoutCredentials()
 
-	isFstabUnchanged := file == "" && (lastDropIn == "" || entry.mountsSameAs(*boot.Fstab))
+	isFstabUnchanged := file == "" && (lastDropIn == "" || entry.hasSameSourceAndOptions(*boot.Fstab))
 	if isFstabUnchanged {
 		return
 	}
@@ -195,18 +199,18 @@ func (c bootConfig) applyMountUnit(boot *bootMount, point string) {
 	case file != "" && content == "":
 		boot.Fault = unitFaultMasked
 	case where != "" && path.Clean(where) != point:
-		boot.Fault = unitFaultWrongWhere
+		boot.Fault = unitFaultWrongMountPoint
 	case entry.Spec == "":
-		boot.Fault = unitFaultNoWhat
+		boot.Fault = unitFaultNoDevice
 	default:
 		boot.Unit = cmp.Or(file, lastDropIn)
 		boot.Entry = &entry
 	}
 }
 
-// setBootState sets boot.Enabled if the next boot will mount point, and boot.Automount if it will set up an automount
-// there.
-func (c bootConfig) setBootState(boot *bootMount, point string) {
+// setEnabledAndAutomount sets boot.Enabled if the next boot mounts a file system at the given mount point, and
+// boot.Automount if the boot sets up an automount there.
+func (c bootConfig) setEnabledAndAutomount(boot *nextBootMount, point string) {
 	name := pathToUnitName(point, ".automount")
 	isFstabAutomount := boot.Fstab != nil && boot.Fstab.isAutomount()
 
@@ -221,6 +225,6 @@ func (c bootConfig) setBootState(boot *bootMount, point string) {
 	boot.Automount = isFstabAutomount && !isMasked || content != "" && c.started.units[name]
 
 	isConfigured := boot.Fstab != nil || boot.Unit != ""
-	isStartedByFstab := boot.Fstab != nil && !isFstabAutomount && c.started.includesAny(boot.Fstab.startingUnits())
-	boot.Enabled = isConfigured && c.started.includesMount(point) || isStartedByFstab
+	isStartedByFstab := boot.Fstab != nil && !isFstabAutomount && c.started.startsAnyUnit(boot.Fstab.unitsThatStartMount())
+	boot.Enabled = isConfigured && c.started.startsMount(point) || isStartedByFstab
 }

@@ -78,14 +78,14 @@ func (x unitFileIndex) readDependencyLinks() map[string][]string {
 	return linksByUnit
 }
 
-// includesAny reports whether the boot starts at least one of the units.
-func (d bootDependencies) includesAny(units []string) bool {
+// startsAnyUnit reports whether the boot starts at least one of the units.
+func (d bootDependencies) startsAnyUnit(units []string) bool {
 	return slices.ContainsFunc(units, func(unit string) bool { return d.units[unit] })
 }
 
-// includesMount reports whether the boot starts the mount at point, either directly or because a started unit needs
-// a path below point.
-func (d bootDependencies) includesMount(point string) bool {
+// startsMount reports whether the boot mounts the given mount point, either directly or because a started unit needs
+// a path below it.
+func (d bootDependencies) startsMount(point string) bool {
 	if d.units[pathToUnitName(point, ".mount")] {
 		return true
 	}
@@ -96,7 +96,9 @@ func (d bootDependencies) includesMount(point string) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(d.paths, func(needed string) bool { return isWithin(trimPathModifiers(needed), point) })
+	return slices.ContainsFunc(d.paths, func(needed string) bool {
+		return isWithin(trimWorkingDirectoryPrefix(needed), point)
+	})
 }
 
 // requiredDirectories returns the set of directories that the boot mounts or needs, and all of their parents.
@@ -110,12 +112,12 @@ func (d bootDependencies) requiredDirectories() map[string]bool {
 
 	required := map[string]bool{}
 	for _, needed := range paths {
-		for dir := path.Clean(trimPathModifiers(needed)); !required[dir]; dir = path.Dir(dir) {
+		for dir := path.Clean(trimWorkingDirectoryPrefix(needed)); !required[dir]; dir = path.Dir(dir) {
 			required[dir] = true
 		}
 	}
 	return required
 }
 
-// trimPathModifiers returns the path in a value of WorkingDirectory=, which may begin with "-" or "~".
-func trimPathModifiers(value string) string { return strings.TrimLeft(value, "-~") }
+// trimWorkingDirectoryPrefix returns the path in a value of WorkingDirectory=, which may begin with "-" or "~".
+func trimWorkingDirectoryPrefix(value string) string { return strings.TrimLeft(value, "-~") }

@@ -10,11 +10,12 @@ import (
 	"carbonio-check/checks"
 )
 
-// identifyDevices returns comparable names for the device that entry mounts and for the device that is mounted now.
+// identifyDevices returns the canonical names of two devices: the one that the entry configures, and the one that is
+// mounted now.
 // A name is empty if it is not known.
 //
-// diskMissing reports whether entry names a disk that udev does not know. It is false on a machine without udev, such
-// as a container or an image.
+// diskMissing reports whether entry names a disk that udev does not know. diskMissing is false on a machine without
+// udev, such as a container or an image.
 func (c bootConfig) identifyDevices(entry mountEntry, current activeMount) (atBoot, now string, diskMissing bool) {
 	source := devicePathForSpec(entry.Spec)
 
@@ -104,7 +105,7 @@ func findDeviceUUID(host checks.Host, device string) string {
 	const byUUIDDir = "/dev/disk/by-uuid"
 	kernelName := path.Base(resolveLinks(host, device))
 
-	// The directory does not exist on a machine without udev.
+	// The error is ignored, because /dev/disk/by-uuid does not exist on a machine without udev.
 	links, _ := fs.ReadDir(host.Files, byUUIDDir[1:])
 	for _, link := range links {
 		if path.Base(resolveLinks(host, path.Join(byUUIDDir, link.Name()))) == kernelName {

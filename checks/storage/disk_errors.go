@@ -104,7 +104,8 @@ func describeExt4Errors(host checks.Host, mounts []activeMount, sysDir string, c
 	return details
 }
 
-// judgeDiskErrors returns a finding for each damaged file system and each degraded array, or else one for the node.
+// judgeDiskErrors returns a finding for each damaged file system and each degraded array, or a single finding for the
+// node if there is no such problem.
 func judgeDiskErrors(result checks.LocalResult[diskErrorsData]) []checks.Finding {
 	node := result.Vantage
 
@@ -151,7 +152,8 @@ func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding 
 			WithRemedy(checks.RunHere("cat /proc/mdstat     # how long it takes").Repeatable())
 	}
 
-	// The count is a string, because fingerprints ignore numbers and the loss of another disk must count as a change.
+	// The number of missing disks is passed as a string, because the comparison with the previous run ignores numeric
+	// arguments, and the loss of another disk must count as a change.
 	missing := strconv.Itoa(array.Missing)
 	command := "mdadm --detail /dev/" + name + "     # then replace the disk: mdadm /dev/" + name + " --add /dev/sdX1"
 	return diskErrorsCheck.Fail(basis, name, "the array %s lacks %s of its %d disks", name, missing, array.Disks).

@@ -27,8 +27,8 @@ type filesystemData struct {
 
 type filesystemResult = checks.ProbeResult[filesystemParams, filesystemData]
 
-// watchedPaths returns the directories whose file systems matter for the node's components.
-func watchedPaths(node platform.Node) []string {
+// monitoredDirectories returns the directories whose file systems matter for the node's components.
+func monitoredDirectories(node platform.Node) []string {
 	paths := []string{"/", optDir, zextrasDir, "/var", "/var/lib", "/var/log", "/var/cache", bootDir, "/usr", tmpDir}
 	if node.Has(platform.ComponentKafka, platform.ComponentZooKeeper) {
 		// Kafka and ZooKeeper both keep their data in this directory.
@@ -42,7 +42,7 @@ func watchedPaths(node platform.Node) []string {
 }
 
 // filesystemTargets returns the file systems that hold a watched path or are mounted below /opt, each only once.
-// Each is a separate target, so that a mount whose server is gone affects no other verdict.
+// Each is probed separately, so that a hanging network mount does not affect the results for the others.
 func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[filesystemParams], error) {
 	mounts, err := readMounts(host)
 	if err != nil {
@@ -55,13 +55,13 @@ func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[fi
 		isListed := slices.ContainsFunc(targets, func(target checks.Target[filesystemParams]) bool {
 			return target.Ask.Device == mount.Device || target.Name == mount.Point
 		})
-		if !isListed && !mount.hasNoDiskSpace() && len(targets) < maxFilesystems {
+		if !isListed && !mount.isFreeSpaceMeaningless() && len(targets) < maxFilesystems {
 			params := filesystemParams{mount.Device}
 			targets = append(targets, checks.Target[filesystemParams]{Name: mount.Point, Node: node.Name, Ask: params})
 		}
 	}
 
-	for _, dir := range watchedPaths(node) {
+	for _, dir := range monitoredDirectories(node) {
 		if mount, ok := findMount(mounts, resolveLinks(host, dir)); ok {
 			addTarget(mount)
 		}

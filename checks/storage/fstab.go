@@ -36,7 +36,7 @@ func parseFstab(fstab string, resolve func(string) string) []mountEntry {
 	return entries
 }
 
-// parseUnredactedFstab is like parseFstab, but its entries must not be recorded.
+// parseUnredactedFstab is like parseFstab, but keeps credentials, so its entries must not be stored in observations.
 // Of two lines for one mount point, systemd takes the first, whereas "mount -a" takes the last.
 func parseUnredactedFstab(fstab string, resolve func(string) string) []mountEntry {
 	var entries []mountEntry
@@ -77,8 +77,8 @@ func splitOptions(list string) []string {
 	return xslices.Map(strings.Split(list, ","), text.TrimBlanks)
 }
 
-// mountsSameAs reports whether two entries have the same source, type and options.
-func (e mountEntry) mountsSameAs(other mountEntry) bool {
+// hasSameSourceAndOptions reports whether two entries have the same source, type and options.
+func (e mountEntry) hasSameSourceAndOptions(other mountEntry) bool {
 	return e.Spec == other.Spec && e.Type == other.Type && slices.Equal(e.Options, other.Options)
 }
 
@@ -124,8 +124,8 @@ func (e mountEntry) isAutomount() bool {
 	return e.hasOption("x-systemd.automount") || slices.Contains(e.Options, "comment=systemd.automount")
 }
 
-// startingUnits returns the systemd units that pull in the mount of a line in fstab.
-func (e mountEntry) startingUnits() []string {
+// unitsThatStartMount returns the systemd units whose start causes this fstab entry to be mounted.
+func (e mountEntry) unitsThatStartMount() []string {
 	var units []string
 	for _, option := range e.Options {
 		for _, prefix := range []string{"x-systemd.wanted-by=", "x-systemd.required-by="} {
@@ -141,9 +141,9 @@ func (e mountEntry) startingUnits() []string {
 	return units
 }
 
-// restrictions returns those of "ro", "noexec" and "nosuid" that the entry's options put in effect.
+// restrictiveOptions returns those of "ro", "noexec" and "nosuid" that the entry's options put in effect.
 // The options user, users, group and owner imply some of them, and a later option overrides an earlier one (mount(8)).
-func (e mountEntry) restrictions() []string {
+func (e mountEntry) restrictiveOptions() []string {
 	inEffect := map[string]bool{}
 	for _, option := range e.Options {
 		switch option {
@@ -164,9 +164,9 @@ func (e mountEntry) restrictions() []string {
 	return slices.DeleteFunc([]string{"ro", "noexec", "nosuid"}, func(option string) bool { return !inEffect[option] })
 }
 
-// acceptsType reports whether the entry can mount a file system of the given type.
+// acceptsFilesystemType reports whether the entry can mount a file system of the given type.
 // mount(8) accepts a list of types, a list of excluded types that begins with "no", and types that match anything.
-func (e mountEntry) acceptsType(fsType string) bool {
+func (e mountEntry) acceptsFilesystemType(fsType string) bool {
 	wildcardTypes := []string{"", "auto", "none", "fuse"}
 	if slices.Contains(wildcardTypes, e.Type) || e.isBind() || strings.HasPrefix(e.Type, "no") {
 		return true
@@ -184,8 +184,8 @@ func canonicalFilesystemType(fsType string) string {
 	return cmp.Or(aliases[fsType], fsType)
 }
 
-// otherSubvolumeOption returns the option that selects a btrfs subvolume other than the mounted one, or "".
-func (e mountEntry) otherSubvolumeOption(mount activeMount) string {
+// mismatchedSubvolumeOption returns the option that selects a btrfs subvolume other than the mounted one, or "".
+func (e mountEntry) mismatchedSubvolumeOption(mount activeMount) string {
 	if mount.Type != "btrfs" {
 		return ""
 	}

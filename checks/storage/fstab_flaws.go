@@ -9,9 +9,10 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// findFstabFlaws returns the invisible characters and encoding problems that change the meaning of a line in fstab.
-// The key of each flaw is the mount point that a person would read in the line.
-func findFstabFlaws(fstab string) map[string]text.EncodingProblem {
+// findFstabEncodingFlaws returns the invisible characters and encoding problems that change the meaning of a line in
+// fstab.
+// The map's key is the line's mount point as it appears on screen.
+func findFstabEncodingFlaws(fstab string) map[string]text.EncodingProblem {
 	flaws := map[string]text.EncodingProblem{}
 	record := func(flaw text.EncodingProblem, lines string) {
 		asDisplayed := text.ReplaceOddCharacters(text.NormalizeNewlines(text.DecodeToUTF8(lines)))
@@ -29,8 +30,8 @@ func findFstabFlaws(fstab string) map[string]text.EncodingProblem {
 	for line := range strings.Lines(fstab) {
 		lineNumber++
 
-		flaw, found := text.FindMisreading(line, parseForComparison)
-		if found && isAccidentalFlaw(flaw, line) {
+		flaw, found := text.FindMisreading(line, parseLineWithoutPasswords)
+		if found && isAccidentalCharacter(flaw, line) {
 			flaw.Line = lineNumber
 			record(flaw, line)
 		}
@@ -38,9 +39,9 @@ func findFstabFlaws(fstab string) map[string]text.EncodingProblem {
 	return flaws
 }
 
-// parseForComparison returns the parts of a line in fstab in which an unusual character is a mistake.
+// parseLineWithoutPasswords returns the parts of a line in fstab in which an unusual character is a mistake.
 // It leaves out the values that may be passwords, because those may contain any character.
-func parseForComparison(line string) any {
+func parseLineWithoutPasswords(line string) any {
 	entries := parseUnredactedFstab(line, path.Clean)
 	for i, entry := range entries {
 		if !entry.namesDevice() {
@@ -54,9 +55,9 @@ func parseForComparison(line string) any {
 // nonASCIIDevicePattern matches a device name at the start of a line, up to its first character that is not ASCII.
 var nonASCIIDevicePattern = regexp.MustCompile(`^\s*(\w*UUID=|/dev/)[[:graph:]]*[^[:ascii:]]`)
 
-// isAccidentalFlaw reports whether an unusual character in a line of fstab cannot be intended.
+// isAccidentalCharacter reports whether an unusual character in a line of fstab is certainly a mistake.
 // A label, a path or a password may legitimately contain a typographic dash or a Latin-1 letter.
-func isAccidentalFlaw(flaw text.EncodingProblem, line string) bool {
+func isAccidentalCharacter(flaw text.EncodingProblem, line string) bool {
 	if flaw.Encoding != "" {
 		return flaw.Line > 0 && len(text.Fields(text.ReplaceOddCharacters(line))) != len(text.Fields(line))
 	}

@@ -51,22 +51,22 @@ func TestHasInvalidDevice(t *testing.T) {
 }
 
 func TestAcceptsType(t *testing.T) {
-	assert.True(t, newEntry("/dev/sdb1", "auto", "").acceptsType("ext4"))
-	assert.True(t, newEntry("/dev/sdb1", "xfs,ext4", "").acceptsType("ext4"))
-	assert.True(t, newEntry("/dev/sdb1", "novfat", "").acceptsType("ext4"))
-	assert.True(t, newEntry("/srv/opt", "xfs", "bind").acceptsType("ext4"), "mount ignores the type of a bind mount")
-	assert.False(t, newEntry("/dev/sdb1", "xfs", "").acceptsType("ext4"))
+	assert.True(t, newEntry("/dev/sdb1", "auto", "").acceptsFilesystemType("ext4"))
+	assert.True(t, newEntry("/dev/sdb1", "xfs,ext4", "").acceptsFilesystemType("ext4"))
+	assert.True(t, newEntry("/dev/sdb1", "novfat", "").acceptsFilesystemType("ext4"))
+	assert.True(t, newEntry("/srv/opt", "xfs", "bind").acceptsFilesystemType("ext4"), "mount ignores the type of a bind mount")
+	assert.False(t, newEntry("/dev/sdb1", "xfs", "").acceptsFilesystemType("ext4"))
 }
 
 // A playbook may add a mount to fstab only for /opt, and only under a name that survives a reboot.
 func TestAddToFstabIsAutomatable(t *testing.T) {
-	remedy := func(point, root string, boot bootMount) checks.Remedy {
+	remedy := func(point, root string, boot nextBootMount) checks.Remedy {
 		mount := activeMount{Point: point, Root: root, Type: "ext4", Source: "/dev/sdb1"}
 		return mountedVolume{mount, boot}.addToFstabRemedy()
 	}
 
-	assert.NotEmpty(t, remedy("/opt", "/", bootMount{UUID: "0c6d"})[0].State)
-	assert.NotEmpty(t, remedy("/opt", "/opt", bootMount{BindSource: "/srv/opt"})[0].State)
-	assert.Empty(t, remedy("/opt", "/", bootMount{})[0].State)
-	assert.Empty(t, remedy("/var/log", "/", bootMount{UUID: "0c6d"})[0].State)
+	assert.NotEmpty(t, remedy("/opt", "/", nextBootMount{UUID: "0c6d"})[0].State)
+	assert.NotEmpty(t, remedy("/opt", "/opt", nextBootMount{BindSource: "/srv/opt"})[0].State)
+	assert.Empty(t, remedy("/opt", "/", nextBootMount{})[0].State)
+	assert.Empty(t, remedy("/var/log", "/", nextBootMount{UUID: "0c6d"})[0].State)
 }

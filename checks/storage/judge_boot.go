@@ -16,9 +16,10 @@ func (v mountedVolume) responsibleCheck() *checks.Check {
 	return dataDisksCheck
 }
 
-// judgeAfterBoot returns the finding on whether a mount comes back unchanged after a reboot.
-// In a container, a mount that none of the container's files configures is left to the host.
-func (l nodeLayout) judgeAfterBoot(volume mountedVolume) checks.Finding {
+// judgeMountAfterReboot returns the finding on whether a mount comes back unchanged after a reboot.
+// In a container, a mount that none of the container's files configures is assumed to be provided by the container's
+// host.
+func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding {
 	check := volume.responsibleCheck()
 	point, source := volume.Mount.Point, volume.Mount.Source
 	boot, entry := volume.Boot, volume.Boot.effectiveEntry()
@@ -32,7 +33,7 @@ func (l nodeLayout) judgeAfterBoot(volume mountedVolume) checks.Finding {
 		return check.Skip(l, point, "in a container, the host decides whether %s is mounted again after a reboot", point)
 
 	case boot.Flaw != text.EncodingProblem{}:
-		return l.judgeFstabFlaw(volume)
+		return l.judgeFstabEncodingFlaw(volume)
 
 	case entry != nil && entry.hasInvalidDevice():
 		return l.judgeInvalidDevice(volume)
@@ -40,13 +41,13 @@ func (l nodeLayout) judgeAfterBoot(volume mountedVolume) checks.Finding {
 	case boot.DiskMissing:
 		return check.Fail(l, point,
 			"%s mounts %s from %s, which does not exist: the next boot will wait for it until it times out",
-			boot.sourceFile(), point, entry.Spec).
+			boot.configFilePath(), point, entry.Spec).
 			Got("%s", entry.Spec).
-			Want("%s", volume.preferredSpec()).
+			Want("%s", volume.preferredFstabSource()).
 			WithRemedy(volume.correctDeviceRemedy())
 
 	case isConfigured && !boot.isMountedAfterBoot():
-		return l.judgeNotStarted(volume)
+		return l.judgeNotMountedAtBoot(volume)
 
 	case entry != nil:
 		return l.compareWithBootEntry(volume)
@@ -78,21 +79,21 @@ func (l nodeLayout) judgeAfterBoot(volume mountedVolume) checks.Finding {
 
 // judgeUnitFault returns the failure for a mount unit that systemd will not start.
 // A correct line in fstab does not help, because the unit file overrides that line.
-func (l nodeLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
+func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 	check := volume.responsibleCheck()
 	point, boot := volume.Mount.Point, volume.Boot
 
 	switch boot.Fault {
-	case unitFaultWrongWhere:
+	case unitFaultWrongMountPoint:
 		return check.Fail(l, point,
 			"%s is for another directory than its name says: systemd does not mount %s", boot.Unit, point).
 			Want("Where=%s", point).
 			WithRemedy(volume.configChangeRemedy(volume.writeDropInCommand("Where", point)))
 
-	case unitFaultNoWhat:
+	case unitFaultNoDevice:
 		return check.Fail(l, point, "%s does not say what to mount: systemd does not mount %s", boot.Unit, point).
-			Want("What=%s", volume.preferredSpec()).
-			WithRemedy(checks.RunHere(volume.writeDropInCommand("What", volume.preferredSpec())))
+			Want("What=%s", volume.preferredFstabSource()).
+			WithRemedy(checks.RunHere(volume.writeDropInCommand("What", volume.preferredFstabSource())))
 	}
 
 	unit := pathToUnitName(point, ".mount")
@@ -106,27 +107,29 @@ func (l nodeLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 		WithRemedy(remedy)
 }
 
-// judgeFstabFlaw returns the failure for a line in fstab that an invisible character or a wrong encoding corrupts.
-func (l nodeLayout) judgeFstabFlaw(volume mountedVolume) checks.Finding {
+// judgeFstabEncodingFlaw returns the failure for a line in fstab that an invisible character or a wrong encoding
+// corrupts.
+func (l mountLayout) judgeFstabEncodingFlaw(volume mountedVolume) checks.Finding {
 	point, flaw := volume.Mount.Point, volume.Boot.Flaw
 	remedy := checks.RunHere(flaw.FixCommandForKey(fstabPath, point) + daemonReloadLine).Automatable("cat " + fstabPath)
 	return volume.responsibleCheck().Fail(l, point, "%s", flaw.DescribeMisreading(fstabPath, "the next boot")).WithRemedy(remedy)
 }
 
 // judgeInvalidDevice returns the failure for an entry whose first field cannot be the name of a device.
-func (l nodeLayout) judgeInvalidDevice(volume mountedVolume) checks.Finding {
+func (l mountLayout) judgeInvalidDevice(volume mountedVolume) checks.Finding {
 	point, spec := volume.Mount.Point, volume.Boot.effectiveEntry().Spec
 
 	finding := volume.responsibleCheck().Fail(l, point,
-		"%s mounts %s from %s, which is not a device: the next boot cannot mount it", volume.Boot.sourceFile(), point, spec)
+		"%s mounts %s from %s, which is not a device: the next boot cannot mount it",
+		volume.Boot.configFilePath(), point, spec)
 	if strings.HasPrefix(spec, ";") {
 		finding = finding.WithEvidence("note", "only # begins a comment there")
 	}
-	return finding.Got("%s", spec).Want("%s", volume.preferredSpec()).WithRemedy(volume.correctDeviceRemedy())
+	return finding.Got("%s", spec).Want("%s", volume.preferredFstabSource()).WithRemedy(volume.correctDeviceRemedy())
 }
 
-// judgeNotStarted returns the failure for a mount that is configured but that nothing starts at boot.
-func (l nodeLayout) judgeNotStarted(volume mountedVolume) checks.Finding {
+// judgeNotMountedAtBoot returns the failure for a mount that is configured but that nothing starts at boot.
+func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding {
 	check := volume.responsibleCheck()
 	point, boot := volume.Mount.Point, volume.Boot
 
@@ -158,19 +161,19 @@ func (l nodeLayout) judgeNotStarted(volume mountedVolume) checks.Finding {
 	}
 
 	return check.Fail(l, point,
-		"/etc/fstab starts %s with %s, which no boot reaches", point, strings.Join(boot.Fstab.startingUnits(), ", ")).
+		"/etc/fstab starts %s with %s, which no boot reaches", point, strings.Join(boot.Fstab.unitsThatStartMount(), ", ")).
 		Got("%s", strings.Join(boot.Fstab.Options, ",")).
 		WithRemedy(enableMount)
 }
 
 // compareWithBootEntry returns the finding on whether the next boot mounts the same device, file system type and
 // subvolume that are mounted now.
-func (l nodeLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
+func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 	check := volume.responsibleCheck()
 	mount, point := volume.Mount, volume.Mount.Point
 	boot, entry := volume.Boot, volume.Boot.effectiveEntry()
-	file := boot.sourceFile()
-	wrongSubvolume := entry.otherSubvolumeOption(mount)
+	file := boot.configFilePath()
+	wrongSubvolume := entry.mismatchedSubvolumeOption(mount)
 
 	switch {
 	case mount.Type == "autofs":
@@ -180,14 +183,14 @@ func (l nodeLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 		return check.Fail(l, point,
 			"the next boot mounts %s on %s (%s), not %s, which is mounted now", entry.Spec, point, file, mount.Source).
 			Got("%s: %s", entry.Spec, boot.BootDevice).
-			Want("%s", volume.preferredSpec()).
-			WithRemedy(checks.RunHere(volume.setFieldCommand(fstabDeviceField, "What", volume.preferredSpec())))
+			Want("%s", volume.preferredFstabSource()).
+			WithRemedy(checks.RunHere(volume.setMountFieldCommand(fstabDeviceField, "What", volume.preferredFstabSource())))
 
-	case !entry.acceptsType(mount.Type):
+	case !entry.acceptsFilesystemType(mount.Type):
 		return check.Fail(l, point, "the next boot mounts %s as %s (%s), but it is %s", point, entry.Type, file, mount.Type).
 			Got("%s", entry.Type).
 			Want("%s", mount.Type).
-			WithRemedy(volume.configChangeRemedy(volume.setFieldCommand(fstabTypeField, "Type", mount.Type)))
+			WithRemedy(volume.configChangeRemedy(volume.setMountFieldCommand(fstabTypeField, "Type", mount.Type)))
 
 	case wrongSubvolume != "":
 		command := volume.replaceOptionsCommand(map[string]string{wrongSubvolume: "subvol=" + mount.Root})

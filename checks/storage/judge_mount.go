@@ -9,37 +9,38 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// A nodeLayout is one node's result of layoutProbe, together with the context that the judges need.
-type nodeLayout struct {
-	checks.LocalResult[layoutData]
-	layoutData
+// A mountLayout holds one node's current mounts and those of its next boot, together with the other facts that the
+// checks need.
+type mountLayout struct {
+	checks.LocalResult[mountLayoutData]
+	mountLayoutData
 	// rootFilesystem is the usage of the file system that holds "/". It is zero if that could not be measured.
 	rootFilesystem filesystemData
 	isMailstore    bool
 	isInstalled    bool
 }
 
-func (l nodeLayout) isOptOnRootDevice() bool { return l.OptMount.Device == l.RootMount.Device }
+func (l mountLayout) isOptOnRootDevice() bool { return l.OptMount.Device == l.RootMount.Device }
 
 // judgeLayout returns one node's findings on its mounts, their options and the size of its disks.
 func judgeLayout(
-	scope checks.Scope, result checks.LocalResult[layoutData], filesystems []filesystemResult,
+	scope checks.Scope, result checks.LocalResult[mountLayoutData], filesystems []filesystemResult,
 ) []checks.Finding {
 	data, hasData := result.Data()
 	if !hasData {
 		return []checks.Finding{
 			optMountCheck.UnknownFromProbe(result, optDir),
 			dataDisksCheck.UnknownFromProbe(result, result.Vantage),
-			optOptionsCheck.UnknownFromProbe(result, optDir),
-			sizeCheck.UnknownFromProbe(result, "/"),
+			optMountOptionsCheck.UnknownFromProbe(result, optDir),
+			diskSizeCheck.UnknownFromProbe(result, "/"),
 		}
 	}
 
-	layout := nodeLayout{
-		LocalResult: result,
-		layoutData:  data,
-		isMailstore: scope.Node(result.Vantage).Has(platform.ComponentMailstore),
-		isInstalled: scope.Vantage(result.Vantage).Phase != checks.Preinstall,
+	layout := mountLayout{
+		LocalResult:     result,
+		mountLayoutData: data,
+		isMailstore:     scope.Node(result.Vantage).Has(platform.ComponentMailstore),
+		isInstalled:     scope.Vantage(result.Vantage).Phase != checks.Preinstall,
 	}
 	for _, filesystem := range filesystems {
 		if filesystem.Target.Ask.Device == data.RootMount.Device {
@@ -47,18 +48,18 @@ func judgeLayout(
 		}
 	}
 
-	findings := []checks.Finding{layout.judgeOptMount(), layout.judgeOptions(optDir, layout.optVolume())}
+	findings := []checks.Finding{layout.judgeOptMount(), layout.judgeMountOptions(optDir, layout.optVolume())}
 	findings = append(findings, layout.judgeDataDisks()...)
 	if data.ZextrasMount.Point != data.OptMount.Point {
-		findings = append(findings, layout.judgeOptions(zextrasDir, layout.zextrasVolume()))
+		findings = append(findings, layout.judgeMountOptions(zextrasDir, layout.zextrasVolume()))
 	}
 	return append(findings, layout.judgeSize(scope, filesystems)...)
 }
 
-func (l nodeLayout) optVolume() mountedVolume { return mountedVolume{l.OptMount, l.OptBoot} }
+func (l mountLayout) optVolume() mountedVolume { return mountedVolume{l.OptMount, l.OptBoot} }
 
 // zextrasVolume returns the volume that holds /opt/zextras, for a node where that is not the volume of /opt.
-func (l nodeLayout) zextrasVolume() mountedVolume {
+func (l mountLayout) zextrasVolume() mountedVolume {
 	for _, volume := range l.DataVolumes {
 		if volume.Mount.Point == l.ZextrasMount.Point {
 			return volume
@@ -85,9 +86,9 @@ var unsuitableFilesystems = map[string]string{
 }
 
 // judgeOptMount returns the finding on whether /opt is a suitable separate mount that comes back after a reboot.
-func (l nodeLayout) judgeOptMount() checks.Finding {
+func (l mountLayout) judgeOptMount() checks.Finding {
 	mount := l.OptMount
-	afterBoot := l.judgeAfterBoot(l.optVolume())
+	afterBoot := l.judgeMountAfterReboot(l.optVolume())
 
 	var finding checks.Finding
 	switch {
@@ -128,11 +129,12 @@ func (l nodeLayout) judgeOptMount() checks.Finding {
 }
 
 // judgeOptWithoutMount returns the finding for a node that has nothing mounted on /opt itself.
-func (l nodeLayout) judgeOptWithoutMount() checks.Finding {
+func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 	parent, boot := l.OptMount, l.OptBoot
 	isSymlink := l.OptPath != optDir
 
-	// A broken configuration is reported for /opt, where the mount should be.
+	// Describe the intended mount on /opt, so that a broken configuration is reported for /opt and not for the parent
+	// mount.
 	intended := l.optVolume()
 	intended.Mount.Point = optDir
 
@@ -149,12 +151,12 @@ func (l nodeLayout) judgeOptWithoutMount() checks.Finding {
 		return finding.WithRemedy(finding.Remedy.Then(checks.RunHere("mount /opt")))
 
 	case boot.Flaw != text.EncodingProblem{}:
-		return l.judgeFstabFlaw(intended)
+		return l.judgeFstabEncodingFlaw(intended)
 
 	case boot.effectiveEntry() != nil && boot.isMountedAfterBoot() && !boot.DiskMissing:
 		return optMountCheck.Fail(l, optDir,
 			"/opt is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden",
-			boot.sourceFile()).
+			boot.configFilePath()).
 			WithRemedy(checks.RunHere("ls -A /opt     # move what is there out of the way\nmount /opt"))
 
 	case l.isOptOnRootDevice() && l.ZextrasMount.Device != l.RootMount.Device:
@@ -167,8 +169,11 @@ func (l nodeLayout) judgeOptWithoutMount() checks.Finding {
 }
 
 // judgeDataDisks returns a finding for each disk below /opt or /var, whether it is mounted or missing.
-func (l nodeLayout) judgeDataDisks() []checks.Finding {
-	findings := slices.Concat(xslices.Map(l.DataVolumes, l.judgeAfterBoot), xslices.Map(l.Missing, l.judgeMissingMount))
+func (l mountLayout) judgeDataDisks() []checks.Finding {
+	findings := slices.Concat(
+		xslices.Map(l.DataVolumes, l.judgeMountAfterReboot),
+		xslices.Map(l.Missing, l.judgeMissingMount),
+	)
 
 	switch {
 	case l.FstabErr != checks.ProbeError{}:
@@ -180,7 +185,7 @@ func (l nodeLayout) judgeDataDisks() []checks.Finding {
 	return findings
 }
 
-func (l nodeLayout) judgeMissingMount(missing missingMount) checks.Finding {
+func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 	point, boot := missing.Point, missing.Boot
 
 	entry := boot.effectiveEntry()
@@ -189,7 +194,7 @@ func (l nodeLayout) judgeMissingMount(missing missingMount) checks.Finding {
 			"nothing is mounted on %s; could not check whether something should be: %s", point, boot.ReadErr)
 	}
 
-	file := boot.sourceFile()
+	file := boot.configFilePath()
 	mountCommands := "ls -A " + point + "     # move what is there out of the way\nmount " + point
 
 	finding := dataDisksCheck.Fail(l, point,

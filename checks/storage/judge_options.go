@@ -7,23 +7,23 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeOptions returns the finding on whether the volume that holds dir allows writing, executing and setuid, both now
-// and after a reboot.
-func (l nodeLayout) judgeOptions(dir string, volume mountedVolume) checks.Finding {
+// judgeMountOptions returns the finding on whether the volume that holds dir allows writing, executing and setuid, both
+// now and after a reboot.
+func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.Finding {
 	mount, entry := volume.Mount, volume.Boot.effectiveEntry()
 
-	restrictedNow := mountEntry{Options: mount.Options}.restrictions()
+	restrictedNow := mountEntry{Options: mount.Options}.restrictiveOptions()
 	var restrictedAtBoot []string
 	if entry != nil && volume.Boot.isMountedAfterBoot() {
-		restrictedAtBoot = entry.restrictions()
+		restrictedAtBoot = entry.restrictiveOptions()
 	}
 
 	switch {
 	case mount.Type == "autofs":
-		return optOptionsCheck.Unknown(l, dir, "nothing is mounted on the automount point %s yet", mount.Point)
+		return optMountOptionsCheck.Unknown(l, dir, "nothing is mounted on the automount point %s yet", mount.Point)
 
 	case unsuitableFilesystems[mount.Type] != "":
-		return optOptionsCheck.Fail(l, dir,
+		return optMountOptionsCheck.Fail(l, dir,
 			"%s is on %s, which %s: it cannot hold Carbonio", dir, mount.Type, unsuitableFilesystems[mount.Type]).
 			Got("%s", mount).
 			Want("ext4 or xfs").
@@ -31,23 +31,23 @@ func (l nodeLayout) judgeOptions(dir string, volume mountedVolume) checks.Findin
 			CausedBy(optMountCheck.Ref(dir))
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
-		return optOptionsCheck.Fail(l, dir,
-			"the next boot mounts %s %s (%s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.sourceFile()).
+		return optMountOptionsCheck.Fail(l, dir,
+			"the next boot mounts %s %s (%s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
 			WithRemedy(volume.liftRestrictionsRemedy())
 
 	case len(restrictedNow) == 0:
-		return optOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid", dir)
+		return optMountOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid", dir)
 	}
 
 	remedy := remountRemedy(mount.Point, joinPermissiveOptions(restrictedNow))
 	if len(restrictedAtBoot) > 0 {
-		// The configuration is corrected first, because a remount takes its other options from fstab.
+		// The remedy edits the configuration before it remounts, because a remount takes its other options from fstab.
 		remedy = volume.liftRestrictionsRemedy().Then(remedy)
 	}
 
-	finding := optOptionsCheck.Fail(l, dir, "%s is mounted %s", dir, strings.Join(restrictedNow, ", ")).
+	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted %s", dir, strings.Join(restrictedNow, ", ")).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
 		WithRemedy(remedy, mount.Point)
@@ -57,8 +57,8 @@ func (l nodeLayout) judgeOptions(dir string, volume mountedVolume) checks.Findin
 	return finding
 }
 
-// permissiveOptions maps each mount option that restricts a mount to the option that lifts the restriction.
-var permissiveOptions = map[string]string{
+// oppositeMountOptions maps each mount option that restricts a mount to the option that lifts the restriction.
+var oppositeMountOptions = map[string]string{
 	"ro":     "rw",
 	"noexec": "exec",
 	"nosuid": "suid",
@@ -70,10 +70,10 @@ var permissiveOptions = map[string]string{
 
 // joinPermissiveOptions returns the options that lift the restrictions, such as "exec,suid".
 func joinPermissiveOptions(restrictions []string) string {
-	return strings.Join(xslices.Map(restrictions, func(option string) string { return permissiveOptions[option] }), ",")
+	return strings.Join(xslices.Map(restrictions, func(option string) string { return oppositeMountOptions[option] }), ",")
 }
 
 // liftRestrictionsRemedy returns a remedy that replaces the restricting options in the volume's configuration.
 func (v mountedVolume) liftRestrictionsRemedy() checks.Remedy {
-	return v.configChangeRemedy(v.replaceOptionsCommand(permissiveOptions))
+	return v.configChangeRemedy(v.replaceOptionsCommand(oppositeMountOptions))
 }

@@ -15,7 +15,8 @@ const (
 	bytesPerGB  = 1e9
 	bytesPerGiB = 1 << 30
 
-	// minUsableDiskFraction allows for the space that a file system keeps for itself.
+	// minUsableDiskFraction is the share of the required size that a file system must have.
+	// It allows for the space that a file system keeps for itself.
 	// A disk that is sold as 100 GB shows a few per cent less.
 	minUsableDiskFraction = 0.95
 
@@ -29,19 +30,25 @@ func judgeUsage(scope checks.Scope, result filesystemResult) []checks.Finding {
 
 	usage, hasData := result.Data()
 	if !hasData {
-		return []checks.Finding{spaceCheck.UnknownFromProbe(result, point), inodesCheck.UnknownFromProbe(result, point)}
+		return []checks.Finding{
+			freeSpaceCheck.UnknownFromProbe(result, point),
+			freeInodesCheck.UnknownFromProbe(result, point),
+		}
 	}
 	if usage.Total == 0 {
 		const noSize = "%s has no size of its own"
-		return []checks.Finding{spaceCheck.Skip(result, point, noSize, point), inodesCheck.Skip(result, point, noSize, point)}
+		return []checks.Finding{
+			freeSpaceCheck.Skip(result, point, noSize, point),
+			freeInodesCheck.Skip(result, point, noSize, point),
+		}
 	}
 
 	return []checks.Finding{judgeFreeSpace(scope, result, usage), judgeFreeInodes(scope, result, usage)}
 }
 
 func judgeFreeSpace(scope checks.Scope, result filesystemResult, usage filesystemData) checks.Finding {
-	finding := judgeResource(result, resourceUsage{
-		check:          spaceCheck,
+	finding := judgeSpaceOrInodes(result, spaceOrInodeUsage{
+		check:          freeSpaceCheck,
 		name:           "space",
 		freePercent:    toPercent(usage.Free, usage.Total),
 		minFreePercent: spaceFreeSetting.Value(scope),
@@ -61,11 +68,11 @@ func judgeFreeSpace(scope checks.Scope, result filesystemResult, usage filesyste
 func judgeFreeInodes(scope checks.Scope, result filesystemResult, usage filesystemData) checks.Finding {
 	if usage.Inodes == 0 {
 		point := result.Target.Name
-		return inodesCheck.Skip(result, point, "the file system of %s creates inodes as it needs them", point)
+		return freeInodesCheck.Skip(result, point, "the file system of %s creates inodes as it needs them", point)
 	}
 
-	return judgeResource(result, resourceUsage{
-		check:          inodesCheck,
+	return judgeSpaceOrInodes(result, spaceOrInodeUsage{
+		check:          freeInodesCheck,
 		name:           "inodes",
 		freePercent:    toPercent(usage.InodesFree, usage.Inodes),
 		minFreePercent: inodesFreeSetting.Value(scope),
@@ -75,8 +82,8 @@ func judgeFreeInodes(scope checks.Scope, result filesystemResult, usage filesyst
 	})
 }
 
-// A resourceUsage describes how much is left of a file system's space or inodes.
-type resourceUsage struct {
+// A spaceOrInodeUsage describes how much is left of a file system's space or inodes.
+type spaceOrInodeUsage struct {
 	check          *checks.Check
 	name           string
 	freePercent    float64
@@ -87,8 +94,8 @@ type resourceUsage struct {
 	duFormat string
 }
 
-// judgeResource returns a failure if the resource is exhausted, and a warning if less than the minimum is free.
-func judgeResource(result filesystemResult, resource resourceUsage) checks.Finding {
+// judgeSpaceOrInodes returns a failure if the resource is exhausted, and a warning if less than the minimum is free.
+func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) checks.Finding {
 	point := result.Target.Name
 	summary := checks.Textf("%s (%.0f %%)", resource.summary, resource.freePercent)
 
@@ -118,13 +125,13 @@ type sizeRequirement struct {
 
 // judgeSize returns the findings on whether the disks are large enough for the node's sizing profile and, on a
 // mailstore, for its users. If /opt is on the root file system, that disk must hold both the system and the mail.
-func (l nodeLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult) []checks.Finding {
+func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult) []checks.Finding {
 	profile := platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), scope.Node(l.Vantage), scope.Topology)
 	system := sizeRequirement{profile.DiskGB, fmt.Sprintf("%g GB for the system (profile %s)", profile.DiskGB, profile.Name)}
 
 	var mail sizeRequirement
 	if l.isMailstore {
-		users, quotaGB := usersSetting.Value(scope), quotaSetting.Value(scope)
+		users, quotaGB := plannedUsersSetting.Value(scope), userQuotaSetting.Value(scope)
 		mail.gigabytes = float64(users) * quotaGB
 		mail.reason = fmt.Sprintf("%d users × %g GB = %g GB of mail", users, quotaGB, mail.gigabytes)
 	}
@@ -151,12 +158,12 @@ func (l nodeLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult
 
 // judgeTotalSize returns the finding on whether the file systems together meet the requirements.
 // A file system that could not be measured matters only if the others are too small.
-func (l nodeLayout) judgeTotalSize(
+func (l mountLayout) judgeTotalSize(
 	target string, filesystems []filesystemResult, requirements ...sizeRequirement,
 ) checks.Finding {
 	requiredGB, calculation := sumRequirements(requirements)
 	if requiredGB == 0 {
-		return sizeCheck.Skip(l, target, "policy.profiles has no size for the components of this node")
+		return diskSizeCheck.Skip(l, target, "policy.profiles has no size for the components of this node")
 	}
 
 	var (
@@ -185,14 +192,14 @@ func (l nodeLayout) judgeTotalSize(
 	basis := checks.Combine(measured...)
 	switch {
 	case float64(totalBytes) >= requiredGB*bytesPerGB*minUsableDiskFraction:
-		return sizeCheck.Pass(basis, target, "%s, where %g GB are required", formatBytes(totalBytes), requiredGB)
+		return diskSizeCheck.Pass(basis, target, "%s, where %g GB are required", formatBytes(totalBytes), requiredGB)
 	case len(filesystems) == 0:
-		return sizeCheck.Unknown(l, target, "the size of %s was not checked", target)
+		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
 	case len(unmeasuredNames) > 0:
-		return sizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", "))
+		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", "))
 	}
 
-	return sizeCheck.Warn(basis, target,
+	return diskSizeCheck.Warn(basis, target,
 		"%s: %s, where %g GB are required", strings.Join(measuredNames, ", "), formatBytes(totalBytes), requiredGB).
 		Got("%s%s", formatBytes(totalBytes), mostGrowable.spareSpaceNote()).
 		Want("%g GB (%.0f GiB)", requiredGB, requiredGB*bytesPerGB/bytesPerGiB).

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// layoutData describes the mounts that hold Carbonio's data, now and after a reboot.
-type layoutData struct {
+// mountLayoutData describes the mounts that hold Carbonio's data, now and after a reboot.
+type mountLayoutData struct {
 	RootMount activeMount `json:"root"`
 	// OptPath is /opt with its symbolic links resolved.
 	OptPath string `json:"opt_path"`
@@ -21,7 +21,7 @@ type layoutData struct {
 	// ZextrasMount is the mount that holds /opt/zextras.
 	ZextrasMount activeMount `json:"zextras"`
 	// OptBoot describes how the next boot mounts /opt.
-	OptBoot bootMount `json:"boot"`
+	OptBoot nextBootMount `json:"boot"`
 	// DataVolumes lists the disks that are mounted below /opt, on /var or below /var.
 	DataVolumes []mountedVolume `json:"below,omitempty"`
 	// Missing lists the mounts for data directories that the next boot will make but that do not exist now.
@@ -34,21 +34,21 @@ type layoutData struct {
 
 // A mountedVolume is a current mount, together with the configuration that mounts it again at the next boot.
 type mountedVolume struct {
-	Mount activeMount `json:"mount"`
-	Boot  bootMount   `json:"boot"`
+	Mount activeMount   `json:"mount"`
+	Boot  nextBootMount `json:"boot"`
 }
 
 // A missingMount is a mount that the next boot will make but that does not exist now.
 type missingMount struct {
 	Point string `json:"point"`
 	// ParentMount is the mount that holds the directory in the meantime.
-	ParentMount activeMount `json:"holder"`
-	Boot        bootMount   `json:"boot"`
+	ParentMount activeMount   `json:"holder"`
+	Boot        nextBootMount `json:"boot"`
 }
 
-// A bootMount describes how the next boot treats one mount point.
+// A nextBootMount describes how the next boot treats one mount point.
 // A systemd unit file takes precedence over a line in fstab, which takes precedence over an autofs map.
-type bootMount struct {
+type nextBootMount struct {
 	// Fstab is the mount point's line in /etc/fstab, or nil if there is none.
 	Fstab *mountEntry `json:"fstab,omitempty"`
 	// ReadErr is set if /etc/fstab or the mount's unit file could not be read.
@@ -59,7 +59,7 @@ type bootMount struct {
 	Unit string `json:"unit,omitempty"`
 	// AutofsMap is the path of the autofs map that configures the mount.
 	AutofsMap string `json:"map,omitempty"`
-	// Entry is the mount as the unit file or the autofs map configures it.
+	// Entry holds the device, type and options that the unit file or the autofs map configures.
 	Entry *mountEntry `json:"mount,omitempty"`
 	// Fault is the reason why systemd will not start the mount unit.
 	Fault unitFault `json:"fault,omitempty"`
@@ -84,40 +84,40 @@ type unitFault string
 
 const (
 	unitFaultMasked unitFault = "masked"
-	// unitFaultWrongWhere means that the setting Where= does not match the unit's name.
-	unitFaultWrongWhere unitFault = "where"
-	// unitFaultNoWhat means that the unit lacks the setting What=, which names the device.
-	unitFaultNoWhat unitFault = "what"
+	// unitFaultWrongMountPoint means that the setting Where= does not match the unit's name.
+	unitFaultWrongMountPoint unitFault = "where"
+	// unitFaultNoDevice means that the unit lacks the setting What=, which names the device.
+	unitFaultNoDevice unitFault = "what"
 )
 
 // effectiveEntry returns the entry that takes precedence. It returns nil if there is none, or if it is not known.
-func (b bootMount) effectiveEntry() *mountEntry {
+func (b nextBootMount) effectiveEntry() *mountEntry {
 	if b.Unit != "" || b.AutofsMap != "" {
 		return b.Entry
 	}
 	return b.Fstab
 }
 
-// sourceFile returns the path of the file that configures the mount.
-func (b bootMount) sourceFile() string { return cmp.Or(b.Unit, b.AutofsMap, fstabPath) }
+// configFilePath returns the path of the file that configures the mount.
+func (b nextBootMount) configFilePath() string { return cmp.Or(b.Unit, b.AutofsMap, fstabPath) }
 
 // isMountedAfterBoot reports whether the next boot mounts the file system, either at once or on the first access.
-func (b bootMount) isMountedAfterBoot() bool {
+func (b nextBootMount) isMountedAfterBoot() bool {
 	isSystemdAutomount := b.Automount && b.AutofsMap == ""
 	isPlainFstabLine := b.Unit == "" && b.Fstab != nil && !b.Fstab.isAutomount()
 
 	return b.Enabled || isSystemdAutomount ||
-		isPlainFstabLine && slices.Contains(b.Fstab.startingUnits(), "local-fs.target")
+		isPlainFstabLine && slices.Contains(b.Fstab.unitsThatStartMount(), "local-fs.target")
 }
 
-func observeLayout(_ context.Context, host checks.Host) (layoutData, error) {
+func observeLayout(_ context.Context, host checks.Host) (mountLayoutData, error) {
 	mounts, err := readMounts(host)
 	if err != nil {
-		return layoutData{}, err
+		return mountLayoutData{}, err
 	}
 
 	// findMount cannot fail here, because readMounts guarantees a mount of "/", which holds every path.
-	layout := layoutData{OptPath: resolveLinks(host, optDir), InContainer: isInContainer(host)}
+	layout := mountLayoutData{OptPath: resolveLinks(host, optDir), InContainer: isInContainer(host)}
 	layout.RootMount, _ = findMount(mounts, "/")
 	layout.OptMount, _ = findMount(mounts, layout.OptPath)
 	layout.ZextrasMount, _ = findMount(mounts, resolveLinks(host, path.Join(layout.OptPath, path.Base(zextrasDir))))
@@ -142,7 +142,7 @@ func observeLayout(_ context.Context, host checks.Host) (layoutData, error) {
 	return layout, nil
 }
 
-// isDataDirectory reports whether a file system that is mounted at point may hold Carbonio's data.
+// isDataDirectory reports whether a file system at the given mount point may hold Carbonio's data.
 func isDataDirectory(point string) bool {
 	return strings.HasPrefix(point, optDir+"/") || isWithin(point, "/var")
 }

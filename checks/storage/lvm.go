@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// minSpareBytes is the least unused space in a volume group that is reported. Less is a leftover of rounding.
-	minSpareBytes = bytesPerGB
+	// minSpareLVMBytes is the least unused space in a volume group that is reported.
+	// A smaller amount is only left over from rounding.
+	minSpareLVMBytes = bytesPerGB
 
 	bytesPerSector = 512
 )
@@ -38,7 +39,7 @@ func findSpareLVMSpace(host checks.Host, device string) (volume string, spareByt
 		}
 		spareBytes += uint64(max(0, readIntOrZero(host, diskDir+"/size")-usedSectors)) * bytesPerSector
 	}
-	if spareBytes < minSpareBytes {
+	if spareBytes < minSpareLVMBytes {
 		return "", 0
 	}
 
@@ -52,7 +53,8 @@ func isLVMDevice(host checks.Host, deviceDir string) bool {
 	return strings.HasPrefix(uuid, "LVM-")
 }
 
-// spareSpaceNote returns a suffix for the evidence that tells how much the file system could grow. It may be empty.
+// spareSpaceNote returns the end of a finding's message, which states how much the file system could grow.
+// It is empty if there is no spare LVM space.
 func (d filesystemData) spareSpaceNote() checks.Text {
 	if d.SpareBytes == 0 {
 		return checks.Text{}
@@ -70,7 +72,7 @@ func (d filesystemData) growCommand() string {
 
 // createOptVolumeCommand returns the commands that create a volume for /opt in the spare space of the system's volume
 // group. It returns "" except on a mailstore that has /opt on its root file system and is not installed yet.
-func (l nodeLayout) createOptVolumeCommand() string {
+func (l mountLayout) createOptVolumeCommand() string {
 	group := volumeGroupName(l.rootFilesystem.LogicalVolume)
 	if !l.isMailstore || l.isInstalled || !l.isOptOnRootDevice() || !checks.IsShellSafe(group) {
 		return ""

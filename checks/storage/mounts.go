@@ -37,15 +37,15 @@ func (m activeMount) isRemote() bool {
 	return slices.Contains(networkTypes, m.Type) || strings.HasPrefix(m.Type, "fuse")
 }
 
-// hasNoDiskSpace reports whether free disk space is meaningless for the mount. That is so for file systems in memory,
-// for read-only images, which are always full, and for automount points with nothing mounted.
-func (m activeMount) hasNoDiskSpace() bool {
+// isFreeSpaceMeaningless reports whether free disk space is meaningless for the mount. That is so for file systems in
+// memory, for read-only images, which are always full, and for automount points with nothing mounted.
+func (m activeMount) isFreeSpaceMeaningless() bool {
 	return m.isInMemory() || slices.Contains([]string{"squashfs", "iso9660", "erofs", "autofs"}, m.Type)
 }
 
 // isLocalDisk reports whether the mount is a whole file system, subvolume or dataset on one of this machine's disks.
 func (m activeMount) isLocalDisk() bool {
-	if m.hasNoDiskSpace() || m.isRemote() || m.Type == "overlay" {
+	if m.isFreeSpaceMeaningless() || m.isRemote() || m.Type == "overlay" {
 		return false
 	}
 

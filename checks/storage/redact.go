@@ -8,13 +8,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// credentialFreeTypes are the file system types whose mount options hold no credential, unless by mistake.
-var credentialFreeTypes = []string{
+// credentialFreeFSTypes are the file system types whose mount options hold no credential, unless by mistake.
+var credentialFreeFSTypes = []string{
 	"", "auto", "none", "ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "tmpfs", "overlay", "autofs", "nfs", "nfs4",
 }
 
-// knownOptionNames are the mount options that the judges need, and other common ones.
-var knownOptionNames = strings.Fields(`
+// commonMountOptionNames are the mount options that the judges need, and other common ones.
+var commonMountOptionNames = strings.Fields(`
 	ro rw exec noexec suid nosuid user nouser users nousers group nogroup owner noowner auto noauto bind rbind
 	defaults nofail _netdev dev nodev sync async atime noatime nodiratime relatime comment fstype subvol subvolid
 	username password pass credentials domain sec vers uid gid file_mode dir_mode iocharset cache rsize wsize
@@ -30,13 +30,13 @@ var (
 
 // withoutCredentials returns the entry with any credentials for a remote file system redacted.
 func (e mountEntry) withoutCredentials() mountEntry {
-	// A local device is left alone, because a disk label may look like a login.
+	// Only a remote source is redacted, because a local disk's label may look like user:password by accident.
 	if !e.namesDevice() {
 		e.Spec = redactMisplacedOptions(platform.RedactMountSource(e.Spec))
 	}
 
 	if e.mayHaveCredentials() {
-		e.Options = redactWrittenOptions(e.Options)
+		e.Options = redactConfiguredOptions(e.Options)
 	}
 	e.Type = redactMisplacedOptions(e.Type)
 	return e
@@ -44,7 +44,7 @@ func (e mountEntry) withoutCredentials() mountEntry {
 
 // mayHaveCredentials reports whether the entry's type takes credentials, or its options name one in spite of the type.
 func (e mountEntry) mayHaveCredentials() bool {
-	return !slices.Contains(credentialFreeTypes, e.Type) || namesCredential(strings.Join(e.Options, ","))
+	return !slices.Contains(credentialFreeFSTypes, e.Type) || namesCredential(strings.Join(e.Options, ","))
 }
 
 // namesCredential reports whether a list of options sets a password or a user name, which may be "user%password".
@@ -62,12 +62,12 @@ func redactMisplacedOptions(field string) string {
 	if !namesCredential(field) {
 		return field
 	}
-	return strings.Join(redactWrittenOptions(optionSeparatorPattern.Split(field, -1)), ",")
+	return strings.Join(redactConfiguredOptions(optionSeparatorPattern.Split(field, -1)), ",")
 }
 
-// redactWrittenOptions returns options that a person wrote, without their values and without any text that may be the
-// rest of a value. A comma in a password turns the rest of that password into further options.
-func redactWrittenOptions(options []string) []string {
+// redactConfiguredOptions returns options that a person wrote, without their values and without any text that may be
+// the rest of a value. A comma in a password turns the rest of that password into further options.
+func redactConfiguredOptions(options []string) []string {
 	redacted := slices.Clone(options)
 	followsValue := false
 
@@ -79,7 +79,7 @@ func redactWrittenOptions(options []string) []string {
 		name, _, hasValue := strings.Cut(option, "=")
 		isWellFormed := name == optionNamePattern.FindString(name)
 
-		if slices.Contains(knownOptionNames, name) || isWellFormed && !followsValue {
+		if slices.Contains(commonMountOptionNames, name) || isWellFormed && !followsValue {
 			redacted[i] = redactOptionValue(option)
 		} else {
 			redacted[i] = platform.RedactionMarker
@@ -92,7 +92,7 @@ func redactWrittenOptions(options []string) []string {
 // redactOptionValues returns the options with their values redacted, if the file system type may take a credential.
 // That is enough for the options of an active mount, which the kernel has parsed.
 func redactOptionValues(fsType string, options []string) []string {
-	if slices.Contains(credentialFreeTypes, fsType) {
+	if slices.Contains(credentialFreeFSTypes, fsType) {
 		return options
 	}
 

@@ -71,5 +71,5 @@ func TestEntriesWithoutCredentialsAreRecordedUnchanged(t *testing.T) {
 }
 
 func TestFlawInHiddenOptionIsFound(t *testing.T) {
-	assert.Contains(t, findFstabFlaws("//nas/mail /opt cifs vers=3.0,rare\u200boption\n"), "/opt")
+	assert.Contains(t, findFstabEncodingFlaws("//nas/mail /opt cifs vers=3.0,rare\u200boption\n"), "/opt")
 }

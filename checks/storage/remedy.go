@@ -22,9 +22,9 @@ const (
 	fstabTypeField   = 2
 )
 
-// preferredSpec returns the best name for the mounted file system in fstab. That is its UUID if known, because
+// preferredFstabSource returns the best name for the mounted file system in fstab. That is its UUID if known, because
 // /dev/sdb1 may be another disk after a reboot. For a bind mount it is the source directory.
-func (v mountedVolume) preferredSpec() string {
+func (v mountedVolume) preferredFstabSource() string {
 	switch {
 	case v.isBindMount():
 		return v.Boot.BindSource
@@ -34,10 +34,11 @@ func (v mountedVolume) preferredSpec() string {
 	return v.Mount.Source
 }
 
-// hasStableSpec reports whether preferredSpec is certain to name the same file system after a reboot.
-func (v mountedVolume) hasStableSpec() bool { return v.isBindMount() || v.Boot.UUID != "" }
+// hasStableFstabSource reports whether preferredFstabSource is certain to name the same file system after a reboot.
+func (v mountedVolume) hasStableFstabSource() bool { return v.isBindMount() || v.Boot.UUID != "" }
 
-// isBindMount reports whether the volume is configured as a bind mount or, without a configuration, is one now.
+// isBindMount reports whether the volume is configured as a bind mount.
+// If it has no configuration, the current mount decides.
 func (v mountedVolume) isBindMount() bool {
 	if entry := v.Boot.effectiveEntry(); entry != nil {
 		return entry.isBind()
@@ -49,7 +50,7 @@ func (v mountedVolume) isBindMount() bool {
 func (v mountedVolume) fstabLine() string {
 	mount := v.Mount
 	if v.isBindMount() {
-		return fmt.Sprintf("%s %s none bind 0 0", v.preferredSpec(), mount.Point)
+		return fmt.Sprintf("%s %s none bind 0 0", v.preferredFstabSource(), mount.Point)
 	}
 
 	options := "defaults"
@@ -62,12 +63,12 @@ func (v mountedVolume) fstabLine() string {
 	case strings.HasPrefix(mount.Type, "ext"):
 		fsckPass = 2
 	}
-	return fmt.Sprintf("%s %s %s %s 0 %d", v.preferredSpec(), mount.Point, mount.Type, options, fsckPass)
+	return fmt.Sprintf("%s %s %s %s 0 %d", v.preferredFstabSource(), mount.Point, mount.Type, options, fsckPass)
 }
 
 // addToFstabRemedy returns a remedy that adds the current mount to /etc/fstab.
 func (v mountedVolume) addToFstabRemedy() checks.Remedy {
-	if !checks.IsShellSafe(v.preferredSpec(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
+	if !checks.IsShellSafe(v.preferredFstabSource(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
 		return nil
 	}
 
@@ -75,8 +76,9 @@ func (v mountedVolume) addToFstabRemedy() checks.Remedy {
 		v.Mount.Point, v.fstabLine())
 	remedy := checks.RunHere(command + daemonReloadLine)
 
-	// A playbook may add only /opt. Another disk may be attached just for a day, and its line would then delay the boot.
-	if v.Mount.Point == optDir && v.hasStableSpec() {
+	// Only the fstab line for /opt may be added automatically, by a playbook.
+	// Any other disk may be attached only temporarily, and its line would then delay the boot.
+	if v.Mount.Point == optDir && v.hasStableFstabSource() {
 		remedy = remedy.Automatable("cat " + fstabPath)
 	}
 	return remedy.Then(checks.RunHere("findmnt --verify").Repeatable())
@@ -96,8 +98,8 @@ func (v mountedVolume) configChangeRemedy(command string) checks.Remedy {
 
 // correctDeviceRemedy returns a remedy that replaces an unusable device name with the device that is mounted now.
 func (v mountedVolume) correctDeviceRemedy() checks.Remedy {
-	command := v.setFieldCommand(fstabDeviceField, "What", v.preferredSpec())
-	if !v.hasStableSpec() {
+	command := v.setMountFieldCommand(fstabDeviceField, "What", v.preferredFstabSource())
+	if !v.hasStableFstabSource() {
 		return checks.RunHere(command)
 	}
 	return v.configChangeRemedy(command)
@@ -122,11 +124,11 @@ func (v mountedVolume) editFstabLineCommand(script string) string {
 	return command + daemonReloadLine
 }
 
-// setFieldCommand returns a command that sets a value in the volume's configuration.
+// setMountFieldCommand returns a command that sets a value in the volume's configuration.
 // fstabField is the value's position in a line of fstab, and unitKey is the name of the same value in a mount unit.
-func (v mountedVolume) setFieldCommand(fstabField int, unitKey, value string) string {
+func (v mountedVolume) setMountFieldCommand(fstabField int, unitKey, value string) string {
 	switch {
-	case !checks.IsShellSafe(value), v.hasUnsafeMapPath():
+	case !checks.IsShellSafe(value), v.hasUnsafeAutofsMapPath():
 		return ""
 	case v.Boot.Unit != "":
 		return v.writeDropInCommand(unitKey, value)
@@ -136,8 +138,8 @@ func (v mountedVolume) setFieldCommand(fstabField int, unitKey, value string) st
 	return v.editFstabLineCommand(fmt.Sprintf(`s|^(\s*(\S+\s+){%d})\S+|\1%s|`, fstabField, value))
 }
 
-// hasUnsafeMapPath reports whether the volume has an autofs map whose path is not safe to paste into a shell.
-func (v mountedVolume) hasUnsafeMapPath() bool {
+// hasUnsafeAutofsMapPath reports whether the volume has an autofs map whose path is not safe to paste into a shell.
+func (v mountedVolume) hasUnsafeAutofsMapPath() bool {
 	return v.Boot.AutofsMap != "" && !checks.IsShellSafe(v.Boot.AutofsMap)
 }
 
@@ -161,7 +163,7 @@ func (v mountedVolume) replaceOptionsCommand(replacements map[string]string) str
 	script := strings.Join(substitutions, "; ")
 
 	switch {
-	case !checks.IsShellSafe(pastedValues...), v.hasUnsafeMapPath():
+	case !checks.IsShellSafe(pastedValues...), v.hasUnsafeAutofsMapPath():
 		return ""
 	case v.Boot.AutofsMap != "":
 		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", script, v.Boot.AutofsMap)
@@ -188,7 +190,7 @@ func (v mountedVolume) quotedDropInDir() string {
 }
 
 // reformatOptCommand returns the commands that format the disk of /opt with ext4, if its file system is unsuitable.
-func (l nodeLayout) reformatOptCommand() string {
+func (l mountLayout) reformatOptCommand() string {
 	device, fsType := l.OptMount.Source, l.OptMount.Type
 	if !strings.HasPrefix(device, "/dev/") || !checks.IsShellSafe(device) || unsuitableFilesystems[fsType] == "" {
 		return ""

@@ -15,8 +15,8 @@ func TestARemedyFindsItsLineOfFstab(t *testing.T) {
 		observed = "LABEL=mail /opt/ xfs noexec 0 2\n"
 		others   = "tmpfs /tmp tmpfs noexec\n#" + observed + "LABEL=mail /opt/x xfs noexec\nLABEL=new /opt/ xfs noexec\n"
 	)
-	volume := mountedVolume{activeMount{Point: optDir}, bootMount{Fstab: &parseFstab(observed, path.Clean)[0]}}
-	remedy := volume.replaceOptionsCommand(permissiveOptions) + "\n" + volume.setFieldCommand(2, "Type", "ext4")
+	volume := mountedVolume{activeMount{Point: optDir}, nextBootMount{Fstab: &parseFstab(observed, path.Clean)[0]}}
+	remedy := volume.replaceOptionsCommand(oppositeMountOptions) + "\n" + volume.setMountFieldCommand(2, "Type", "ext4")
 
 	for laterFstab, want := range map[string]string{
 		others + observed: others + "LABEL=mail /opt/ ext4 exec 0 2\n",

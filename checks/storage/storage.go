@@ -2,7 +2,7 @@
 //
 // Four probes run on every node:
 //
-//   - layoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
+//   - mountLayoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
 //     judge_mount.go and judge_options.go compare the two, and remedy.go writes the commands that repair a difference.
 //   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go.
 //   - tmpProbe (tmp.go) records whether /tmp allows programs to run.
@@ -22,7 +22,7 @@ var Module = &checks.Module{
 	Name:   "storage",
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
-		spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, usersSetting, quotaSetting,
+		spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, plannedUsersSetting, userQuotaSetting,
 	},
 	Judge:       judge,
 	Local:       true,
@@ -30,7 +30,8 @@ var Module = &checks.Module{
 }
 
 var catalogue = []*checks.Check{
-	optMountCheck, dataDisksCheck, optOptionsCheck, tmpCheck, diskErrorsCheck, spaceCheck, inodesCheck, sizeCheck,
+	optMountCheck, dataDisksCheck, optMountOptionsCheck, tmpExecutableCheck, diskErrorsCheck,
+	freeSpaceCheck, freeInodesCheck, diskSizeCheck,
 }
 
 const (
@@ -44,7 +45,7 @@ const (
 	maxFilesystems = 32
 )
 
-// judge returns the findings of every check in the catalogue. This module has no clusters.
+// judge returns the findings of every storage check. Its second result, the cluster summaries, is always nil.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 
@@ -54,7 +55,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeUsage(scope, result)...)
 	}
 
-	for result := range layoutProbe.Results(observations) {
+	for result := range mountLayoutProbe.Results(observations) {
 		findings = append(findings, judgeLayout(scope, result, filesystemsByNode[result.Vantage])...)
 	}
 	for result := range tmpProbe.Results(observations) {
@@ -83,7 +84,7 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 	}
 }
 
-var usersSetting = &checks.Setting[int]{
+var plannedUsersSetting = &checks.Setting[int]{
 	Key:     "policy.users",
 	Doc:     "How many users a mailstore must have room for; 0 leaves mail out of the calculation.",
 	Unit:    "users",
@@ -91,7 +92,7 @@ var usersSetting = &checks.Setting[int]{
 	Within:  checks.Clamped(0, 1_000_000_000),
 }
 
-var quotaSetting = &checks.Setting[float64]{
+var userQuotaSetting = &checks.Setting[float64]{
 	Key:     "policy.quota_gb",
 	Default: 5,
 	Doc:     "How much mail each user may keep.",
@@ -101,9 +102,9 @@ var quotaSetting = &checks.Setting[float64]{
 }
 
 var (
-	layoutProbe     = checks.NewLocalProbe("layout", observeLayout)
-	tmpProbe        = checks.NewLocalProbe("tmp", observeTmpMount)
-	diskErrorsProbe = checks.NewLocalProbe("errors", observeDiskErrors)
+	mountLayoutProbe = checks.NewLocalProbe("layout", observeLayout)
+	tmpProbe         = checks.NewLocalProbe("tmp", observeTmpMount)
+	diskErrorsProbe  = checks.NewLocalProbe("errors", observeDiskErrors)
 
 	filesystemProbe = &checks.Probe[filesystemParams, filesystemData]{
 		Kind:    "filesystem",
@@ -130,7 +131,7 @@ var optMountCheck = &checks.Check{
 		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
 	},
 	Components: []platform.Component{platform.ComponentMailstore},
-	Probes:     []checks.AnyProbe{layoutProbe},
+	Probes:     []checks.AnyProbe{mountLayoutProbe},
 }
 
 var dataDisksCheck = &checks.Check{
@@ -144,11 +145,11 @@ var dataDisksCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
 	},
-	Probes: []checks.AnyProbe{layoutProbe},
+	Probes: []checks.AnyProbe{mountLayoutProbe},
 	Since:  "0.2",
 }
 
-var optOptionsCheck = &checks.Check{
+var optMountOptionsCheck = &checks.Check{
 	ID:    "storage.opt-options",
 	Title: "/opt is mounted read-write, with exec and suid, now and after a reboot",
 	Why: "Every program of Carbonio runs from /opt/zextras: noexec stops all of them, nosuid disables the file " +
@@ -162,10 +163,10 @@ var optOptionsCheck = &checks.Check{
 		platform.SourceCoreUtilsRepo.WithDetail("postinst, setcap"),
 		platform.SourceManPages.WithDetail("mount(8)"),
 	},
-	Probes: []checks.AnyProbe{layoutProbe},
+	Probes: []checks.AnyProbe{mountLayoutProbe},
 }
 
-var tmpCheck = &checks.Check{
+var tmpExecutableCheck = &checks.Check{
 	ID:    "storage.tmp",
 	Title: "The playbook can run its script in /tmp",
 	Why: "The playbooks that install and upgrade Carbonio copy apply-pending-setups.sh to /tmp of each node, " +
@@ -198,7 +199,7 @@ var (
 	freeBytesMetric = &checks.Metric{Name: "storage_free_bytes", Doc: "The free space of the file system."}
 )
 
-var spaceCheck = &checks.Check{
+var freeSpaceCheck = &checks.Check{
 	ID:    checks.StorageSpaceID,
 	Title: "The file systems have free space",
 	Why: "A full file system stops mail delivery, databases and the mesh at once; zmcontrol itself warns below " +
@@ -214,7 +215,7 @@ var spaceCheck = &checks.Check{
 	Metrics: []*checks.Metric{freeRatioMetric, freeBytesMetric},
 }
 
-var inodesCheck = &checks.Check{
+var freeInodesCheck = &checks.Check{
 	ID:      "storage.inodes",
 	Title:   "The file systems have inodes left",
 	Why:     "Every message is a file: without inodes nothing can be delivered, however much space df shows.",
@@ -224,7 +225,7 @@ var inodesCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{filesystemProbe},
 }
 
-var sizeCheck = &checks.Check{
+var diskSizeCheck = &checks.Check{
 	ID:    "storage.size",
 	Title: "The disks are as large as the components and users of the node need",
 	Why: "Mail storage is users × quota, on top of what the system needs. The manual's example: 150 users × 5 " +
@@ -238,5 +239,5 @@ var sizeCheck = &checks.Check{
 		platform.SourceManualRequirements.WithDetail("the sizing example"),
 		platform.SourceUbuntuAutoinstallDocs.WithDetail("sizing-policy"),
 	},
-	Probes: []checks.AnyProbe{layoutProbe, filesystemProbe},
+	Probes: []checks.AnyProbe{mountLayoutProbe, filesystemProbe},
 }

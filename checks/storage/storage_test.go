@@ -73,8 +73,8 @@ func FuzzMounts(f *testing.F) {
 			require.NotContains(t, pathToUnitName(e.point, ".mount"), "/")
 			require.Equal(t, e.point, unitNameToPath(pathToUnitName(e.point, ".mount")))
 
-			for _, o := range e.restrictions() {
-				require.Contains(t, permissiveOptions, o)
+			for _, o := range e.restrictiveOptions() {
+				require.Contains(t, oppositeMountOptions, o)
 			}
 		}
 
@@ -126,7 +126,7 @@ func TestTargets(t *testing.T) {
 	_, err := filesystemTargets(singleNodeScope(platform.ComponentKafka), checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 
-	here, err := layoutProbe.Targets(singleNodeScope(), host)
+	here, err := mountLayoutProbe.Targets(singleNodeScope(), host)
 	require.NoError(t, err)
 	require.Equal(t, []checks.Target[checks.NoParams]{{Name: "a.example.com", Node: "a.example.com"}}, here)
 }
@@ -154,58 +154,58 @@ func TestObserveLayout(t *testing.T) {
 	for name, test := range map[string]struct {
 		files map[string]string
 		links map[string]string
-		want  func(t *testing.T, l layoutData)
+		want  func(t *testing.T, l mountLayoutData)
 	}{
-		"fstab by UUID": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": fstab}, nil, func(t *testing.T, l layoutData) {
+		"fstab by UUID": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": fstab}, nil, func(t *testing.T, l mountLayoutData) {
 			require.Equal(t, "/dev/vdb1", l.OptMount.Source)
 			require.Equal(t, "/opt", l.ZextrasMount.Point)
-			require.Equal(t, bootMount{
+			require.Equal(t, nextBootMount{
 				Fstab: &mountEntry{Spec: "UUID=0c6d", Type: "ext4", Options: []string{"defaults", "nofail"}, Line: 3, WrittenPoint: "/opt/", point: "/opt"},
 				UUID:  "0c6d", Enabled: true, BootDevice: "/dev/vdb1", CurrentDevice: "/dev/vdb1",
 			}, l.OptBoot)
 		}},
-		"fstab by a UUID that is gone": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "UUID=\"dead\" /opt ext4\n"}, nil, func(t *testing.T, l layoutData) {
+		"fstab by a UUID that is gone": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "UUID=\"dead\" /opt ext4\n"}, nil, func(t *testing.T, l mountLayoutData) {
 			require.True(t, l.OptBoot.DiskMissing)
 		}},
-		"fstab by a device that is gone": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "/dev/vdz1 /opt ext4\n"}, nil, func(t *testing.T, l layoutData) {
+		"fstab by a device that is gone": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "/dev/vdz1 /opt ext4\n"}, nil, func(t *testing.T, l mountLayoutData) {
 			require.True(t, l.OptBoot.DiskMissing)
 		}},
-		"fstab by a share": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "nas:/opt /opt nfs\n"}, nil, func(t *testing.T, l layoutData) {
+		"fstab by a share": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/fstab": "nas:/opt /opt nfs\n"}, nil, func(t *testing.T, l mountLayoutData) {
 			require.False(t, l.OptBoot.DiskMissing)
 		}},
-		"logical volume": {map[string]string{"proc/self/mountinfo": lvm, "etc/fstab": "/dev/mapper/vg-opt /opt xfs defaults 0 0"}, nil, func(t *testing.T, l layoutData) {
+		"logical volume": {map[string]string{"proc/self/mountinfo": lvm, "etc/fstab": "/dev/mapper/vg-opt /opt xfs defaults 0 0"}, nil, func(t *testing.T, l mountLayoutData) {
 			require.Equal(t, "77aa", l.OptBoot.UUID)
 			require.False(t, l.OptBoot.DiskMissing)
 		}},
-		"no fstab": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo}, nil, func(t *testing.T, l layoutData) {
-			require.Equal(t, bootMount{UUID: "0c6d"}, l.OptBoot)
+		"no fstab": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo}, nil, func(t *testing.T, l mountLayoutData) {
+			require.Equal(t, nextBootMount{UUID: "0c6d"}, l.OptBoot)
 		}},
 		"systemd unit": {
 			map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/systemd/system/opt.mount": "[Mount]\n"},
 			map[string]string{"etc/systemd/system/local-fs.target.wants/opt.mount": "/etc/systemd/system/opt.mount"},
-			func(t *testing.T, l layoutData) {
+			func(t *testing.T, l mountLayoutData) {
 				require.Equal(t, "/etc/systemd/system/opt.mount", l.OptBoot.Unit)
 				require.True(t, l.OptBoot.Enabled)
 			},
 		},
-		"systemd unit that nothing wants": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/systemd/system/opt.mount": "[Mount]\n"}, nil, func(t *testing.T, l layoutData) {
+		"systemd unit that nothing wants": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "etc/systemd/system/opt.mount": "[Mount]\n"}, nil, func(t *testing.T, l mountLayoutData) {
 			require.NotEmpty(t, l.OptBoot.Unit)
 			require.False(t, l.OptBoot.Enabled)
 		}},
-		"symbolic link": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo}, map[string]string{"opt": "var/lib/queue/opt"}, func(t *testing.T, l layoutData) {
+		"symbolic link": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo}, map[string]string{"opt": "var/lib/queue/opt"}, func(t *testing.T, l mountLayoutData) {
 			require.Equal(t, "/var/lib/queue/opt", l.OptPath)
 			require.Equal(t, "/dev/vdd", l.OptMount.Source)
 			require.Equal(t, "/dev/vdd", l.ZextrasMount.Source)
 		}},
-		"symbolic link to itself": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo}, map[string]string{"opt": "/opt"}, func(t *testing.T, l layoutData) {
+		"symbolic link to itself": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo}, map[string]string{"opt": "/opt"}, func(t *testing.T, l mountLayoutData) {
 			require.Equal(t, "/opt", l.OptPath)
 		}},
-		"container": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "run/systemd/container": "lxc"}, nil, func(t *testing.T, l layoutData) {
+		"container": {map[string]string{"proc/self/mountinfo": ubuntuMountinfo, "run/systemd/container": "lxc"}, nil, func(t *testing.T, l mountLayoutData) {
 			require.True(t, l.InContainer)
 		}},
 		"/sys is read-only for a service": {map[string]string{
 			"proc/self/mountinfo": ubuntuMountinfo + "\n150 30 0:21 / /sys ro - sysfs sysfs rw", "etc/fstab": "UUID=0c6d /opt ext4 defaults 0 2\n",
-		}, nil, func(t *testing.T, l layoutData) {
+		}, nil, func(t *testing.T, l mountLayoutData) {
 			require.NotNil(t, l.OptBoot.Fstab)
 		}},
 	} {
@@ -228,99 +228,99 @@ func TestObserveBoot(t *testing.T) {
 	const fstab = "UUID=0c6d /opt ext4 defaults 0 2\n"
 	const noauto = "UUID=0c6d /opt ext4 noauto 0 2\n"
 	const unit = "[Unit]\nDescription=Mail\n[Mount]\n# Where=/else\nWhat = /dev/disk/by-uuid/0c6d\nWhere=/opt\nType=ext4\nOptions=noexec, \\\n; a comment\nnoatime\n"
-	mounted := func(b bootMount) *mountEntry { return b.Entry }
+	mounted := func(b nextBootMount) *mountEntry { return b.Entry }
 
 	for name, test := range map[string]struct {
 		files, links map[string]string
-		want         func(t *testing.T, b bootMount)
+		want         func(t *testing.T, b nextBootMount)
 	}{
-		"a unit of the administrator, instead of fstab": {map[string]string{"etc/fstab": fstab, etc + "opt.mount": unit}, nil, func(t *testing.T, b bootMount) {
+		"a unit of the administrator, instead of fstab": {map[string]string{"etc/fstab": fstab, etc + "opt.mount": unit}, nil, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "/"+etc+"opt.mount", b.Unit)
 			require.Equal(t, &mountEntry{Spec: "/dev/disk/by-uuid/0c6d", Type: "ext4", Options: []string{"noexec", "noatime"}}, mounted(b))
 			require.Equal(t, "/dev/vdb1", b.BootDevice)
 		}},
-		"fstab, instead of a unit of a package": {map[string]string{"etc/fstab": fstab, usr + "opt.mount": unit}, nil, func(t *testing.T, b bootMount) {
+		"fstab, instead of a unit of a package": {map[string]string{"etc/fstab": fstab, usr + "opt.mount": unit}, nil, func(t *testing.T, b nextBootMount) {
 			require.Empty(t, b.Unit)
 			require.Equal(t, "UUID=0c6d", b.effectiveEntry().Spec)
 			require.True(t, b.Enabled)
 		}},
-		"a unit in /usr/local, wanted from /etc": {map[string]string{local + "opt.mount": unit}, map[string]string{etc + "multi-user.target.wants/opt.mount": "/" + local + "opt.mount"}, func(t *testing.T, b bootMount) {
+		"a unit in /usr/local, wanted from /etc": {map[string]string{local + "opt.mount": unit}, map[string]string{etc + "multi-user.target.wants/opt.mount": "/" + local + "opt.mount"}, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "/"+local+"opt.mount", b.Unit)
 			require.True(t, b.Enabled)
 		}},
-		"a unit that the link of an alias leads to": {map[string]string{"srv/units/opt.mount": unit}, map[string]string{etc + "opt.mount": "/srv/units/opt.mount"}, func(t *testing.T, b bootMount) {
+		"a unit that the link of an alias leads to": {map[string]string{"srv/units/opt.mount": unit}, map[string]string{etc + "opt.mount": "/srv/units/opt.mount"}, func(t *testing.T, b nextBootMount) {
 			require.NotNil(t, b.Entry)
 		}},
-		"a unit of this boot only": {map[string]string{"run/systemd/system/opt.mount": unit}, nil, func(t *testing.T, b bootMount) { require.Nil(t, b.effectiveEntry()) }},
-		"wanted by what no boot reaches": {map[string]string{etc + "opt.mount": unit}, map[string]string{etc + "rescue.target.wants/opt.mount": "../opt.mount"}, func(t *testing.T, b bootMount) {
+		"a unit of this boot only": {map[string]string{"run/systemd/system/opt.mount": unit}, nil, func(t *testing.T, b nextBootMount) { require.Nil(t, b.effectiveEntry()) }},
+		"wanted by what no boot reaches": {map[string]string{etc + "opt.mount": unit}, map[string]string{etc + "rescue.target.wants/opt.mount": "../opt.mount"}, func(t *testing.T, b nextBootMount) {
 			require.False(t, b.Enabled)
 		}},
 		"wanted by a service that is wanted": {
 			map[string]string{etc + "opt.mount": unit, usr + "mail.service": "[Unit]\nRequires=opt.mount\n"},
 			map[string]string{etc + "multi-user.target.wants/mail.service": "/" + usr + "mail.service"},
-			func(t *testing.T, b bootMount) { require.True(t, b.Enabled) },
+			func(t *testing.T, b nextBootMount) { require.True(t, b.Enabled) },
 		},
 		"noauto, for a service that works there": {
 			map[string]string{"etc/fstab": noauto, usr + "mail.service": "[Service]\nWorkingDirectory=-/opt/zextras\n"},
 			map[string]string{etc + "multi-user.target.wants/mail.service": "/" + usr + "mail.service"},
-			func(t *testing.T, b bootMount) { require.True(t, b.Enabled) },
+			func(t *testing.T, b nextBootMount) { require.True(t, b.Enabled) },
 		},
-		"noauto, for a mount below it": {map[string]string{"etc/fstab": noauto + "/dev/vdc /opt/zextras/store xfs\n"}, nil, func(t *testing.T, b bootMount) { require.True(t, b.Enabled) }},
-		"masked":                       {map[string]string{"etc/fstab": fstab}, map[string]string{etc + "opt.mount": "/dev/null"}, func(t *testing.T, b bootMount) { require.Equal(t, unitFaultMasked, b.Fault) }},
-		"masked by an empty file":      {map[string]string{"etc/fstab": fstab, etc + "opt.mount": "\n"}, nil, func(t *testing.T, b bootMount) { require.Equal(t, unitFaultMasked, b.Fault) }},
-		"for another directory":        {map[string]string{etc + "opt.mount": "[Mount]\nWhat=/dev/vdb1\nWhere=/mail\n"}, nil, func(t *testing.T, b bootMount) { require.Equal(t, unitFaultWrongWhere, b.Fault) }},
-		"of nothing":                   {map[string]string{etc + "opt.mount": "[Mount]\nWhere=/opt\n"}, nil, func(t *testing.T, b bootMount) { require.Equal(t, unitFaultNoWhat, b.Fault) }},
-		"a drop-in for fstab": {map[string]string{"etc/fstab": fstab, etc + "opt.mount.d/10-ro.conf": "[Mount]\nOptions=ro\n"}, nil, func(t *testing.T, b bootMount) {
+		"noauto, for a mount below it": {map[string]string{"etc/fstab": noauto + "/dev/vdc /opt/zextras/store xfs\n"}, nil, func(t *testing.T, b nextBootMount) { require.True(t, b.Enabled) }},
+		"masked":                       {map[string]string{"etc/fstab": fstab}, map[string]string{etc + "opt.mount": "/dev/null"}, func(t *testing.T, b nextBootMount) { require.Equal(t, unitFaultMasked, b.Fault) }},
+		"masked by an empty file":      {map[string]string{"etc/fstab": fstab, etc + "opt.mount": "\n"}, nil, func(t *testing.T, b nextBootMount) { require.Equal(t, unitFaultMasked, b.Fault) }},
+		"for another directory":        {map[string]string{etc + "opt.mount": "[Mount]\nWhat=/dev/vdb1\nWhere=/mail\n"}, nil, func(t *testing.T, b nextBootMount) { require.Equal(t, unitFaultWrongMountPoint, b.Fault) }},
+		"of nothing":                   {map[string]string{etc + "opt.mount": "[Mount]\nWhere=/opt\n"}, nil, func(t *testing.T, b nextBootMount) { require.Equal(t, unitFaultNoDevice, b.Fault) }},
+		"a drop-in for fstab": {map[string]string{"etc/fstab": fstab, etc + "opt.mount.d/10-ro.conf": "[Mount]\nOptions=ro\n"}, nil, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "/"+etc+"opt.mount.d/10-ro.conf", b.Unit)
 			require.Equal(t, []string{"ro"}, mounted(b).Options)
 			require.True(t, b.Enabled)
 		}},
-		"a drop-in that one of the same name replaces": {map[string]string{etc + "opt.mount": unit, usr + "opt.mount.d/a.conf": "[Mount]\nType=xfs\n", etc + "opt.mount.d/a.conf": "[Mount]\nOptions=\n"}, nil, func(t *testing.T, b bootMount) {
+		"a drop-in that one of the same name replaces": {map[string]string{etc + "opt.mount": unit, usr + "opt.mount.d/a.conf": "[Mount]\nType=xfs\n", etc + "opt.mount.d/a.conf": "[Mount]\nOptions=\n"}, nil, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "ext4", mounted(b).Type)
 			require.Empty(t, mounted(b).Options)
 		}},
-		"an automount unit": {map[string]string{etc + "opt.mount": unit, etc + "opt.automount": "[Automount]\nWhere=/opt\n"}, map[string]string{etc + "local-fs.target.wants/opt.automount": "../opt.automount"}, func(t *testing.T, b bootMount) {
+		"an automount unit": {map[string]string{etc + "opt.mount": unit, etc + "opt.automount": "[Automount]\nWhere=/opt\n"}, map[string]string{etc + "local-fs.target.wants/opt.automount": "../opt.automount"}, func(t *testing.T, b nextBootMount) {
 			require.True(t, b.Automount)
 			require.False(t, b.Enabled)
 		}},
-		"the automount of fstab, masked": {map[string]string{"etc/fstab": "UUID=0c6d /opt ext4 x-systemd.automount\n"}, map[string]string{etc + "opt.automount": "/dev/null"}, func(t *testing.T, b bootMount) {
+		"the automount of fstab, masked": {map[string]string{"etc/fstab": "UUID=0c6d /opt ext4 x-systemd.automount\n"}, map[string]string{etc + "opt.automount": "/dev/null"}, func(t *testing.T, b nextBootMount) {
 			require.False(t, b.isMountedAfterBoot())
 		}},
 		"a direct map of autofs": {
 			map[string]string{"etc/auto.master": "+auto.master\n/- auto.direct --timeout=60 -nosuid\n", "etc/auto.direct": "# mail\n/opt -fstype=ext4,noatime :/dev/vdb1\n"},
 			map[string]string{etc + "multi-user.target.wants/autofs.service": "/" + usr + "autofs.service"},
-			func(t *testing.T, b bootMount) {
+			func(t *testing.T, b nextBootMount) {
 				require.Equal(t, "/etc/auto.direct", b.AutofsMap)
-				require.Equal(t, []string{"nosuid"}, mounted(b).restrictions())
+				require.Equal(t, []string{"nosuid"}, mounted(b).restrictiveOptions())
 				require.Equal(t, "ext4", mounted(b).Type)
 				require.Equal(t, b.CurrentDevice, b.BootDevice)
 				require.True(t, b.isMountedAfterBoot())
 			},
 		},
-		"autofs, not started": {map[string]string{"etc/auto.master.d/mail.autofs": "/- file:/etc/auto.direct\n", "etc/auto.direct": "/opt nas:/mail\n"}, nil, func(t *testing.T, b bootMount) {
+		"autofs, not started": {map[string]string{"etc/auto.master.d/mail.autofs": "/- file:/etc/auto.direct\n", "etc/auto.direct": "/opt nas:/mail\n"}, nil, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "nas:/mail", mounted(b).Spec)
 			require.False(t, b.isMountedAfterBoot())
 		}},
-		"fstab that the kernel's command line turns off": {map[string]string{"etc/fstab": fstab, "proc/cmdline": "ro quiet fstab=no\n"}, nil, func(t *testing.T, b bootMount) { require.Nil(t, b.effectiveEntry()) }},
-		"a device, in a container": {map[string]string{"etc/fstab": fstab, "run/systemd/container": "lxc", "proc/self/mountinfo": ubuntuMountinfo + "9 1 0:3 / /sys ro - sysfs sysfs ro\n"}, nil, func(t *testing.T, b bootMount) {
+		"fstab that the kernel's command line turns off": {map[string]string{"etc/fstab": fstab, "proc/cmdline": "ro quiet fstab=no\n"}, nil, func(t *testing.T, b nextBootMount) { require.Nil(t, b.effectiveEntry()) }},
+		"a device, in a container": {map[string]string{"etc/fstab": fstab, "run/systemd/container": "lxc", "proc/self/mountinfo": ubuntuMountinfo + "9 1 0:3 / /sys ro - sysfs sysfs ro\n"}, nil, func(t *testing.T, b nextBootMount) {
 			require.Nil(t, b.effectiveEntry())
 		}},
-		"another disk": {map[string]string{"etc/fstab": "UUID=77aa /opt ext4\n"}, nil, func(t *testing.T, b bootMount) { require.NotEqual(t, b.CurrentDevice, b.BootDevice) }},
-		"the disk by its number": {map[string]string{"etc/fstab": "/dev/disk/by-uuid/0c6d /opt ext4\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "/dev/vdb1", "/dev/root")}, map[string]string{"dev/block/252:17": "../vdb1"}, func(t *testing.T, b bootMount) {
+		"another disk": {map[string]string{"etc/fstab": "UUID=77aa /opt ext4\n"}, nil, func(t *testing.T, b nextBootMount) { require.NotEqual(t, b.CurrentDevice, b.BootDevice) }},
+		"the disk by its number": {map[string]string{"etc/fstab": "/dev/disk/by-uuid/0c6d /opt ext4\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "/dev/vdb1", "/dev/root")}, map[string]string{"dev/block/252:17": "../vdb1"}, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "/dev/vdb1", b.CurrentDevice)
 			require.Equal(t, b.CurrentDevice, b.BootDevice)
 		}},
-		"a logical volume by both its names": {map[string]string{"etc/fstab": "/dev/vg-0/opt /opt ext4\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "/dev/vdb1", "/dev/mapper/vg--0-opt")}, nil, func(t *testing.T, b bootMount) {
+		"a logical volume by both its names": {map[string]string{"etc/fstab": "/dev/vg-0/opt /opt ext4\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "/dev/vdb1", "/dev/mapper/vg--0-opt")}, nil, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, b.CurrentDevice, b.BootDevice)
 		}},
 		"another disk of the same btrfs": {map[string]string{
 			"etc/fstab": "/dev/vdc /opt btrfs\n", "sys/fs/btrfs/77/devices/vdb1": "", "sys/fs/btrfs/77/devices/vdc": "",
-		}, nil, func(t *testing.T, b bootMount) { require.Equal(t, b.CurrentDevice, b.BootDevice) }},
-		"a directory that is bound, by a link": {map[string]string{"etc/fstab": "/srv/queue/mail /opt none bind\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "252:17 / /opt rw", "252:49 /queue/mail /opt rw")}, map[string]string{"srv": "var/lib"}, func(t *testing.T, b bootMount) {
+		}, nil, func(t *testing.T, b nextBootMount) { require.Equal(t, b.CurrentDevice, b.BootDevice) }},
+		"a directory that is bound, by a link": {map[string]string{"etc/fstab": "/srv/queue/mail /opt none bind\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "252:17 / /opt rw", "252:49 /queue/mail /opt rw")}, map[string]string{"srv": "var/lib"}, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, b.CurrentDevice, b.BootDevice)
 		}},
-		"a drop-in about something else": {map[string]string{"etc/fstab": fstab, etc + "opt.mount.d/a.conf": "[Unit]\nAfter=x.service\n"}, nil, func(t *testing.T, b bootMount) { require.Empty(t, b.Unit) }},
-		"a directory that is bound": {map[string]string{"etc/fstab": "/var/lib/queue/mail /opt none bind\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "252:17 / /opt rw", "252:49 /queue/mail /opt rw")}, nil, func(t *testing.T, b bootMount) {
+		"a drop-in about something else": {map[string]string{"etc/fstab": fstab, etc + "opt.mount.d/a.conf": "[Unit]\nAfter=x.service\n"}, nil, func(t *testing.T, b nextBootMount) { require.Empty(t, b.Unit) }},
+		"a directory that is bound": {map[string]string{"etc/fstab": "/var/lib/queue/mail /opt none bind\n", "proc/self/mountinfo": strings.ReplaceAll(ubuntuMountinfo, "252:17 / /opt rw", "252:49 /queue/mail /opt rw")}, nil, func(t *testing.T, b nextBootMount) {
 			require.Equal(t, "252:49 /queue/mail", b.BootDevice)
 			require.Equal(t, b.CurrentDevice, b.BootDevice)
 		}},
@@ -417,7 +417,7 @@ func (staleMountMachine) Usage(ctx context.Context, _ string) (checks.Usage, err
 // The probes and the judge together find no problem on a healthy mailstore.
 func TestObserveAndJudgeHealthyMailstore(t *testing.T) {
 	scope := singleNodeScope(platform.ComponentMailstore)
-	usersSetting.Set(scope.Settings, 150)
+	plannedUsersSetting.Set(scope.Settings, 150)
 	room := checks.Usage{Total: 900 * bytesPerGB, Free: 800 * bytesPerGB, Inodes: 100, InodesFree: 99}
 
 	for _, f := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
@@ -454,7 +454,7 @@ func TestProfiles(t *testing.T) {
 		Files:   withUdevDisks(map[string]string{"proc/self/mountinfo": ubuntuMountinfo}),
 		Machine: checkstest.FakeMachine{Usages: map[string]checks.Usage{"/": room, "/opt": room, "/opt/zextras/store": room}},
 	}) {
-		if f.Check == sizeCheck {
+		if f.Check == diskSizeCheck {
 			require.Equal(t, checks.Warn, f.Status)
 			require.Contains(t, f.Evidence["sum"].String(), "500 GB for the system (profile large)")
 		}
@@ -463,10 +463,10 @@ func TestProfiles(t *testing.T) {
 
 func TestSettings(t *testing.T) {
 	for setting, values := range map[checks.AnySetting]struct{ good, bad []string }{
-		spaceFreeSetting:  {[]string{"0", "12.5", "100"}, []string{"-1", "101"}},
-		inodesFreeSetting: {[]string{"0", "100"}, []string{"-0.1"}},
-		usersSetting:      {[]string{"0", "150"}, []string{"-1"}},
-		quotaSetting:      {[]string{"0", "0.5"}, []string{"-5"}},
+		spaceFreeSetting:    {[]string{"0", "12.5", "100"}, []string{"-1", "101"}},
+		inodesFreeSetting:   {[]string{"0", "100"}, []string{"-0.1"}},
+		plannedUsersSetting: {[]string{"0", "150"}, []string{"-1"}},
+		userQuotaSetting:    {[]string{"0", "0.5"}, []string{"-5"}},
 	} {
 		for _, v := range values.good {
 			_, err := setting.Decode(checkstest.StrictDecoder([]byte(v)))

@@ -22,13 +22,13 @@ func observeTmpMount(_ context.Context, host checks.Host) (tmpMountData, error) 
 func judgeTmpMount(result checks.LocalResult[tmpMountData]) checks.Finding {
 	data, hasData := result.Data()
 	if !hasData {
-		return tmpCheck.UnknownFromProbe(result, tmpDir)
+		return tmpExecutableCheck.UnknownFromProbe(result, tmpDir)
 	}
 	if !data.NoExec {
-		return tmpCheck.Pass(result, tmpDir, "programs in /tmp may be run")
+		return tmpExecutableCheck.Pass(result, tmpDir, "programs in /tmp may be run")
 	}
 
-	return tmpCheck.Fail(result, tmpDir,
+	return tmpExecutableCheck.Fail(result, tmpDir,
 		"/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
 		Got("noexec on %s", data.Point).
 		Want("exec").

@@ -107,7 +107,8 @@ func unitNameToPath(name string) string {
 	return point
 }
 
-// A unitFileIndex finds unit files. It lists each unit directory once, so that a lookup need not try all six.
+// A unitFileIndex finds unit files.
+// It lists each unit directory once, so that a lookup need not try to open the file in each of the six directories.
 type unitFileIndex struct {
 	host checks.Host
 	// namesByDir holds the sorted file names in each unit directory. A directory that cannot be listed has no key.
@@ -124,8 +125,8 @@ func indexUnitFiles(host checks.Host) unitFileIndex {
 	return index
 }
 
-// mayContain reports whether dir has an entry with that name, or could not be listed.
-func (x unitFileIndex) mayContain(dir, name string) bool {
+// dirMayContainFile reports whether dir has an entry with that name, or could not be listed.
+func (x unitFileIndex) dirMayContainFile(dir, name string) bool {
 	names, isListed := x.namesByDir[dir]
 	_, found := slices.BinarySearch(names, name)
 	return found || !isListed
@@ -142,7 +143,7 @@ func (x unitFileIndex) findUnitFile(unit string, dirs []string) (file, content s
 
 	for _, name := range candidates {
 		for _, dir := range dirs {
-			if !x.mayContain(dir, name) {
+			if !x.dirMayContainFile(dir, name) {
 				continue
 			}
 
@@ -167,7 +168,7 @@ func (x unitFileIndex) applyDropIns(unit string, settings unitSettings) (lastPat
 	pathsByName := map[string]string{}
 	for _, unitOrType := range []string{unit, strings.TrimPrefix(path.Ext(unit), ".")} {
 		for _, dir := range allUnitDirs {
-			if !x.mayContain(dir, unitOrType+".d") {
+			if !x.dirMayContainFile(dir, unitOrType+".d") {
 				continue
 			}
 

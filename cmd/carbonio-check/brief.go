@@ -9,9 +9,10 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 )
 
-// newBriefCommand returns the hidden command that writes a fleet request. The playbook calls it when the user
-// runs ansible-playbook directly instead of carbonio-check fleet.
-func newBriefCommand(suite checks.Suite) *cobra.Command {
+// newFleetRequestCommand returns the hidden command that writes a fleet request: the inventory, configuration and
+// secrets that are sent to every node.
+// The playbook calls it when the user runs ansible-playbook directly instead of carbonio-check fleet.
+func newFleetRequestCommand(suite checks.Suite) *cobra.Command {
 	var inventoryPaths, configPaths []string
 	cmd := &cobra.Command{
 		Use:    "brief -i INVENTORY",
@@ -19,7 +20,7 @@ func newBriefCommand(suite checks.Suite) *cobra.Command {
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			env := newEnv(cmd, suite)
+			env := newCommandEnv(cmd, suite)
 			request, err := fleetproto.NewRequest(suite, env.Version, inventoryPaths, configPaths)
 			if err != nil {
 				return err

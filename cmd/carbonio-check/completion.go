@@ -26,7 +26,7 @@ func addCompletionCommand(root *cobra.Command) {
 	}
 }
 
-// completeCheckNames returns a shell completion that offers the names of all subjects and checks.
+// completeCheckNames returns a shell completion that offers the names of all modules and checks.
 func completeCheckNames(suite checks.Suite) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		candidates := []string{runner.AllChecksKeyword + "\tevery subject"}

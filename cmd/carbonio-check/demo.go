@@ -45,7 +45,7 @@ this process; no other machine is touched.`,
   carbonio-check demo --upgrade`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return checkDemoPlatform(cmd.Context(), newEnv(cmd, suite), opts)
+			return checkDemoPlatform(cmd.Context(), newCommandEnv(cmd, suite), opts)
 		},
 	}
 

@@ -23,7 +23,7 @@ Exit status: 0 nothing got worse, 1 something got worse, 2 could not compare.`,
 		Example: "  carbonio-check diff before.json after.json",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, paths []string) error {
-			gotWorse, err := compare.Files(newEnv(cmd, suite), paths[0], paths[1], opts)
+			gotWorse, err := compare.Files(newCommandEnv(cmd, suite), paths[0], paths[1], opts)
 			if err == nil && gotWorse {
 				return app.ExitFailed
 			}

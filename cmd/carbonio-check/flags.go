@@ -23,8 +23,8 @@ const (
 	defaultRemindAfter = 7 * 24 * time.Hour
 )
 
-// addProbeFlags adds the flags of a command that probes this machine. It also sets cmd.PreRun,
-// which collects the flags of the modules into opts.FlagSettings.
+// addProbeFlags adds the flags of a command that probes this machine.
+// It also sets cmd.PreRun, which collects the flags that the check modules define into opts.FlagSettings.
 func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
@@ -99,7 +99,7 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,
 		"show only what has changed since the last run; print nothing if nothing has")
-	addStateFlag(cmd, &opts.StateDir)
+	addStateDirFlag(cmd, &opts.StateDir)
 	flags.DurationVar(&opts.RemindAfter, "remind", defaultRemindAfter,
 		"with --changes, report unchanged problems again after this long")
 
@@ -131,17 +131,17 @@ func addDeadlineFlag(cmd *cobra.Command, deadline *time.Duration) {
 	cmd.Flags().DurationVar(deadline, "deadline", 0, "how long the whole run may take (default: no limit)")
 }
 
-func addStateFlag(cmd *cobra.Command, stateDir *string) {
+func addStateDirFlag(cmd *cobra.Command, stateDir *string) {
 	cmd.Flags().StringVar(stateDir, "state", defaultStateDir, "`DIR` that holds the results of earlier runs")
 }
 
-// addDebugFlag adds --debug to a command that runs probes. The flag is read by newEnv.
+// addDebugFlag adds --debug to a command that runs probes. The flag is read by newCommandEnv.
 func addDebugFlag(cmd *cobra.Command) {
 	cmd.Flags().Bool("debug", false, "log each probe, command and connection to standard error")
 }
 
-// addBriefFlag adds the hidden flag --brief, with which the playbook runs a command on a node of a fleet.
-func addBriefFlag(cmd *cobra.Command, isFleetNode *bool) {
+// addFleetRequestFlag adds the hidden flag --brief, with which the playbook runs a command on a node of a fleet.
+func addFleetRequestFlag(cmd *cobra.Command, isFleetNode *bool) {
 	cmd.Flags().BoolVar(isFleetNode, "brief", false, "read from standard input what carbonio-check fleet sends")
 	hideFlags(cmd, "brief")
 }

@@ -34,14 +34,15 @@ unknown, and costs no other.`,
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 				names, opts.AnsibleArgs = args[:dash], args[dash:]
 			}
-			return checkFleet(cmd.Context(), newEnv(cmd, suite), opts, reportOpts, names)
+			return checkFleet(cmd.Context(), newCommandEnv(cmd, suite), opts, reportOpts, names)
 		},
 	}
 
 	flags := cmd.Flags()
 	addProbeFlags(cmd, suite, &opts.Probes)
 	flags.Lookup("deadline").Usage = "how long the run may take, before it cleans up (default: 10m)"
-	hideFlags(cmd, "root", "as") // These two flags describe a single node.
+	// The flags --root and --as describe a single node, so the help of fleet leaves them out.
+	hideFlags(cmd, "root", "as")
 
 	flags.BoolVar(&opts.Listen, "listen", false,
 		"before the installation, listen on the ports of each node, so that connections are tested end to end")
@@ -54,7 +55,7 @@ unknown, and costs no other.`,
 	return cmd
 }
 
-// checkFleet runs the named subjects and checks on all nodes, judges the observations together, and writes the report.
+// checkFleet runs the named modules and checks on all nodes, judges the observations together, and writes the report.
 func checkFleet(
 	ctx context.Context, env app.Env, opts fleetrun.Options, reportOpts reporting.Options, names []string,
 ) error {

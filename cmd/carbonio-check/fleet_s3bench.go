@@ -29,9 +29,9 @@ too. Every mailstore writes no more than --bytes, twice.`,
 			}
 
 			opts.AnsibleArgs = args
-			opts.Bucket.CleanCommand = cleanCommandLine(cmd)
+			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
 			opts.Workload.HasSeed = cmd.Flags().Changed("seed")
-			return bench.RunOnFleet(cmd.Context(), newEnv(cmd, suite), opts)
+			return bench.RunOnFleet(cmd.Context(), newCommandEnv(cmd, suite), opts)
 		},
 	}
 

@@ -35,13 +35,13 @@ or there is none.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("max-age") {
-				return checkLastRunAge(newEnv(cmd, suite), stateDir, maxAge)
+				return checkLastRunAge(newCommandEnv(cmd, suite), stateDir, maxAge)
 			}
-			return showHistory(newEnv(cmd, suite), stateDir, verbose)
+			return showHistory(newCommandEnv(cmd, suite), stateDir, verbose)
 		},
 	}
 
-	addStateFlag(cmd, &stateDir)
+	addStateDirFlag(cmd, &stateDir)
 	cmd.Flags().DurationVar(&maxAge, "max-age", 0, "only check that the last run is not older than this")
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "show every run and every trend")
 	return cmd

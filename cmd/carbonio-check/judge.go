@@ -39,7 +39,7 @@ unknown. The thresholds are those given here with -c, else the defaults.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			opts.read.Pseudonymise = opts.report.Pseudonymise
-			return judgeFiles(cmd.Context(), newEnv(cmd, suite), opts, paths)
+			return judgeFiles(cmd.Context(), newCommandEnv(cmd, suite), opts, paths)
 		},
 	}
 

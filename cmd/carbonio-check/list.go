@@ -26,7 +26,7 @@ a run may skip a few more.`,
 				return err
 			}
 
-			env := newEnv(cmd, suite)
+			env := newCommandEnv(cmd, suite)
 			inapplicable, err := observe.InapplicableChecks(cmd.Context(), env, opts, selection)
 			if err != nil {
 				return err

@@ -23,14 +23,16 @@ func newListenCommand(suite checks.Suite) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			runDir := args[0]
 			if inForeground {
-				return fleetrun.Listen(cmd.Context(), newEnv(cmd, suite), opts, runDir)
+				return fleetrun.Listen(cmd.Context(), newCommandEnv(cmd, suite), opts, runDir)
 			}
 			return fleetrun.StartListener(cmd.InOrStdin(), runDir, append(os.Args[1:], "--stay"))
 		},
 	}
 
 	addProbeFlags(cmd, suite, &opts)
-	addBriefFlag(cmd, new(bool)) // The playbook passes --brief, but this command reads the request in any case.
+	// The flag --brief is accepted because the playbook passes it. Its value is unused, because this command always
+	// reads the control node's request from standard input.
+	addFleetRequestFlag(cmd, new(bool))
 	cmd.Flags().BoolVar(&inForeground, "stay", false, "in the foreground")
 	return cmd
 }

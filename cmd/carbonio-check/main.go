@@ -35,10 +35,10 @@ var release string
 // on a node of the demo.
 var newLocalHost = machine.Local
 
-func main() { os.Exit(runProgram(os.Args[1:])) }
+func main() { os.Exit(runCommandLine(os.Args[1:])) }
 
-// runProgram runs the command line args and returns the exit status.
-func runProgram(args []string) int {
+// runCommandLine runs the command line args and returns the exit status.
+func runCommandLine(args []string) int {
 	ctx, stopWatching := app.WatchSignals()
 	defer stopWatching()
 
@@ -73,7 +73,7 @@ func handleCommandError(err error, args []string) int {
 		return int(status)
 	}
 
-	// Nagios would read the usual status 2, "could not run", as a critical service.
+	// This program's usual exit status for "could not run" is 2, which Nagios would read as CRITICAL.
 	if requestsNagiosOutput(args) {
 		fmt.Println(report.NagiosErrorLine(err))
 		return report.NagiosUnknown
@@ -94,12 +94,13 @@ func requestsNagiosOutput(args []string) bool {
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	outputs := flags.StringArrayP("output", "o", nil, "")
 
-	_ = flags.Parse(args) // After an error, the flags before it are still set.
+	// A parse error is ignored, because the flags before the invalid argument are still set.
+	_ = flags.Parse(args)
 	return slices.Contains(*outputs, "nagios")
 }
 
-// newEnv returns the environment in which cmd runs. If --debug was given, it also installs the debug log.
-func newEnv(cmd *cobra.Command, suite checks.Suite) app.Env {
+// newCommandEnv returns the environment in which cmd runs. If --debug was given, it also installs the debug log.
+func newCommandEnv(cmd *cobra.Command, suite checks.Suite) app.Env {
 	env := app.Env{
 		Suite:   suite,
 		Version: buildinfo.Version(release),

@@ -26,17 +26,17 @@ those of other nodes: carbonio-check judge FILE…`,
   carbonio-check observe dns network | ssh ctl carbonio-check judge -`,
 		ValidArgsFunction: completeCheckNames(suite),
 		RunE: func(cmd *cobra.Command, names []string) error {
-			return writeObservations(cmd.Context(), newEnv(cmd, suite), opts, isFleetNode, names)
+			return writeObservations(cmd.Context(), newCommandEnv(cmd, suite), opts, isFleetNode, names)
 		},
 	}
 
 	addProbeFlags(cmd, suite, &opts)
 	addDebugFlag(cmd)
-	addBriefFlag(cmd, &isFleetNode)
+	addFleetRequestFlag(cmd, &isFleetNode)
 	return cmd
 }
 
-// writeObservations probes this machine for the named subjects and checks, and writes the observations to standard
+// writeObservations probes this machine for the named modules and checks, and writes the observations to standard
 // output. A node of a fleet first reads the control node's request, and replies in the fleet's encoding.
 func writeObservations(ctx context.Context, env app.Env, opts observe.Options, isFleetNode bool, names []string) error {
 	ctx, cancel := app.WithDeadline(ctx, opts.Deadline)

@@ -55,7 +55,8 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: completeCheckNames(suite),
 		Version:           buildinfo.VersionLine(release),
-		// An error is one line that names the problem and suggests what was meant. Only --help prints the usage.
+		// Keep cobra from printing errors and the usage. This program prints each error itself, as one line that names
+		// the problem and suggests what was meant. Only --help prints the usage.
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		RunE: func(cmd *cobra.Command, names []string) error {
@@ -64,7 +65,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 				_ = cmd.Help()
 				return app.ExitCannotRun
 			}
-			return checkThisNode(cmd.Context(), newEnv(cmd, suite), opts, names)
+			return checkThisNode(cmd.Context(), newCommandEnv(cmd, suite), opts, names)
 		},
 	}
 
@@ -88,7 +89,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 		newExplainCommand(suite),
 		newS3benchCommand(suite),
 		newDemoCommand(suite),
-		newBriefCommand(suite),
+		newFleetRequestCommand(suite),
 		newListenCommand(suite),
 		newVersionCommand(),
 	)
@@ -99,7 +100,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 // validate returns the first error in the options.
 func (o rootOptions) validate() error {
 	if o.report.HasFormat("playbook") && !o.probes.HasInventory() {
-		// The report would return this error too, but only after a run that may take minutes.
+		// Fail early. Writing the report would return the same error, but only after a run that may take minutes.
 		return report.ErrNoInventory
 	}
 
@@ -110,7 +111,7 @@ func (o rootOptions) validate() error {
 	return cmp.Or(o.report.Validate(), retryErr, o.probes.Validate())
 }
 
-// checkThisNode runs the named subjects and checks on this machine, judges the observations, and writes the report.
+// checkThisNode runs the named modules and checks on this machine, judges the observations, and writes the report.
 func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string) error {
 	if err := opts.validate(); err != nil {
 		return err

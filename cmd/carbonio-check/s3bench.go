@@ -43,9 +43,9 @@ func newS3benchCommand(suite checks.Suite) *cobra.Command {
 		Example: s3benchExamples,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			opts.Bucket.CleanCommand = cleanCommandLine(cmd)
+			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
 			opts.Workload.HasSeed = cmd.Flags().Changed("seed")
-			return bench.Run(cmd.Context(), newEnv(cmd, suite), opts)
+			return bench.Run(cmd.Context(), newCommandEnv(cmd, suite), opts)
 		},
 	}
 

@@ -37,8 +37,8 @@ Exit status: 0 nothing is left, 1 something is left, 2 could not list or remove.
   carbonio-check s3bench clean -c config.yaml --yes`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			opts.Bucket.CleanCommand = cleanCommandLine(cmd)
-			return bench.Clean(cmd.Context(), newEnv(cmd, suite), opts)
+			opts.Bucket.CleanCommand = s3benchCleanCommandLine(cmd)
+			return bench.Clean(cmd.Context(), newCommandEnv(cmd, suite), opts)
 		},
 	}
 
@@ -51,8 +51,8 @@ Exit status: 0 nothing is left, 1 something is left, 2 could not list or remove.
 	return cmd
 }
 
-// cleanCommandLine returns the s3bench clean command for the bucket that the flags of cmd select.
-func cleanCommandLine(cmd *cobra.Command) string {
+// s3benchCleanCommandLine returns the s3bench clean command for the bucket that the flags of cmd select.
+func s3benchCleanCommandLine(cmd *cobra.Command) string {
 	args := []string{"carbonio-check s3bench clean"}
 	for _, name := range bucketFlagNames {
 		if flag := cmd.Flags().Lookup(name); flag.Changed {

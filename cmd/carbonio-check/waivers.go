@@ -24,7 +24,7 @@ or of a check that does not exist.`,
 		Example: "  carbonio-check waivers -c carbonio-check.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return listWaivers(newEnv(cmd, suite), configPaths)
+			return listWaivers(newCommandEnv(cmd, suite), configPaths)
 		},
 	}
 

@@ -21,7 +21,7 @@ func Compile(t testing.TB, path string) *jsonschema.Schema {
 // CompileClosed returns the schema in the file, changed to reject every field that it does not describe.
 func CompileClosed(t testing.TB, path string) *jsonschema.Schema {
 	t.Helper()
-	return compile(t, path, closingLoader{})
+	return compile(t, path, strictSchemaLoader{})
 }
 
 func compile(t testing.TB, path string, loader jsonschema.URLLoader) *jsonschema.Schema {
@@ -35,26 +35,28 @@ func compile(t testing.TB, path string, loader jsonschema.URLLoader) *jsonschema
 	return schema
 }
 
-// A closingLoader loads schema files, including those that another schema refers to, and closes their objects.
-type closingLoader struct{}
+// A strictSchemaLoader loads schema files, including those that another schema refers to, and makes their objects
+// reject unknown fields.
+type strictSchemaLoader struct{}
 
-func (closingLoader) Load(url string) (any, error) {
+func (strictSchemaLoader) Load(url string) (any, error) {
 	document, err := jsonschema.FileLoader{}.Load(url)
-	closeObjects(document)
+	forbidAdditionalProperties(document)
 	return document, err
 }
 
-// closeObjects sets "additionalProperties" to false wherever the decoded schema lists properties without it.
-func closeObjects(value any) {
+// forbidAdditionalProperties sets "additionalProperties" to false wherever the decoded schema lists properties without
+// it.
+func forbidAdditionalProperties(value any) {
 	switch value := value.(type) {
 	case []any:
 		for _, element := range value {
-			closeObjects(element)
+			forbidAdditionalProperties(element)
 		}
 
 	case map[string]any:
 		for _, child := range value {
-			closeObjects(child)
+			forbidAdditionalProperties(child)
 		}
 		if value["properties"] != nil && value["additionalProperties"] == nil {
 			value["additionalProperties"] = false

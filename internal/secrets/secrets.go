@@ -27,8 +27,8 @@ func Encodings(secret string) []string {
 	}
 }
 
-// Watch returns a host that calls register with each secret that it hands to a probe, and with each that a probe
-// finds by itself. Earlier watchers of the host are still called.
+// Watch wraps host, so that register is called with each secret that a probe reads through the host or reports to it.
+// Callbacks that were installed on the host earlier are still called.
 func Watch(host checks.Host, register func(secret string)) checks.Host {
 	watched := host
 	watched.Learned = func(secret string) {

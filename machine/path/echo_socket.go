@@ -31,11 +31,13 @@ const (
 const (
 	// receiveBufferBytes is the size of the socket's buffer, which must hold the replies to all pending requests.
 	receiveBufferBytes = 4 << 20
-	// maxMessagesPerRead limits the messages that are processed at once, because forged ones might never end.
+	// maxMessagesPerRead limits the ICMP messages that are processed at once, because a flood of forged messages might
+	// never end.
 	maxMessagesPerRead = 1 << 12
 )
 
-// errPingNotAllowed names both ways to get the permission to ping.
+// errPingNotAllowed is returned if this user may not open an ICMP socket.
+// Its text names both ways to get the permission.
 var errPingNotAllowed = errors.New(
 	"this user may not send ICMP echo requests: run as root, or sysctl -w net.ipv4.ping_group_range='0 2147483647'")
 
@@ -58,16 +60,16 @@ type echoSocket struct {
 	mu           sync.Mutex
 	nextSequence uint16
 	// pending holds the requests that wait for a reply, by sequence number.
-	pending map[uint16]pendingRequest
+	pending map[uint16]pendingEchoRequest
 }
 
-// A pendingRequest is an echo request that has been sent and not answered.
-type pendingRequest struct {
+// A pendingEchoRequest is an echo request that has been sent and not answered.
+type pendingEchoRequest struct {
 	session *pingSession
 	sentAt  time.Time
 }
 
-// sharedEchoSocket holds the socket of the pings that are running. The socket is nil while none is.
+// sharedEchoSocket holds the socket of the pings that are running. The socket is nil while no ping is running.
 var sharedEchoSocket struct {
 	sync.Mutex
 	socket *echoSocket
@@ -90,7 +92,7 @@ func acquireEchoSocket() (*echoSocket, error) {
 	return sharedEchoSocket.socket, nil
 }
 
-// release gives up one use of the socket, and closes the socket if that was the last.
+// release gives up one use of the socket, and closes the socket if no other ping uses it.
 func (s *echoSocket) release() {
 	sharedEchoSocket.Lock()
 	s.userCount--
@@ -108,7 +110,7 @@ func (s *echoSocket) release() {
 
 // openEchoSocket opens a datagram socket for ICMP, or a raw one if that is not allowed, and starts reading from it.
 func openEchoSocket() (*echoSocket, error) {
-	socket := &echoSocket{pending: map[uint16]pendingRequest{}, readerDone: make(chan struct{})}
+	socket := &echoSocket{pending: map[uint16]pendingEchoRequest{}, readerDone: make(chan struct{})}
 	if _, err := rand.Read(socket.nonce[:]); err != nil {
 		return nil, err
 	}
@@ -177,7 +179,7 @@ func (s *echoSocket) registerRequest(session *pingSession) uint16 {
 	}
 	s.nextSequence = sequence + 1
 
-	s.pending[sequence] = pendingRequest{session: session, sentAt: time.Now()}
+	s.pending[sequence] = pendingEchoRequest{session: session, sentAt: time.Now()}
 	session.stats.Sent++
 	return sequence
 }
@@ -185,7 +187,7 @@ func (s *echoSocket) registerRequest(session *pingSession) uint16 {
 // encodeRequest returns an ICMP echo request with the socket's nonce as its payload.
 func (s *echoSocket) encodeRequest(id, sequence uint16) []byte {
 	request := make([]byte, echoHeaderBytes+echoNonceBytes)
-	request[0] = typeEchoRequest
+	request[0] = icmpTypeEchoRequest
 	binary.BigEndian.PutUint16(request[echoIDOffset:], id)
 	binary.BigEndian.PutUint16(request[echoSequenceOffset:], sequence)
 	copy(request[echoHeaderBytes:], s.nonce[:])
@@ -244,7 +246,7 @@ func (s *echoSocket) handleICMPError(message ICMPMessage, quotedHeader [echoHead
 	// For a datagram socket, the kernel has chosen the identifier and has already verified it.
 	hasOurID := id == s.id || !s.isRaw
 	quotesOurRequest := hasOurID && quotedHeader == [echoHeaderBytes]byte(s.encodeRequest(id, sequence))
-	if quotesOurRequest && message.Type == typeUnreachable && message.Code != codeFragmentationNeeded {
+	if quotesOurRequest && message.Type == icmpTypeUnreachable && message.Code != icmpCodeFragmentationNeeded {
 		request.session.rejection = message
 		s.completeRequest(sequence)
 	}
@@ -257,7 +259,7 @@ func (s *echoSocket) handleReply(sender netip.Addr, packet, control []byte) {
 		packet = packet[min(ipHeaderBytes, len(packet)):]
 	}
 
-	isEchoReply := len(packet) >= echoHeaderBytes+echoNonceBytes && packet[0] == typeEchoReply
+	isEchoReply := len(packet) >= echoHeaderBytes+echoNonceBytes && packet[0] == icmpTypeEchoReply
 	if !isEchoReply || [echoNonceBytes]byte(packet[echoHeaderBytes:]) != s.nonce {
 		return
 	}
@@ -274,7 +276,8 @@ func (s *echoSocket) handleReply(sender netip.Addr, packet, control []byte) {
 	s.completeRequest(sequence)
 }
 
-// completeRequest removes an answered request, and wakes its session if that was the last one. s.mu must be held.
+// completeRequest removes an answered request, and wakes its session if the session has no unanswered request left.
+// s.mu must be held.
 func (s *echoSocket) completeRequest(sequence uint16) {
 	session := s.pending[sequence].session
 	delete(s.pending, sequence)
@@ -289,11 +292,11 @@ func (s *echoSocket) completeRequest(sequence uint16) {
 func (s *echoSocket) dropPendingRequests(session *pingSession) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.pending, func(_ uint16, request pendingRequest) bool { return request.session == session })
+	maps.DeleteFunc(s.pending, func(_ uint16, request pendingEchoRequest) bool { return request.session == session })
 }
 
-// resultFor returns the current result of a session.
-func (s *echoSocket) resultFor(session *pingSession) checks.Echo {
+// pingResultFor returns the current result of a session.
+func (s *echoSocket) pingResultFor(session *pingSession) checks.Echo {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return session.result()

@@ -14,16 +14,16 @@ import (
 
 // These are the ICMP message types that the package uses (RFC 792).
 const (
-	typeEchoReply    = 0
-	typeUnreachable  = 3
-	typeEchoRequest  = 8
-	typeTimeExceeded = 11
+	icmpTypeEchoReply    = 0
+	icmpTypeUnreachable  = 3
+	icmpTypeEchoRequest  = 8
+	icmpTypeTimeExceeded = 11
 )
 
 // These are the codes of the ICMP type "destination unreachable" that need special handling (RFC 792).
 const (
-	codePortUnreachable     = 3
-	codeFragmentationNeeded = 4
+	icmpCodePortUnreachable     = 3
+	icmpCodeFragmentationNeeded = 4
 )
 
 // These are the reasons why a packet was not delivered, as they are recorded in observations.
@@ -59,11 +59,11 @@ type ICMPMessage struct {
 // IsPortUnreachable reports whether the message is "port unreachable".
 // If the target itself sent it, nothing listens on the port.
 func (m ICMPMessage) IsPortUnreachable() bool {
-	return m.Type == typeUnreachable && m.Code == codePortUnreachable
+	return m.Type == icmpTypeUnreachable && m.Code == icmpCodePortUnreachable
 }
 
 func (m ICMPMessage) isFragmentationNeeded() bool {
-	return m.Type == typeUnreachable && m.Code == codeFragmentationNeeded
+	return m.Type == icmpTypeUnreachable && m.Code == icmpCodeFragmentationNeeded
 }
 
 // Reason returns why the packet was not delivered, according to the message's code (RFC 792, 1122 and 1812).
@@ -73,11 +73,11 @@ func (m ICMPMessage) Reason() string {
 		return reasonNetworkUnreachable
 	case 1, 7, 8, 12:
 		return reasonHostUnreachable
-	case codePortUnreachable:
+	case icmpCodePortUnreachable:
 		return reasonPortUnreachable
 	}
 
-	// The codes 2, 9, 10 and 13 to 15 all result from an administrator's decision.
+	// The codes 2, 9, 10 and 13 to 15 of ICMP "destination unreachable" all result from an administrator's decision.
 	return reasonProhibited
 }
 
@@ -134,8 +134,8 @@ func (m *ICMPMessage) parseExtendedError(data []byte) {
 			m.From = netip.AddrFrom4([4]byte(sender[4:]))
 		}
 	case unix.SO_EE_ORIGIN_LOCAL:
-		// A local error means that the packet is too large for this machine's own interface.
-		m.Type, m.Code = typeUnreachable, codeFragmentationNeeded
+		// An error that the local kernel raised means that the packet is too large for this machine's own interface.
+		m.Type, m.Code = icmpTypeUnreachable, icmpCodeFragmentationNeeded
 	default:
 		return
 	}
@@ -145,8 +145,8 @@ func (m *ICMPMessage) parseExtendedError(data []byte) {
 	}
 }
 
-// mayBeEarlierICMPError reports whether the error of a system call may only be the kernel's notice of
-// an ICMP message about an earlier packet.
+// mayBeEarlierICMPError reports whether the error of a system call may come from an ICMP message about an earlier
+// packet, and not from the call itself.
 func mayBeEarlierICMPError(err error) bool {
 	errno, ok := errors.AsType[unix.Errno](err)
 	return ok && slices.Contains(icmpErrnos, errno)

@@ -14,8 +14,8 @@ import (
 var ErrNoReply = errors.New("no probe of the path MTU was answered: the target silently drops UDP")
 
 const (
-	// safePacketBytes is a packet size that every healthy path carries.
-	safePacketBytes = 1280
+	// universallySafePacketBytes is a packet size that every healthy path carries.
+	universallySafePacketBytes = 1280
 	// minMTU is the smallest valid MTU (RFC 791). A router that reports a smaller one is ignored.
 	minMTU = 68
 	// maxPacketBytes is the largest size of an IPv4 packet.
@@ -27,8 +27,8 @@ const (
 	mtuProbeTTL = 64
 )
 
-// commonMTUs are the usual MTUs above safePacketBytes: those of Ethernet, and of links with a tunnel, PPPoE, VXLAN
-// or WireGuard.
+// commonMTUs are the usual MTUs above universallySafePacketBytes: those of Ethernet, and of links with a tunnel, PPPoE,
+// VXLAN or WireGuard.
 var commonMTUs = []int{1500, 1450, 1400}
 
 // DiscoverMTU returns the size of the largest packet, up to limit bytes, that reaches target without fragmentation.
@@ -54,8 +54,8 @@ type mtuSearch struct {
 	sizeByPort map[int]int
 }
 
-// A burstResult summarises the replies to a burst of probes.
-type burstResult struct {
+// A mtuBurstResult summarises the replies to a burst of probes.
+type mtuBurstResult struct {
 	// largestArrived is the size of the largest probe that reached the target, or 0 if none did.
 	largestArrived int
 	// reportedMTU is the MTU from a "fragmentation needed" message, or 0 if there was no such message.
@@ -69,7 +69,7 @@ func (s *mtuSearch) run(limit int) (checks.MTU, error) {
 	estimate := checks.MTU{Bytes: limit}
 
 	for range maxMTUReductions {
-		burst, err := s.sendBurst(estimate.Bytes, min(safePacketBytes, estimate.Bytes))
+		burst, err := s.sendBurst(estimate.Bytes, min(universallySafePacketBytes, estimate.Bytes))
 		switch {
 		case err != nil:
 			return checks.MTU{}, err
@@ -115,8 +115,8 @@ func (s *mtuSearch) confirmBlackHole(estimate checks.MTU, largestArrived int) (c
 // sendBurst sends a probe of each size; the sizes must be in descending order. It waits until the largest probe has
 // arrived or a router has reported an MTU. It gives up after half of the remaining time, or after about twice
 // the round-trip time of a smaller probe that did arrive.
-func (s *mtuSearch) sendBurst(sizes ...int) (burstResult, error) {
-	var burst burstResult
+func (s *mtuSearch) sendBurst(sizes ...int) (mtuBurstResult, error) {
+	var burst mtuBurstResult
 	largestSent := sizes[0]
 	start := time.Now()
 	waitUntil := start.Add(time.Until(s.socket.deadline()) / 2)
@@ -143,10 +143,10 @@ func (s *mtuSearch) sendBurst(sizes ...int) (burstResult, error) {
 }
 
 // recordReply adds a reply to burst, and reports whether the reply shows that a probe reached the target.
-func (s *mtuSearch) recordReply(burst *burstResult, reply ICMPMessage, largestSent int) bool {
+func (s *mtuSearch) recordReply(burst *mtuBurstResult, reply ICMPMessage, largestSent int) bool {
 	size, isOurProbe := s.sizeByPort[reply.Port]
 	if !reply.From.IsValid() {
-		// An error from the local kernel has no port, and concerns the largest probe.
+		// An error from the local kernel names no port, so it is attributed to the largest probe that was sent.
 		size, isOurProbe = largestSent, true
 	}
 	if !isOurProbe || reply.To != s.socket.target {

@@ -46,17 +46,18 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 			xtime.Sleep(ctx, time.Until(start.Add(time.Duration(i)*pingInterval)))
 		}
 		if ctx.Err() != nil {
-			// A request that is sent now could not be answered in time, and would wrongly count as lost.
+			// Stop sending, because a further request could not be answered in time and would wrongly count as lost.
 			break
 		}
 
-		// EPERM for the first request means that the local firewall blocks pings. Later it means a rate limit.
+		// EPERM for the first request means that the local firewall blocks pings.
+		// EPERM for a later request means a rate limit.
 		err := socket.sendRequest(session)
 		if errors.Is(err, unix.EPERM) && i == 0 {
 			return checks.Echo{Sent: count, Stop: checks.StopReasonLocalFirewall}, nil
 		}
 		if err != nil {
-			return socket.resultFor(session), err
+			return socket.pingResultFor(session), err
 		}
 	}
 
@@ -66,7 +67,7 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 		// A reply that arrived in time still counts, even if the socket's reader has not been scheduled yet.
 		_ = socket.raw.Control(func(fd uintptr) { socket.processIncoming(int(fd)) })
 	}
-	return socket.resultFor(session), ignoreTimeout(ctx.Err())
+	return socket.pingResultFor(session), ignoreTimeout(ctx.Err())
 }
 
 // A pingSession is the state of one call of [Ping]. The mutex of the echoSocket guards it.

@@ -22,14 +22,15 @@ const (
 	// probeHeaderBytes is the combined length of the IPv4 and UDP headers of a probe.
 	probeHeaderBytes = 20 + 8
 
-	// defaultTimeout limits a trace or an MTU search whose context has no deadline.
-	defaultTimeout = time.Second
+	// defaultProbeTimeout limits a trace or an MTU search whose context has no deadline.
+	defaultProbeTimeout = time.Second
 	// routerICMPDelay is the extra time that a router may need for an ICMP message. Routers forward packets in
 	// hardware, but create ICMP messages in software.
 	routerICMPDelay = 10 * time.Millisecond
 
-	// maxLateReads limits the replies that are read after the deadline, because forged ones might never end.
-	maxLateReads = 4 * maxTTL
+	// maxReadsAfterDeadline limits the replies that are read after the deadline, because a flood of forged replies
+	// might never end.
+	maxReadsAfterDeadline = 4 * maxTTL
 	// maxSendRetries limits how often a send is repeated after the kernel has reported an earlier ICMP error instead.
 	maxSendRetries = 8
 )
@@ -104,7 +105,7 @@ func (s *probeSocket) deadline() time.Time {
 	if deadline, ok := s.ctx.Deadline(); ok {
 		return deadline
 	}
-	return time.Now().Add(defaultTimeout)
+	return time.Now().Add(defaultProbeTimeout)
 }
 
 // send sends a probe of packetBytes, including its headers, to a port of the target.
@@ -140,7 +141,8 @@ func (s *probeSocket) receive(deadline time.Time) (ICMPMessage, error) {
 		return !errors.Is(readErr, unix.EAGAIN)
 	}
 
-	// The new read deadline may have replaced the one that the end of the context had set.
+	// An ending context interrupts reads by setting a read deadline.
+	// Setting a new deadline may have undone that, so check whether the context has ended.
 	waitErr := s.ctx.Err()
 	if waitErr == nil {
 		waitErr = s.raw.Read(tryRead)
@@ -150,7 +152,7 @@ func (s *probeSocket) receive(deadline time.Time) (ICMPMessage, error) {
 	}
 
 	s.lateReads++
-	if s.lateReads > maxLateReads || errors.Is(waitErr, context.Canceled) {
+	if s.lateReads > maxReadsAfterDeadline || errors.Is(waitErr, context.Canceled) {
 		return ICMPMessage{}, waitErr
 	}
 
@@ -185,8 +187,8 @@ func (s *probeSocket) readReply(fd int) (ICMPMessage, error) {
 				To:   s.target,
 				Port: sender.Port,
 				From: s.target,
-				Type: typeUnreachable,
-				Code: codePortUnreachable,
+				Type: icmpTypeUnreachable,
+				Code: icmpCodePortUnreachable,
 			}, nil
 		}
 	}

@@ -27,7 +27,7 @@ func FuzzParse(f *testing.F) {
 		require.NotEmpty(t, a.Reason())
 
 		if a.MTU != 0 {
-			require.Equal(t, byte(codeFragmentationNeeded), a.Code)
+			require.Equal(t, byte(icmpCodeFragmentationNeeded), a.Code)
 		}
 	})
 }

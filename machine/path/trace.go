@@ -16,16 +16,18 @@ const (
 	// unknownTTL stands for a distance that the trace has not determined. It is larger than every real TTL.
 	unknownTTL = maxTTL + 1
 
-	// traceRounds is the number of probes that a silent router gets; the second is sent at half time.
+	// traceRounds is the number of probes that a silent router gets; the second is sent when half of the trace's time
+	// has passed.
 	// A packet may be lost, and after the first six errors Linux sends only one a second to each address
 	// (icmp_ratelimit). The second round costs nothing if the target replies, because that ends the trace.
 	traceRounds = 2
 
-	// nearTTL is the distance within which a target usually lies. The probes for larger distances are held back,
-	// because with thousands of traces at once they would only fill the interface's queue.
-	nearTTL = 10
-	// nearReplyTimeout is how long a trace waits for a target within nearTTL before it probes larger distances.
-	nearReplyTimeout = 50 * time.Millisecond
+	// maxUsualTargetTTL is the distance within which a target usually lies. The probes for larger distances are held
+	// back, because with thousands of traces at once they would only fill the interface's queue.
+	maxUsualTargetTTL = 10
+	// nearTargetReplyTimeout is how long a trace waits for a target within maxUsualTargetTTL before it probes larger
+	// distances.
+	nearTargetReplyTimeout = 50 * time.Millisecond
 
 	// traceProbeBytes is the size of a probe including its headers, the same as traceroute's.
 	traceProbeBytes = 60
@@ -64,7 +66,7 @@ type traceState struct {
 	// rejectTTL is the smallest TTL at which a router reported the target as unreachable, or unknownTTL.
 	rejectTTL    int
 	rejectReason string
-	// lateHopDeadline is the time until which missing routers are awaited once the end of the path is known.
+	// lateHopDeadline is the time until which the trace waits for silent routers after the last hop has replied.
 	lateHopDeadline time.Time
 }
 
@@ -76,8 +78,8 @@ func (t *traceState) run() error {
 		round, firstTTL, lastTTL int
 		waitUntil                time.Time
 	}{
-		{round: 0, firstTTL: 1, lastTTL: nearTTL, waitUntil: start.Add(nearReplyTimeout)},
-		{round: 0, firstTTL: nearTTL + 1, lastTTL: maxTTL, waitUntil: start.Add(deadline.Sub(start) / traceRounds)},
+		{round: 0, firstTTL: 1, lastTTL: maxUsualTargetTTL, waitUntil: start.Add(nearTargetReplyTimeout)},
+		{round: 0, firstTTL: maxUsualTargetTTL + 1, lastTTL: maxTTL, waitUntil: start.Add(deadline.Sub(start) / traceRounds)},
 		{round: 1, firstTTL: 1, lastTTL: maxTTL, waitUntil: deadline},
 	}
 
@@ -88,7 +90,7 @@ func (t *traceState) run() error {
 		}
 
 		err = t.collectReplies(wave.waitUntil, deadline)
-		if !errors.Is(err, os.ErrDeadlineExceeded) || t.isEndKnown() {
+		if !errors.Is(err, os.ErrDeadlineExceeded) || t.isLastHopKnown() {
 			return err
 		}
 	}
@@ -97,8 +99,8 @@ func (t *traceState) run() error {
 
 // sendProbes sends a probe for each TTL in the range whose hop has not replied yet.
 func (t *traceState) sendProbes(round, firstTTL, lastTTL int) error {
-	for ttl := firstTTL; ttl <= lastTTL && ttl < t.endTTL(); ttl++ {
-		if t.hasReplied(ttl) {
+	for ttl := firstTTL; ttl <= lastTTL && ttl < t.lastHopTTL(); ttl++ {
+		if t.hasHopReplied(ttl) {
 			continue
 		}
 
@@ -115,7 +117,7 @@ func (t *traceState) sendProbes(round, firstTTL, lastTTL int) error {
 // known, it waits until lateHopDeadline instead, but never beyond the trace's deadline.
 func (t *traceState) collectReplies(waitUntil, deadline time.Time) error {
 	for !t.haveAllHopsReplied() {
-		if t.isEndKnown() {
+		if t.isLastHopKnown() {
 			waitUntil = earlierOf(t.lateHopDeadline, deadline)
 		}
 
@@ -128,8 +130,8 @@ func (t *traceState) collectReplies(waitUntil, deadline time.Time) error {
 	return nil
 }
 
-// endTTL returns the TTL at which the path ends, at the target or at a rejecting router, or unknownTTL.
-func (t *traceState) endTTL() int {
+// lastHopTTL returns the TTL at which the path ends, at the target or at a rejecting router, or unknownTTL.
+func (t *traceState) lastHopTTL() int {
 	if t.hasReachedTarget() {
 		return t.targetTTL
 	}
@@ -138,13 +140,13 @@ func (t *traceState) endTTL() int {
 
 func (t *traceState) hasReachedTarget() bool { return t.targetTTL < unknownTTL }
 
-func (t *traceState) isEndKnown() bool { return t.endTTL() < unknownTTL }
+func (t *traceState) isLastHopKnown() bool { return t.lastHopTTL() < unknownTTL }
 
-func (t *traceState) hasReplied(ttl int) bool { return t.hops[ttl].Address.IsValid() }
+func (t *traceState) hasHopReplied(ttl int) bool { return t.hops[ttl].Address.IsValid() }
 
 func (t *traceState) haveAllHopsReplied() bool {
-	for ttl := 1; ttl < t.endTTL(); ttl++ {
-		if !t.hasReplied(ttl) {
+	for ttl := 1; ttl < t.lastHopTTL(); ttl++ {
+		if !t.hasHopReplied(ttl) {
 			return false
 		}
 	}
@@ -160,7 +162,7 @@ func (t *traceState) recordReply(reply ICMPMessage, now time.Time) {
 
 	round, ttl := probeIndex/maxTTL, probeIndex%maxTTL+1
 	sentAt := t.sentAt[round][ttl-1]
-	if sentAt.IsZero() || t.hasReplied(ttl) {
+	if sentAt.IsZero() || t.hasHopReplied(ttl) {
 		return
 	}
 
@@ -168,15 +170,15 @@ func (t *traceState) recordReply(reply ICMPMessage, now time.Time) {
 	case reply.From == t.socket.target:
 		// The target normally sends "port unreachable", but any message from its own firewall also proves arrival.
 		t.targetTTL = min(t.targetTTL, ttl)
-	case reply.Type == typeUnreachable:
+	case reply.Type == icmpTypeUnreachable:
 		t.recordRejection(reply, ttl)
-	case reply.Type != typeTimeExceeded:
+	case reply.Type != icmpTypeTimeExceeded:
 		return
 	}
 
 	rtt := roundTripTime(sentAt, reply.At)
 	t.hops[ttl] = checks.Hop{Address: reply.From, RTT: rtt}
-	if t.isEndKnown() && t.lateHopDeadline.IsZero() {
+	if t.isLastHopKnown() && t.lateHopDeadline.IsZero() {
 		t.lateHopDeadline = now.Add(rtt/2 + routerICMPDelay)
 	}
 }
@@ -189,7 +191,7 @@ func (t *traceState) recordRejection(reply ICMPMessage, ttl int) {
 
 	t.rejectTTL = ttl
 	t.rejectReason = reply.Reason()
-	if reply.Code == codePortUnreachable {
+	if reply.Code == icmpCodePortUnreachable {
 		// "Port unreachable" from another machine than the target is a firewall's REJECT.
 		t.rejectReason = reasonProhibited
 	}
@@ -198,7 +200,7 @@ func (t *traceState) recordRejection(reply ICMPMessage, ttl int) {
 // result returns the hops up to the end of the path, and the reason if the path does not reach the target.
 func (t *traceState) result() checks.Path {
 	var hops []checks.Hop
-	for ttl := 1; ttl <= min(t.endTTL(), maxTTL); ttl++ {
+	for ttl := 1; ttl <= min(t.lastHopTTL(), maxTTL); ttl++ {
 		hop := t.hops[ttl]
 		hop.TTL = ttl
 		hops = append(hops, hop)

@@ -25,8 +25,8 @@ func WatchSignals() (ctx context.Context, stop func()) {
 	terminations := make(chan os.Signal, 1)
 	signal.Notify(terminations, os.Interrupt, syscall.SIGTERM)
 
-	// A closing session may send SIGHUP several times, and together with SIGTERM, so SIGHUP never counts as
-	// the second signal. Under nohup, SIGHUP stays ignored.
+	// SIGHUP has its own channel, so that it never counts as the second signal that ends the program at once. A closing
+	// session may send SIGHUP several times, and together with SIGTERM. Under nohup, SIGHUP stays ignored.
 	hangups := make(chan os.Signal, 1)
 	if !signal.Ignored(syscall.SIGHUP) {
 		signal.Notify(hangups, syscall.SIGHUP)

@@ -59,7 +59,7 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 
 	summary := summarizeLeftovers(leftovers)
 	printForeignObjects(env.Stdout, client, summary.foreign)
-	printRuns(env.Stdout, summary.fromRuns, opts.Bucket.CleanCommand)
+	printLeftoverRuns(env.Stdout, summary.fromRuns, opts.Bucket.CleanCommand)
 	if isTruncated {
 		fmt.Fprintln(env.Stdout, listErr)
 	}
@@ -81,13 +81,15 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 
 // A leftoverSummary sorts the objects below the benchmark's prefix by their origin.
 type leftoverSummary struct {
-	// fromRuns are the objects that benchmarks wrote, including those that only look like a run of release 0.1.0.
+	// fromRuns are the objects that benchmark runs wrote, including those that merely look as if carbonio-check 0.1.0
+	// wrote them.
 	fromRuns []store.Leftover
 	// foreign are the objects that no benchmark is known to have written. They are never removed.
 	foreign []store.Leftover
 	// removableCount is the number of objects that are proven to come from a benchmark.
 	removableCount int
-	// legacyCount is the number of objects that are kept although they look like a run of release 0.1.0.
+	// legacyCount is the number of objects that look as if a benchmark of carbonio-check 0.1.0 wrote them, but are kept
+	// because that is not proven.
 	legacyCount int
 }
 
@@ -160,8 +162,8 @@ func printForeignObjects(w io.Writer, client *store.Store, objects []store.Lefto
 	}
 }
 
-// printRuns prints a summary of each benchmark run that has left objects, in the order of the listing.
-func printRuns(w io.Writer, objects []store.Leftover, cleanCommand string) {
+// printLeftoverRuns prints a summary of each benchmark run that has left objects, in the order of the listing.
+func printLeftoverRuns(w io.Writer, objects []store.Leftover, cleanCommand string) {
 	var runIDs []string
 	objectsByRun := map[string][]store.Leftover{}
 	for _, object := range objects {

@@ -21,8 +21,8 @@ import (
 	"carbonio-check/s3bench/store"
 )
 
-// maxResultBytes limits the size of the benchmark result that one node sends.
-const maxResultBytes = 4 << 20
+// maxNodeResultBytes limits the size of the benchmark result that one node sends.
+const maxNodeResultBytes = 4 << 20
 
 // FleetFormats are the output formats of a benchmark on several nodes.
 var FleetFormats = []output.Format[s3bench.MultiNodeResult]{
@@ -182,7 +182,7 @@ func readNodeResults(outcome fleet.Outcome, cleanCommand string) []s3bench.NodeR
 // It replaces the node's command for removing leftovers with cleanCommand, because the user pastes that command
 // on the control node.
 func readNodeResult(host, path, cleanCommand string) (*s3bench.Result, error) {
-	content, err := text.ReadFile(path, maxResultBytes)
+	content, err := text.ReadFile(path, maxNodeResultBytes)
 	if err != nil {
 		return nil, err
 	}

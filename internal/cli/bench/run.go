@@ -59,7 +59,8 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	var request *fleetproto.Request
 	var requestErr error
 	if opts.FleetNode.Enabled {
-		env.Stderr = io.Discard // Notices would become part of the error that the control node shows.
+		// On a fleet node, discard notices, because the control node would show them as part of the node's error.
+		env.Stderr = io.Discard
 		request, requestErr = fleetproto.ReadRequest(env.Stdin)
 		workload.Begin = opts.FleetNode.localStartTime()
 	}
@@ -67,7 +68,7 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 		return err
 	}
 
-	bucket, loaded, err := requestedOrSelectedBucket(env.Suite, opts.Bucket, request)
+	bucket, loaded, err := bucketFromRequestOrFlags(env.Suite, opts.Bucket, request)
 	if err != nil {
 		return err
 	}
@@ -81,7 +82,7 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 
 	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s, and deleting it again\n",
 		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
-	result, err := measure(ctx, env, opts, client, workload)
+	result, err := measureWithProgress(ctx, env, opts, client, workload)
 	if err != nil {
 		return err
 	}
@@ -93,9 +94,9 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	return exitErrorForResult(result)
 }
 
-// requestedOrSelectedBucket returns the bucket and the configuration of the fleet request.
+// bucketFromRequestOrFlags returns the bucket and the configuration of the fleet request.
 // If request is nil, it returns those that the flags select.
-func requestedOrSelectedBucket(
+func bucketFromRequestOrFlags(
 	suite checks.Suite, opts BucketOptions, request *fleetproto.Request,
 ) (platform.Bucket, config.Config, error) {
 	if request == nil {
@@ -106,8 +107,8 @@ func requestedOrSelectedBucket(
 	return request.Bucket, loaded, err
 }
 
-// measure runs the benchmark, shows its progress on a terminal, and returns the result before it is judged.
-func measure(
+// measureWithProgress runs the benchmark, shows its progress on a terminal, and returns the result before it is judged.
+func measureWithProgress(
 	ctx context.Context, env app.Env, opts Options, client *store.Store, workload s3bench.Config,
 ) (s3bench.Result, error) {
 	showProgress, stopProgress := startProgress(env)

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/s3bench"
 )
 
-// maxSizeBytes is the largest size that a flag accepts, one pebibyte.
-const maxSizeBytes = 1 << 50
+// maxSizeFlagBytes is the largest size that a flag accepts, one pebibyte.
+const maxSizeFlagBytes = 1 << 50
 
 // bytesPerUnit maps the units of a size, in upper case, to their number of bytes.
 var bytesPerUnit = map[string]int64{
@@ -23,7 +23,7 @@ var bytesPerUnit = map[string]int64{
 
 // WorkloadOptions are the flags that define the benchmark's load.
 type WorkloadOptions struct {
-	// Config holds the values of the flags that need no further parsing.
+	// Config holds the benchmark settings whose flags need no further parsing.
 	Config s3bench.Config
 	// ObjectSizes holds the values of --sizes, such as "64KiB".
 	ObjectSizes []string
@@ -66,7 +66,7 @@ func parseSize(text string) (int64, error) {
 	unitBytes, isKnownUnit := bytesPerUnit[unit]
 	number, err := strconv.ParseFloat(digits, 64)
 	size := number * float64(unitBytes)
-	if !isKnownUnit || err != nil || number <= 0 || size > maxSizeBytes {
+	if !isKnownUnit || err != nil || number <= 0 || size > maxSizeFlagBytes {
 		return 0, fmt.Errorf("%q is not a size such as 64KiB or 4GiB", text)
 	}
 	return int64(size), nil

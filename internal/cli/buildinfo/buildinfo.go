@@ -13,8 +13,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// shortHashLength is the number of digits of the commit hash that a version includes.
-const shortHashLength = 12
+// shortCommitHashLength is the number of digits of the commit hash that a version includes.
+const shortCommitHashLength = 12
 
 // Version returns the release number, followed by the commit if that is known: "0.4.0+ba4506840123".
 func Version(release string) string {
@@ -47,8 +47,8 @@ func sourceCommit() (hash, date string) {
 
 	for _, setting := range info.Settings {
 		switch {
-		case setting.Key == "vcs.revision" && len(setting.Value) >= shortHashLength:
-			hash = setting.Value[:shortHashLength]
+		case setting.Key == "vcs.revision" && len(setting.Value) >= shortCommitHashLength:
+			hash = setting.Value[:shortCommitHashLength]
 		case setting.Key == "vcs.time" && len(setting.Value) >= len(time.DateOnly):
 			date = setting.Value[:len(time.DateOnly)]
 		}

@@ -22,8 +22,8 @@ import (
 	"carbonio-check/s3bench"
 )
 
-// maxFileBytes limits the size of a file to compare. The report of a large platform has a few megabytes.
-const maxFileBytes = 64 << 20
+// maxComparedFileBytes limits the size of a file to compare. The report of a large platform has a few megabytes.
+const maxComparedFileBytes = 64 << 20
 
 // A comparedFile is the content of a file to compare: either a report or a benchmark.
 type comparedFile struct {
@@ -35,11 +35,11 @@ type comparedFile struct {
 // Files writes the differences between two reports, observation files or benchmarks to standard output,
 // and reports whether anything got worse. Observations are judged with opts.
 func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotWorse bool, err error) {
-	older, err := loadFile(env, oldPath, opts)
+	older, err := loadComparedFile(env, oldPath, opts)
 	if err != nil {
 		return false, err
 	}
-	newer, err := loadFile(env, newPath, opts)
+	newer, err := loadComparedFile(env, newPath, opts)
 	if err != nil {
 		return false, err
 	}
@@ -53,8 +53,8 @@ func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotW
 	return report.WriteDiff(env.Stdout, older.report, newer.report, terminal.Detect(env.Stdout))
 }
 
-func loadFile(env app.Env, file string, opts records.ReadOptions) (comparedFile, error) {
-	raw, err := text.ReadFile(file, maxFileBytes)
+func loadComparedFile(env app.Env, file string, opts records.ReadOptions) (comparedFile, error) {
+	raw, err := text.ReadFile(file, maxComparedFileBytes)
 	if err != nil {
 		return comparedFile{}, err
 	}
@@ -103,7 +103,8 @@ func detectSchema(file string, content []byte) (string, error) {
 		return header.Schema, nil
 	}
 
-	// Observations may follow a login banner, which their reader skips.
+	// An observation file may begin with a login banner instead of JSON, so search the whole content for its schema
+	// name.
 	if bytes.Contains(content, []byte(path.Dir(runner.Schema))) {
 		return runner.Schema, nil
 	}
@@ -134,7 +135,7 @@ func invalidJSONError(file, content string, decodeErr error) error {
 }
 
 // validateBenchmark returns an error if a benchmark file was edited or holds several results.
-// Of several results, only the oldest would be compared.
+// Several results are refused because only the oldest of them would be compared.
 func validateBenchmark(file string, content []byte) error {
 	if _, err := s3bench.ParseResult(content); err != nil {
 		return fmt.Errorf("%s: %w", file, runner.DescribeJSONError(err))

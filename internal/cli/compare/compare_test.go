@@ -33,14 +33,14 @@ func TestLoadFileExplainsInvalidContent(t *testing.T) {
 		"{" + bench + "}\n{" + bench + "}\n":   "file holds more than one benchmark",
 	} {
 		require.NoError(t, os.WriteFile("file", []byte(content), 0o600))
-		_, err := loadFile(newTestEnv(t), "file", records.ReadOptions{})
+		_, err := loadComparedFile(newTestEnv(t), "file", records.ReadOptions{})
 		assert.ErrorContains(t, err, want, "%q", content)
 	}
 }
 
 // A check that an earlier release did not have is attributed to that release, and not reported as a lost result.
 func TestChecksMissingFromTheFirstRelease(t *testing.T) {
-	loaded, err := loadFile(newTestEnv(t), "../../../runner/testdata/released-v1.json", records.ReadOptions{})
+	loaded, err := loadComparedFile(newTestEnv(t), "../../../runner/testdata/released-v1.json", records.ReadOptions{})
 	require.NoError(t, err)
 
 	for _, finding := range loaded.report.Findings {

@@ -37,7 +37,7 @@ type Config struct {
 	untrustedOwnerByKey map[string]string
 }
 
-// Scope returns a scope that holds only the configuration, from which settings can be read.
+// Scope returns a checks.Scope that holds only the configuration, from which settings can be read.
 func (c Config) Scope() checks.Scope {
 	return checks.Scope{Settings: c.Settings, Notes: c.Notes}
 }
@@ -72,16 +72,17 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 				return Config{}, err
 			}
 
-			// An error after the first document is only a note, because releases up to 0.2.0 ignored that part.
+			// An error in a file's second or later YAML document is only a warning, because releases up to 0.2.0
+			// ignored those documents.
 			merged.addNote("the configuration does not count from its document %d (after ---) on: %v",
 				len(documents)+1, err)
 		}
 
 		for i, doc := range documents {
-			merged.override(doc, i == 0)
-			merged.recordOwner(doc, file)
+			merged.overrideWithDocument(doc, i == 0)
+			merged.recordUntrustedOwner(doc, file)
 
-			// A note about a value is dropped when a later document replaces the value.
+			// Drop the warnings about those values that this later YAML document replaces.
 			maps.DeleteFunc(valueNotes, func(key, _ string) bool { return doc.settings[key] != nil })
 			maps.Copy(valueNotes, doc.notes)
 		}
@@ -97,8 +98,8 @@ func (c *Config) addNote(format string, args ...any) {
 	c.Notes = append(c.Notes, fmt.Sprintf(format, args...))
 }
 
-// override adds the settings of a later document to c, and notes the keys whose values it changes.
-func (c *Config) override(doc document, isFirstInFile bool) {
+// overrideWithDocument adds the settings of a later document to c, and notes the keys whose values it changes.
+func (c *Config) overrideWithDocument(doc document, isFirstInFile bool) {
 	var changedKeys []string
 	for _, key := range slices.Sorted(maps.Keys(doc.settings)) {
 		if previous, isSet := c.Settings[key]; isSet && !reflect.DeepEqual(previous, doc.settings[key]) {
@@ -118,8 +119,9 @@ func (c *Config) override(doc document, isFirstInFile bool) {
 		doc.path, earlier, strings.Join(changedKeys, ", "))
 }
 
-// recordOwner records whether the settings of a document, which replace earlier ones, come from an untrusted user.
-func (c *Config) recordOwner(doc document, file File) {
+// recordUntrustedOwner records, for each setting in the document, whether its file belongs to an untrusted user.
+// This replaces the record from any earlier document.
+func (c *Config) recordUntrustedOwner(doc document, file File) {
 	for key := range doc.settings {
 		if file.untrustedOwner == "" {
 			delete(c.untrustedOwnerByKey, key)

@@ -35,7 +35,8 @@ func (d document) readSection(section string, node *platform.YAMLNode) error {
 		if isNull(node) {
 			return nil
 		}
-		return fmt.Errorf("%s:%d: want keys and values%s, each as \"key: value\"", d.path, node.Line, inSection(section))
+		return fmt.Errorf("%s:%d: want keys and values%s, each as \"key: value\"",
+			d.path, node.Line, sectionPhraseForError(section))
 	}
 
 	isGiven := map[string]bool{}

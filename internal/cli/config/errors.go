@@ -12,7 +12,7 @@ import (
 )
 
 func (d document) duplicateKeyError(section string, key *platform.YAMLNode) error {
-	return fmt.Errorf("%s:%d: the key %q is given twice%s", d.path, key.Line, key.Value, inSection(section))
+	return fmt.Errorf("%s:%d: the key %q is given twice%s", d.path, key.Line, key.Value, sectionPhraseForError(section))
 }
 
 // unknownKeyError returns the error for a key that does not exist, or that belongs in another section.
@@ -40,13 +40,13 @@ func (d document) unknownKeyError(section string, key *platform.YAMLNode) error 
 			hint += " It belongs " + place
 		}
 	}
-	return fmt.Errorf("%s:%d: unknown key %q%s%s", d.path, key.Line, key.Value, inSection(section), hint)
+	return fmt.Errorf("%s:%d: unknown key %q%s%s", d.path, key.Line, key.Value, sectionPhraseForError(section), hint)
 }
 
 // unknownFieldError returns the error for a key that the struct described by spec does not have.
 func (d document) unknownFieldError(spec valueSpec, key *platform.YAMLNode) error {
-	fieldKeys, _ := spec.fields()
-	hint := cmp.Or(didYouMean(key.Value, fieldKeys), inSection(spec.key)+": want "+spec.expectedForm())
+	fieldKeys, _ := spec.structFieldSpecs()
+	hint := cmp.Or(didYouMean(key.Value, fieldKeys), sectionPhraseForError(spec.key)+": want "+spec.expectedForm())
 	return fmt.Errorf("%s:%d: unknown key %q%s", d.path, key.Line, key.Value, hint)
 }
 
@@ -66,8 +66,8 @@ func (d document) decodingError(spec valueSpec, node *platform.YAMLNode, err err
 	return fmt.Errorf("%s:%d: %s", d.path, cmp.Or(line, node.Line), message)
 }
 
-// inSection returns " in SECTION" for an error message, or "" for the top level.
-func inSection(section string) string {
+// sectionPhraseForError returns " in SECTION" for an error message, or "" for the top level.
+func sectionPhraseForError(section string) string {
 	if section == "" {
 		return ""
 	}

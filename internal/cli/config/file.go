@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxFileBytes limits the size of a configuration file.
-	maxFileBytes = 1 << 20
+	// maxConfigFileBytes limits the size of a configuration file.
+	maxConfigFileBytes = 1 << 20
 	// gzipMagic is the two bytes with which every gzip file starts.
 	gzipMagic = "\x1f\x8b"
 )
@@ -18,14 +18,15 @@ const (
 // A File is a configuration file that has been read but not parsed. The fleet command sends it to the nodes.
 type File struct {
 	Path string `json:"file"`
-	// Content is a byte slice so that JSON encodes it in base64. Ansible would evaluate a {{ in plain text.
+	// Content is a byte slice so that JSON encodes it in base64.
+	// In plain text, Ansible would evaluate "{{" as a template.
 	Content []byte `json:"text"`
 	// Unprotected describes how other users could have changed the file on the machine where it was read.
 	// It is empty if they could not.
 	Unprotected string `json:"unprotected,omitempty"`
 
 	// IsFromSudoCaller is set if the user who called sudo on this machine supplied the file.
-	// Its commands may then be programs of that user.
+	// The commands that the file configures may then be programs which that user owns.
 	IsFromSudoCaller bool `json:"-"`
 	// untrustedOwner is the ID of the file's owner, unless that is root, the current user or the caller of sudo.
 	untrustedOwner string
@@ -45,7 +46,7 @@ func ReadFiles(paths []string) ([]File, error) {
 		}
 
 		file := File{Path: path, Content: []byte(text.DecodeToUTF8(content))}
-		file.decideTrust(owner)
+		file.setTrustFromOwner(owner)
 		files = append(files, file)
 	}
 	return files, nil
@@ -65,16 +66,16 @@ func readWithOwner(path string) (content, ownerUID string, err error) {
 		return "", "", err
 	}
 
-	content, err = text.ReadLimited(path, file, maxFileBytes)
+	content, err = text.ReadLimited(path, file, maxConfigFileBytes)
 	if strings.HasPrefix(content, gzipMagic) {
 		return "", "", fmt.Errorf("%s: it is compressed: gunzip it first", path)
 	}
 	return content, machine.OwnerUID(info), err
 }
 
-// decideTrust records which commands and secrets the file may name. Root and the current user are always trusted.
+// setTrustFromOwner records which commands and secrets the file may name. Root and the current user are always trusted.
 // The caller of sudo is trusted only if the file is the caller's own.
-func (f *File) decideTrust(ownerUID string) {
+func (f *File) setTrustFromOwner(ownerUID string) {
 	var trustedUIDs []string
 	if ownerUID == machine.SudoCallerUID() {
 		f.IsFromSudoCaller = true

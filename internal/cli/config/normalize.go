@@ -36,8 +36,9 @@ var timeUnitAliases = map[string]string{
 	"day": "d", "days": "d",
 }
 
-// proseKeySuffixes end the keys whose values are free text, in which typographic characters are fine.
-var proseKeySuffixes = []string{".reason", ".why", ".title", ".remedy"}
+// freeTextKeySuffixes are the endings of the configuration keys whose values are free text, in which typographic
+// characters are fine.
+var freeTextKeySuffixes = []string{".reason", ".why", ".title", ".remedy"}
 
 // normalize returns node in the form that the YAML library can decode into the type of spec.
 // It only corrects values that can have a single meaning. For any other mismatch it returns an error that
@@ -46,11 +47,12 @@ func (d document) normalize(spec valueSpec, node *platform.YAMLNode) (*platform.
 	if node.Alias != nil && platform.IsYAMLScalar(node.Alias) {
 		node = node.Alias
 	}
-	fieldKeys, _ := spec.fields()
+	fieldKeys, _ := spec.structFieldSpecs()
 
 	switch {
 	case node.Alias != nil:
-		// An aliased list or mapping has already been normalized at its anchor.
+		// A YAML alias (*name) of a list or mapping needs no work, because the value was normalized where it is defined
+		// (&name).
 		return node, nil
 	case isNull(node):
 		return node, nil
@@ -89,7 +91,7 @@ func (d document) normalizeList(spec valueSpec, node *platform.YAMLNode) (*platf
 
 // normalizeFields normalizes the values of a mapping in place, and rejects unknown and repeated keys.
 func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error {
-	fieldKeys, fieldSpecs := spec.fields()
+	fieldKeys, fieldSpecs := spec.structFieldSpecs()
 	if len(fieldKeys) == 0 {
 		// A struct without YAML keys, such as a date or a release, is written as one value and decodes itself.
 		return nil
@@ -103,7 +105,7 @@ func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error
 		switch {
 		case key.ShortTag() == "!!merge", isNull(key):
 			continue
-		case !isKnown && hasType[platform.SecretRef](spec) && value.Value == "":
+		case !isKnown && decodesIntoType[platform.SecretRef](spec) && value.Value == "":
 			// The key may be a secret that was written in braces, so the error must not name the key.
 			return d.wrongFormError(spec, node)
 		case !isKnown:
@@ -133,10 +135,11 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 		return node, nil
 	}
 
-	// A type that decodes itself has its own error messages. For a duration, the expected form is more helpful.
+	// Try to decode the value. A type with its own YAML decoder keeps its error messages, except for a duration, where
+	// a description of the expected form is more helpful.
 	decoded := reflect.New(spec.Type)
 	_, decodesItself := decoded.Interface().(encoding.TextUnmarshaler)
-	if decodesItself && !hasType[platform.Duration](spec) {
+	if decodesItself && !decodesIntoType[platform.Duration](spec) {
 		return node, nil
 	}
 
@@ -145,7 +148,7 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 	}
 
 	// In much of Europe 1.000 means a thousand, but YAML reads it as 1.
-	if hasType[int](spec) && strings.Contains(node.Value, ".") {
+	if decodesIntoType[int](spec) && strings.Contains(node.Value, ".") {
 		d.addNote(spec, node, fmt.Sprintf("%s counts as %d", node.Value, decoded.Elem().Int()))
 	}
 	return node, nil
@@ -154,12 +157,12 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 // noteInvisibleCharacter adds a note if a string that is not free text contains an invisible or look-alike character.
 func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode) {
 	flaw, found := text.FindEncodingProblemInLine(node.Line, node.Value)
-	if !found || slices.Contains(proseKeySuffixes, path.Ext(spec.key)) {
+	if !found || slices.Contains(freeTextKeySuffixes, path.Ext(spec.key)) {
 		return
 	}
 
-	// The suggested command edits only the lines with this key, so that free text elsewhere stays as it is.
-	// A list entry may not be on the line of its key, so no command can be given for it.
+	// The remedy is a command that edits only the lines with this YAML key, so that free text elsewhere stays as it is.
+	// A list entry may be on another line than its key, so the user is told to retype it instead.
 	remedy := "type it again"
 	if !spec.isListEntry {
 		plainKey := spec.key[strings.LastIndex(spec.key, ".")+1:]
@@ -177,14 +180,14 @@ func (d document) addNote(spec valueSpec, node *platform.YAMLNode, message strin
 // It returns "" if the value is to stay as it is.
 func canonicalSpelling(spec valueSpec, value string) string {
 	lower := strings.ToLower(value)
-	isBoolean := hasType[bool](spec) && (lower == "true" || lower == "false")
+	isBoolean := decodesIntoType[bool](spec) && (lower == "true" || lower == "false")
 
 	switch {
-	case hasType[checks.Status](spec), isBoolean:
+	case decodesIntoType[checks.Status](spec), isBoolean:
 		return lower
-	case hasType[platform.Duration](spec) && durationPartPattern.MatchString(value):
+	case decodesIntoType[platform.Duration](spec) && durationPartPattern.MatchString(value):
 		return durationPartPattern.ReplaceAllStringFunc(value, toGoDuration)
-	case hasType[int](spec), hasType[float64](spec):
+	case decodesIntoType[int](spec), decodesIntoType[float64](spec):
 		unit, _, _ := strings.Cut(strings.Replace(spec.unit, "per cent", "%", 1), " of ")
 		match := numberWithUnitPattern.FindStringSubmatch(value)
 		if match != nil && (match[2] == "" || match[2] == unit) {

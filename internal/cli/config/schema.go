@@ -35,7 +35,8 @@ func (s schema) isSection(key string) bool {
 	return false
 }
 
-// sectionsByKey returns, for each plain key such as "mtu", the set of sections in which the key is valid.
+// sectionsByKey returns, for each key without its section, such as "mtu", the set of sections in which the key is
+// valid.
 // The top level is the section "".
 func (s schema) sectionsByKey() map[string]map[string]bool {
 	sections := map[string]map[string]bool{}
@@ -52,7 +53,7 @@ func (s schema) sectionsByKey() map[string]map[string]bool {
 			add(key, strings.Join(parts[:i], "."))
 		}
 
-		fieldKeys, _ := specForSetting(setting).fields()
+		fieldKeys, _ := specForSetting(setting).structFieldSpecs()
 		for _, key := range fieldKeys {
 			add(key, dottedKey)
 		}
@@ -76,12 +77,12 @@ func specForSetting(setting checks.AnySetting) valueSpec {
 	return valueSpec{Type: reflect.TypeOf(info.Default), key: info.Key, unit: info.Unit}
 }
 
-// hasType reports whether the value that spec describes is decoded into a T.
-func hasType[T any](spec valueSpec) bool { return spec.Type == reflect.TypeFor[T]() }
+// decodesIntoType reports whether the value that spec describes is decoded into a T.
+func decodesIntoType[T any](spec valueSpec) bool { return spec.Type == reflect.TypeFor[T]() }
 
-// fields returns the YAML keys of a struct, or of the entries of a list of structs, in their declared order,
+// structFieldSpecs returns the YAML keys of a struct, or of the entries of a list of structs, in their declared order,
 // and the spec for each key. It returns nil for any other type.
-func (s valueSpec) fields() (keys []string, specs map[string]valueSpec) {
+func (s valueSpec) structFieldSpecs() (keys []string, specs map[string]valueSpec) {
 	if s.Kind() == reflect.Slice {
 		s.Type = s.Elem()
 	}
@@ -108,22 +109,22 @@ func (s valueSpec) expectedForm() string {
 	if s.unit != "" {
 		unit = " (" + s.unit + ")"
 	}
-	fieldKeys, _ := s.fields()
+	fieldKeys, _ := s.structFieldSpecs()
 
 	switch {
-	case hasType[platform.SecretRef](s):
+	case decodesIntoType[platform.SecretRef](s):
 		return "{env: NAME} or {file: PATH}: the configuration says where a secret is, never what it is"
-	case hasType[platform.Duration](s):
+	case decodesIntoType[platform.Duration](s):
 		return "a duration with its unit, such as 500ms, 30s, 5m, 36h or 2d"
 	case s.Kind() == reflect.Slice:
 		return `a list: [one, two], or each entry on a line that begins with "- "`
 	case len(fieldKeys) > 0:
 		return "keys and values: " + strings.Join(fieldKeys, ", ")
-	case hasType[int](s):
+	case decodesIntoType[int](s):
 		return "a whole number, such as 1500" + unit
-	case hasType[float64](s):
+	case decodesIntoType[float64](s):
 		return "a number, such as 10 or 2.5" + unit
-	case hasType[bool](s):
+	case decodesIntoType[bool](s):
 		return "true or false"
 	}
 	return "one value, in quotes if it begins with [ or {, or holds a colon"

@@ -11,15 +11,15 @@ import (
 // A SecretReader returns the secret to which ref refers, like checks.Host.Secret.
 type SecretReader = func(ref platform.SecretRef) (string, error)
 
-// RestrictSecrets returns a reader that calls read, unless the secret is named by another user's configuration file.
-// It reads such a secret only if that user can.
+// RestrictSecrets returns a reader that calls read, except for a secret that another user's configuration file names.
+// Such a secret is read only if that user could read it too.
 func (c Config) RestrictSecrets(read SecretReader) SecretReader {
 	if len(c.untrustedOwnerByKey) == 0 {
 		return read
 	}
 
 	return func(ref platform.SecretRef) (string, error) {
-		owners := c.untrustedOwnersNaming(ref)
+		owners := c.untrustedUsersOfSecret(ref)
 		if len(owners) == 0 {
 			return read(ref)
 		}
@@ -40,8 +40,8 @@ func (c Config) ReadSecret(ref platform.SecretRef) (string, error) {
 	return c.RestrictSecrets(machine.ReadSecret)(ref)
 }
 
-// untrustedOwnersNaming returns the IDs of the untrusted users whose settings refer to the secret.
-func (c Config) untrustedOwnersNaming(ref platform.SecretRef) []string {
+// untrustedUsersOfSecret returns the IDs of the untrusted users whose settings refer to the secret.
+func (c Config) untrustedUsersOfSecret(ref platform.SecretRef) []string {
 	var owners []string
 	for key, owner := range c.untrustedOwnerByKey {
 		if slices.Contains(findSecretRefs(reflect.ValueOf(c.Settings[key])), ref) {

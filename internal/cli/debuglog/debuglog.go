@@ -43,13 +43,13 @@ func Install(w io.Writer) *Redactor {
 	return redactor
 }
 
-// WatchHost returns a host that registers each credential that it reads for a probe, or that a probe reports to it.
+// WatchHost wraps host, so that each credential that a probe reads or reports through it is removed from the debug log.
 func (r *Redactor) WatchHost(host checks.Host) checks.Host {
-	return secrets.Watch(host, r.register)
+	return secrets.Watch(host, r.registerSecret)
 }
 
-// register adds a credential, along with the encodings in which it might be part of a URL or an argument.
-func (r *Redactor) register(secret string) {
+// registerSecret adds a credential, along with the encodings in which it might be part of a URL or an argument.
+func (r *Redactor) registerSecret(secret string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.secrets = xslices.SortedUnique(append(r.secrets, secrets.Encodings(secret)...))
@@ -73,7 +73,8 @@ func (r *Redactor) redact(text string) string {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 
-	// The known credentials go first, because platform.Redact might remove only a part of one that contains a space.
+	// Remove the registered credentials before calling platform.Redact, which might remove only a part of a credential
+	// that contains a space.
 	for _, secret := range r.secrets {
 		text = strings.ReplaceAll(text, secret, platform.RedactionMarker)
 	}

@@ -67,7 +67,8 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 		return nil, err
 	}
 	inventory = inventory.WithOnlyNeededValues()
-	inventory.Path = "" // The files beside the inventory exist only on the control node.
+	// Clear the path, because the files in the inventory's directory exist only on the control node.
+	inventory.Path = ""
 
 	configFiles, err := readConfigFiles(configPaths)
 	if err != nil {
@@ -78,7 +79,7 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 		return nil, err
 	}
 
-	program, err := describeProgram(version)
+	program, err := describeRunningBinary(version)
 	if err != nil {
 		return nil, err
 	}
@@ -108,8 +109,8 @@ func readConfigFiles(paths []string) ([]config.File, error) {
 	return files, nil
 }
 
-// describeProgram returns the description of the running binary.
-func describeProgram(version string) (ProgramInfo, error) {
+// describeRunningBinary returns the description of the running binary.
+func describeRunningBinary(version string) (ProgramInfo, error) {
 	path, err := os.Executable()
 	if err != nil {
 		return ProgramInfo{}, err
@@ -142,7 +143,8 @@ func ReadRequest(stdin io.Reader) (*Request, error) {
 // ParseConfig returns the control node's configuration for use on a node.
 // It leaves out the certificate setting, whose files exist only on the control node.
 func (r *Request) ParseConfig(suite checks.Suite) (config.Config, error) {
-	// With --become, the user who called sudo on the node has supplied the request, and so the configuration.
+	// With Ansible's --become, the request and its configuration files come from the user who called sudo on the node,
+	// so the files are marked as that user's.
 	files := slices.Clone(r.Config)
 	for i := range files {
 		files[i].IsFromSudoCaller = true
@@ -156,16 +158,17 @@ func (r *Request) ParseConfig(suite checks.Suite) (config.Config, error) {
 // MatchesTopology reports whether a node's topology is that of the request's inventory.
 // It ignores the addresses, because each node resolves them itself.
 func (r *Request) MatchesTopology(topology platform.Topology) bool {
-	return encodeWithoutAddresses(topology) == encodeWithoutAddresses(r.Inventory.Topology())
+	return topologyJSONWithoutAddresses(topology) == topologyJSONWithoutAddresses(r.Inventory.Topology())
 }
 
-func encodeWithoutAddresses(topology platform.Topology) string {
+func topologyJSONWithoutAddresses(topology platform.Topology) string {
 	topology.Nodes = slices.Clone(topology.Nodes)
 	for i := range topology.Nodes {
 		topology.Nodes[i].Address = netip.Addr{}
 		topology.Nodes[i].AddressFrom = ""
 	}
 
-	encoded, _ := json.Marshal(topology) // A topology can always be encoded.
+	// The error is ignored, because a topology can always be encoded.
+	encoded, _ := json.Marshal(topology)
 	return string(encoded)
 }

@@ -11,12 +11,14 @@ import (
 // A ResolvedSecret is a secret that the control node has read for the nodes, or the error from reading it.
 type ResolvedSecret struct {
 	Ref platform.SecretRef `json:"ref"`
-	// Value is a byte slice so that JSON encodes it in base64. Ansible would evaluate a {{ in plain text.
+	// Value is a byte slice so that JSON encodes it in base64.
+	// In plain text, Ansible would evaluate "{{" as a template.
 	Value []byte `json:"value,omitempty"`
 	Error string `json:"error,omitempty"`
 }
 
-// ResolveSecrets reads each secret from this machine's environment or files, if the configuration may name it.
+// ResolveSecrets reads each secret from this machine's environment or files, unless the configuration file that names
+// the secret belongs to a user who may not read it.
 func ResolveSecrets(loaded config.Config, refs ...platform.SecretRef) []ResolvedSecret {
 	var secrets []ResolvedSecret
 	for _, ref := range refs {

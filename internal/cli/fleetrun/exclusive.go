@@ -49,9 +49,9 @@ func acquireRunLock() (net.Listener, error) {
 	return lock, err
 }
 
-// otherPlaybookNotes returns a note for each ansible-playbook that is running among the processes in procDir,
+// runningPlaybookWarnings returns a note for each ansible-playbook that is running among the processes in procDir,
 // because the changes that a playbook makes may look like faults. The forks of a playbook are not counted.
-func otherPlaybookNotes(procDir string) []string {
+func runningPlaybookWarnings(procDir string) []string {
 	parentByPID := map[string]string{}
 	cmdlinePaths, _ := filepath.Glob(procDir + "/[0-9]*/cmdline")
 	for _, cmdlinePath := range cmdlinePaths {
@@ -73,7 +73,8 @@ func otherPlaybookNotes(procDir string) []string {
 // isPlaybookProcess reports whether a process runs ansible-playbook, directly or through a program such as
 // python3 or sudo.
 func isPlaybookProcess(cmdlinePath string) bool {
-	cmdline, _ := os.ReadFile(cmdlinePath) // The process may have ended.
+	// The error is ignored, because the process may have ended.
+	cmdline, _ := os.ReadFile(cmdlinePath)
 	args := strings.Split(string(bytes.TrimRight(cmdline, "\x00")), "\x00")
 
 	position := slices.IndexFunc(args, func(arg string) bool { return filepath.Base(arg) == "ansible-playbook" })

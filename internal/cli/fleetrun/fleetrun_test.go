@@ -47,7 +47,7 @@ func TestFleetReadsWhatItAskedFor(t *testing.T) {
 		require.NoError(t, file.Close())
 	}
 
-	nodes, visits := readReplies(request, outcome)
+	nodes, visits := readNodeReplies(request, outcome)
 	const mismatch = "its output does not match the control node's inventory"
 	assert.Equal(t, map[string]control.Visit{"n1": {}, "n2": {Why: mismatch}, "n3": {Why: mismatch}, "n4": {}}, visits)
 	assert.Len(t, nodes, 2)
@@ -83,11 +83,11 @@ func TestOtherPlaybookNotes(t *testing.T) {
 	assert.Equal(t, []string{
 		"a playbook ran at the same time (process 20): what it was changing may look like a fault",
 		"a playbook ran at the same time (process 30): what it was changing may look like a fault",
-	}, otherPlaybookNotes(proc))
+	}, runningPlaybookWarnings(proc))
 }
 
 func TestNodeArgs(t *testing.T) {
-	args := nodeArgs(observe.Options{
+	args := nodeObserveArgs(observe.Options{
 		Timeout:      5 * time.Second,
 		Parallel:     8,
 		Phase:        checks.Health,
@@ -99,7 +99,7 @@ func TestNodeArgs(t *testing.T) {
 }
 
 func TestSkippingControlKeepsTheCheckForMissingNodes(t *testing.T) {
-	skipped := skippedOnNodes([]string{control.Module.Name})
+	skipped := checksSkippedOnNodes([]string{control.Module.Name})
 
 	assert.Len(t, skipped, len(control.Module.Checks)-1)
 	assert.NotContains(t, skipped, control.FleetNodesCheck.ID)

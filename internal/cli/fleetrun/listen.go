@@ -19,7 +19,8 @@ import (
 
 // The playbook and the listener communicate through these files in the run's directory on the node.
 const (
-	// listenMarkerFile keeps the listener running. The playbook removes it when all nodes have finished probing.
+	// listenMarkerFile is the file whose existence keeps the port listener running.
+	// The playbook removes it when all nodes have finished probing.
 	listenMarkerFile = "listening"
 	// listenResultFile receives the listener's observations when it has stopped.
 	listenResultFile = "heard"
@@ -75,7 +76,7 @@ func Listen(ctx context.Context, env app.Env, opts observe.Options, runDir strin
 	if err != nil {
 		return err
 	}
-	node := observer.ObserveWithProgress(ctx, observer.Selection, readyNotifier{env.Stdout})
+	node := observer.ObserveWithProgress(ctx, observer.Selection, listenerReadyNotifier{env.Stdout})
 
 	var encoded bytes.Buffer
 	if err := fleetproto.WriteObservations(&encoded, node); err != nil {
@@ -88,14 +89,15 @@ func Listen(ctx context.Context, env app.Env, opts observe.Options, runDir strin
 	return os.Rename(tempPath, filepath.Join(runDir, listenResultFile))
 }
 
-// A readyNotifier is a runner.Progress that writes the line for which [StartListener] waits.
-type readyNotifier struct{ stdout io.Writer }
+// A listenerReadyNotifier is a runner.Progress that writes a line to standard output once the ports are open.
+// [StartListener] waits for that line.
+type listenerReadyNotifier struct{ stdout io.Writer }
 
 // Start does nothing.
-func (readyNotifier) Start(int) {}
+func (listenerReadyNotifier) Start(int) {}
 
 // Began reports that the listener is ready. It is called once, because the listener runs a single probe.
-func (n readyNotifier) Began(string) { fmt.Fprintln(n.stdout, "listening") }
+func (n listenerReadyNotifier) Began(string) { fmt.Fprintln(n.stdout, "listening") }
 
 // Ended does nothing.
-func (readyNotifier) Ended(string) {}
+func (listenerReadyNotifier) Ended(string) {}

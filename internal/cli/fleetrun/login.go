@@ -39,7 +39,8 @@ var ansibleLoginFlags = []struct {
 	{name: "extra-vars", shorthand: "e"},
 }
 
-// addLoginOptions records in each visit how Ansible logged in, so that a remedy can repeat the login.
+// addLoginOptions adds Ansible's login flags to the record of each node's visit, so that a suggested command can log in
+// the same way.
 func addLoginOptions(visits map[string]control.Visit, inventoryPaths, ansibleArgs []string) {
 	for host, visit := range visits {
 		visit.Options, visit.Withheld = extractLoginOptions(inventoryPaths, ansibleArgs)
@@ -55,7 +56,8 @@ func extractLoginOptions(inventoryPaths, ansibleArgs []string) (options, withhel
 	flags.SetOutput(io.Discard)
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 
-	// Without this flag, the letters of -lmbox1 would be read as other flags, such as -b.
+	// Declare Ansible's -l although it is unused.
+	// Otherwise the letters of "-lmbox1" would be read as separate flags, such as -b.
 	flags.StringP("limit", "l", "", "")
 
 	for _, flag := range ansibleLoginFlags {
@@ -69,7 +71,7 @@ func extractLoginOptions(inventoryPaths, ansibleArgs []string) (options, withhel
 		}
 
 		flags.FuncP(flag.name, flag.shorthand, "", func(value string) error {
-			if isSafeToRecord(flag.name, value) {
+			if isFlagValueSafeToRecord(flag.name, value) {
 				options = append(options, longForm+"="+value)
 			} else if !slices.Contains(withheld, longForm) {
 				withheld = append(withheld, longForm)
@@ -79,14 +81,16 @@ func extractLoginOptions(inventoryPaths, ansibleArgs []string) (options, withhel
 	}
 
 	for _, path := range inventoryPaths {
-		_ = flags.Set("inventory", path) // The flag accepts any value.
+		// The error is ignored, because the flag accepts any value.
+		_ = flags.Set("inventory", path)
 	}
-	_ = flags.Parse(ansibleArgs) // Ansible has already reported any invalid argument.
+	// The error is ignored, because Ansible has already reported any invalid argument.
+	_ = flags.Parse(ansibleArgs)
 	return options, withheld
 }
 
-// isSafeToRecord reports whether the value of an Ansible flag needs no quoting and cannot be a password.
+// isFlagValueSafeToRecord reports whether the value of an Ansible flag needs no quoting and cannot be a password.
 // Of --extra-vars, only the name of a file (@FILE) is safe.
-func isSafeToRecord(flagName, value string) bool {
+func isFlagValueSafeToRecord(flagName, value string) bool {
 	return checks.IsShellSafe(value) && (flagName != "extra-vars" || strings.HasPrefix(value, "@"))
 }

@@ -11,9 +11,9 @@ import (
 	"carbonio-check/runner"
 )
 
-// cleanupOvertime is the time for the playbook's tasks after the deadline.
+// cleanupGracePeriod is the extra time that the playbook gets for its cleanup tasks after the run's deadline.
 // There are at most four such tasks, each limited by the Ansible variable carbonio_check_grace.
-const cleanupOvertime = time.Minute
+const cleanupGracePeriod = time.Minute
 
 // RunPlay runs the playbook in workDir, and shows on a terminal which nodes have not finished yet.
 func RunPlay(ctx context.Context, env app.Env, play fleet.Play, workDir string) (fleet.Outcome, error) {
@@ -31,7 +31,7 @@ func RunPlay(ctx context.Context, env app.Env, play fleet.Play, workDir string) 
 		}
 	}
 
-	play.Overtime = cleanupOvertime
+	play.Overtime = cleanupGracePeriod
 	return play.Run(ctx, workDir, progressWatcher{progress: progress, onCleanup: onCleanup})
 }
 

@@ -11,14 +11,14 @@ import (
 	"carbonio-check/runner"
 )
 
-// readReplies returns the valid observations that the nodes sent, and the outcome for each host by name.
-func readReplies(request *fleetproto.Request, outcome fleet.Outcome) ([]runner.Node, map[string]control.Visit) {
+// readNodeReplies returns the valid observations that the nodes sent, and the outcome for each host by name.
+func readNodeReplies(request *fleetproto.Request, outcome fleet.Outcome) ([]runner.Node, map[string]control.Visit) {
 	var nodes []runner.Node
 	visits := map[string]control.Visit{}
 
 	var reader runner.Reader
 	for host, path := range outcome.Files {
-		node, err := readReply(&reader, request, host, path)
+		node, err := readNodeReply(&reader, request, host, path)
 		if err != nil {
 			visits[host] = control.Visit{Why: err.Error()}
 			continue
@@ -34,9 +34,9 @@ func readReplies(request *fleetproto.Request, outcome fleet.Outcome) ([]runner.N
 	return nodes, visits
 }
 
-// readReply returns the observations of one host. A node may report only on itself, for this run and this
+// readNodeReply returns the observations of one host. A node may report only on itself, for this run and this
 // inventory, so that a compromised node cannot forge the results of another.
-func readReply(reader *runner.Reader, request *fleetproto.Request, host, path string) (runner.Node, error) {
+func readNodeReply(reader *runner.Reader, request *fleetproto.Request, host, path string) (runner.Node, error) {
 	nodes, err := records.ReadFile(reader, path)
 	switch {
 	case err != nil:

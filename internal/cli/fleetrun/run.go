@@ -33,8 +33,8 @@ const (
 	// Carbonio's commands hang needs a few minutes.
 	DefaultDeadline = 10 * time.Minute
 
-	// minControlNodeTime is the time that the control node gets for its own probes, however the playbook ended.
-	minControlNodeTime = 15 * time.Second
+	// minControlNodeProbeTime is the time that the control node gets for its own probes, however the playbook ended.
+	minControlNodeProbeTime = 15 * time.Second
 )
 
 // Options are the flags of carbonio-check fleet.
@@ -49,7 +49,7 @@ type Options struct {
 	AnsibleArgs []string
 }
 
-// Observe runs the named subjects and checks on every node, and returns the record of all observations.
+// Observe runs the named modules and checks on every node, and returns the record of all observations.
 // The record includes the control node's observations of the inventory and of its access to the nodes.
 func Observe(
 	ctx context.Context, env app.Env, opts Options, merger records.Merger, names []string,
@@ -71,7 +71,7 @@ func Observe(
 	}
 	defer release()
 
-	playbookNotes := otherPlaybookNotes("/proc")
+	playbookNotes := runningPlaybookWarnings("/proc")
 	play := newObservePlay(opts, request, selection)
 	started := time.Now()
 	outcome, err := RunPlay(ctx, env, play, workDir)
@@ -79,7 +79,7 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 
-	nodes, visits := readReplies(request, outcome)
+	nodes, visits := readNodeReplies(request, outcome)
 	leftovers := LeftoverNotes(outcome, request.RunID)
 	if ctx.Err() != nil && len(nodes) == 0 {
 		env.Warn(leftovers...)
@@ -94,7 +94,7 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 
-	nodes = addControlNode(nodes, controlNode)
+	nodes = addControlNodeObservations(nodes, controlNode)
 	if ctx.Err() != nil {
 		// The merged run counts as interrupted if any one of its nodes does.
 		nodes[0].Run.Interrupted = true
@@ -138,7 +138,7 @@ func newObservePlay(opts Options, request *fleetproto.Request, selection runner.
 		Program:   request.Program.Path,
 		ID:        request.RunID,
 		Brief:     request,
-		Options:   nodeArgs(opts.Probes),
+		Options:   nodeObserveArgs(opts.Probes),
 		Subjects:  subjects,
 		Time:      cmp.Or(opts.Probes.Deadline, DefaultDeadline),
 		Nodes:     len(request.Inventory.Topology().Nodes),
@@ -148,15 +148,15 @@ func newObservePlay(opts Options, request *fleetproto.Request, selection runner.
 	}
 }
 
-// nodeArgs returns the flags with which the nodes run carbonio-check observe, in sorted order.
-func nodeArgs(opts observe.Options) []string {
+// nodeObserveArgs returns the flags with which the nodes run carbonio-check observe, in sorted order.
+func nodeObserveArgs(opts observe.Options) []string {
 	args := []string{"--timeout=" + opts.Timeout.String(), fmt.Sprintf("--parallel=%d", opts.Parallel)}
 
 	optionalFlags := map[string]string{
 		"phase":   string(opts.Phase),
 		"to":      opts.UpgradeTo,
 		"release": opts.Release,
-		"skip":    strings.Join(skippedOnNodes(opts.Skip), ","),
+		"skip":    strings.Join(checksSkippedOnNodes(opts.Skip), ","),
 	}
 	for name, value := range optionalFlags {
 		if value != "" {
@@ -164,7 +164,7 @@ func nodeArgs(opts observe.Options) []string {
 		}
 	}
 
-	// The name of a setting that exists only as a flag already begins with "--".
+	// Pass on the settings that were given as flags. Their names already begin with "--".
 	for name, value := range opts.FlagSettings {
 		if word, isString := value.(string); isString {
 			args = append(args, name+"="+word)
@@ -177,9 +177,9 @@ func nodeArgs(opts observe.Options) []string {
 	return args
 }
 
-// skippedOnNodes returns the value of --skip for the nodes. If the subject control is skipped, it is replaced
-// by all of its checks except the one that reports missing nodes.
-func skippedOnNodes(skip []string) []string {
+// checksSkippedOnNodes returns the value of --skip for the nodes. If the module "control" is skipped, the value lists
+// that module's checks instead, except the one that reports missing nodes.
+func checksSkippedOnNodes(skip []string) []string {
 	if !slices.Contains(skip, control.Module.Name) {
 		return skip
 	}
@@ -197,12 +197,12 @@ func skippedOnNodes(skip []string) []string {
 // an interrupt, because they put the outcome of each node into the report.
 func controlNodeContext(ctx context.Context, timeLeft time.Duration) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
-		return context.WithTimeout(context.WithoutCancel(ctx), minControlNodeTime)
+		return context.WithTimeout(context.WithoutCancel(ctx), minControlNodeProbeTime)
 	}
-	return context.WithTimeout(ctx, max(timeLeft, minControlNodeTime))
+	return context.WithTimeout(ctx, max(timeLeft, minControlNodeProbeTime))
 }
 
-// observeControlNode runs the selected checks of the subjects inventory and control on this machine.
+// observeControlNode runs the selected checks of the modules "inventory" and "control" on this machine.
 // The check that reports missing nodes always runs.
 func observeControlNode(
 	ctx context.Context, env app.Env, opts observe.Options,
@@ -229,9 +229,9 @@ func observeControlNode(
 	return runner.ObserveNode(ctx, env.Suite, localSelection, scope, host, runnerOpts, started), nil
 }
 
-// addControlNode returns the nodes with the control node's observations. If the control node is also a node of
-// the platform, its observations are added to that node, so that one machine is not counted as two vantages.
-func addControlNode(nodes []runner.Node, controlNode runner.Node) []runner.Node {
+// addControlNodeObservations returns the nodes with the control node's observations. If the control node is also a node
+// of the platform, its observations are added to that node, so that one machine is not counted as two probing nodes.
+func addControlNodeObservations(nodes []runner.Node, controlNode runner.Node) []runner.Node {
 	i := slices.IndexFunc(nodes, func(node runner.Node) bool { return node.Name() == controlNode.Name() })
 	if i < 0 {
 		return append(nodes, controlNode)

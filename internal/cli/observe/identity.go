@@ -62,7 +62,7 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 	}
 
 	matches := xslices.Filter(topology.Nodes, func(node platform.Node) bool {
-		return strings.EqualFold(shortName(node.Name), shortName(hostname))
+		return strings.EqualFold(shortHostname(node.Name), shortHostname(hostname))
 	})
 	if len(matches) != 1 {
 		return "", false
@@ -70,8 +70,8 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 	return matches[0].Name, true
 }
 
-// shortName returns a hostname without its domain.
-func shortName(hostname string) string {
+// shortHostname returns a hostname without its domain.
+func shortHostname(hostname string) string {
 	short, _, _ := strings.Cut(hostname, ".")
 	return short
 }

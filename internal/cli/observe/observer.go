@@ -10,7 +10,8 @@ import (
 	"carbonio-check/runner"
 )
 
-// An Observer runs probes on this machine. It builds the scope once, so that retries use the same scope.
+// An Observer runs probes on this machine.
+// It determines the node's identity, topology and settings (the scope) once, so that retries use the same ones.
 type Observer struct {
 	// Selection holds the checks that the user asked for.
 	Selection runner.Selection
@@ -22,7 +23,7 @@ type Observer struct {
 	started time.Time
 }
 
-// NewObserver validates the options, selects the subjects and checks with the given names, and builds the scope.
+// NewObserver validates the options, selects the modules and checks with the given names, and builds the scope.
 // The duration of the run is counted from this call.
 func NewObserver(ctx context.Context, env app.Env, opts Options, names []string) (*Observer, error) {
 	if err := opts.Validate(); err != nil {

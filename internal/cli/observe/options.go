@@ -37,7 +37,7 @@ type Options struct {
 	// Root is the directory at which the file system to check is mounted.
 	Root string
 
-	// Skip lists the checks and subjects to leave out.
+	// Skip lists the checks and modules to leave out.
 	Skip []string
 	// Timeout limits the duration of one probe.
 	Timeout time.Duration
@@ -55,7 +55,7 @@ type Options struct {
 // Validate returns an error if an option is invalid or contradicts another.
 func (o Options) Validate() error {
 	validPhases := []checks.Phase{"", checks.Preinstall, checks.Health, checks.Upgrade}
-	// The domain is appended because --as also accepts a short name.
+	// A domain is appended before the name is validated, because --as also accepts a short hostname.
 	isValidName := o.NodeName == "" || platform.IsValidFQDN(o.NodeName+".example")
 
 	switch {
@@ -91,7 +91,7 @@ func (o Options) HasInventory() bool {
 	return len(o.InventoryPaths) > 0 || o.FleetRequest != nil && o.FleetRequest.Inventory != nil
 }
 
-// SelectChecks returns the checks that the names of subjects and checks select, without the skipped ones.
+// SelectChecks returns the checks that the names of modules and checks select, without the skipped ones.
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
 	skipped, err := runner.Select(suite, skip)
 	if slices.Contains(skip, runner.AllChecksKeyword) {

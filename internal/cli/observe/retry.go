@@ -30,12 +30,13 @@ type RetryOptions struct {
 // An ObserveFunc runs the probes of the selected checks, as [Observer.Observe] does.
 type ObserveFunc func(context.Context, runner.Selection) runner.Node
 
-// Retry probes the failed checks of node again until they pass or a limit is reached, and returns the final record.
-// A check that passes on a retry is not a failure, but the record gets a note with its first message.
+// Retry repeats the probes of the node's failed checks until they pass or a limit is reached, and returns the final
+// observations.
+// A check that passes on a retry is not a failure, but the record gets a note with the message of the first failure.
 func Retry(
 	ctx context.Context, env app.Env, opts RetryOptions, merger records.Merger, node runner.Node, observe ObserveFunc,
 ) (runner.MergedRun, error) {
-	record, err := recordForNode(merger, node)
+	record, err := mergedRunForNode(merger, node)
 	if err != nil || opts.MaxRetries == 0 && opts.MaxWait == 0 {
 		return record, err
 	}
@@ -63,7 +64,7 @@ func Retry(
 		}
 
 		node.ApplyRetry(retried)
-		if record, err = recordForNode(merger, node); err != nil {
+		if record, err = mergedRunForNode(merger, node); err != nil {
 			return record, err
 		}
 		latest = runner.Judge(env.Suite, record)
@@ -71,7 +72,7 @@ func Retry(
 
 	record.Run.Took = time.Since(node.Run.Started)
 	record.Run.Interrupted = errors.Is(ctx.Err(), context.Canceled)
-	record.Notes = append(record.Notes, recoveryNotes(first.Findings, latest.Findings)...)
+	record.Notes = append(record.Notes, passedOnRetryNotes(first.Findings, latest.Findings)...)
 	return record, nil
 }
 
@@ -85,16 +86,17 @@ func (o RetryOptions) nextPause(runStarted time.Time) (pause time.Duration, hasT
 	return pause, pause > 0
 }
 
-// recordForNode returns the record of one node, to be judged with the configuration with which it was observed.
-func recordForNode(merger records.Merger, node runner.Node) (runner.MergedRun, error) {
+// mergedRunForNode returns one node's observations as a run that can be judged.
+// The run keeps the configuration with which the node was probed.
+func mergedRunForNode(merger records.Merger, node runner.Node) (runner.MergedRun, error) {
 	record, err := merger.Merge([]runner.Node{node})
 	record.Scope.Settings = node.Scope.Settings
 	record.Scope.Notes = node.Scope.Notes
 	return record, err
 }
 
-// recoveryNotes returns a note for each finding that failed in the first attempt and is no problem in the latest.
-func recoveryNotes(first, latest []checks.Finding) []string {
+// passedOnRetryNotes returns a note for each finding that failed in the first attempt and is no problem in the latest.
+func passedOnRetryNotes(first, latest []checks.Finding) []string {
 	type findingKey struct {
 		check           *checks.Check
 		target, vantage string

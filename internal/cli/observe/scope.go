@@ -18,15 +18,17 @@ import (
 	"carbonio-check/runner"
 )
 
-// resolveTimeout limits the time that the system's resolver gets to name this node and to look up the nodes whose
-// addresses are neither in the inventory nor in /etc/hosts. It is short because the DNS checks report a dead resolver.
+// resolveTimeout limits the time for DNS lookups at the start of a run: those of this machine's full hostname, and of
+// the nodes whose addresses are neither in the inventory nor in /etc/hosts.
+// It is short because the DNS checks report a dead resolver.
 const resolveTimeout = 2 * time.Second
 
 // maxHostsFileBytes limits the size of the /etc/hosts in which the nodes are looked up. It is larger than the limit
 // of the hosts checks, because a file with a long block list still contains the addresses of the nodes.
 const maxHostsFileBytes = 8 << 20
 
-// BuildScope returns the scope of a run on this machine, and the host through which the probes reach the machine.
+// BuildScope returns the scope of a run on this machine (the node's identity, topology, release and settings), and the
+// checks.Host through which the probes access the machine.
 func BuildScope(
 	ctx context.Context, env app.Env, opts Options, selection runner.Selection,
 ) (checks.Scope, checks.Host, error) {
@@ -60,19 +62,22 @@ func BuildScope(
 // openHost returns the machine to probe. On a system that cannot be probed, an inventory can still be checked,
 // with a host that only reads files.
 func openHost(env app.Env, opts Options, selection runner.Selection) (checks.Host, error) {
-	if isInventoryOnly(selection) && !machine.Supported {
+	if selectsOnlyInventoryChecks(selection) && !machine.Supported {
 		return machine.FilesOnlyHost(opts.Root)
 	}
 	return env.NewHost(opts.Root, opts.Timeout)
 }
 
-// isInventoryOnly reports whether only checks of the inventory file are selected. They need no network.
-func isInventoryOnly(selection runner.Selection) bool { return selection.HasOnlyModules("inventory") }
+// selectsOnlyInventoryChecks reports whether only checks of the inventory file are selected. They need no network.
+func selectsOnlyInventoryChecks(selection runner.Selection) bool {
+	return selection.HasOnlyModules("inventory")
+}
 
 // setFleetInputs sets the inputs that the modules need on a node of a fleet run.
 func setFleetInputs(inputs *checks.Inputs, opts Options) {
 	if opts.FleetRequest != nil && opts.FleetRequest.ControlNodeTestsLogins {
-		// The empty map keeps a node that also has Ansible from logging in to the other nodes.
+		// The control node tests the SSH logins.
+		// An empty map of visits keeps this node from testing them too, even if it has Ansible.
 		control.FleetVisits.Set(inputs, map[string]control.Visit{})
 	}
 	if opts.ListenFile != "" {
@@ -87,7 +92,7 @@ type scopeBuilder struct {
 	host      checks.Host
 }
 
-// build returns a scope with the topology, the releases and this node's vantage, but without settings.
+// build returns a scope with the topology, the releases and the description of this node, but without settings.
 func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	installed, err := b.installedComponents(ctx)
 	if err != nil {
@@ -95,7 +100,7 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}
 	isInstalled := len(installed) > 0
 
-	upgradeTarget, err := b.upgradeTarget(isInstalled)
+	upgradeTarget, err := b.upgradeTargetRelease(isInstalled)
 	if err != nil {
 		return checks.Scope{}, err
 	}
@@ -110,7 +115,8 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 		return checks.Scope{}, err
 	}
 
-	vantage.OS, _ = machine.ReadOS(b.host) // The check system.os reports a missing os-release file.
+	// The error is ignored, because the check "system.os" reports a missing os-release file.
+	vantage.OS, _ = machine.ReadOS(b.host)
 	return checks.Scope{
 		Topology: topology,
 		Release:  vantage.Release,
@@ -119,8 +125,8 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}, nil
 }
 
-// installedComponents returns the Carbonio components on this machine. Finding them takes 3 ms, so it returns
-// nil if the phase and the inventory were given and make them unnecessary.
+// installedComponents returns the Carbonio components on this machine. To save the 3 ms that the search takes, it
+// returns nil if the given phase and inventory make the components unnecessary.
 func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Component, error) {
 	isPhaseGiven := b.opts.Phase != ""
 	if isPhaseGiven && b.opts.Phase != checks.Upgrade && b.opts.HasInventory() {
@@ -128,14 +134,14 @@ func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Compo
 	}
 
 	installed, err := machine.InstalledComponents(ctx, b.host)
-	if err != nil && !isPhaseGiven && !isInventoryOnly(b.selection) {
+	if err != nil && !isPhaseGiven && !selectsOnlyInventoryChecks(b.selection) {
 		return nil, fmt.Errorf("cannot determine whether Carbonio is installed here: %w; use --phase", err)
 	}
 	return installed, nil
 }
 
-// upgradeTarget returns the release given with --to, or the zero release outside of --phase upgrade.
-func (b scopeBuilder) upgradeTarget(isInstalled bool) (platform.Release, error) {
+// upgradeTargetRelease returns the release given with --to, or the zero release outside of --phase upgrade.
+func (b scopeBuilder) upgradeTargetRelease(isInstalled bool) (platform.Release, error) {
 	if b.opts.Phase != checks.Upgrade {
 		return platform.Release{}, nil
 	}
@@ -151,8 +157,8 @@ func (b scopeBuilder) upgradeTarget(isInstalled bool) (platform.Release, error) 
 	return target, nil
 }
 
-// nodePhase returns the phase of this node. An upgrade is planned for the whole platform, so it is never
-// the phase of a node.
+// nodePhase returns whether this node is checked before or after the installation.
+// It never returns the phase "upgrade", which applies only to the platform as a whole.
 func (b scopeBuilder) nodePhase(isInstalled bool) checks.Phase {
 	switch {
 	case b.opts.Phase != "" && b.opts.Phase != checks.Upgrade:
@@ -193,9 +199,10 @@ func (b scopeBuilder) loadTopology(
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 
-	hostsFile, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes) // The check hosts.syntax reports any error.
+	// The error is ignored, because the check "hosts.syntax" reports an unreadable /etc/hosts.
+	hostsFile, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes)
 	hostsLines := platform.ParseHosts(hostsFile)
-	nodeName := b.localName(ctx)
+	nodeName := b.nameForInventoryLookup(ctx)
 
 	inventory, err := b.loadInventory()
 	if err != nil {
@@ -215,18 +222,18 @@ func (b scopeBuilder) loadTopology(
 	}
 
 	var lookup func(name string) ([]netip.Addr, error)
-	if !isInventoryOnly(b.selection) {
+	if !selectsOnlyInventoryChecks(b.selection) {
 		lookup = func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(ctx, name) }
 	}
 	return nodeName, topology.ResolveAddresses(platform.AddressesByHostName(hostsLines), lookup), nil
 }
 
-// localName returns the name under which this machine is looked up in the inventory.
-func (b scopeBuilder) localName(ctx context.Context) string {
+// nameForInventoryLookup returns the name under which this machine is looked up in the inventory.
+func (b scopeBuilder) nameForInventoryLookup(ctx context.Context) string {
 	switch {
 	case b.opts.NodeName != "":
 		return strings.ToLower(b.opts.NodeName)
-	case isInventoryOnly(b.selection):
+	case selectsOnlyInventoryChecks(b.selection):
 		return kernelHostname(b.host)
 	}
 	return FullHostname(ctx, b.host)

@@ -62,8 +62,8 @@ func openFile(path string, worldReadable bool) (*outputFile, error) {
 	return nil, fmt.Errorf("--output: cannot write %s: %w", path, errors.Unwrap(err))
 }
 
-// isAtomic reports whether the result goes to a temporary file that must be committed.
-func (f *outputFile) isAtomic() bool { return f.finalPath != "" }
+// isReplacedAtomically reports whether the result goes to a temporary file that must be committed.
+func (f *outputFile) isReplacedAtomically() bool { return f.finalPath != "" }
 
 // commit flushes the temporary file to disk and renames it to its final path.
 func (f *outputFile) commit() error {
@@ -101,9 +101,9 @@ func (f *outputFile) discard() {
 	}
 }
 
-// setPermissions makes file readable by its owner only, unless it replaces a file of the same user: then it gets
-// the mode and group of the replaced file. Another user's file is ignored, because anybody could have put it
-// into a world-writable directory. replaced is nil if there is no file to replace.
+// setPermissions makes file readable by its owner only. If it replaces a file of the same user, it gets the mode and
+// group of the replaced file instead. The mode of another user's file is never copied, because anybody could have put
+// that file into a world-writable directory. replaced is nil if there is no file to replace.
 func setPermissions(file *os.File, replaced os.FileInfo, worldReadable bool) error {
 	mode := os.FileMode(0o600)
 

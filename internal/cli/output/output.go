@@ -79,7 +79,7 @@ func (d *Destinations[R]) addFile(format Format[R], path string) error {
 	}
 
 	for _, other := range d.opened {
-		if file.isAtomic() && other.file != nil && other.file.finalPath == file.finalPath {
+		if file.isReplacedAtomically() && other.file != nil && other.file.finalPath == file.finalPath {
 			file.discard()
 			return fmt.Errorf("--output: two formats go to %s, and only one would be left", file.finalPath)
 		}
@@ -101,7 +101,7 @@ func (d *Destinations[R]) SetVerbose() {
 	}
 }
 
-// Delivers reports whether the named format goes to a destination where somebody can read it.
+// Delivers reports whether the named output format goes to a destination where somebody can read it, unlike /dev/null.
 func (d *Destinations[R]) Delivers(formatName string) bool {
 	return slices.ContainsFunc(d.opened, func(opened destination[R]) bool {
 		return opened.format.Name == formatName && !isNullDevice(opened.writer)
@@ -139,7 +139,7 @@ func (d destination[R]) write(result R) error {
 		return err
 	}
 
-	if d.file == nil || !d.file.isAtomic() {
+	if d.file == nil || !d.file.isReplacedAtomically() {
 		return nil
 	}
 	return d.file.commit()

@@ -6,7 +6,8 @@ import (
 	"carbonio-check/runner"
 )
 
-// A Merger merges the observations of nodes into a record. The zero value keeps the names of accounts.
+// A Merger merges the observations of several nodes into one run.
+// The zero value does not replace account names with pseudonyms.
 type Merger struct {
 	// pseudonymKey is the key from which pseudonyms are derived. It is nil if names are kept.
 	pseudonymKey []byte
@@ -21,7 +22,7 @@ func NewMerger(pseudonymise bool) Merger {
 	return Merger{pseudonymKey: []byte(rand.Text())}
 }
 
-// Merge returns the record of the nodes. It may overwrite the elements of nodes.
+// Merge returns the observations of the nodes as one run. It may overwrite the elements of nodes.
 func (m Merger) Merge(nodes []runner.Node) (runner.MergedRun, error) {
 	if m.pseudonymKey != nil {
 		for i, node := range nodes {

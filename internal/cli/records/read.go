@@ -21,9 +21,9 @@ import (
 	"carbonio-check/runner"
 )
 
-// minFilesPerReader is the smallest number of files that gets its own goroutine. Fewer are not worth one,
-// because each reader decodes the data that all nodes have in common once more.
-const minFilesPerReader = 100
+// minFilesPerGoroutine is the smallest number of observation files for which another reading goroutine is started.
+// Each goroutine has a fixed cost, because it must decode the data that all nodes have in common.
+const minFilesPerGoroutine = 100
 
 // ReadOptions are the flags that determine how stored observations are judged.
 type ReadOptions struct {
@@ -35,8 +35,8 @@ type ReadOptions struct {
 	Pseudonymise bool
 }
 
-// Read returns the record of the observation files at paths. The path "-" is standard input.
-// An unreadable file becomes a note and makes the record partial. Read fails if no file is readable.
+// Read returns the observation files at paths, merged into one run. The path "-" is standard input.
+// An unreadable file becomes a note and marks the run as partial. Read fails if no file is readable.
 func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, error) {
 	nodes, readErrs := readFilesConcurrently(env.Stdin, paths)
 	if len(nodes) == 0 {
@@ -88,7 +88,7 @@ func overrideRelease(nodes []runner.Node, releaseFlag string) error {
 func readFilesConcurrently(stdin io.Reader, paths []string) ([]runner.Node, []error) {
 	nodesByFile := make([][]runner.Node, len(paths))
 	errsByFile := make([]error, len(paths))
-	batchSize := max(minFilesPerReader, len(paths)/runtime.GOMAXPROCS(0)+1)
+	batchSize := max(minFilesPerGoroutine, len(paths)/runtime.GOMAXPROCS(0)+1)
 
 	var readers sync.WaitGroup
 	for start := 0; start < len(paths); start += batchSize {
@@ -125,7 +125,7 @@ func ReadFile(reader *runner.Reader, path string) ([]runner.Node, error) {
 }
 
 // attachListenerResults returns the nodes with the results of fleet --listen folded into them.
-// The playbook stores the connections that a node received in a second file beside the node's own.
+// The playbook stores the connections that a node received in a second file beside the node's observation file.
 func attachListenerResults(nodes []runner.Node) []runner.Node {
 	var mainNodes []runner.Node
 	listenersByFile := map[string]runner.Node{}

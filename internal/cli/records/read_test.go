@@ -56,10 +56,10 @@ func TestJudgeReleased(t *testing.T) {
 func TestManyFilesKeepTheirOrder(t *testing.T) {
 	var files, want, missing []string
 	dir := t.TempDir()
-	for i := range 2*minFilesPerReader + 1 {
+	for i := range 2*minFilesPerGoroutine + 1 {
 		name := fmt.Sprintf("node%d.example.com", i)
 		files = append(files, filepath.Join(dir, name))
-		if i%minFilesPerReader == 1 {
+		if i%minFilesPerGoroutine == 1 {
 			missing = append(missing, files[i])
 			continue
 		}

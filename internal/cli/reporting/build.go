@@ -9,20 +9,20 @@ import (
 	"carbonio-check/runner"
 )
 
-// Build judges the record and returns its report. The report's header names the files in configPaths.
+// Build judges the observations in record and returns its report. The report's header names the files in configPaths.
 func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
 
 	return report.New(
-		describeRun(record, configPaths),
+		buildReportHeader(record, configPaths),
 		record.Scope.Topology.Nodes,
 		runner.Judge(suite, record),
 		report.Options{FailOnWarn: opts.FailOn == FailOnWarn},
 	)
 }
 
-// describeRun returns the header of the record's report.
-func describeRun(record runner.MergedRun, configPaths []string) report.RunInfo {
+// buildReportHeader returns the header of the record's report.
+func buildReportHeader(record runner.MergedRun, configPaths []string) report.RunInfo {
 	scope := record.Scope
 	run := report.RunInfo{
 		ID:          record.Run.ID,

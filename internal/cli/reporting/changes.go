@@ -14,8 +14,8 @@ import (
 // changesFormat is the only output format that shows changes.
 const changesFormat = "tty"
 
-// A comparison is the result of comparing this run with the previous one.
-type comparison struct {
+// A previousRunComparison is the result of comparing this run with the previous one.
+type previousRunComparison struct {
 	// isValid is false if the stored state could not be used. The terminal then shows the whole report.
 	isValid  bool
 	previous history.Run
@@ -38,7 +38,8 @@ func (p *Publisher) useChangeRenderers(formats []output.Format[report.Report]) {
 // renderChanges writes the changes since the previous run, or the whole report if they are not known.
 func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen terminal.Terminal) error {
 	if !p.comparison.isValid {
-		// The next run treats every problem as reported, so a summary must not hide any of them.
+		// Show every problem in full, without summaries, because the next run with --changes assumes that the user has
+		// seen them all.
 		screen.Verbose = true
 		return report.WriteTerminal(w, result, screen)
 	}
@@ -52,14 +53,14 @@ func (p *Publisher) renderHTMLWithTrends(w io.Writer, result report.Report, _ te
 }
 
 // writeAndStore compares the report with the previous run, writes it, and stores the run for the next comparison.
-// A change stays new for the next run unless the user was shown it, by a completely written report or by
-// the exit status of --fail-on new.
+// The next run reports a change again unless the user has learnt of it, from a completely written report or from the
+// exit status of "--fail-on new".
 func (p *Publisher) writeAndStore(result report.Report) error {
 	p.compareWithPrevious(result)
 
 	if result.Run.Interrupted {
 		// An interrupted run is incomplete. It is not stored, and its missing results do not count as changes.
-		p.comparison.changes = slices.DeleteFunc(p.comparison.changes, isMissingResult)
+		p.comparison.changes = slices.DeleteFunc(p.comparison.changes, isChangeToMissingResult)
 		return p.destinations.Write(result)
 	}
 
@@ -85,16 +86,17 @@ func (p *Publisher) compareWithPrevious(result report.Report) {
 
 	current, changes := previous.Advance(result, p.opts.RemindAfter)
 	current.Machine = p.MachineFingerprint
-	p.comparison = comparison{isValid: err == nil, previous: previous, current: current, changes: changes}
+	p.comparison = previousRunComparison{isValid: err == nil, previous: previous, current: current, changes: changes}
 }
 
-// warnNotCompared explains why the whole report is shown. An unusable state only prevents the comparison;
-// it does not stop the run.
+// warnNotCompared explains why the whole report is shown.
+// An unusable state directory only prevents the comparison with the previous run; it does not stop the run.
 func (p *Publisher) warnNotCompared(reason error) {
 	p.env.Warn("cannot compare with the last run: " + reason.Error())
 }
 
-// isMissingResult reports whether a change consists only of a result that is unknown or absent now.
-func isMissingResult(change report.Change) bool {
+// isChangeToMissingResult reports whether a change since the previous run means only that a check's result is now
+// unknown or absent.
+func isChangeToMissingResult(change report.Change) bool {
 	return change.Status == checks.Unknown || change.Kind == report.ChangeGone || change.Kind == report.ChangeUnchecked
 }

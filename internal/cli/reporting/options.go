@@ -39,7 +39,8 @@ type Options struct {
 
 	// Pseudonymise replaces account names with pseudonyms.
 	Pseudonymise bool
-	// EveryPass lists each passing result, even where a check has so many that they would only be counted.
+	// EveryPass lists each passing result, in the report.
+	// Without it, a check with many passing results shows only their number.
 	EveryPass bool
 	// Verbose shows everything on the terminal, without summaries.
 	Verbose bool
@@ -75,5 +76,6 @@ func (o Options) HasFormat(name string) bool {
 	})
 }
 
-// isNagiosPlugin reports whether Nagios is the only reader of the report. Its plugins have their own exit statuses.
+// isNagiosPlugin reports whether Nagios is the only reader of the report.
+// The program must then use the exit statuses of a Nagios plugin.
 func (o Options) isNagiosPlugin() bool { return slices.Equal(o.Outputs, []string{"nagios"}) }

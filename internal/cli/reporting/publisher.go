@@ -26,7 +26,7 @@ type Publisher struct {
 
 	// store holds the earlier runs. It is nil without --changes, or if the state directory is unusable.
 	store      *history.Store
-	comparison comparison
+	comparison previousRunComparison
 }
 
 // NewPublisher opens the outputs and, with --changes, the state directory. Call it before the probes run,
@@ -60,7 +60,7 @@ func (p *Publisher) openOutputs() error {
 
 	specs := p.opts.Outputs
 	if p.opts.BundlePath != "" {
-		formats = append(formats, output.PlainFormat("bundle", p.renderBundle))
+		formats = append(formats, output.PlainFormat("bundle", p.renderSupportBundle))
 		specs = append(slices.Clip(specs), "bundle="+p.opts.BundlePath)
 	}
 
@@ -74,7 +74,7 @@ func (p *Publisher) openOutputs() error {
 	return nil
 }
 
-func (p *Publisher) renderBundle(w io.Writer, result report.Report) error {
+func (p *Publisher) renderSupportBundle(w io.Writer, result report.Report) error {
 	return report.WriteBundle(w, result, p.nodes)
 }
 

@@ -14,8 +14,8 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// A tableRow is one waiver or maintenance window in the table.
-type tableRow struct {
+// A waiverTableRow is one waiver or maintenance window in the table.
+type waiverTableRow struct {
 	until checks.Date
 	// check is the ID of the waived check, or "maintenance" for a maintenance window.
 	check  string
@@ -31,7 +31,7 @@ func WriteTable(w io.Writer, scope checks.Scope, now time.Time) (anyExpired bool
 		_, err = fmt.Fprintln(w, "nothing is waived")
 		return false, err
 	}
-	slices.SortStableFunc(rows, func(a, b tableRow) int { return a.until.End().Compare(b.until.End()) })
+	slices.SortStableFunc(rows, func(a, b waiverTableRow) int { return a.until.End().Compare(b.until.End()) })
 
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "UNTIL\tLEFT\tCHECK\tTARGET\tREASON")
@@ -51,18 +51,23 @@ func WriteTable(w io.Writer, scope checks.Scope, now time.Time) (anyExpired bool
 	return anyExpired, table.Flush()
 }
 
-func collectRows(scope checks.Scope) []tableRow {
-	var rows []tableRow
+func collectRows(scope checks.Scope) []waiverTableRow {
+	var rows []waiverTableRow
 	for _, waiver := range checks.Waivers.Value(scope) {
 		target := waiver.Target
 		if waiver.Vantage != "" {
 			target += " from " + waiver.Vantage
 		}
-		rows = append(rows, tableRow{until: waiver.Until, check: waiver.Check, target: target, reason: waiver.Reason})
+		rows = append(rows, waiverTableRow{until: waiver.Until, check: waiver.Check, target: target, reason: waiver.Reason})
 	}
 
 	for _, window := range checks.MaintenanceWindowsSetting.Value(scope) {
-		rows = append(rows, tableRow{until: window.Until, check: "maintenance", target: window.Node, reason: window.Reason})
+		rows = append(rows, waiverTableRow{
+			until:  window.Until,
+			check:  "maintenance",
+			target: window.Node,
+			reason: window.Reason,
+		})
 	}
 	return rows
 }
