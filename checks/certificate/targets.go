@@ -107,7 +107,7 @@ func listFilesBySuffix(host checks.Host, dir, suffix string) []string {
 
 // tlsPortsByComponent lists the ports on which each component presents a certificate.
 // Port 7071 is probed on behalf of all ports that use the mailbox's keystore.
-// Ports that nginx only forwards, 5222 and 8636, are not probed, because they are mapped by name alone.
+// The proxy's ports 5222 and 8636, which nginx only forwards, are covered by its other ports.
 var tlsPortsByComponent = []struct {
 	use        certPurpose
 	components []platform.Component
