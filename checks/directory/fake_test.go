@@ -72,7 +72,10 @@ type entryStore struct {
 // start runs the fake server and returns its address.
 func (f *fakeServer) start(t *testing.T) string {
 	t.Helper()
-	f.bound, f.release = map[int]bool{}, make(chan struct{})
+
+	f.bound = map[int]bool{}
+	f.release = make(chan struct{})
+
 	server, err := gldap.NewServer(gldap.WithLogger(hclog.New(&hclog.LoggerOptions{Output: io.Discard})))
 	require.NoError(t, err)
 
@@ -87,12 +90,22 @@ func (f *fakeServer) start(t *testing.T) string {
 
 	address := unusedAddress(t)
 	done := make(chan struct{})
-	go func() { defer close(done); _ = server.Run(address) }()
+
+	go func() {
+		defer close(done)
+		_ = server.Run(address)
+	}()
+
 	for !server.Ready() {
 		time.Sleep(time.Millisecond)
 	}
 
-	t.Cleanup(func() { close(f.release); _ = server.Stop(); <-done })
+	t.Cleanup(func() {
+		close(f.release)
+		_ = server.Stop()
+		<-done
+	})
+
 	return address
 }
 
@@ -110,24 +123,27 @@ func (f *fakeServer) startTLS(w *gldap.ResponseWriter, r *gldap.Request) {
 	if f.tls == nil {
 		code = gldap.ResultProtocolError
 	}
-	res := r.NewExtendedResponse(gldap.WithResponseCode(code))
-	res.SetResponseName(gldap.ExtendedOperationStartTLS)
-	_ = w.Write(res)
+
+	response := r.NewExtendedResponse(gldap.WithResponseCode(code))
+	response.SetResponseName(gldap.ExtendedOperationStartTLS)
+	_ = w.Write(response)
+
 	if f.tls != nil {
 		_ = r.StartTLS(f.tls)
 	}
 }
 
 func (f *fakeServer) bind(w *gldap.ResponseWriter, r *gldap.Request) {
-	m, err := r.GetSimpleBindMessage()
+	message, err := r.GetSimpleBindMessage()
 	code := gldap.ResultInvalidCredentials
 	if err == nil && f.loginErrorText != nil {
-		f.receivedPassword = string(m.Password)
-		_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code), gldap.WithDiagnosticMessage(f.loginErrorText(f.receivedPassword))))
+		f.receivedPassword = string(message.Password)
+		_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code),
+			gldap.WithDiagnosticMessage(f.loginErrorText(f.receivedPassword))))
 		return
 	}
 
-	if err == nil && m.UserName == rootDN && string(m.Password) == rootPassword {
+	if err == nil && message.UserName == rootDN && string(message.Password) == rootPassword {
 		code = gldap.ResultSuccess
 		f.mu.Lock()
 		f.bound[r.ConnectionID()] = true
@@ -142,7 +158,7 @@ func (f *fakeServer) search(w *gldap.ResponseWriter, r *gldap.Request) {
 		<-f.release
 	}
 
-	m, err := r.GetSearchMessage()
+	message, err := r.GetSearchMessage()
 	if err != nil {
 		return
 	}
@@ -150,15 +166,16 @@ func (f *fakeServer) search(w *gldap.ResponseWriter, r *gldap.Request) {
 	f.mu.Lock()
 	allowed := f.bound[r.ConnectionID()]
 	f.mu.Unlock()
-	give := func(dn string, attributes map[string][]string) {
+
+	sendEntry := func(dn string, attributes map[string][]string) {
 		_ = w.Write(r.NewSearchResponseEntry(dn, gldap.WithAttributes(attributes)))
 	}
 
 	code := gldap.ResultNoSuchObject
-	if allowed && m.BaseDN == "" && m.Scope == gldap.WholeSubtree {
+	if allowed && message.BaseDN == "" && message.Scope == gldap.WholeSubtree {
 		f.sendGlueEntries(w, r)
 		code = gldap.ResultSuccess
-	} else if (m.BaseDN == "" || allowed) && f.sendEntries(m.BaseDN, give) {
+	} else if (message.BaseDN == "" || allowed) && f.sendEntries(message.BaseDN, sendEntry) {
 		code = gldap.ResultSuccess
 	}
 
@@ -169,12 +186,15 @@ func (f *fakeServer) search(w *gldap.ResponseWriter, r *gldap.Request) {
 func (f *fakeServer) sendGlueEntries(w *gldap.ResponseWriter, r *gldap.Request) {
 	root := r.NewSearchResponseEntry("")
 	names := []string{"contextCSN", "entryDN"}
+
 	if f.rootIsSynthetic {
 		slices.Reverse(names)
 	}
+
 	for _, name := range names {
 		root.AddAttribute(name, []string{csn1})
 	}
+
 	_ = w.Write(root)
 	for _, dn := range f.glue {
 		_ = w.Write(r.NewSearchResponseEntry(dn, gldap.WithAttributes(map[string][]string{"entryDN": {dn}})))
@@ -182,72 +202,101 @@ func (f *fakeServer) sendGlueEntries(w *gldap.ResponseWriter, r *gldap.Request) 
 }
 
 // sendEntries sends the entries at and below base, and reports whether base exists.
-func (f *fakeServer) sendEntries(base string, give func(dn string, attributes map[string][]string)) bool {
+func (f *fakeServer) sendEntries(base string, sendEntry func(dn string, attributes map[string][]string)) bool {
 	switch base {
 	case "":
 		f.mu.Lock()
 		query := f.csnQueries
 		f.csnQueries++
 		f.mu.Unlock()
-		give("", map[string][]string{"contextCSN": f.csns(query)})
+		sendEntry("", map[string][]string{"contextCSN": f.csns(query)})
+
 	case "cn=config":
-		give("cn=config", map[string][]string{"olcServerID": f.ids})
-		give("olcDatabase={3}mdb,cn=config", map[string][]string{"olcSuffix": {""}, "olcSyncrepl": f.syncrepl, "olcMirrorMode": {"TRUE"}, "olcReadOnly": {f.readOnly}})
+		sendEntry("cn=config", map[string][]string{"olcServerID": f.ids})
+		sendEntry("olcDatabase={3}mdb,cn=config", map[string][]string{
+			"olcSuffix":     {""},
+			"olcSyncrepl":   f.syncrepl,
+			"olcMirrorMode": {"TRUE"},
+			"olcReadOnly":   {f.readOnly},
+		})
+
 	case "cn=Databases,cn=Monitor":
-		give("cn=Database 2", map[string][]string{"namingContexts": {"cn=accesslog"}, "olmMDBPagesMax": {"1000"}, "olmMDBPagesUsed": {f.usedLogPages}, "olmMDBEntries": {"7"}})
-		give("cn=Database 3", map[string][]string{"namingContexts": {""}, "olmMDBPagesMax": {"1000"}, "olmMDBPagesUsed": {"40"}, "olmMDBEntries": {f.entries}})
+		sendEntry("cn=Database 2", map[string][]string{
+			"namingContexts":  {"cn=accesslog"},
+			"olmMDBPagesMax":  {"1000"},
+			"olmMDBPagesUsed": {f.usedLogPages},
+			"olmMDBEntries":   {"7"},
+		})
+		sendEntry("cn=Database 3", map[string][]string{
+			"namingContexts":  {""},
+			"olmMDBPagesMax":  {"1000"},
+			"olmMDBPagesUsed": {"40"},
+			"olmMDBEntries":   {f.entries},
+		})
 		for provider, conn := range f.links {
-			give("cn=Consumer", map[string][]string{"olmSRProviderURIList": {provider}, "olmSRConnection": {conn}, "olmSRSyncPhase": {"Persist"}})
+			sendEntry("cn=Consumer", map[string][]string{
+				"olmSRProviderURIList": {provider},
+				"olmSRConnection":      {conn},
+				"olmSRSyncPhase":       {"Persist"},
+			})
 		}
+
 	case canaryParentDN:
 	case "cn=Start,cn=Time,cn=Monitor":
-		give(base, map[string][]string{"monitorTimestamp": {"20251122004800Z"}})
+		sendEntry(base, map[string][]string{"monitorTimestamp": {"20251122004800Z"}})
+
 	default:
 		f.store.mu.Lock()
-		there := f.store.entries[base]
+		exists := f.store.entries[base]
 		f.store.mu.Unlock()
-		if there {
-			give(base, map[string][]string{"entryCSN": {csn1[:len(csn1)-8] + f.ids[0] + csn1[len(csn1)-7:]}})
+		if exists {
+			sendEntry(base, map[string][]string{"entryCSN": {csn1[:len(csn1)-8] + f.ids[0] + csn1[len(csn1)-7:]}})
 		}
-		return there
+		return exists
 	}
 
 	return true
 }
 
 func (f *fakeServer) add(w *gldap.ResponseWriter, r *gldap.Request) {
-	m, err := r.GetAddMessage()
+	message, err := r.GetAddMessage()
 	if err != nil {
 		return
 	}
 
 	if f.writeResultCode != 0 {
-		_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse), gldap.WithResponseCode(f.writeResultCode), gldap.WithDiagnosticMessage("operation restricted")))
+		_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse),
+			gldap.WithResponseCode(f.writeResultCode), gldap.WithDiagnosticMessage("operation restricted")))
 		return
 	}
 
 	f.store.mu.Lock()
-	f.store.entries[m.DN] = true
+	f.store.entries[message.DN] = true
 	f.store.mu.Unlock()
+
 	if f.store.onAdd != nil {
 		f.store.onAdd()
 	}
 
-	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse), gldap.WithResponseCode(gldap.ResultSuccess)))
+	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse),
+		gldap.WithResponseCode(gldap.ResultSuccess)))
 }
 
 func (f *fakeServer) delete(w *gldap.ResponseWriter, r *gldap.Request) {
-	m, err := r.GetDeleteMessage()
+	message, err := r.GetDeleteMessage()
 	if err != nil {
 		return
 	}
+
 	code := gldap.ResultUnwillingToPerform
 	f.store.mu.Lock()
+
 	if !f.refusesDeletes && !f.store.refusesDeletes {
 		code = gldap.ResultSuccess
-		delete(f.store.entries, m.DN)
+		delete(f.store.entries, message.DN)
 		f.store.deleted++
 	}
+
 	f.store.mu.Unlock()
 	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationDelResponse), gldap.WithResponseCode(code)))
 }
@@ -261,25 +310,42 @@ type testCA struct {
 
 func newTestCA(t *testing.T) testCA {
 	t.Helper()
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
+
 	cert := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test"}, NotBefore: time.Now().AddDate(-1, 0, 0),
-		NotAfter: time.Now().AddDate(1, 0, 0), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: "test"},
+		NotBefore:             time.Now().AddDate(-1, 0, 0),
+		NotAfter:              time.Now().AddDate(1, 0, 0),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign,
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, cert, cert, key.Public(), key)
 	require.NoError(t, err)
+
 	return testCA{string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), cert, key}
 }
 
 func (a testCA) issue(t *testing.T, from, until time.Time, common string, names ...string) *tls.Config {
 	t.Helper()
+
 	cert := &x509.Certificate{
-		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: common}, DNSNames: names, NotBefore: from, NotAfter: until,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		SerialNumber: big.NewInt(2),
+		Subject:      pkix.Name{CommonName: common},
+		DNSNames:     names,
+		NotBefore:    from,
+		NotAfter:     until,
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, cert, a.cert, a.key.Public(), a.key)
 	require.NoError(t, err)
+
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: a.key}}}
 }
 
@@ -302,24 +368,32 @@ var localConfig = carbonio.LocalConfigXML
 
 func newTestPlatform(t *testing.T) *testPlatform {
 	t.Helper()
-	l := &testPlatform{ca: newTestCA(t), listenAddresses: map[string]string{}, dialError: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}}
-	l.scope = checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory), checkstest.Node(secondMaster, "10.0.0.2", platform.ComponentDirectory))
-	l.scope.Topology.Inventory = &platform.Inventory{}
-	l.host = checks.Host{
+
+	env := &testPlatform{
+		ca:              newTestCA(t),
+		listenAddresses: map[string]string{},
+		dialError:       &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED},
+	}
+
+	env.scope = checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory),
+		checkstest.Node(secondMaster, "10.0.0.2", platform.ComponentDirectory))
+	env.scope.Topology.Inventory = &platform.Inventory{}
+
+	env.host = checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{
-			"opt/zextras/conf/ca/ca.pem":       l.ca.pem,
+			"opt/zextras/conf/ca/ca.pem":       env.ca.pem,
 			"opt/zextras/conf/localconfig.xml": localConfig("ldap_root_password", rootPassword),
 		}),
 		Machine: checkstest.FakeMachine{},
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-			if at := l.listenAddresses[address]; at != "" {
+			if at := env.listenAddresses[address]; at != "" {
 				return (&net.Dialer{}).DialContext(ctx, network, at)
 			}
-			return nil, l.dialError
+			return nil, env.dialError
 		}},
 	}
 
-	return l
+	return env
 }
 
 // serve starts f as port 389 of the node with index i.
@@ -331,15 +405,23 @@ func (l *testPlatform) serve(t *testing.T, i int, f *fakeServer) {
 // healthyServer returns a correctly configured fake for the master with index i, which is 0 or 1.
 func (l *testPlatform) healthyServer(t *testing.T, i int, s *entryStore) *fakeServer {
 	t.Helper()
+
 	names := []string{firstMaster, secondMaster}
 	other := "ldap://" + names[1-i] + ":389/"
+
 	return &fakeServer{
-		tls:      l.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), names[i], names[i]),
-		csns:     func(int) []string { return []string{csn1, csn2} },
-		ids:      []string{string('1' + rune(i))},
-		syncrepl: []string{"{0}rid=100 provider=" + other + " bindmethod=simple binddn=uid=zmreplica,cn=admins,cn=zimbra credentials=" + rootPassword + " starttls=critical filter=\"(objectclass=*)\""},
-		links:    map[string]string{other: "IP=10.0.0.1:389"},
-		entries:  "100", usedLogPages: "40", store: s,
+		tls:  l.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), names[i], names[i]),
+		csns: func(int) []string { return []string{csn1, csn2} },
+		ids:  []string{string('1' + rune(i))},
+		syncrepl: []string{
+			"{0}rid=100 provider=" + other +
+				" bindmethod=simple binddn=uid=zmreplica,cn=admins,cn=zimbra credentials=" + rootPassword +
+				" starttls=critical filter=\"(objectclass=*)\"",
+		},
+		links:        map[string]string{other: "IP=10.0.0.1:389"},
+		entries:      "100",
+		usedLogPages: "40",
+		store:        s,
 	}
 }
 
@@ -352,11 +434,12 @@ const (
 // renderFindingsOf returns the findings of one check as "status target: message".
 func renderFindingsOf(findings []checks.Finding, check *checks.Check) []string {
 	var out []string
-	for _, f := range findings {
-		if f.Check == check {
-			out = append(out, string(f.Status)+" "+f.Target+": "+f.Message.String())
+	for _, finding := range findings {
+		if finding.Check == check {
+			out = append(out, string(finding.Status)+" "+finding.Target+": "+finding.Message.String())
 		}
 	}
+
 	return out
 }
 
@@ -366,13 +449,17 @@ const generousTimeout = 30 * time.Second
 // observeAndJudge probes the servers within the timeout, and returns the data and the findings.
 func (l *testPlatform) observeAndJudge(t *testing.T, timeout time.Duration) (directorySnapshot, []checks.Finding) {
 	t.Helper()
+
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
+
 	data, err := observeServers(ctx, l.host, l.target(t))
 	require.NoError(t, err)
-	for _, word := range []string{rootPassword, "credentials"} {
-		require.NotContains(t, string(mustMarshal(t, data)), word)
+
+	for _, secret := range []string{rootPassword, "credentials"} {
+		require.NotContains(t, string(mustMarshal(t, data)), secret)
 	}
+
 	return data, judgeObservation(t, l.scope, serversProbe, l.target(t), data, nil)
 }
 
@@ -387,11 +474,12 @@ func (l *testPlatform) target(t *testing.T) checks.Target[serversParams] {
 
 // problemStatuses returns the status of every finding that neither passed nor was skipped, keyed by "check target".
 func problemStatuses(findings []checks.Finding) map[string]checks.Status {
-	out := map[string]checks.Status{}
-	for _, f := range findings {
-		if f.Status != checks.Pass && f.Status != checks.Skip {
-			out[strings.TrimPrefix(f.Check.ID, "directory.")+" "+f.Target] = f.Status
+	statuses := map[string]checks.Status{}
+	for _, finding := range findings {
+		if finding.Status != checks.Pass && finding.Status != checks.Skip {
+			statuses[strings.TrimPrefix(finding.Check.ID, "directory.")+" "+finding.Target] = finding.Status
 		}
 	}
-	return out
+
+	return statuses
 }

@@ -11,8 +11,11 @@ import (
 
 func TestServersThatWereNotReachedAreNotRestarted(t *testing.T) {
 	for _, state := range []peer.ContactState{peer.Unreachable, peer.NoResponse, peer.Rejected} {
-		a, b := downServer("a", false), downServer("b", false)
-		a.LDAP.Contact.State, b.LDAP.Contact.State = state, state
+		a := downServer("a", false)
+		b := downServer("b", false)
+		a.LDAP.Contact.State = state
+		b.LDAP.Contact.State = state
+
 		f, _ := stateWithInventory(t, a, b).judgeFailureTolerance()
 		require.Contains(t, f.Remedy.String(), "systemctl status")
 		require.NotContains(t, f.Remedy.String(), "restart")
@@ -21,9 +24,10 @@ func TestServersThatWereNotReachedAreNotRestarted(t *testing.T) {
 
 func TestDeadProviderIsOneCause(t *testing.T) {
 	dead := syncAgreement{RID: "100", Provider: "ldap://gone:389/"}
-	for _, all := range [][]syncAgreement{{dead}, {dead, {RID: "101", Provider: "ldap://b:389/"}}} {
+	for _, agreements := range [][]syncAgreement{{dead}, {dead, {RID: "101", Provider: "ldap://b:389/"}}} {
 		a := serverWithCSNs("a", csn1)
-		a.Config, a.Last.Links = &replicationConfig{MultiMaster: true, Agreements: all}, []replicationLink{{Provider: dead.Provider}}
+		a.Config = &replicationConfig{MultiMaster: true, Agreements: agreements}
+		a.Last.Links = []replicationLink{{Provider: dead.Provider}}
 		v := stateWithInventory(t, a, serverWithCSNs("b", csn1))
 		require.Equal(t, checks.Fail, v.judgeAgreements(v.Members[0]).Status)
 		require.Contains(t, v.judgeLinksInMonitor(v.Members[0]).Needs, syncAgreementsCheck.Ref("a"))
@@ -32,16 +36,22 @@ func TestDeadProviderIsOneCause(t *testing.T) {
 
 // The remedy leaves the only master running, and stops the replica with the tool that started it.
 func TestOnlyIncompleteReplicaIsStopped(t *testing.T) {
-	for os, stop := range map[checks.OS]string{
-		{ID: "ubuntu", Version: "22.04"}: "'ldap stop'", {ID: "rocky", Version: "8.10"}: "'ldap stop'",
-		{ID: "ubuntu", Version: "24.04"}: "systemctl stop", {ID: "rhel", Version: "9.4"}: "systemctl stop",
-	} {
+	tests := map[checks.OS]string{
+		{ID: "ubuntu", Version: "22.04"}: "'ldap stop'",
+		{ID: "rocky", Version: "8.10"}:   "'ldap stop'",
+		{ID: "ubuntu", Version: "24.04"}: "systemctl stop",
+		{ID: "rhel", Version: "9.4"}:     "systemctl stop",
+	}
+
+	for os, stop := range tests {
 		replica := serverWithEntries("b", 7, new(true))
 		replica.Replica = true
 		v := stateWithInventory(t, serverWithEntries("a", 9, new(true)), replica)
 		v.scope.Vantages = []checks.Vantage{{Node: v.Vantage, OS: os}}
+
 		remedy := v.judgeEntryCounts().Remedy
 		require.Contains(t, remedy.String(), stop)
+
 		for _, step := range remedy {
 			if step.Node == "a" {
 				require.NotContains(t, step.Run, stop)

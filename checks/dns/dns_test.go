@@ -21,7 +21,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
-	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakedns"
 	"carbonio-check/platform"
 )
@@ -34,28 +33,32 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, dns.Module) }
 
 // Other subjects refer to these checks through package checks, so the IDs must match.
 func TestRefsMatchCheckIDs(t *testing.T) {
-	for _, need := range []checks.FindingRef{checks.DNSForwardRef(core), checks.ResolversRef("10.0.0.53"), checks.ResolversRef(core)} {
-		i := slices.IndexFunc(dns.Module.Checks, func(c *checks.Check) bool { return c.ID == need.Check() })
-		require.GreaterOrEqual(t, i, 0, need)
-		require.Equal(t, need, dns.Module.Checks[i].Ref(need.Target()))
+	refs := []checks.FindingRef{checks.DNSForwardRef(core), checks.ResolversRef("10.0.0.53"), checks.ResolversRef(core)}
+
+	for _, ref := range refs {
+		i := slices.IndexFunc(dns.Module.Checks, func(c *checks.Check) bool { return c.ID == ref.Check() })
+		require.GreaterOrEqual(t, i, 0, ref)
+		require.Equal(t, ref, dns.Module.Checks[i].Ref(ref.Target()))
 	}
 }
 
 // If resolv.conf cannot be read, no resolver is probed.
 func TestUnreadableFiles(t *testing.T) {
-	pipe := fstest.MapFS{"etc/resolv.conf": {Mode: fs.ModeNamedPipe}, "etc/hosts": {Mode: fs.ModeNamedPipe}}
+	namedPipes := fstest.MapFS{"etc/resolv.conf": {Mode: fs.ModeNamedPipe}, "etc/hosts": {Mode: fs.ModeNamedPipe}}
 	for _, probe := range dns.Module.Probes() {
-		plan, err := probe.Plan(healthyScope(), checks.Host{Files: pipe})
+		plan, err := probe.Plan(healthyScope(), checks.Host{Files: namedPipes})
 		if probe.Name() == "resolver" {
 			require.ErrorContains(t, err, "not a regular file")
 			continue
 		}
 		require.NoError(t, err)
+
 		if probe.Name() == "dkim" || probe.Name() == "outgoing" {
-			require.Empty(t, plan, "before the installation there is no key, and no mail")
+			require.Empty(t, plan, "there is no DKIM key and no outgoing mail before the installation")
 			continue
 		}
-		_, err = plan[0].Observe(t.Context(), checks.Host{Files: pipe})
+
+		_, err = plan[0].Observe(t.Context(), checks.Host{Files: namedPipes})
 		require.ErrorContains(t, err, "not a regular file")
 	}
 }
@@ -84,6 +87,7 @@ func healthyZone(change map[string]fakedns.Answer) fakedns.Zone {
 		fakedns.ReverseName("10.0.0.7"):      {"PTR " + mbox + "."},
 		fakedns.ReverseName("203.0.113.124"): {"PTR mail.example.com."},
 	})
+
 	maps.Copy(zone, change)
 	return zone
 }
@@ -110,15 +114,21 @@ var (
 		"unknown dns.reverse core.example.com", "unknown dns.reverse mbox1.example.com",
 	}
 	allUnknown = append([]string{
-		"unknown dns.public webmail.example.com", "unknown dns.mx example.com", "unknown dns.spf example.com", "unknown dns.dmarc example.com",
+		"unknown dns.public webmail.example.com",
+		"unknown dns.mx example.com",
+		"unknown dns.spf example.com",
+		"unknown dns.dmarc example.com",
 	}, nodesUnknown...)
 )
 
 // stubZone returns the zone of a systemd-resolved that answers the nodes from /etc/hosts and all else with rcode rest.
 func stubZone(rest int) fakedns.Zone {
 	return fakedns.Zone{
-		core: localAnswer("A 10.0.0.1"), fakedns.ReverseName("10.0.0.1"): localAnswer("PTR " + core + "."),
-		mbox: localAnswer("A 10.0.0.7"), fakedns.ReverseName("10.0.0.7"): localAnswer("PTR " + mbox + "."), "*": rcode(rest),
+		core:                            localAnswer("A 10.0.0.1"),
+		fakedns.ReverseName("10.0.0.1"): localAnswer("PTR " + core + "."),
+		mbox:                            localAnswer("A 10.0.0.7"),
+		fakedns.ReverseName("10.0.0.7"): localAnswer("PTR " + mbox + "."),
+		"*":                             rcode(rest),
 	}
 }
 
@@ -167,8 +177,11 @@ var scenarios = map[string]scenario{
 		want:  []string{"fail dns.forward mbox1.example.com", "fail dns.hosts-agree mbox1.example.com"},
 	},
 	"node_alias_loop": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{mbox: records("CNAME a.example.com."), "a.example.com": records("CNAME " + mbox + ".")})),
-		want:  []string{"fail dns.forward mbox1.example.com", "skip dns.hosts-agree mbox1.example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			mbox:            records("CNAME a.example.com."),
+			"a.example.com": records("CNAME " + mbox + "."),
+		})),
+		want: []string{"fail dns.forward mbox1.example.com", "skip dns.hosts-agree mbox1.example.com"},
 	},
 	"one_resolver_of_two_misses_a_node": {
 		files: map[string]string{"etc/resolv.conf": "nameserver 10.0.0.53\nnameserver 10.0.0.54\n"},
@@ -179,7 +192,10 @@ var scenarios = map[string]scenario{
 		want: []string{"fail dns.forward mbox1.example.com"},
 	},
 	"resolvers_disagree_and_nobody_knows_better": {
-		files: map[string]string{"etc/resolv.conf": "nameserver 10.0.0.53\nnameserver 10.0.0.54\n", "etc/hosts": "127.0.0.1 localhost\n10.0.0.1 core.example.com\n"},
+		files: map[string]string{
+			"etc/resolv.conf": "nameserver 10.0.0.53\nnameserver 10.0.0.54\n",
+			"etc/hosts":       "127.0.0.1 localhost\n10.0.0.1 core.example.com\n",
+		},
 		zones: map[string]fakedns.Zone{
 			"10.0.0.53": healthyZone(nil),
 			"10.0.0.54": healthyZone(map[string]fakedns.Answer{mbox: records("A 10.0.0.8")}),
@@ -213,16 +229,25 @@ var scenarios = map[string]scenario{
 		want:  []string{"warn dns.resolvers /etc/resolv.conf"},
 	},
 	"four_nameservers": {
-		files: map[string]string{"etc/resolv.conf": "nameserver 10.0.0.51\nnameserver 10.0.0.52\nnameserver 10.0.0.53\nnameserver 10.0.0.54\n"},
-		zones: map[string]fakedns.Zone{"10.0.0.51": healthyZone(nil), "10.0.0.52": healthyZone(nil), "10.0.0.53": healthyZone(nil)},
-		want:  []string{"warn dns.resolvers /etc/resolv.conf"},
+		files: map[string]string{
+			"etc/resolv.conf": "nameserver 10.0.0.51\nnameserver 10.0.0.52\nnameserver 10.0.0.53\nnameserver 10.0.0.54\n",
+		},
+		zones: map[string]fakedns.Zone{
+			"10.0.0.51": healthyZone(nil),
+			"10.0.0.52": healthyZone(nil),
+			"10.0.0.53": healthyZone(nil),
+		},
+		want: []string{"warn dns.resolvers /etc/resolv.conf"},
 	},
 	"nameserver_line_unread": {
 		files: map[string]string{"etc/resolv.conf": "nameserver 10.0.0.53\n nameserver 10.0.0.54\n"},
 		want:  []string{"warn dns.resolvers /etc/resolv.conf"},
 	},
 	"resolved_stub": {
-		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.53\noptions edns0 trust-ad\n", "run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n"},
+		files: map[string]string{
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\noptions edns0 trust-ad\n",
+			"run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n",
+		},
 		zones: map[string]fakedns.Zone{
 			// The stub gives all addresses of its own machine.
 			"127.0.0.53": healthyZone(map[string]fakedns.Answer{core: records("A 10.0.0.1", "A 172.17.0.1")}),
@@ -230,7 +255,10 @@ var scenarios = map[string]scenario{
 		},
 	},
 	"resolved_stub_answers_from_hosts": {
-		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.53\n", "run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n"},
+		files: map[string]string{
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\n",
+			"run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n",
+		},
 		zones: map[string]fakedns.Zone{
 			"127.0.0.53": healthyZone(nil),
 			"10.0.0.53":  healthyZone(map[string]fakedns.Answer{mbox: rcode(mdns.RcodeNameError)}),
@@ -239,8 +267,11 @@ var scenarios = map[string]scenario{
 	},
 	"resolved_stub_repeats_loopback_from_hosts": {
 		files: map[string]string{
-			"etc/hosts":       "127.0.0.1 localhost\n127.0.1.1 core.example.com core\n10.0.0.7 mbox1.example.com mbox1\n",
-			"etc/resolv.conf": "nameserver 127.0.0.53\n", "run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n",
+			"etc/hosts": "127.0.0.1 localhost\n" +
+				"127.0.1.1 core.example.com core\n" +
+				"10.0.0.7 mbox1.example.com mbox1\n",
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\n",
+			"run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n",
 		},
 		zones: map[string]fakedns.Zone{
 			"127.0.0.53": healthyZone(map[string]fakedns.Answer{core: records("A 127.0.1.1")}),
@@ -250,78 +281,122 @@ var scenarios = map[string]scenario{
 	},
 	// The stub answers for the nodes from /etc/hosts. Without an upstream server, DNS itself is never queried.
 	"resolved_alone": {
-		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.53\n", "run/systemd/resolve/resolv.conf": "# see man:resolved\n\n# No DNS servers known.\nsearch .\n"},
+		files: map[string]string{
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\n",
+			"run/systemd/resolve/resolv.conf": "# see man:resolved\n\n# No DNS servers known.\nsearch .\n",
+		},
 		zones: map[string]fakedns.Zone{"127.0.0.53": stubZone(mdns.RcodeRefused)},
-		want:  append([]string{"fail dns.resolvers /etc/resolv.conf", "fail dns.resolvers 127.0.0.53", "fail dns.resolvers core.example.com"}, allUnknown...),
+		want: append([]string{
+			"fail dns.resolvers /etc/resolv.conf",
+			"fail dns.resolvers 127.0.0.53",
+			"fail dns.resolvers core.example.com",
+		}, allUnknown...),
 	},
 	"resolved_before_a_dead_server": {
-		files:  map[string]string{"etc/resolv.conf": "nameserver 127.0.0.53\n", "run/systemd/resolve/resolv.conf": "nameserver 10.0.0.99\n"},
+		files: map[string]string{
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\n",
+			"run/systemd/resolve/resolv.conf": "nameserver 10.0.0.99\n",
+		},
 		zones:  map[string]fakedns.Zone{"127.0.0.53": stubZone(mdns.RcodeServerFailure)},
 		within: 300 * time.Millisecond,
-		want:   append([]string{"fail dns.resolvers 10.0.0.99", "fail dns.resolvers 127.0.0.53", "fail dns.resolvers core.example.com"}, allUnknown...),
+		want: append([]string{
+			"fail dns.resolvers 10.0.0.99",
+			"fail dns.resolvers 127.0.0.53",
+			"fail dns.resolvers core.example.com",
+		}, allUnknown...),
 	},
 	"resolved_before_one_that_refuses": {
-		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.54\n", "run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n"},
-		zones: map[string]fakedns.Zone{"127.0.0.54": stubZone(mdns.RcodeRefused), "10.0.0.53": {"*": rcode(mdns.RcodeRefused)}},
-		want:  append([]string{"fail dns.resolvers 10.0.0.53", "fail dns.resolvers 127.0.0.54", "fail dns.resolvers core.example.com"}, allUnknown...),
+		files: map[string]string{
+			"etc/resolv.conf":                 "nameserver 127.0.0.54\n",
+			"run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\n",
+		},
+		zones: map[string]fakedns.Zone{
+			"127.0.0.54": stubZone(mdns.RcodeRefused),
+			"10.0.0.53":  {"*": rcode(mdns.RcodeRefused)},
+		},
+		want: append([]string{
+			"fail dns.resolvers 10.0.0.53",
+			"fail dns.resolvers 127.0.0.54",
+			"fail dns.resolvers core.example.com",
+		}, allUnknown...),
 	},
 	"resolved_before_a_server_on_another_port": { // No file lists such a server.
-		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.53\n", "run/systemd/resolve/resolv.conf": "search example.com\n"},
+		files: map[string]string{
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\n",
+			"run/systemd/resolve/resolv.conf": "search example.com\n",
+		},
 		zones: map[string]fakedns.Zone{"127.0.0.53": healthyZone(nil)},
 		want:  nodesUnknown,
 	},
 	"a_local_server_reads_hosts": { // dnsmasq behaves like this.
 		files: map[string]string{"etc/resolv.conf": "nameserver 127.0.0.1\n"},
 		zones: map[string]fakedns.Zone{"127.0.0.1": healthyZone(map[string]fakedns.Answer{
-			core: localAnswer("A 10.0.0.1"), fakedns.ReverseName("10.0.0.1"): localAnswer("PTR " + core + "."),
-			mbox: localAnswer("A 10.0.0.7"), fakedns.ReverseName("10.0.0.7"): localAnswer("PTR " + mbox + "."),
+			core:                            localAnswer("A 10.0.0.1"),
+			fakedns.ReverseName("10.0.0.1"): localAnswer("PTR " + core + "."),
+			mbox:                            localAnswer("A 10.0.0.7"),
+			fakedns.ReverseName("10.0.0.7"): localAnswer("PTR " + mbox + "."),
 		})},
 		want: nodesUnknown,
 	},
 	"resolved_asks_a_public_server_too": { // systemd-resolved may choose a server by domain.
 		files: map[string]string{
-			"etc/resolv.conf": "nameserver 127.0.0.53\n", "run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\nnameserver 10.0.0.54\n",
-			"etc/hosts": "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n",
+			"etc/resolv.conf":                 "nameserver 127.0.0.53\n",
+			"run/systemd/resolve/resolv.conf": "nameserver 10.0.0.53\nnameserver 10.0.0.54\n",
+			"etc/hosts":                       "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n",
 		},
 		zones: map[string]fakedns.Zone{
-			"127.0.0.53": healthyZone(nil), "10.0.0.53": healthyZone(nil),
-			"10.0.0.54": healthyZone(map[string]fakedns.Answer{mbox: rcode(mdns.RcodeNameError)}),
+			"127.0.0.53": healthyZone(nil),
+			"10.0.0.53":  healthyZone(nil),
+			"10.0.0.54":  healthyZone(map[string]fakedns.Answer{mbox: rcode(mdns.RcodeNameError)}),
 		},
 		want: []string{"warn dns.forward mbox1.example.com", "skip dns.hosts-agree mbox1.example.com"},
 	},
 	// A wrong line for the node itself is a single mistake, and the remedy must not change DNS.
 	"own_line_wrong": {
-		files: map[string]string{"etc/hosts": "127.0.0.1 localhost\n10.0.0.9 core.example.com core\n10.0.0.7 mbox1.example.com mbox1\n"},
-		own:   "10.0.0.1/24",
+		files: map[string]string{
+			"etc/hosts": "127.0.0.1 localhost\n10.0.0.9 core.example.com core\n10.0.0.7 mbox1.example.com mbox1\n",
+		},
+		own: "10.0.0.1/24",
 		change: func(s *checks.Scope) {
-			s.Topology.Nodes[0].Address, s.Topology.Nodes[0].AddressFrom = netip.MustParseAddr("10.0.0.9"), "/etc/hosts"
+			s.Topology.Nodes[0].Address = netip.MustParseAddr("10.0.0.9")
+			s.Topology.Nodes[0].AddressFrom = "/etc/hosts"
 		},
 		want: []string{"fail dns.hosts-agree core.example.com", "skip dns.reverse core.example.com"},
 	},
 	"inventory_has_the_administration_address": {
-		files: map[string]string{"etc/hosts": "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.7 mbox1.example.com mbox1\n"},
-		own:   "10.0.0.1/24",
+		files: map[string]string{
+			"etc/hosts": "127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.7 mbox1.example.com mbox1\n",
+		},
+		own: "10.0.0.1/24",
 		change: func(s *checks.Scope) {
 			s.Topology.Nodes[0].Address = netip.MustParseAddr("192.168.7.1")
 		},
 		want: []string{"skip dns.reverse core.example.com"},
 	},
 	"mx_null_beside_others": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"MX example.com": records("MX 0 .", "MX 10 mail.example.com.")})),
-		want:  []string{"fail dns.mx example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"MX example.com": records("MX 0 .", "MX 10 mail.example.com."),
+		})),
+		want: []string{"fail dns.mx example.com"},
 	},
 	"spf_includes_a_domain_without": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"_spf.example.net": rcode(mdns.RcodeNameError)})),
 		want:  []string{"warn dns.spf example.com"},
 	},
 	"spf_includes_what_cannot_be_looked_up": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"_spf.example.net": rcode(mdns.RcodeServerFailure)})),
-		want:  []string{"unknown dns.spf example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"_spf.example.net": rcode(mdns.RcodeServerFailure),
+		})),
+		want: []string{"unknown dns.spf example.com"},
 	},
 	"nameserver_with_a_port": { // 10.0.0.53#53 is not an address, so the system queries 127.0.0.1.
 		files:  map[string]string{"etc/resolv.conf": "nameserver 10.0.0.53#53\n"},
 		within: 300 * time.Millisecond,
-		want:   append([]string{"warn dns.resolvers /etc/resolv.conf", "fail dns.resolvers 127.0.0.1", "fail dns.resolvers core.example.com"}, allUnknown...),
+		want: append([]string{
+			"warn dns.resolvers /etc/resolv.conf",
+			"fail dns.resolvers 127.0.0.1",
+			"fail dns.resolvers core.example.com",
+		}, allUnknown...),
 	},
 	"ptr_missing_or_wrong": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
@@ -329,7 +404,11 @@ var scenarios = map[string]scenario{
 			fakedns.ReverseName("10.0.0.7"):      rcode(mdns.RcodeServerFailure),
 			fakedns.ReverseName("203.0.113.124"): rcode(mdns.RcodeNameError),
 		})),
-		want: []string{"warn dns.reverse core.example.com", "warn dns.reverse mbox1.example.com", "fail dns.reverse mail.example.com"},
+		want: []string{
+			"warn dns.reverse core.example.com",
+			"warn dns.reverse mbox1.example.com",
+			"fail dns.reverse mail.example.com",
+		},
 	},
 	"mx_missing": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"example.com": records(spfCheck)})),
@@ -340,8 +419,10 @@ var scenarios = map[string]scenario{
 		want:  []string{"fail dns.mx example.com"},
 	},
 	"mx_without_address": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"MX example.com": records("MX 10 mail.example.com.", "MX 20 gone.example.com.")})),
-		want:  []string{"fail dns.mx example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"MX example.com": records("MX 10 mail.example.com.", "MX 20 gone.example.com."),
+		})),
+		want: []string{"fail dns.mx example.com"},
 	},
 	"mx_null": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"MX example.com": records("MX 0 .")})),
@@ -352,8 +433,11 @@ var scenarios = map[string]scenario{
 		want:  []string{"fail dns.mx example.com"},
 	},
 	"mx_alias": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"MX example.com": records("MX 10 mx.example.com."), "mx.example.com": records("CNAME mail.example.com.")})),
-		want:  []string{"warn dns.mx example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"MX example.com": records("MX 10 mx.example.com."),
+			"mx.example.com": records("CNAME mail.example.com."),
+		})),
+		want: []string{"warn dns.mx example.com"},
 	},
 	"mx_of_a_provider": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
@@ -398,19 +482,33 @@ var scenarios = map[string]scenario{
 				s.Topology.Inventory.Groups[i].Vars[0].Opaque = platform.OpaqueVaulted
 			}
 		},
-		want: []string{"unknown dns.public webmailHostname", "unknown dns.mx mail domain", "unknown dns.spf mail domain", "unknown dns.dmarc mail domain"},
+		want: []string{
+			"unknown dns.public webmailHostname",
+			"unknown dns.mx mail domain",
+			"unknown dns.spf mail domain",
+			"unknown dns.dmarc mail domain",
+		},
 	},
 	"mail_records_missing": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"TXT example.com": records(`TXT "some-verification=1"`), "_dmarc.example.com": {}})),
-		want:  []string{"warn dns.spf example.com", "warn dns.dmarc example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"TXT example.com":    records(`TXT "some-verification=1"`),
+			"_dmarc.example.com": {},
+		})),
+		want: []string{"warn dns.spf example.com", "warn dns.dmarc example.com"},
 	},
 	"mail_records_twice": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"TXT example.com": records(spfCheck, `TXT "v=spf1 -all"`), "_dmarc.example.com": records(dmarcCheck, `TXT "v=DMARC1; p=none"`)})),
-		want:  []string{"warn dns.spf example.com", "warn dns.dmarc example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"TXT example.com":    records(spfCheck, `TXT "v=spf1 -all"`),
+			"_dmarc.example.com": records(dmarcCheck, `TXT "v=DMARC1; p=none"`),
+		})),
+		want: []string{"warn dns.spf example.com", "warn dns.dmarc example.com"},
 	},
 	"mail_records_malformed": {
-		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{"TXT example.com": records(`TXT "v=spf1 ip4:10.0.0.300 -all"`), "_dmarc.example.com": records(`TXT "v=DMARC1; p=block"`)})),
-		want:  []string{"warn dns.spf example.com", "warn dns.dmarc example.com"},
+		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{
+			"TXT example.com":    records(`TXT "v=spf1 ip4:10.0.0.300 -all"`),
+			"_dmarc.example.com": records(`TXT "v=DMARC1; p=block"`),
+		})),
+		want: []string{"warn dns.spf example.com", "warn dns.dmarc example.com"},
 	},
 	"mail_domain_internal": {
 		change: func(s *checks.Scope) { s.Topology.Inventory.Groups[1].Vars[0].Value = "company.local" },
@@ -430,168 +528,6 @@ var scenarios = map[string]scenario{
 	},
 }
 
-// signingKey is a public key of 2048 bits, and shortKey one of 512.
-const (
-	signingKey = "MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEAvHhU4Bcg6MeBHxqEQ/TciyjXimxATxhFjEkc2f/5L9rz89OWxyKoLE1ajZ0OufxsBOAb7lLsIFbRTYZY174j4Ov3CF6Q+vOdCBzN3GLTw6zqPM+03OFdebwCcBrp607VZPDylpqINKgY1vlwfzrrsfhnfTjp" +
-		"+WRzjibngXE0qDIujTQh883fU3vIydis1kh/l2ILMTH+VvFCGXOeKNnNJObBsqFIa+Q3WBQdUkWboaJDVBnuCAwgPPnIZ2XesxugURcUiHaJcin0p+//rrit+BeI7tnAxK7XvgUBMoRTaaGKttvinWM/q3bohk+Z2zdGzn7taLa0YMw0VaZ1DXg2GQIDAQAB"
-	shortKey = "MFwwDQYJKoZIhvcNAQEBBQADSwAwSAJBAK6psM6aAY+MfayIjBKnT2kvRP9iPysoHAIzRcR5QK4p3reHy+9T6dhgibu7NaTUnPCexcjkuqW6KGd8yNcZB9kCAwEAAQ=="
-	provLine = "carbonio prov -l gd example.com DKIMSelector DKIMDomain DKIMPublicKey"
-)
-
-// provOutput returns the output of `carbonio prov gd` for a domain with a DKIM key.
-func provOutput(d, selector string) string {
-	return carbonio.Output("prov/domain-with-key", "SIGNER", d, "SELECTOR", selector, "KEY1", signingKey[:200], "KEY2", signingKey[200:])
-}
-
-func dkimRecord(record string) fakedns.Answer {
-	return records(`TXT "` + strings.ReplaceAll(record, ";", `\;`) + `"`)
-}
-
-func splitDKIMRecord(tags, p string) fakedns.Answer {
-	return records(`TXT "` + tags + `p=` + p[:100] + `" "` + p[100:] + `"`)
-}
-
-func TestDKIM(t *testing.T) {
-	for name, c := range map[string]struct {
-		prov    string
-		set     string // This is the value of the setting dkim_selector.
-		zone    map[string]fakedns.Answer
-		status  checks.Status
-		message string
-	}{
-		"right":                 {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("v=DKIM1; k=rsa; ", signingKey)}, status: checks.Pass},
-		"without v and k":       {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("", signingKey)}, status: checks.Pass},
-		"an alias":              {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": records("CNAME k.example.net."), "k.example.net": splitDKIMRecord("", signingKey)}, status: checks.Pass},
-		"from the settings":     {set: "s2", zone: map[string]fakedns.Answer{"s2._domainkey.example.com": splitDKIMRecord("", signingKey)}, status: checks.Pass},
-		"not in DNS":            {status: checks.Warn, message: "s1._domainkey.example.com has no TXT record"},
-		"empty":                 {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": records("A 10.0.0.1")}, status: checks.Warn, message: "has no TXT record"},
-		"two":                   {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": records(`TXT "p=x"`, `TXT "p=y"`)}, status: checks.Warn, message: "2 TXT records"},
-		"another key":           {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("v=DKIM1; p=" + shortKey)}, status: checks.Warn, message: "a different key"},
-		"revoked":               {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("v=DKIM1; p=")}, status: checks.Warn, message: "revokes"},
-		"no key":                {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("v=DKIM1; k=rsa")}, status: checks.Warn, message: "p= is missing"},
-		"the wrong version":     {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("v=DKIM2; ", signingKey)}, status: checks.Warn, message: "v=DKIM1"},
-		"being tested":          {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("t=s:y; ", signingKey)}, status: checks.Warn, message: "t=y"},
-		"not for mail":          {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("s=tlsrpt; ", signingKey)}, status: checks.Warn, message: "not for mail"},
-		"short":                 {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("p=" + shortKey)}, status: checks.Warn, message: "512 bits"},
-		"undecodable":           {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("p=AAAA")}, status: checks.Warn, message: "decoded"},
-		"base64 that is none":   {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("p=%")}, status: checks.Warn, message: "decoded"},
-		"of an unknown kind":    {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("k=dsa; p=AAAA")}, status: checks.Warn, message: "k=dsa"},
-		"ed25519":               {set: "s1", zone: map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("k=ed25519; p=11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=")}, status: checks.Pass},
-		"cannot be looked up":   {zone: map[string]fakedns.Answer{"s1._domainkey.example.com": rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, message: "could not be looked up"},
-		"no key at all":         {prov: carbonio.Output("prov/domain"), status: checks.Warn, message: "no DKIM key is set up"},
-		"another domain":        {prov: provOutput("example.net", "s1"), status: checks.Warn, message: "is signed for example.net"},
-		"the domain above":      {prov: provOutput("com", "s1"), status: checks.Warn, message: "is signed for com"},
-		"below, relaxed":        {prov: provOutput("mail.example.com", "s1"), zone: map[string]fakedns.Answer{"s1._domainkey.mail.example.com": splitDKIMRecord("", signingKey)}, status: checks.Pass},
-		"below, strict":         {prov: provOutput("mail.example.com", "s1"), zone: map[string]fakedns.Answer{"_dmarc.example.com": records(`TXT "v=DMARC1; p=none; adkim=s"`)}, status: checks.Warn, message: "DMARC does not count"},
-		"prov prints something": {prov: "ERROR: service.FAILURE\n", status: checks.Unknown, message: "printed no domain"},
-		"no prov":               {prov: "-", status: checks.Unknown, message: "could not check"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := healthyScope()
-			s.Vantages[0].Phase = checks.Health
-			s.Topology.Nodes[0].Components = []platform.Component{platform.ComponentMTA}
-			s.Settings["dkim_selector"] = c.set
-
-			host := checks.Host{
-				Files: checkstest.FakeFiles(map[string]string{"etc/hosts": hostsContent, "etc/resolv.conf": resolvConfContent}), Machine: checkstest.FakeMachine{},
-				Network: fakeResolvers(t, onOneResolver(healthyZone(c.zone))), Zextras: checkstest.FakeCommands(map[string]string{provLine: cmp.Or(c.prov, provOutput("example.com", "s1"))}),
-			}
-			if c.prov == "-" {
-				host.Run = checkstest.FakeCommands(nil)
-			}
-
-			for _, f := range checkstest.ObserveAndJudge(t, dns.Module, s, host) {
-				if f.Check.ID == "dns.dkim" {
-					require.Equal(t, c.status, f.Status, f.Message)
-					require.Contains(t, f.Message.String(), c.message)
-					return
-				}
-			}
-			t.Fatal("no finding")
-		})
-	}
-}
-
-// The addresses that mail is sent from are judged as a receiver would judge them.
-func TestOutgoing(t *testing.T) {
-	const ptr, name = "203.0.113.124", "mail.example.com"
-	record := func(spf string) map[string]fakedns.Answer {
-		return map[string]fakedns.Answer{"example.com": records("MX 10 mail.example.com.", `TXT "v=spf1 `+spf+`"`), "other.example.net": records(`TXT "v=spf1 ip4:192.0.2.0/24 mx:example.com -all"`)}
-	}
-	six := []string{"2001:DB8::25"}
-	dual := func(spf, address string) map[string]fakedns.Answer {
-		zone := record(spf)
-		zone[fakedns.ReverseName(six[0])], zone[name] = records("PTR "+name+"."), records("A "+ptr, "AAAA "+address)
-		zone["near.example.com"] = records("AAAA 2001:db8::99")
-		return zone
-	}
-	for what, c := range map[string]struct {
-		relay, helo string
-		addresses   []string // nil stands for ptr, and an empty list leaves the setting unset.
-		own         string
-		zone        map[string]fakedns.Answer
-		status      checks.Status
-		message     string
-	}{
-		"right":                       {status: checks.Pass, message: "as core.example.com calls itself"},
-		"its own public address":      {addresses: []string{}, own: ptr, status: checks.Pass, message: ptr},
-		"a private address":           {addresses: []string{}, own: "10.0.0.1", status: checks.Skip, message: "mail_addresses is not set"},
-		"through a relay":             {relay: "[relay.example.net]:587", status: checks.Skip, message: "sends through [relay.example.net]:587"},
-		"no PTR":                      {zone: map[string]fakedns.Answer{fakedns.ReverseName(ptr): rcode(mdns.RcodeNameError)}, status: checks.Fail, message: "has no PTR record"},
-		"PTR not answered":            {zone: map[string]fakedns.Answer{fakedns.ReverseName(ptr): rcode(mdns.RcodeServerFailure)}, status: checks.Unknown, message: "could not be looked up"},
-		"a name that leads away":      {zone: map[string]fakedns.Answer{name: records("A 203.0.113.9")}, status: checks.Fail, message: "does not resolve back"},
-		"another HELO":                {helo: "mta1.example.com", status: checks.Warn, message: "calls itself mta1.example.com, but the name"},
-		"IPv6":                        {addresses: six, zone: dual("ip6:2001:db8::25 -all", six[0]), status: checks.Pass},
-		"IPv6 by mx":                  {addresses: six, zone: dual("mx -all", six[0]), status: checks.Pass},
-		"IPv6 by a network of a":      {addresses: six, zone: dual("a:near.example.com/32//64 -all", six[0]), status: checks.Pass},
-		"IPv6, a network of IPv4":     {addresses: six, zone: dual("a:near.example.com/24 -all", six[0]), status: checks.Fail, message: "does not allow"},
-		"IPv6 that leads away":        {addresses: six, zone: dual("mx -all", "2001:db8::26"), status: checks.Fail, message: "does not resolve back"},
-		"by a":                        {zone: record("a:mail.example.com -all"), status: checks.Pass},
-		"by a network of a":           {zone: record("a:webmail.example.com/24 -all"), status: checks.Pass},
-		"by mx":                       {zone: record("ip4:192.0.2.1 mx -all"), status: checks.Pass},
-		"by an include":               {zone: record("include:other.example.net -all"), status: checks.Pass},
-		"by a redirect":               {zone: record("redirect=other.example.net"), status: checks.Pass},
-		"after what is not known":     {zone: record("ptr ip4:203.0.113.124 -all"), status: checks.Pass},
-		"not allowed":                 {zone: record("ip4:192.0.2.1 a:webmail.example.com -all"), status: checks.Fail, message: "does not allow"},
-		"not allowed, softly":         {zone: record("ip4:192.0.2.1 ~all"), status: checks.Warn, message: "does not allow"},
-		"not mentioned":               {zone: record("ip4:192.0.2.1"), status: checks.Warn, message: "does not allow"},
-		"excluded":                    {zone: record("-ip4:203.0.113.124 +ip4:203.0.113.0/24 -all"), status: checks.Fail, message: "does not allow"},
-		"who knows":                   {zone: record("exists:%{i}.example.com -all"), status: checks.Unknown, message: "could not check"},
-		"an include without a record": {zone: record("include:webmail.example.com -all"), status: checks.Unknown, message: "could not check"},
-		"no SPF":                      {zone: map[string]fakedns.Answer{"example.com": records("MX 10 mail.example.com.")}, status: checks.Unknown, message: "could not check"},
-	} {
-		t.Run(what, func(t *testing.T) {
-			t.Parallel()
-			s := healthyScope()
-			s.Vantages[0].Phase = checks.Health
-			s.Topology.Nodes[0].Components = []platform.Component{platform.ComponentMTA}
-			if c.addresses == nil {
-				c.addresses = []string{ptr}
-			}
-			s.Settings["mail_addresses"] = c.addresses
-			link := checks.Interface{Addresses: []netip.Prefix{netip.PrefixFrom(netip.MustParseAddr(cmp.Or(c.own, "10.0.0.1")), 24)}}
-
-			host := checks.Host{
-				Files:   checkstest.FakeFiles(map[string]string{"etc/hosts": hostsContent, "etc/resolv.conf": resolvConfContent}),
-				Machine: checkstest.FakeMachine{Links: []checks.Interface{link}}, Network: fakeResolvers(t, onOneResolver(healthyZone(c.zone))),
-				Zextras: checkstest.FakeCommands(map[string]string{
-					"/opt/zextras/common/sbin/postconf -x relayhost smtp_helo_name": "relayhost = " + c.relay + "\nsmtp_helo_name = " + cmp.Or(c.helo, name) + "\n",
-				}),
-			}
-
-			for _, f := range checkstest.ObserveAndJudge(t, dns.Module, s, host) {
-				if f.Check.ID == "dns.outgoing" {
-					require.Equal(t, c.status, f.Status, f.Message)
-					require.Contains(t, f.Message.String(), c.message)
-					return
-				}
-			}
-			t.Fatal("no finding")
-		})
-	}
-}
-
 func onOneResolver(z fakedns.Zone) map[string]fakedns.Zone {
 	return map[string]fakedns.Zone{"10.0.0.53": z}
 }
@@ -603,92 +539,125 @@ func healthyScope() checks.Scope {
 		Vantages: []checks.Vantage{{Node: core, Phase: checks.Preinstall}},
 		Topology: platform.Topology{
 			Nodes: []platform.Node{
-				{Name: core, Components: []platform.Component{platform.ComponentDirectory}, Address: netip.MustParseAddr("10.0.0.1"), AddressFrom: "ansible_host"},
+				{
+					Name:        core,
+					Components:  []platform.Component{platform.ComponentDirectory},
+					Address:     netip.MustParseAddr("10.0.0.1"),
+					AddressFrom: "ansible_host",
+				},
 				{Name: mbox, Address: netip.MustParseAddr("10.0.0.7"), AddressFrom: "ansible_host"},
 			},
 			Inventory: &platform.Inventory{Groups: []platform.InventoryGroup{
-				{Name: string(platform.ComponentProxy), Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: "webmail.example.com"}}},
-				{Name: string(platform.ComponentDirectory), Vars: []platform.InventoryVar{{Key: "default_domain", Value: "example.com"}}},
+				{
+					Name: string(platform.ComponentProxy),
+					Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: "webmail.example.com"}},
+				},
+				{
+					Name: string(platform.ComponentDirectory),
+					Vars: []platform.InventoryVar{{Key: "default_domain", Value: "example.com"}},
+				},
 			}},
 		},
 	}
 }
 
 func TestScenarios(t *testing.T) {
-	for name, sc := range scenarios {
+	for name, test := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := healthyScope()
-			if sc.change != nil {
-				sc.change(&s)
+
+			scope := healthyScope()
+			if test.change != nil {
+				test.change(&scope)
 			}
-			findings, _ := dns.Module.Judge(s, checks.NewObservations(observeScenario(t, s, sc)))
+
+			findings, _ := dns.Module.Judge(scope, checks.NewObservations(observeScenario(t, scope, test)))
 
 			var got []string
-			for _, f := range findings {
-				if f.Status == checks.Fail || f.Status == checks.Warn {
-					remedy := f.Remedy
+			for _, finding := range findings {
+				if finding.Status == checks.Fail || finding.Status == checks.Warn {
+					remedy := finding.Remedy
 					if len(remedy) == 0 {
-						remedy = f.Check.Remedy
+						remedy = finding.Check.Remedy
 					}
-					require.Regexp(t, `^(# on |# at the provider|dig )`, remedy.ForVantage(f.Vantage).String(), f.Message)
+					require.Regexp(t, `^(# on |# at the provider|dig )`, remedy.ForVantage(finding.Vantage).String(),
+						finding.Message)
 				}
-				if f.Status != checks.Pass {
-					got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s %s", f.Status, f.Check.ID, f.Target)))
+
+				if finding.Status != checks.Pass {
+					got = append(got,
+						strings.TrimSpace(fmt.Sprintf("%s %s %s", finding.Status, finding.Check.ID, finding.Target)))
 				}
 			}
-			require.ElementsMatch(t, sc.want, got, "%s", checkstest.RenderFindings(findings))
+
+			require.ElementsMatch(t, test.want, got, "%s", checkstest.RenderFindings(findings))
 			checkstest.RequireValidFindings(t, dns.Module, findings, nil)
 		})
 	}
 }
 
 // observeScenario runs every probe on the scenario's node and returns the observations.
-func observeScenario(t *testing.T, s checks.Scope, sc scenario) []checks.Observation {
+func observeScenario(t *testing.T, scope checks.Scope, test scenario) []checks.Observation {
 	files := map[string]string{"etc/hosts": hostsContent, "etc/resolv.conf": resolvConfContent}
-	maps.Copy(files, sc.files)
-	if sc.zones == nil {
-		sc.zones = onOneResolver(healthyZone(nil))
+	maps.Copy(files, test.files)
+
+	if test.zones == nil {
+		test.zones = onOneResolver(healthyZone(nil))
 	}
-	host := checks.Host{Files: checkstest.FakeFiles(files), Network: fakeResolvers(t, sc.zones)}
-	if sc.own != "" {
-		host.Machine = checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(sc.own)}}}}
+
+	host := checks.Host{Files: checkstest.FakeFiles(files), Network: fakeResolvers(t, test.zones)}
+	if test.own != "" {
+		host.Machine = checkstest.FakeMachine{
+			Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(test.own)}}},
+		}
 	}
 
 	var observations []checks.Observation
 	for _, probe := range dns.Module.Probes() {
-		plan, err := probe.Plan(s, host)
+		plan, err := probe.Plan(scope, host)
 		require.NoError(t, err)
-		for _, p := range plan {
-			ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(sc.within, 10*time.Second))
-			data, err := p.Observe(ctx, host)
+
+		for _, planned := range plan {
+			ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(test.within, 10*time.Second))
+			data, err := planned.Observe(ctx, host)
 			cancel()
 			require.NoError(t, err)
-			observations = append(observations, checks.Observation{Subject: "dns", Kind: p.Kind, Target: p.Target, Vantage: core, Data: data})
+
+			observations = append(observations, checks.Observation{
+				Subject: "dns",
+				Kind:    planned.Kind,
+				Target:  planned.Target,
+				Vantage: core,
+				Data:    data,
+			})
 		}
 	}
+
 	return observations
 }
 
 // fakeResolvers returns a network with a fake server for each zone. Any other address does not respond.
 func fakeResolvers(t testing.TB, zones map[string]fakedns.Zone) checkstest.FakeNetwork {
 	servers := map[string]string{}
+
 	start := func(name string, zone fakedns.Zone) {
 		server, err := fakedns.Start(zone)
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, server.Close()) })
 		servers[name] = server.Addr()
 	}
+
 	for name, zone := range zones {
 		start(net.JoinHostPort(name, "53"), zone)
 	}
+
 	start("", fakedns.Zone{"*": {Silent: true}})
 
 	return checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-		to, ok := servers[address]
+		destination, ok := servers[address]
 		if !ok {
-			to = servers[""]
+			destination = servers[""]
 		}
-		return (&net.Dialer{}).DialContext(ctx, network, to)
+		return (&net.Dialer{}).DialContext(ctx, network, destination)
 	}}
 }

@@ -20,49 +20,70 @@ import (
 // There is one node for each latency in milliseconds.
 func judgeWithRcode(t *testing.T, rcode string, milliseconds ...int) []checks.Finding {
 	t.Helper()
+
 	var nodes []platform.Node
-	answers := []dnsAnswer{{dnsQuestion: dnsQuestion{"A", "repo.zextras.io"}, Rcode: "NOERROR", Values: []string{"192.0.2.1"}}}
+	answers := []dnsAnswer{
+		{dnsQuestion: dnsQuestion{"A", "repo.zextras.io"}, Rcode: "NOERROR", Values: []string{"192.0.2.1"}},
+	}
+
 	for i := range milliseconds {
-		name, address := fmt.Sprintf("mbox%d.example.com", i+1), fmt.Sprintf("10.0.0.%d", i+1)
+		name := fmt.Sprintf("mbox%d.example.com", i+1)
+		address := fmt.Sprintf("10.0.0.%d", i+1)
 		nodes = append(nodes, platform.Node{Name: name, Address: parseAddress(address), AddressFrom: hostsPath})
-		a, ptr := dnsAnswer{dnsQuestion: dnsQuestion{"A", name}, Rcode: rcode}, dnsAnswer{dnsQuestion: dnsQuestion{"PTR", address}, Rcode: rcode}
+		answer := dnsAnswer{dnsQuestion: dnsQuestion{"A", name}, Rcode: rcode}
+		ptr := dnsAnswer{dnsQuestion: dnsQuestion{"PTR", address}, Rcode: rcode}
+
 		if rcode == "NOERROR" {
-			a.Values, ptr.Values = []string{address}, []string{name}
+			answer.Values = []string{address}
+			ptr.Values = []string{name}
 		}
-		answers = append(answers, a, ptr)
+
+		answers = append(answers, answer, ptr)
 	}
 
 	record := runner.MergedRun{Scope: checks.Scope{Topology: platform.Topology{Nodes: nodes}}}
 	for i, n := range nodes {
-		data, err := json.Marshal(resolverData{Answers: answers, MedianLatency: time.Duration(milliseconds[i]) * time.Millisecond})
+		data, err := json.Marshal(resolverData{
+			Answers:       answers,
+			MedianLatency: time.Duration(milliseconds[i]) * time.Millisecond,
+		})
 		require.NoError(t, err)
+
 		record.Scope.Vantages = append(record.Scope.Vantages, checks.Vantage{Node: n.Name, Phase: checks.Preinstall})
+
 		record.Observations = append(record.Observations, checks.Observation{
-			Subject: Module.Name, Kind: resolverProbe.Kind, Vantage: n.Name, Target: checks.Target[json.RawMessage]{Name: "10.0.0.53"}, Data: data,
+			Subject: Module.Name,
+			Kind:    resolverProbe.Kind,
+			Vantage: n.Name,
+			Target:  checks.Target[json.RawMessage]{Name: "10.0.0.53"},
+			Data:    data,
 		})
 	}
 
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	return xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail || f.Status == checks.Warn })
+
+	return xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool {
+		return f.Status == checks.Fail || f.Status == checks.Warn
+	})
 }
 
 func TestZoneThatLacksTheNodesIsOneCause(t *testing.T) {
-	found := judgeWithRcode(t, "NXDOMAIN", 1, 1, 1)
-	require.Equal(t, 2, len(found), checkstest.RenderFindings(found))
-	require.Equal(t, checks.Fail, found[0].Status)
-	require.Contains(t, found[0].Remedy.String(), "mbox3.example.com. IN A 10.0.0.3")
-	require.Equal(t, checks.Warn, found[1].Status)
-	require.Contains(t, found[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
+	findings := judgeWithRcode(t, "NXDOMAIN", 1, 1, 1)
+	require.Equal(t, 2, len(findings), checkstest.RenderFindings(findings))
+	require.Equal(t, checks.Fail, findings[0].Status)
+	require.Contains(t, findings[0].Remedy.String(), "mbox3.example.com. IN A 10.0.0.3")
+	require.Equal(t, checks.Warn, findings[1].Status)
+	require.Contains(t, findings[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
 }
 
 func TestZoneThatCannotBeAskedIsOneCause(t *testing.T) {
 	for _, rcode := range []string{"REFUSED", "SERVFAIL"} {
-		found := judgeWithRcode(t, rcode, 1, 1, 1)
-		require.Equal(t, 2, len(found), checkstest.RenderFindings(found))
-		require.Equal(t, "the A records of 3 of the 3 nodes cannot be looked up: "+rcode, found[0].Message.String())
-		require.Equal(t, checks.Warn, found[1].Status)
-		require.Contains(t, found[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
+		findings := judgeWithRcode(t, rcode, 1, 1, 1)
+		require.Equal(t, 2, len(findings), checkstest.RenderFindings(findings))
+		require.Equal(t, "the A records of 3 of the 3 nodes cannot be looked up: "+rcode, findings[0].Message.String())
+		require.Equal(t, checks.Warn, findings[1].Status)
+		require.Contains(t, findings[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
 	}
 }
 
@@ -84,9 +105,10 @@ func TestCountingPassesHidesNoProblem(t *testing.T) {
 
 // nodeRecordProblems returns the rendered findings about the nodes' records, except the passes.
 // The tally already holds earlierPasses passes of each check.
-func nodeRecordProblems(c checkstest.Case, earlierPasses int) string {
-	c.Scope.EveryPass = false
-	tally := c.Scope.NewTally()
+func nodeRecordProblems(testCase checkstest.Case, earlierPasses int) string {
+	testCase.Scope.EveryPass = false
+	tally := testCase.Scope.NewTally()
+
 	for _, check := range []*checks.Check{forwardLookupCheck, hostsFileAgreementCheck, reverseLookupCheck} {
 		pass := check.Pass(checks.Inferred("earlier"), "earlier", "passes")
 		for range earlierPasses {
@@ -94,12 +116,16 @@ func nodeRecordProblems(c checkstest.Case, earlierPasses int) string {
 		}
 	}
 
-	vantages := collectProbingNodes(c.Scope, checks.NewObservations(c.Seen))
+	vantages := collectProbingNodes(testCase.Scope, checks.NewObservations(testCase.Seen))
 	judge := newNodeRecordsJudge(tally, vantages)
+
 	for _, vantage := range vantages {
 		judge.judgeFromProbingNode(vantage)
 	}
-	return checkstest.RenderFindings(xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }))
+
+	return checkstest.RenderFindings(
+		xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }),
+	)
 }
 
 func TestResolverLatencyThresholds(t *testing.T) {
@@ -111,9 +137,11 @@ func TestTypicalLatencies(t *testing.T) {
 	vantage := func(name, server string, latency time.Duration, upstream ...string) probingNode {
 		resolver := resolverState{resolverData: resolverData{MedianLatency: latency}, answerIndex: &answerIndex{}}
 		resolver.Target.Name = server
+
 		if latency > 0 {
 			resolver.conclusiveCount = 1
 		}
+
 		return probingNode{
 			View: cluster.View[resolverState]{Vantage: name, Members: []resolverState{resolver}},
 			conf: resolvConf{Upstream: upstream},
@@ -134,14 +162,17 @@ func TestTypicalLatencies(t *testing.T) {
 
 func TestAllResolversReturn(t *testing.T) {
 	question := dnsQuestion{"A", "core.example.com"}
+
 	resolver := func(server, rcode string, isLocal bool) resolverState {
 		answer := dnsAnswer{dnsQuestion: question, Rcode: rcode, Values: []string{"10.0.0.1"}, IsLocal: isLocal}
 		state := resolverState{answerIndex: newAnswerIndex(resolverData{Answers: []dnsAnswer{answer}})}
 		state.Target.Name = server
 		return state
 	}
+
 	allReturnTheAddress := func(resolvers ...resolverState) bool {
-		return probingNode{View: cluster.View[resolverState]{Members: resolvers}}.allResolversReturn(question, "10.0.0.1")
+		return probingNode{View: cluster.View[resolverState]{Members: resolvers}}.allResolversReturn(question,
+			"10.0.0.1")
 	}
 
 	fromDNS := resolver("10.0.0.53", "NOERROR", false)

@@ -20,7 +20,8 @@ import (
 
 func TestParseSPFRecordValidity(t *testing.T) {
 	longestSpec := strings.Repeat("a", 4*maxDomainLength-len(".net")) + ".net"
-	for terms, wantValid := range map[string]bool{
+
+	tests := map[string]bool{
 		"exp=a.example.net":                   true,
 		"exp=a.example.net exp=b.example.net": false,
 		"note=two\nlines":                     true,
@@ -47,7 +48,9 @@ func TestParseSPFRecordValidity(t *testing.T) {
 		"exists:é.example.net":                false,
 		"exists:" + longestSpec:               true,
 		"exists:a" + longestSpec:              false,
-	} {
+	}
+
+	for terms, wantValid := range tests {
 		_, problem := parseSPFRecord("v=spf1 " + terms)
 		assert.Equal(t, wantValid, problem == "", "%.60q: %.80s", terms, problem)
 	}
@@ -55,12 +58,15 @@ func TestParseSPFRecordValidity(t *testing.T) {
 
 func TestSPFQuestions(t *testing.T) {
 	longestName := strings.Repeat("a", maxDomainLength-len(".net")) + ".net"
-	for terms, want := range map[string][]dnsQuestion{
+
+	tests := map[string][]dnsQuestion{
 		"all a:example.net":   nil,
 		"a:" + longestName:    {{"A", longestName}},
 		"a:a" + longestName:   nil,
 		"mx ptr include:%{i}": {{"MX", "example.com"}},
-	} {
+	}
+
+	for terms, want := range tests {
 		assert.Equal(t, want, spfQuestions("example.com", "v=spf1 "+terms), "%.60q", terms)
 	}
 }
@@ -73,6 +79,7 @@ func recordedAnswers(valuesByQuestion map[string][]string) answersByQuestion {
 		question := dnsQuestion{recordType, name}
 		answers[question] = dnsAnswer{dnsQuestion: question, Rcode: "NOERROR", Values: values}
 	}
+
 	return answers
 }
 
@@ -83,11 +90,13 @@ func TestSPFLimits(t *testing.T) {
 		"MX ten.example.net":  slices.Repeat([]string{"10 one.example.net"}, maxSPFExchangers),
 		"TXT bad.example.net": {"v=spf1 ipv4"},
 	})
+
 	resolver := resolverState{answerIndex: &answerIndex{byQuestion: answers, conclusiveCount: len(answers)}}
 	vantage := probingNode{View: cluster.View[resolverState]{Members: []resolverState{resolver}}}
 
 	lookups := func(n int) string { return strings.Repeat("a:one.example.net ", n) }
-	for terms, want := range map[string]string{
+
+	tests := map[string]string{
 		lookups(maxSPFLookups) + "-all":               "",
 		lookups(maxSPFLookups+1) + "-all":             "needs 11 lookups, and receivers stop at 10",
 		"mx:ten.example.net -all":                     "",
@@ -100,9 +109,12 @@ func TestSPFLimits(t *testing.T) {
 		"a:one.example.net//0 -all":                   "allows anyone to send mail for the domain: a:one.example.net//0",
 
 		// Terms are followed up to twice the limit, and only counted after that.
-		lookups(2*maxSPFLookups-1) + "include:bad.example.net": "includes bad.example.net, whose record has an invalid term: ipv4",
-		lookups(2*maxSPFLookups) + "include:bad.example.net":   "needs 21 lookups, and receivers stop at 10",
-	} {
+		lookups(2*maxSPFLookups-1) + "include:bad.example.net": "includes bad.example.net, " +
+			"whose record has an invalid term: ipv4",
+		lookups(2*maxSPFLookups) + "include:bad.example.net": "needs 21 lookups, and receivers stop at 10",
+	}
+
+	for terms, want := range tests {
 		problem, unresolved := vantage.evaluateSPF("example.com", "v=spf1 "+terms)
 		assert.Equal(t, want, problem.String(), terms)
 		assert.Empty(t, unresolved, terms)
@@ -115,19 +127,23 @@ func TestSPFMatcher(t *testing.T) {
 		"TXT %{i}.example.net": {"v=spf1 +all"},
 		"TXT r0.example.net":   {"v=spf1 +all"},
 	}
+
 	for i := 1; i <= maxSPFLookups; i++ {
 		records[fmt.Sprintf("TXT r%d.example.net", i)] = []string{fmt.Sprintf("v=spf1 redirect=r%d.example.net", i-1)}
 	}
 
 	const unevaluable = "error"
-	for terms, want := range map[string]string{
+
+	tests := map[string]string{
 		"a:near.example.net/24//64 -all": "+",
 		"a:near.example.net/32//8 -all":  "-",
 		"+all ipv4":                      unevaluable,
 		"include:%{i}.example.net":       unevaluable,
 		"redirect=r8.example.net":        "+",
 		"redirect=r10.example.net":       unevaluable,
-	} {
+	}
+
+	for terms, want := range tests {
 		matcher := spfMatcher{answers: recordedAnswers(records)}
 		got, err := matcher.matchRecord("example.com", "v=spf1 "+terms, netip.MustParseAddr("192.0.2.1"))
 		if err != nil {
@@ -143,19 +159,22 @@ func TestFindDKIMProblem(t *testing.T) {
 		require.NoError(t, err)
 		return base64.StdEncoding.EncodeToString(der)
 	}
+
 	rsaKey := func(bits uint) string {
 		modulus := new(big.Int).Lsh(big.NewInt(1), bits-1)
 		return encode(&rsa.PublicKey{N: modulus.Add(modulus, big.NewInt(1)), E: 65537})
 	}
 
-	for record, want := range map[string]string{
+	tests := map[string]string{
 		"p=" + rsaKey(minRSAKeyBits):               "",
 		"p=" + rsaKey(minRSAKeyBits-1):             "has a key of 1023 bits, and receivers want at least 1024",
 		"s=email; p=" + rsaKey(2048):               "",
 		"s=other:*; p=" + rsaKey(2048):             "",
 		"k=rsa; v=DKIM1; p=" + rsaKey(2048):        "does not begin with v=DKIM1",
 		"p=" + encode(make(ed25519.PublicKey, 32)): undecodableKeyMessage,
-	} {
+	}
+
+	for record, want := range tests {
 		assert.Equal(t, want, findDKIMProblem(record, ""), "%.30s", record)
 	}
 }
@@ -165,11 +184,13 @@ func TestPublicSuffixesAreNotAligned(t *testing.T) {
 }
 
 func TestDMARCProblemMessages(t *testing.T) {
-	for record, want := range map[string]string{
+	tests := map[string]string{
 		"v=DMARC1; p=none; pct=101":                     "has an invalid value, which receivers ignore: pct=101",
 		"v=DMARC1; p=none; sp=x":                        "has an invalid policy, for which receivers apply none at all: sp=x",
 		"v=DMARC1; sp=reject; rua=mailto:a@example.com": "has no valid policy: p= must be none, quarantine or reject",
-	} {
+	}
+
+	for record, want := range tests {
 		assert.Equal(t, want, findDMARCProblem(record), record)
 	}
 }

@@ -11,29 +11,59 @@ import (
 
 func TestInvisibleCharacters(t *testing.T) {
 	const own = "10.0.0.1 core.example.com core\n"
-	for _, want := range []findingCase{
-		{files: filesWithHosts("\ufeff127.0.0.1 localhost\n" + own), check: syntaxCheck, message: "a byte order mark at line 1, column 1"},
-		{files: filesWithHosts("10.0.0.1\u00a0core.example.com core\n"), check: syntaxCheck, message: "a no-break space at line 1, column 9"},
-		{files: filesWithHosts("10.0.0.1 core.example.com\u200b\r\n"), check: syntaxCheck, message: "a zero-width space at line 1, column 26"},
-		{files: filesWithHosts("127.0.0.1 localhost\r" + own), check: syntaxCheck, message: "a carriage return at line 1, column 20"},
+
+	wants := []findingCase{
+		{
+			files:   filesWithHosts("\ufeff127.0.0.1 localhost\n" + own),
+			check:   syntaxCheck,
+			message: "a byte order mark at line 1, column 1",
+		},
+		{
+			files:   filesWithHosts("10.0.0.1\u00a0core.example.com core\n"),
+			check:   syntaxCheck,
+			message: "a no-break space at line 1, column 9",
+		},
+		{
+			files:   filesWithHosts("10.0.0.1 core.example.com\u200b\r\n"),
+			check:   syntaxCheck,
+			message: "a zero-width space at line 1, column 26",
+		},
+		{
+			files:   filesWithHosts("127.0.0.1 localhost\r" + own),
+			check:   syntaxCheck,
+			message: "a carriage return at line 1, column 20",
+		},
 		{files: filesWithHosts("# ours\r" + own), check: syntaxCheck, message: "a carriage return at line 1, column 7"},
-		{files: filesWithHosts("\xff\xfe:\x00:\x001\x00 \x00a\x00\n\x00"), check: syntaxCheck, message: "the encoding UTF-16"},
-		{files: filesWithNsswitch("# “ours”\nhosts: files\u00a0dns\n"), check: lookupOrderCheck, message: "a no-break space at line 2, column 13"},
-	} {
-		f := want.find(t, checkstest.FakeFiles(want.files))
-		assert.Equal(t, checks.Fail, f.Status, want.message)
-		if assert.Contains(t, f.Message.String(), want.message) {
+		{
+			files:   filesWithHosts("\xff\xfe:\x00:\x001\x00 \x00a\x00\n\x00"),
+			check:   syntaxCheck,
+			message: "the encoding UTF-16",
+		},
+		{
+			files:   filesWithNsswitch("# “ours”\nhosts: files\u00a0dns\n"),
+			check:   lookupOrderCheck,
+			message: "a no-break space at line 2, column 13",
+		},
+	}
+
+	for _, want := range wants {
+		finding := want.find(t, checkstest.FakeFiles(want.files))
+		assert.Equal(t, checks.Fail, finding.Status, want.message)
+
+		if assert.Contains(t, finding.Message.String(), want.message) {
 			disk := checkstest.NewDisk(t, want.files)
-			disk.RunRemedy(t, f.Remedy.String())
+			disk.RunRemedy(t, finding.Remedy.String())
 			assert.Equal(t, checks.Pass, want.find(t, disk.Files()).Status, want.message)
 		}
 	}
 
-	ansi := findingCase{check: syntaxCheck}.find(t, checkstest.FakeFiles(filesWithHosts("10.0.0.1\xa0core.example.com core\n")))
+	ansi := findingCase{check: syntaxCheck}.find(t,
+		checkstest.FakeFiles(filesWithHosts("10.0.0.1\xa0core.example.com core\n")))
 	assert.Equal(t, checks.Fail, ansi.Status)
 	assert.Contains(t, ansi.Message.String(), "not UTF-8 (Latin-1?) at line 1, column 9")
 
-	lost := findingCase{check: localhostCheck}.find(t, checkstest.FakeFiles(filesWithHosts("\ufeff127.0.0.1 localhost\n")))
+	lost := findingCase{check: localhostCheck}.find(t,
+		checkstest.FakeFiles(filesWithHosts("\ufeff127.0.0.1 localhost\n")))
 	assert.Contains(t, lost.Needs, syntaxCheck.Ref("/etc/hosts:1"))
 
 	harmless := findingCase{check: syntaxCheck}.find(t, checkstest.FakeFiles(filesWithHosts("\ufeff# ours\n"+own)))

@@ -14,24 +14,33 @@ import (
 
 func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 	const other = "10.0.0.9 other.example.com"
-	s := coreScope()
-	s.Vantages[0].Release = platform.Release25_12
-	for _, text := range []string{
+	scope := coreScope()
+	scope.Vantages[0].Release = platform.Release25_12
+
+	texts := []string{
 		other + "\n", other + "\n127.0.0.1 LOCALHOST\n", other + "\n127.0.0.1 localhost#hunter2\n",
 		other + " # not localhost hunter2\n127.0.0.1 localhost\n",
-	} {
+	}
+
+	for _, text := range texts {
 		disk := checkstest.NewDisk(t, map[string]string{"etc/hosts": text})
+
 		finding := func() checks.Finding {
-			all := checkstest.ObserveAndJudge(t, Module, s, checks.Host{Files: disk.Files(), Machine: coreMachine()})
-			return all[slices.IndexFunc(all, func(f checks.Finding) bool { return f.Check == localhostCheck })]
+			findings := checkstest.ObserveAndJudge(t, Module, scope,
+				checks.Host{Files: disk.Files(), Machine: coreMachine()})
+			return findings[slices.IndexFunc(findings, func(f checks.Finding) bool {
+				return f.Check == localhostCheck
+			})]
 		}
 
 		require.NotContains(t, stripComments(text), "hunter2")
 		require.Equal(t, checks.Fail, finding().Status, text)
+
 		disk.RunRemedy(t, finding().Remedy.String())
 		require.Equal(t, checks.Pass, finding().Status, text)
-		after, err := fs.ReadFile(disk.Files(), "etc/hosts")
+
+		repaired, err := fs.ReadFile(disk.Files(), "etc/hosts")
 		require.NoError(t, err)
-		require.Regexp(t, "^"+other, string(after), "the other host keeps its line")
+		require.Regexp(t, "^"+other, string(repaired), "the other host keeps its line")
 	}
 }

@@ -18,21 +18,32 @@ import (
 
 func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 	record := runner.MergedRun{Scope: checkstest.Scope(
-		checkstest.Node("svc1.example.com", "10.0.0.1"), checkstest.Node("svc2.example.com", "10.0.0.2"), checkstest.Node("gone1.example.com", ""),
+		checkstest.Node("svc1.example.com", "10.0.0.1"), checkstest.Node("svc2.example.com", "10.0.0.2"),
+		checkstest.Node("gone1.example.com", ""),
 	)}
+
 	record.Scope.Vantages = nil
 
 	for _, node := range []string{"svc1.example.com", "svc2.example.com"} {
 		record.Scope.Vantages = append(record.Scope.Vantages, checks.Vantage{Node: node, Phase: checks.Preinstall})
+
 		record.Observations = append(record.Observations, checks.Observation{
-			Subject: Module.Name, Kind: hostsFileProbe.Kind, Vantage: node,
-			Data: json.RawMessage(`{"text":"127.0.0.1 localhost\n10.0.0.1 svc1.example.com svc1\n10.0.0.2 svc2.example.com svc2\n"}`),
+			Subject: Module.Name,
+			Kind:    hostsFileProbe.Kind,
+			Vantage: node,
+			Data: json.RawMessage(
+				`{"text":"127.0.0.1 localhost\n10.0.0.1 svc1.example.com svc1\n10.0.0.2 svc2.example.com svc2\n"}`,
+			),
 		})
 	}
 
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	failed := xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool { return f.Status == checks.Fail })
+
+	failed := xslices.Filter(runner.Judge(suite, record).Findings, func(f checks.Finding) bool {
+		return f.Status == checks.Fail
+	})
+
 	require.Equal(t, 1, len(failed), checkstest.RenderFindings(failed))
 	require.Contains(t, failed[0].Remedy.String(), "take it out of the inventory")
 }
@@ -46,15 +57,25 @@ func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 		all = append(all, n)
 		fmt.Fprintf(&lines, "%s %s m%d\n", n.Address, n.Name, i)
 	}
+
 	scope := checkstest.Scope(all...)
-	observations := checks.NewObservations(checkstest.Observe(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(filesWithHosts(lines.String())), Machine: coreMachine()}))
-	out := scope.NewTally()
-	for s := range hostsFileProbe.Results(observations) {
-		v := nodeHostsFile{LocalResult: s, hostsIndex: newHostsIndex(lines.String(), scope.Topology), scope: scope}
-		require.Zero(t, len(v.judgeNodes(out, nil, nil)))
+	observations := checks.NewObservations(checkstest.Observe(t, Module, scope, checks.Host{
+		Files:   checkstest.FakeFiles(filesWithHosts(lines.String())),
+		Machine: coreMachine(),
+	}))
+
+	tally := scope.NewTally()
+	for result := range hostsFileProbe.Results(observations) {
+		hostsFile := nodeHostsFile{
+			LocalResult: result,
+			hostsIndex:  newHostsIndex(lines.String(), scope.Topology),
+			scope:       scope,
+		}
+		require.Zero(t, len(hostsFile.judgeNodes(tally, nil, nil)))
 	}
-	require.Len(t, out.Findings(), 1)
-	require.Equal(t, len(all), out.Findings()[0].Passes)
+
+	require.Len(t, tally.Findings(), 1)
+	require.Equal(t, len(all), tally.Findings()[0].Passes)
 }
 
 // On a large platform, correct lines are only counted. That shortcut must never hide a problem.
@@ -68,30 +89,37 @@ func TestCountingPassesHidesNoProblem(t *testing.T) {
 
 // nodeProblems returns the rendered findings of hosts.nodes, except the passes.
 // The tally already holds earlierPasses passes of that check.
-func nodeProblems(c checkstest.Case, earlierPasses int) string {
-	c.Scope.EveryPass = false
-	tally := c.Scope.NewTally()
+func nodeProblems(testCase checkstest.Case, earlierPasses int) string {
+	testCase.Scope.EveryPass = false
+	tally := testCase.Scope.NewTally()
 	pass := nodeEntriesCheck.Pass(checks.Inferred("earlier"), "earlier", "passes")
+
 	for range earlierPasses {
 		tally.Add(pass)
 	}
 
 	var findings []checks.Finding
-	for _, file := range collectHostsFiles(c.Scope, checks.NewObservations(c.Seen), tally).files {
+	for _, file := range collectHostsFiles(testCase.Scope, checks.NewObservations(testCase.Seen), tally).files {
 		findings = append(findings, file.judgeNodes(tally, nil, nil)...)
 	}
-	return checkstest.RenderFindings(xslices.Filter(findings, func(f checks.Finding) bool { return f.Status != checks.Pass }))
+
+	return checkstest.RenderFindings(
+		xslices.Filter(findings, func(f checks.Finding) bool { return f.Status != checks.Pass }),
+	)
 }
 
 func TestIsSingleCorrectLine(t *testing.T) {
 	addresses := xslices.Map([]string{"10.0.0.1", "2001:db8::1", "0.0.0.0"}, netip.MustParseAddr)
-	for line, want := range map[string]bool{
+
+	tests := map[string]bool{
 		"10.0.0.1 core.example.com core": true,
 		"10.0.0.1 core core.example.com": false,
 		"10.0.0.9 core.example.com":      false,
 		"2001:db8::1 core.example.com":   false,
 		"0.0.0.0 core.example.com":       false,
-	} {
+	}
+
+	for line, want := range tests {
 		require.Equal(t, want, isSingleCorrectLine(platform.ParseHosts(line), "core.example.com", addresses), line)
 	}
 }

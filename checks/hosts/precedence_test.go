@@ -10,11 +10,13 @@ import (
 )
 
 func TestFilesFirstRemedyIsManualIfItDropsAService(t *testing.T) {
-	for services, wantAutomatable := range map[string]bool{
+	tests := map[string]bool{
 		"dns files":     true,
 		"sss dns files": false,
 		"dns files sss": false,
-	} {
+	}
+
+	for services, wantAutomatable := range tests {
 		remedy := parseNsswitch("hosts: " + services + "\n").filesFirstRemedy()
 		assert.Equal(t, wantAutomatable, remedy[0].State != "", services)
 	}
@@ -28,11 +30,13 @@ func TestOnlyMDNSClaimsDotLocal(t *testing.T) {
 
 // An invisible character fails only if the order that the system really reads is wrong.
 func TestStatusOfAnInvisibleCharacterInNsswitch(t *testing.T) {
-	for services, want := range map[string]checks.Status{
+	tests := map[string]checks.Status{
 		"files dns myhostname\u200b": checks.Warn,
 		"files\u200b dns":            checks.Fail,
 		"files dns\u200b":            checks.Fail,
-	} {
+	}
+
+	for services, want := range tests {
 		files := checkstest.FakeFiles(filesWithNsswitch("hosts: " + services + "\n"))
 		assert.Equal(t, want, findingCase{check: lookupOrderCheck}.find(t, files).Status, "%q", services)
 	}

@@ -25,40 +25,53 @@ const (
 // rootCauses returns the failures and warnings that a report shows if text is the /etc/hosts of node core.
 func rootCauses(t *testing.T, text string) []checks.Finding {
 	t.Helper()
-	s := coreScope()
-	s.Topology = checkstest.Scope(
-		checkstest.Node("core.example.com", "10.0.0.1"), checkstest.Node("mbox1.example.com", "10.0.0.2"), checkstest.Node("mbox2.example.com", "10.0.0.3"),
+
+	scope := coreScope()
+	scope.Topology = checkstest.Scope(
+		checkstest.Node("core.example.com", "10.0.0.1"), checkstest.Node("mbox1.example.com", "10.0.0.2"),
+		checkstest.Node("mbox2.example.com", "10.0.0.3"),
 	).Topology
-	s.Topology.Nodes[1].AddressFrom = "ansible_host"
+
+	scope.Topology.Nodes[1].AddressFrom = "ansible_host"
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
-	return xslices.Filter(runner.Judge(suite, runner.MergedRun{Scope: s, Observations: coreObservations(t, text)}).Findings, func(f checks.Finding) bool {
-		return f.Status == checks.Fail || f.Status == checks.Warn
-	})
+
+	return xslices.Filter(
+		runner.Judge(suite, runner.MergedRun{Scope: scope, Observations: coreObservations(t, text)}).Findings,
+		func(f checks.Finding) bool {
+			return f.Status == checks.Fail || f.Status == checks.Warn
+		},
+	)
 }
 
 // applyRemedies returns the content of a hosts file after the commands of the findings' remedies have run.
-func applyRemedies(t *testing.T, text string, found []checks.Finding) string {
+func applyRemedies(t *testing.T, text string, findings []checks.Finding) string {
 	t.Helper()
+
 	var all checks.Remedy
-	for _, f := range found {
-		all = all.Then(xslices.Filter(f.Remedy, func(s checks.Step) bool { return s.Run != "" }))
+	for _, finding := range findings {
+		all = all.Then(xslices.Filter(finding.Remedy, func(s checks.Step) bool { return s.Run != "" }))
 	}
+
 	disk := checkstest.NewDisk(t, filesWithHosts(text))
 	disk.RunRemedy(t, all.String())
+
 	after, err := fs.ReadFile(disk.Files(), "etc/hosts")
 	require.NoError(t, err)
+
 	return string(after)
 }
 
 func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
 	const strangers = "10.0.0.12 old-mbox1.example.com\n10.0.0.13 mbox2.example.com.au # mbox2.example.com\n"
-	for name, text := range map[string]string{
-		"empty":                   "",
-		"stock Ubuntu":            localLine + "127.0.1.1\tcore\n::1\tlocalhost ip6-localhost ip6-loopback",
-		"stock RHEL":              "127.0.0.1   localhost localhost4\n::1         localhost localhost6\n",
-		"short names":             localLine + "10.0.0.1 core\n10.0.0.2 mbox1 imap\n",
-		"short names first":       localLine + " 10.0.0.1 core core.example.com\r\n10.0.0.2 mbox1 mbox1.example.com # ours\n",
+
+	tests := map[string]string{
+		"empty":        "",
+		"stock Ubuntu": localLine + "127.0.1.1\tcore\n::1\tlocalhost ip6-localhost ip6-loopback",
+		"stock RHEL":   "127.0.0.1   localhost localhost4\n::1         localhost localhost6\n",
+		"short names":  localLine + "10.0.0.1 core\n10.0.0.2 mbox1 imap\n",
+		"short names first": localLine +
+			" 10.0.0.1 core core.example.com\r\n10.0.0.2 mbox1 mbox1.example.com # ours\n",
 		"two faults on a line":    "127.0.1.1 localhost core.example.com core\n::1 localhost core\n",
 		"own name with localhost": "127.0.0.1 core.example.com core localhost\n" + nodeLines,
 		"localhost three times":   "127.0.0.1 db # not localhost\n" + localLine + localLine + nodeLines,
@@ -66,40 +79,51 @@ func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
 		"wrong addresses":         localLine + "10.0.0.8 core.example.com\n10.0.0.9 mbox1.example.com mbox1\n",
 		"two addresses":           localLine + nodeLines + "10.0.0.8 core.example.com core\n",
 		"IPv6 only":               localLine + "2001:db8::1 core.example.com\n2001:db8::2 mbox1.example.com mbox1\n",
-	} {
-		t.Run(name, func(t *testing.T) {
-			found := rootCauses(t, text)
-			require.NotEmpty(t, found)
-			after := applyRemedies(t, text, found)
-			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)), after)
-			require.Equal(t, after, applyRemedies(t, after, found), "pasted again")
-			require.Equal(t, nodeLines+localLine, applyRemedies(t, nodeLines+localLine, found), "corrected by hand meanwhile")
+	}
 
-			slices.Reverse(found)
-			after = applyRemedies(t, strangers+text, found)
-			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)), "in another order, after lines have moved:\n%s", after)
+	for name, text := range tests {
+		t.Run(name, func(t *testing.T) {
+			findings := rootCauses(t, text)
+			require.NotEmpty(t, findings)
+
+			after := applyRemedies(t, text, findings)
+			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)), after)
+			require.Equal(t, after, applyRemedies(t, after, findings), "the remedy was run a second time")
+			require.Equal(t, nodeLines+localLine, applyRemedies(t, nodeLines+localLine, findings),
+				"corrected by hand meanwhile")
+
+			slices.Reverse(findings)
+			after = applyRemedies(t, strangers+text, findings)
+			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)),
+				"in another order, after lines have moved:\n%s", after)
 			require.True(t, strings.HasPrefix(after, strangers), after)
 		})
 	}
 }
 
 func TestAFileWithoutTheOtherNodesIsOneCause(t *testing.T) {
-	found := rootCauses(t, localLine+coreLine)
-	require.Len(t, found, 1)
-	require.Equal(t, localLine+nodeLines, applyRemedies(t, localLine+coreLine, found))
+	findings := rootCauses(t, localLine+coreLine)
+	require.Len(t, findings, 1)
+	require.Equal(t, localLine+nodeLines, applyRemedies(t, localLine+coreLine, findings))
 }
 
 func TestNoPlaybookWritesAGuess(t *testing.T) {
 	require.NotEmpty(t, rootCauses(t, localLine+mbox1Line+mbox2Line)[0].Remedy[0].State)
-	require.Empty(t, rootCauses(t, localLine+coreLine+mbox2Line)[0].Remedy[0].State, "only ansible_host gives its address")
+	require.Empty(t, rootCauses(t, localLine+coreLine+mbox2Line)[0].Remedy[0].State,
+		"only ansible_host gives its address")
 }
 
 func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {
 	for _, name := range []string{"core", "localhost.localdomain"} {
 		s := checkstest.Scope(checkstest.Node(name, "127.0.1.1"))
-		host := checks.Host{Files: checkstest.FakeFiles(filesWithHosts(localLine + "127.0.1.1 " + name + "\n")), Machine: coreMachine()}
-		for _, f := range checkstest.ObserveAndJudge(t, Module, s, host) {
-			require.False(t, slices.ContainsFunc(f.Remedy, func(s checks.Step) bool { return s.Run != "" }), f.Remedy)
+		host := checks.Host{
+			Files:   checkstest.FakeFiles(filesWithHosts(localLine + "127.0.1.1 " + name + "\n")),
+			Machine: coreMachine(),
+		}
+
+		for _, finding := range checkstest.ObserveAndJudge(t, Module, s, host) {
+			require.False(t, slices.ContainsFunc(finding.Remedy, func(s checks.Step) bool { return s.Run != "" }),
+				finding.Remedy)
 		}
 	}
 }

@@ -10,15 +10,21 @@ import (
 )
 
 func TestProxmoxContainer(t *testing.T) {
-	files := map[string]string{"etc/hosts": "# --- BEGIN PVE ---\n10.0.0.2 mbox1.example.com mbox1\n# --- END PVE ---\n"}
+	files := map[string]string{
+		"etc/hosts": "# --- BEGIN PVE ---\n10.0.0.2 mbox1.example.com mbox1\n# --- END PVE ---\n",
+	}
+
 	observe := func(disk checkstest.Disk) bootRewriteConfig {
 		m, err := observeBootRewrite(t.Context(), checks.Host{Files: disk.Files()}, checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
 		return m
 	}
+
 	require.Zero(t, observe(checkstest.NewDisk(t, files)), "copied to another machine")
+
 	files["run/systemd/container"] = "lxc\n"
 	require.Equal(t, rewriteModeProxmox, observe(checkstest.NewDisk(t, files)).Mode)
+
 	files["etc/.pve-ignore.hosts"] = ""
 	require.Zero(t, observe(checkstest.NewDisk(t, files)))
 }

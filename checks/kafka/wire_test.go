@@ -28,13 +28,15 @@ var newResponseByKey = map[int16]func() kmsg.Response{
 
 // filledResponse returns a response with a value in every field, and its encoding.
 func filledResponse(f responseFormat, key int16) (kmsg.Response, []byte) {
-	answer := newResponseByKey[key]()
-	fillFields(reflect.ValueOf(answer).Elem())
-	answer.SetVersion(f.version)
-	if answer.IsFlexible() {
-		return answer, answer.AppendTo([]byte{1, 9, 2, 'h', 'i'}) // The header has one tag.
+	response := newResponseByKey[key]()
+	fillFields(reflect.ValueOf(response).Elem())
+	response.SetVersion(f.version)
+
+	if response.IsFlexible() {
+		return response, response.AppendTo([]byte{1, 9, 2, 'h', 'i'}) // The header has one tag.
 	}
-	return answer, answer.AppendTo(nil)
+
+	return response, response.AppendTo(nil)
 }
 
 func fillFields(v reflect.Value) {
@@ -48,14 +50,17 @@ func fillFields(v reflect.Value) {
 		for _, field := range v.Fields() {
 			fillFields(field)
 		}
+
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
 		for i := range v.Len() {
 			fillFields(v.Index(i))
 		}
+
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		fillFields(v.Elem())
+
 	case reflect.String:
 		v.SetString("text")
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
@@ -66,8 +71,8 @@ func fillFields(v reflect.Value) {
 // forEachFormat runs a subtest for every response format.
 func forEachFormat(t *testing.T, run func(*testing.T, int16, responseFormat)) {
 	t.Helper()
-	for key, all := range responseFormats {
-		for _, f := range all {
+	for key, formats := range responseFormats {
+		for _, f := range formats {
 			t.Run(fmt.Sprintf("%s %d", kmsg.NameForKey(key), f.version), func(t *testing.T) { run(t, key, f) })
 		}
 	}
@@ -75,24 +80,29 @@ func forEachFormat(t *testing.T, run func(*testing.T, int16, responseFormat)) {
 
 // Each layout accepts exactly the bytes that kmsg encodes, and rejects a shorter or longer message.
 func TestLayoutsMatchProtocol(t *testing.T) {
-	forEachFormat(t, func(t *testing.T, key int16, f responseFormat) {
-		want, message := filledResponse(f, key)
+	forEachFormat(t, func(t *testing.T, key int16, format responseFormat) {
+		want, message := filledResponse(format, key)
 		got := newResponseByKey[key]()
-		got.SetVersion(f.version)
-		require.NoError(t, f.decode(message, got))
+		got.SetVersion(format.version)
+
+		require.NoError(t, format.decode(message, got))
 		require.Equal(t, want.AppendTo(nil), got.AppendTo(nil))
+
 		for n := range message {
-			require.ErrorIs(t, f.decode(message[:n], got), errMalformedResponse)
+			require.ErrorIs(t, format.decode(message[:n], got), errMalformedResponse)
 		}
-		require.ErrorIs(t, f.decode(append(message, 0), got), errMalformedResponse)
+
+		require.ErrorIs(t, format.decode(append(message, 0), got), errMalformedResponse)
 
 		empty := newResponseByKey[key]() // All arrays and strings are empty.
-		empty.SetVersion(f.version)
+		empty.SetVersion(format.version)
 		message = empty.AppendTo(nil)
+
 		if empty.IsFlexible() {
 			message = append([]byte{0}, message...)
 		}
-		require.NoError(t, f.decode(message, got))
+
+		require.NoError(t, format.decode(message, got))
 	})
 }
 
@@ -109,16 +119,18 @@ func allocatedBytes(f func()) uint64 {
 func TestFalseLengthsAllocateNothing(t *testing.T) {
 	message := bytes.Repeat([]byte{0, 0x3f, 0xf0, 0}, maxResponseBytes/4) // Each array announces four million elements.
 	endless := bytes.Repeat([]byte{0xff, 0xff, 0xff, 0xff, 0x07, 1}, 100) // These bytes announce billions of tags.
-	forEachFormat(t, func(t *testing.T, key int16, f responseFormat) {
-		answer := newResponseByKey[key]()
-		answer.SetVersion(f.version)
+
+	forEachFormat(t, func(t *testing.T, key int16, format responseFormat) {
+		response := newResponseByKey[key]()
+		response.SetVersion(format.version)
 		require.Less(t, allocatedBytes(func() {
 			for shift := range 8 { // One of the offsets aligns with each length field.
-				require.ErrorIs(t, f.decode(message[shift:], answer), errMalformedResponse)
+				require.ErrorIs(t, format.decode(message[shift:], response), errMalformedResponse)
 			}
-			whole := answer.AppendTo(nil)
+
+			whole := response.AppendTo(nil)
 			for n := range whole {
-				require.Error(t, f.decode(append(whole[:n:n], endless...), answer))
+				require.Error(t, format.decode(append(whole[:n:n], endless...), response))
 			}
 		}), uint64(1<<20))
 	})
@@ -126,14 +138,16 @@ func TestFalseLengthsAllocateNothing(t *testing.T) {
 
 func TestReceive(t *testing.T) {
 	message := func(size uint32, number int32, text string) *bytes.Buffer {
-		return bytes.NewBufferString(string(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, size), uint32(number))) + text)
+		return bytes.NewBufferString(
+			string(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, size), uint32(number))) + text,
+		)
 	}
 
 	got, err := readResponse(message(8, 7, "text and more"), 7)
 	require.NoError(t, err)
 	require.Equal(t, "text", string(got))
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		from *bytes.Buffer
 		want string
 	}{
@@ -144,11 +158,13 @@ func TestReceive(t *testing.T) {
 		"too large":     {message(maxResponseBytes+1, 7, "text"), "claims to have 4194305 bytes"},
 		"2 GiB":         {message(1<<31-1, 7, "text"), "claims to have 2147483647 bytes"},
 		"less than nil": {message(1<<32-1, 7, "text"), "claims to have 4294967295 bytes"},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			require.Less(t, allocatedBytes(func() {
-				_, err := readResponse(c.from, 7)
-				require.ErrorContains(t, err, c.want)
+				_, err := readResponse(test.from, 7)
+				require.ErrorContains(t, err, test.want)
 			}), uint64(1<<20))
 		})
 	}
@@ -156,29 +172,46 @@ func TestReceive(t *testing.T) {
 
 // Errors must not contain the local port, which would make every report differ from the last.
 func TestWithoutAddresses(t *testing.T) {
-	err := &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("read", syscall.ETIMEDOUT)}
+	err := &net.OpError{
+		Op:     "read",
+		Net:    "tcp",
+		Source: &net.TCPAddr{Port: 40123},
+		Err:    os.NewSyscallError("read", syscall.ETIMEDOUT),
+	}
 	require.EqualError(t, stripAddressesFromError(fmt.Errorf("wrapped: %w", err)), "read: connection timed out")
+
 	for _, closed := range []syscall.Errno{syscall.EPIPE, syscall.ECONNRESET} {
-		err := stripAddressesFromError(&net.OpError{Op: "write", Addr: &net.TCPAddr{Port: 40123}, Err: os.NewSyscallError("write", closed)})
+		err := stripAddressesFromError(&net.OpError{
+			Op:   "write",
+			Addr: &net.TCPAddr{Port: 40123},
+			Err:  os.NewSyscallError("write", closed),
+		})
 		require.ErrorIs(t, err, closed)
 		require.ErrorContains(t, err, "it closes the connection without a response: write: ")
 	}
+
 	require.Equal(t, context.DeadlineExceeded, stripAddressesFromError(&net.OpError{Op: "read", Err: net.ErrClosed}))
 }
 
 // Any message that decodes can be encoded and decoded again with the same result.
 func FuzzRead(f *testing.F) {
-	var all []struct {
+	var formats []struct {
 		responseFormat
 		key int16
 	}
 
-	for _, key := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeConfigs, kmsg.DescribeQuorum, kmsg.DescribeLogDirs, kmsg.SASLHandshake} {
+	keys := []kmsg.Key{
+		kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeConfigs, kmsg.DescribeQuorum,
+		kmsg.DescribeLogDirs, kmsg.SASLHandshake,
+	}
+
+	for _, key := range keys {
 		for _, known := range responseFormats[int16(key)] {
 			_, message := filledResponse(known, int16(key))
-			f.Add(len(all), message)
-			f.Add(len(all), bytes.Repeat([]byte{0xff}, 100))
-			all = append(all, struct {
+			f.Add(len(formats), message)
+			f.Add(len(formats), bytes.Repeat([]byte{0xff}, 100))
+
+			formats = append(formats, struct {
 				responseFormat
 				key int16
 			}{known, int16(key)})
@@ -186,19 +219,23 @@ func FuzzRead(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, i int, message []byte) {
-		one := all[uint(i)%uint(len(all))]
-		answer := newResponseByKey[one.key]()
-		answer.SetVersion(one.version)
-		if one.decode(message, answer) != nil {
+		format := formats[uint(i)%uint(len(formats))]
+		response := newResponseByKey[format.key]()
+		response.SetVersion(format.version)
+
+		if format.decode(message, response) != nil {
 			return
 		}
-		again := newResponseByKey[one.key]()
-		again.SetVersion(one.version)
-		written := answer.AppendTo(nil)
-		if answer.IsFlexible() {
+
+		reparsed := newResponseByKey[format.key]()
+		reparsed.SetVersion(format.version)
+		written := response.AppendTo(nil)
+
+		if response.IsFlexible() {
 			written = append([]byte{0}, written...)
 		}
-		require.NoError(t, one.decode(written, again))
-		require.Equal(t, answer, again)
+
+		require.NoError(t, format.decode(written, reparsed))
+		require.Equal(t, response, reparsed)
 	})
 }

@@ -50,56 +50,83 @@ type fakePlatform struct {
 
 func newFakePlatform(t *testing.T) *fakePlatform {
 	t.Helper()
-	l := &fakePlatform{servers: map[string]string{}, closed: map[int]bool{}}
-	for name, address := range map[string]string{"proxy1.example.com": "10.0.0.31", "proxy2.example.com": "10.0.0.32", "mta1.example.com": "10.0.0.21", "mta2.example.com": "10.0.0.22"} {
-		secure := selfSignedConfig(t, "mail.example.com")
+
+	fake := &fakePlatform{servers: map[string]string{}, closed: map[int]bool{}}
+
+	tests := map[string]string{
+		"proxy1.example.com": "10.0.0.31",
+		"proxy2.example.com": "10.0.0.32",
+		"mta1.example.com":   "10.0.0.21",
+		"mta2.example.com":   "10.0.0.22",
+	}
+
+	for name, address := range tests {
+		tlsConfig := selfSignedConfig(t, "mail.example.com")
 		for _, port := range fakemail.Ports {
 			if s := serviceOnPort(port); (s.component == platform.ComponentMTA) != strings.HasPrefix(name, "mta") {
 				continue
 			}
-			l.servers[netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port)).String()] = checkstest.Serve(t, fakemail.Server{Name: name, Port: port, TLS: secure}.ServeConn)
+			fake.servers[netip.AddrPortFrom(netip.MustParseAddr(address), uint16(port)).String()] = checkstest.Serve(t,
+				fakemail.Server{Name: name, Port: port, TLS: tlsConfig}.ServeConn)
 		}
 	}
-	return l
+
+	return fake
 }
 
 func selfSignedConfig(t *testing.T, name string) *tls.Config {
 	t.Helper()
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
-	c := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+
+	c := &x509.Certificate{
+		SerialNumber: big.NewInt(1),
+		Subject:      pkix.Name{CommonName: name},
+		DNSNames:     []string{name},
+		NotBefore:    time.Now().Add(-time.Hour),
+		NotAfter:     time.Now().Add(time.Hour),
+	}
+
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	require.NoError(t, err)
+
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
 }
 
 // dial connects to a backend directly, or through the load balancer to the backend whose turn it is.
 func (l *fakePlatform) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	at := address
+	destination := address
 	if name, port, _ := net.SplitHostPort(address); name == "mail.example.com" || name == "mx.example.com" {
 		members := []string{"10.0.0.31", "10.0.0.32"}
 		if serviceOnPort(l.port(port)).component == platform.ComponentMTA {
 			members = []string{"10.0.0.21", "10.0.0.22"}
 		}
+
 		l.mu.Lock()
-		at = net.JoinHostPort(members[l.turn%2], port)
+		destination = net.JoinHostPort(members[l.turn%2], port)
+
 		if members[l.turn%2] == l.unused {
-			at = net.JoinHostPort(members[(l.turn+1)%2], port)
+			destination = net.JoinHostPort(members[(l.turn+1)%2], port)
 		}
+
 		l.turn++
 		l.mu.Unlock()
+
 		if l.closed[l.port(port)] {
 			return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED)
 		}
 	}
 
-	if l.servers[at] == "" {
+	if l.servers[destination] == "" {
 		return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED)
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, network, l.servers[at])
-	if err == nil && at != address {
+
+	conn, err := (&net.Dialer{}).DialContext(ctx, network, l.servers[destination])
+	if err == nil && destination != address {
 		_, err = io.WriteString(conn, l.header)
 	}
+
 	return conn, err
 }
 
@@ -115,67 +142,102 @@ func (l *fakePlatform) lookup(context.Context, string) ([]netip.Addr, error) {
 // problems runs the checks on a mailstore, and returns the problems that no other failure explains.
 func (l *fakePlatform) problems(t *testing.T) []string {
 	t.Helper()
+
 	scope := checkstest.Scope(
 		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore),
-		checkstest.Node("proxy1.example.com", "10.0.0.31", platform.ComponentProxy), checkstest.Node("proxy2.example.com", "10.0.0.32", platform.ComponentProxy),
-		checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA), checkstest.Node("mta2.example.com", "10.0.0.22", platform.ComponentMTA),
+		checkstest.Node("proxy1.example.com", "10.0.0.31", platform.ComponentProxy),
+		checkstest.Node("proxy2.example.com", "10.0.0.32", platform.ComponentProxy),
+		checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA),
+		checkstest.Node("mta2.example.com", "10.0.0.22", platform.ComponentMTA),
 		checkstest.Node("wsc1.example.com", "10.0.0.41", platform.ComponentChats),
 	)
+
 	publicNamesSetting.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com", MTA: "mx.example.com"})
-	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{Files: checkstest.FakeFiles(nil), Network: checkstest.FakeNetwork{DialFunc: l.dial, LookupFunc: l.lookup}})
+	findings := checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
+		Files:   checkstest.FakeFiles(nil),
+		Network: checkstest.FakeNetwork{DialFunc: l.dial, LookupFunc: l.lookup},
+	})
 
 	failed := map[checks.FindingRef]bool{}
-	for _, f := range findings {
-		failed[f.Check.Ref(f.Target)] = f.Status == checks.Fail
+	for _, finding := range findings {
+		failed[finding.Check.Ref(finding.Target)] = finding.Status == checks.Fail
 	}
 
 	var problems []string
-	for _, f := range findings {
-		explained := slices.ContainsFunc(f.Needs, func(n checks.FindingRef) bool { return failed[n] })
-		if (f.Status == checks.Fail || f.Status == checks.Warn || f.Status == checks.Unknown) && !explained {
-			problems = append(problems, string(f.Status)+" "+f.Check.Ref(f.Target).String())
+	for _, finding := range findings {
+		explained := slices.ContainsFunc(finding.Needs, func(n checks.FindingRef) bool { return failed[n] })
+		if (finding.Status == checks.Fail || finding.Status == checks.Warn || finding.Status == checks.Unknown) &&
+			!explained {
+			problems = append(problems, string(finding.Status)+" "+finding.Check.Ref(finding.Target).String())
 		}
 	}
+
 	return problems
 }
 
 func TestHealthy(t *testing.T) { require.Empty(t, newFakePlatform(t).problems(t)) }
 
 func TestFaults(t *testing.T) {
-	for name, c := range map[string]struct {
-		plant func(*fakePlatform)
-		want  []string
+	tests := map[string]struct {
+		injectFault func(*fakePlatform)
+		want        []string
 	}{
 		"PROXY protocol": {
-			func(l *fakePlatform) { l.header = "PROXY TCP4 192.0.2.1 203.0.113.10 51234 443\r\n" },
-			[]string{"fail loadbalancer.proxyprotocol mail.example.com", "fail loadbalancer.proxyprotocol mx.example.com"},
+			injectFault: func(l *fakePlatform) { l.header = "PROXY TCP4 192.0.2.1 203.0.113.10 51234 443\r\n" },
+			want: []string{
+				"fail loadbalancer.proxyprotocol mail.example.com",
+				"fail loadbalancer.proxyprotocol mx.example.com",
+			},
 		},
-		"one is not used": {func(l *fakePlatform) { l.unused = "10.0.0.32" }, []string{"warn loadbalancer.backends mail.example.com:443"}},
-		"one is dead": {func(l *fakePlatform) {
-			maps.DeleteFunc(l.servers, func(at, _ string) bool { return strings.HasPrefix(at, "10.0.0.32:") })
-		}, []string{"fail loadbalancer.backends mail.example.com:443"}},
-		"POP3 is switched off": {func(l *fakePlatform) {
-			maps.DeleteFunc(l.servers, func(at, _ string) bool { return strings.HasSuffix(at, ":110") || strings.HasSuffix(at, ":995") })
-		}, nil},
+		"one is not used": {
+			injectFault: func(l *fakePlatform) { l.unused = "10.0.0.32" },
+			want:        []string{"warn loadbalancer.backends mail.example.com:443"},
+		},
+		"one is dead": {
+			injectFault: func(l *fakePlatform) {
+				maps.DeleteFunc(l.servers, func(destination, _ string) bool {
+					return strings.HasPrefix(destination, "10.0.0.32:")
+				})
+			},
+			want: []string{"fail loadbalancer.backends mail.example.com:443"},
+		},
+		"POP3 is switched off": {
+			injectFault: func(l *fakePlatform) {
+				maps.DeleteFunc(l.servers, func(destination, _ string) bool {
+					return strings.HasSuffix(destination, ":110") || strings.HasSuffix(destination, ":995")
+				})
+			},
+			want: nil,
+		},
 		"not forwarded": {
-			func(l *fakePlatform) { l.closed[443], l.closed[995], l.closed[6071] = true, true, true },
-			[]string{"fail loadbalancer.ports mail.example.com:443", "warn loadbalancer.ports mail.example.com:995"},
+			injectFault: func(l *fakePlatform) { l.closed[443], l.closed[995], l.closed[6071] = true, true, true },
+			want: []string{
+				"fail loadbalancer.ports mail.example.com:443",
+				"warn loadbalancer.ports mail.example.com:995",
+			},
 		},
-	} {
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := newFakePlatform(t)
-			c.plant(l)
-			require.Equal(t, c.want, l.problems(t))
+			test.injectFault(l)
+			require.Equal(t, test.want, l.problems(t))
 		})
 	}
 }
 
 func TestConfiguredNameOverridesTheInventory(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore))
+
 	scope.Topology.Inventory = &platform.Inventory{Groups: []platform.InventoryGroup{
-		{Name: string(platform.ComponentProxy), Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: "webmail.example.com"}}},
+		{
+			Name: string(platform.ComponentProxy),
+			Vars: []platform.InventoryVar{{Key: "webmailHostname", Value: "webmail.example.com"}},
+		},
 	}}
+
 	require.Equal(t, "webmail.example.com", publicName(scope, platform.ComponentProxy))
 
 	publicNamesSetting.Set(scope.Settings, platform.PublicNames{Proxy: "mail.example.com"})

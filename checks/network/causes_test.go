@@ -35,22 +35,29 @@ func TestDescribeFault(t *testing.T) {
 	noSSH := linkState{passed: trafficAnyPingAnswered, failed: sshTraffic}
 
 	// The fault is at node n1, and explains every failed link.
-	for want, links := range map[string]linksByPair{
-		"network.ping [n1] n1 does not respond to any node, though it reached them":  {{0, 1}: silent, {2, 1}: silent},
-		"network.ping [n1:22/tcp] a firewall keeps the other nodes from reaching n1": {{0, 1}: rejected, {2, 1}: rejected},
+	tests := map[string]linksByPair{
+		"network.ping [n1] n1 does not respond to any node, though it reached them": {{0, 1}: silent, {2, 1}: silent},
+		"network.ping [n1:22/tcp] a firewall keeps the other nodes from reaching n1": {
+			{0, 1}: rejected,
+			{2, 1}: rejected,
+		},
 		"network.port [firewall on n1] a firewall keeps n0 from reaching n1 on 22/tcp": {
-			{0, 1}: noSSH, {2, 1}: {passed: sshTraffic},
+			{0, 1}: noSSH,
+			{2, 1}: {passed: sshTraffic},
 		},
 		"network.ping [firewall on n1] a firewall keeps n0 from reaching n1 by ping": {
 			{0, 1}: {passed: sshTraffic, failed: trafficAnyPingAnswered},
 		},
 		"network.port [connections on n1] connections between n1 and the other nodes fail both ways on 22/tcp": {
-			{0, 1}: noSSH, {1, 2}: noSSH,
+			{0, 1}: noSSH,
+			{1, 2}: noSSH,
 		},
 		"network.port [n1:22/tcp] a firewall keeps n0 from reaching n1 on 22/tcp": {
 			{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic, blocker: blockerSenderFirewall},
 		},
-	} {
+	}
+
+	for want, links := range tests {
 		d := testDiagnosis(3, links)
 		f := d.describeFault(networkFault{faultAtNode, 1}, d.links.failedEdges())
 		assert.Equal(t, checks.Fail, f.Status, want)
@@ -59,16 +66,19 @@ func TestDescribeFault(t *testing.T) {
 }
 
 func TestBlackHolesAndPacketLossAreFailures(t *testing.T) {
-	d := testDiagnosis(3, nil)
+	diagnosis := testDiagnosis(3, nil)
 	edges := []trafficEdge{{0, 1, trafficLargePacket}}
 	for _, kind := range []faultKind{faultPartition, faultPlatformWide, faultAtNode} {
-		assert.Equal(t, checks.Fail, d.describeMTUBlackHole(networkFault{kind: kind}, edges).Status, kind)
+		assert.Equal(t, checks.Fail, diagnosis.describeMTUBlackHole(networkFault{kind: kind}, edges).Status, kind)
 	}
-	assert.Equal(t, checks.Fail, d.describePacketLoss(d.nodes[0], edges).Status)
+	assert.Equal(t, checks.Fail, diagnosis.describePacketLoss(diagnosis.nodes[0], edges).Status)
 }
 
 func TestBlockedNodeWithOnlyLostReplies(t *testing.T) {
-	d := testDiagnosis(2, linksByPair{{0, 1}: {failed: sshTraffic}, {1, 0}: {failed: sshTraffic, blocker: blockerRouter}})
+	d := testDiagnosis(2, linksByPair{
+		{0, 1}: {failed: sshTraffic},
+		{1, 0}: {failed: sshTraffic, blocker: blockerRouter},
+	})
 	finding := d.describeBlockedNode(d.nodes[0], []trafficEdge{{0, 1, sshTraffic}})
 	assert.Equal(t, "n0 does not reach n1", finding.Message.String())
 }
@@ -83,35 +93,39 @@ func TestSenderIsSuspectedOnlyIfNobodyReportsTheBlock(t *testing.T) {
 }
 
 func TestDeadLinkRemedyNeedsTheSenderAddress(t *testing.T) {
-	d := testDiagnosis(2, linksByPair{{0, 1}: {failed: sshTraffic, blocker: blockerTargetFirewall}})
-	assert.Contains(t, d.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(), "delete the rule that blocks 10.0.0.1")
+	diagnosis := testDiagnosis(2, linksByPair{{0, 1}: {failed: sshTraffic, blocker: blockerTargetFirewall}})
+	assert.Contains(t, diagnosis.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(),
+		"delete the rule that blocks 10.0.0.1")
 
-	d.nodes[0].Address = netip.Addr{}
-	assert.NotContains(t, d.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(), "delete the rule")
+	diagnosis.nodes[0].Address = netip.Addr{}
+	assert.NotContains(t, diagnosis.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(), "delete the rule")
 }
 
 func TestLooksLikePacketLoss(t *testing.T) {
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		lossyEdges, otherEdges, lossyInPlatform int
 		want                                    bool
 	}{
-		"loss to two nodes":                {2, 0, 2, true},
-		"loss to one node":                 {1, 0, 1, false},
-		"a third of the platform's loss":   {2, 0, 6, true},
-		"less than a third of it":          {2, 0, 7, false},
-		"half of the node's failures":      {2, 2, 2, true},
-		"less than half of those failures": {2, 3, 2, false},
-	} {
+		"loss to two nodes":                {lossyEdges: 2, otherEdges: 0, lossyInPlatform: 2, want: true},
+		"loss to one node":                 {lossyEdges: 1, otherEdges: 0, lossyInPlatform: 1, want: false},
+		"a third of the platform's loss":   {lossyEdges: 2, otherEdges: 0, lossyInPlatform: 6, want: true},
+		"less than a third of it":          {lossyEdges: 2, otherEdges: 0, lossyInPlatform: 7, want: false},
+		"half of the node's failures":      {lossyEdges: 2, otherEdges: 2, lossyInPlatform: 2, want: true},
+		"less than half of those failures": {lossyEdges: 2, otherEdges: 3, lossyInPlatform: 2, want: false},
+	}
+
+	for name, test := range tests {
 		var edges []trafficEdge
-		for i := range c.lossyEdges {
+		for i := range test.lossyEdges {
 			edges = append(edges, trafficEdge{0, i + 1, trafficAllPingsAnswered})
 		}
-		for i := range c.otherEdges {
+
+		for i := range test.otherEdges {
 			edges = append(edges, trafficEdge{i + 1, 0, sshTraffic})
 		}
 
-		d := networkDiagnosis{lossyLinkCount: c.lossyInPlatform}
-		assert.Equal(t, c.want, d.looksLikePacketLoss(0, edges), name)
+		d := networkDiagnosis{lossyLinkCount: test.lossyInPlatform}
+		assert.Equal(t, test.want, d.looksLikePacketLoss(0, edges), name)
 	}
 }
 
@@ -122,59 +136,106 @@ func TestOneLostPingIsNotACause(t *testing.T) {
 }
 
 func TestMergeLinkIgnoresOnlyFailuresAtAnotherAddress(t *testing.T) {
-	d := testDiagnosis(2, nil)
-	from, to := d.nodes[0], d.nodes[1]
-	d.mergeLink(from, to, "192.168.7.2", linkState{failed: sshTraffic})
-	d.mergeLink(from, to, "192.168.7.2", linkState{passed: trafficAnyPingAnswered})
-	assert.Equal(t, linkState{passed: trafficAnyPingAnswered}, d.links[0][1])
+	diagnosis := testDiagnosis(2, nil)
+	from := diagnosis.nodes[0]
+	to := diagnosis.nodes[1]
+	diagnosis.mergeLink(from, to, "192.168.7.2", linkState{failed: sshTraffic})
+	diagnosis.mergeLink(from, to, "192.168.7.2", linkState{passed: trafficAnyPingAnswered})
+
+	assert.Equal(t, linkState{passed: trafficAnyPingAnswered}, diagnosis.links[0][1])
 
 	to.Address = netip.Addr{}
-	d.mergeLink(from, to, "192.168.7.2", linkState{failed: sshTraffic})
-	assert.Equal(t, sshTraffic, d.links[0][1].failed, "the node has no other known address")
+	diagnosis.mergeLink(from, to, "192.168.7.2", linkState{failed: sshTraffic})
+	assert.Equal(t, sshTraffic, diagnosis.links[0][1].failed, "the node has no other known address")
 }
 
 func TestFindCause(t *testing.T) {
 	// n0 cannot reach SSH on n1, large packets from n0 to n2 are dropped, and n3 loses packets.
-	d := testDiagnosis(4, linksByPair{{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic}})
+	diagnosis := testDiagnosis(4, linksByPair{{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic}})
 	firewall := &rootCause{finding: checks.Finding{Check: portCheck}}
 	loss := &rootCause{finding: checks.Finding{Check: pingCheck}}
-	d.addCause(firewall, []trafficEdge{{0, 1, sshTraffic}})
-	d.addCause(&rootCause{finding: checks.Finding{Check: mtuCheck}}, []trafficEdge{{0, 2, trafficLargePacket}})
-	d.lossCauseByNode[3] = loss
+	diagnosis.addCause(firewall, []trafficEdge{{0, 1, sshTraffic}})
+	diagnosis.addCause(&rootCause{finding: checks.Finding{Check: mtuCheck}}, []trafficEdge{{0, 2, trafficLargePacket}})
+	diagnosis.lossCauseByNode[3] = loss
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		check   *checks.Check
 		status  checks.Status
 		to      int
 		traffic trafficSet
 		want    *rootCause
 	}{
-		"the blocked port":                    {portCheck, checks.Fail, 1, sshTraffic, firewall},
-		"a pass":                              {portCheck, checks.Pass, 1, sshTraffic, nil},
-		"a skip":                              {portCheck, checks.Skip, 1, sshTraffic, nil},
-		"an unknown port beside it":           {portCheck, checks.Unknown, 1, gossipUDPTraffic, firewall},
-		"a stopped service beside it":         {portCheck, checks.Fail, 1, gossipTCPTraffic, nil},
-		"an unknown port beside a black hole": {portCheck, checks.Unknown, 2, gossipUDPTraffic, nil},
-		"a slow ping to the lossy node":       {pingCheck, checks.Warn, 3, trafficAnyPingAnswered, loss},
-		"a failed ping to the lossy node":     {pingCheck, checks.Fail, 3, trafficAnyPingAnswered, nil},
-		"a small MTU to the lossy node":       {mtuCheck, checks.Warn, 3, trafficLargePacket, nil},
-	} {
-		got := d.findCause(checks.Finding{Check: c.check, Status: c.status}, trafficEdge{from: 0, to: c.to}, c.traffic)
-		assert.Same(t, c.want, got, name)
+		"the blocked port": {check: portCheck, status: checks.Fail, to: 1, traffic: sshTraffic, want: firewall},
+		"a pass":           {check: portCheck, status: checks.Pass, to: 1, traffic: sshTraffic, want: nil},
+		"a skip":           {check: portCheck, status: checks.Skip, to: 1, traffic: sshTraffic, want: nil},
+		"an unknown port beside it": {
+			check:   portCheck,
+			status:  checks.Unknown,
+			to:      1,
+			traffic: gossipUDPTraffic,
+			want:    firewall,
+		},
+		"a stopped service beside it": {
+			check:   portCheck,
+			status:  checks.Fail,
+			to:      1,
+			traffic: gossipTCPTraffic,
+			want:    nil,
+		},
+		"an unknown port beside a black hole": {
+			check:   portCheck,
+			status:  checks.Unknown,
+			to:      2,
+			traffic: gossipUDPTraffic,
+			want:    nil,
+		},
+		"a slow ping to the lossy node": {
+			check:   pingCheck,
+			status:  checks.Warn,
+			to:      3,
+			traffic: trafficAnyPingAnswered,
+			want:    loss,
+		},
+		"a failed ping to the lossy node": {
+			check:   pingCheck,
+			status:  checks.Fail,
+			to:      3,
+			traffic: trafficAnyPingAnswered,
+			want:    nil,
+		},
+		"a small MTU to the lossy node": {
+			check:   mtuCheck,
+			status:  checks.Warn,
+			to:      3,
+			traffic: trafficLargePacket,
+			want:    nil,
+		},
+	}
+
+	for name, test := range tests {
+		got := diagnosis.findCause(checks.Finding{Check: test.check, Status: test.status},
+			trafficEdge{from: 0, to: test.to}, test.traffic)
+		assert.Same(t, test.want, got, name)
 	}
 }
 
 func TestIsolationJoinsTheFirstOfTwoEqualCauses(t *testing.T) {
-	d := testDiagnosis(3, nil)
+	diagnosis := testDiagnosis(3, nil)
 	for to, target := range []string{"first", "second"} {
-		d.addCause(&rootCause{finding: pingCheck.Fail(inferredFromAllNodes, target, "fails")}, []trafficEdge{{0, to + 1, sshTraffic}})
+		diagnosis.addCause(&rootCause{finding: pingCheck.Fail(inferredFromAllNodes, target, "fails")},
+			[]trafficEdge{{0, to + 1, sshTraffic}})
 	}
-	assert.Equal(t, pingCheck.Ref("first"), d.groupIsolationUnderCause(checks.Finding{}, d.nodes[0]).Whole)
+
+	assert.Equal(t, pingCheck.Ref("first"),
+		diagnosis.groupIsolationUnderCause(checks.Finding{}, diagnosis.nodes[0]).Whole)
 }
 
 func TestACauseMustExplainTwoProblems(t *testing.T) {
 	for problems, want := range []int{0, 0, 1} {
-		cause := &rootCause{fault: networkFault{kind: faultAtNode}, memberCounts: map[checks.Status]int{checks.Fail: problems}}
+		cause := &rootCause{
+			fault:        networkFault{kind: faultAtNode},
+			memberCounts: map[checks.Status]int{checks.Fail: problems},
+		}
 		d := networkDiagnosis{causes: []*rootCause{cause}}
 		assert.Len(t, d.rootCauseFindings(), want, "%d problems", problems)
 	}
@@ -182,34 +243,44 @@ func TestACauseMustExplainTwoProblems(t *testing.T) {
 
 func TestPingIsSelectedEvenIfNoPingCouldBeSent(t *testing.T) {
 	for pings, want := range map[int]bool{1: false, pingCount: true} {
-		d := testDiagnosis(2, nil)
-		d.pingSelected = false
-		d.buildLinkMatrices(checks.NewObservations([]checks.Observation{{
+		diagnosis := testDiagnosis(2, nil)
+		diagnosis.pingSelected = false
+
+		diagnosis.buildLinkMatrices(checks.NewObservations([]checks.Observation{{
 			Kind:    pingTraceMTUProbe.Kind,
 			Vantage: "n0",
-			Target:  checks.Target[json.RawMessage]{Name: "n1", Node: "n1", Ask: fmt.Appendf(nil, `{"pings":%d}`, pings)},
-			Data:    json.RawMessage(`{"echo_unseen":{"code":"denied"}}`),
+			Target: checks.Target[json.RawMessage]{
+				Name: "n1",
+				Node: "n1",
+				Ask:  fmt.Appendf(nil, `{"pings":%d}`, pings),
+			},
+			Data: json.RawMessage(`{"echo_unseen":{"code":"denied"}}`),
 		}}))
-		assert.Equal(t, want, d.pingSelected, "%d pings", pings)
+
+		assert.Equal(t, want, diagnosis.pingSelected, "%d pings", pings)
 	}
 }
 
 func TestMachinesOutsideTheTopologyHaveNoLinks(t *testing.T) {
 	var observations []checks.Observation
-	for kind, data := range map[string]string{
+	tests := map[string]string{
 		pingTraceMTUProbe.Kind: `{"echo":{"sent":3}}`,
 		portsProbe.Kind:        `[{"state":"silent","ports":{"tcp":[22]}}]`,
 		arpProbe.Kind:          `{"own":["aa"]}`,
-	} {
+	}
+
+	for kind, data := range tests {
 		for from, to := range map[string]string{"n0": "outsider", "outsider": "n1"} {
 			target := checks.Target[json.RawMessage]{Name: to, Node: to}
-			observations = append(observations, checks.Observation{Kind: kind, Vantage: from, Target: target, Data: []byte(data)})
+			observations = append(observations,
+				checks.Observation{Kind: kind, Vantage: from, Target: target, Data: []byte(data)})
 		}
 	}
 
 	d := testDiagnosis(2, nil)
 	d.buildLinkMatrices(checks.NewObservations(observations))
 	d.markDuplicateAddressLinks(checks.NewObservations(observations))
+
 	assert.Equal(t, newLinkMatrix(2), d.links)
 }
 
@@ -219,36 +290,50 @@ func TestMarkImpostors(t *testing.T) {
 	oneWay := linksByPair{{0, 1}: working, {1, 0}: dead}
 
 	// n0 has learnedMAC for n1, whose real addresses are targetMACs. No other node confirms them.
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		learnedMAC string
 		targetMACs []string
 		links      linksByPair
 		want       bool
 	}{
-		"a foreign MAC, and no way back":     {"ff", []string{"bb"}, oneWay, true},
-		"the right MAC, and no way back":     {"bb", []string{"bb"}, oneWay, false},
-		"the real MAC is not known":          {"ff", nil, oneWay, false},
-		"a foreign MAC, and nothing replies": {"ff", []string{"bb"}, linksByPair{{0, 1}: dead, {1, 0}: dead}, false},
-		"a second sender knows no MAC": {
-			"ff",
-			[]string{"bb"},
-			linksByPair{{0, 1}: working, {1, 0}: dead, {2, 1}: {passed: sshTraffic, answeredElsewhere: true}, {1, 2}: dead},
-			true,
+		"a foreign MAC, and no way back": {learnedMAC: "ff", targetMACs: []string{"bb"}, links: oneWay, want: true},
+		"the right MAC, and no way back": {learnedMAC: "bb", targetMACs: []string{"bb"}, links: oneWay, want: false},
+		"the real MAC is not known":      {learnedMAC: "ff", targetMACs: nil, links: oneWay, want: false},
+		"a foreign MAC, and nothing replies": {
+			learnedMAC: "ff",
+			targetMACs: []string{"bb"},
+			links:      linksByPair{{0, 1}: dead, {1, 0}: dead},
+			want:       false,
 		},
-	} {
+		"a second sender knows no MAC": {
+			learnedMAC: "ff",
+			targetMACs: []string{"bb"},
+			links: linksByPair{
+				{0, 1}: working,
+				{1, 0}: dead,
+				{2, 1}: {passed: sshTraffic, answeredElsewhere: true},
+				{1, 2}: dead,
+			},
+			want: true,
+		},
+	}
+
+	for name, test := range tests {
 		var observations []checks.Observation
-		for vantage, table := range map[string]arpTable{
-			"n0": {LocalMACs: []string{"aa"}, Entries: checks.NodeList(c.learnedMAC + " 10.0.0.2")},
-			"n1": {LocalMACs: c.targetMACs},
-		} {
+		tablesByVantage := map[string]arpTable{
+			"n0": {LocalMACs: []string{"aa"}, Entries: checks.NodeList(test.learnedMAC + " 10.0.0.2")},
+			"n1": {LocalMACs: test.targetMACs},
+		}
+
+		for vantage, table := range tablesByVantage {
 			data, err := json.Marshal(table)
 			require.NoError(t, err)
 			observations = append(observations, checks.Observation{Kind: arpProbe.Kind, Vantage: vantage, Data: data})
 		}
 
-		d := testDiagnosis(3, c.links)
+		d := testDiagnosis(3, test.links)
 		d.markDuplicateAddressLinks(checks.NewObservations(observations))
-		assert.Equal(t, c.want, d.links[0][1].reachesImpostor, name)
-		assert.Equal(t, c.want, d.impostorMACs[1] == "ff", name)
+		assert.Equal(t, test.want, d.links[0][1].reachesImpostor, name)
+		assert.Equal(t, test.want, d.impostorMACs[1] == "ff", name)
 	}
 }

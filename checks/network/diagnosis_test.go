@@ -24,28 +24,35 @@ import (
 // The recordings with six nodes are artifacts of TestOneFaultOfTheNetworkIsOneCause in fixtures/real.
 func readRecording(t *testing.T, name string) []runner.Node {
 	t.Helper()
+
 	file, err := os.Open("testdata/platforms/" + name + ".json.gz")
 	require.NoError(t, err)
 	defer file.Close()
+
 	text, err := gzip.NewReader(file)
 	require.NoError(t, err)
+
 	nodes, err := new(runner.Reader).Read(name, text)
 	require.NoError(t, err)
+
 	return nodes
 }
 
 func judgeRecording(t *testing.T, nodes []runner.Node, settings checks.Settings) []checks.Finding {
 	t.Helper()
+
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
+
 	record, err := runner.Merge(nodes)
 	require.NoError(t, err)
+
 	record.Scope.Settings = settings
 	return runner.Judge(suite, record).Findings
 }
 
-func onlyProblems(all []checks.Finding) []checks.Finding {
-	return xslices.Filter(all, func(f checks.Finding) bool {
+func onlyProblems(findings []checks.Finding) []checks.Finding {
+	return xslices.Filter(findings, func(f checks.Finding) bool {
 		return f.Status != checks.Pass && f.Status != checks.Skip && f.Waived == nil
 	})
 }
@@ -53,36 +60,44 @@ func onlyProblems(all []checks.Finding) []checks.Finding {
 func TestOneFaultIsOneCause(t *testing.T) {
 	files, err := filepath.Glob("testdata/platforms/*.json.gz")
 	require.NoError(t, err)
+
 	var all strings.Builder
 	for _, file := range files {
 		name := strings.TrimSuffix(filepath.Base(file), ".json.gz")
-		found := onlyProblems(judgeRecording(t, readRecording(t, name), nil))
-		require.Equal(t, 1, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))
-		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.RenderFindings(found))
+		findings := onlyProblems(judgeRecording(t, readRecording(t, name), nil))
+		require.Equal(t, 1, len(findings), "%s:\n%s", name, checkstest.RenderFindings(findings))
+		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.RenderFindings(findings))
 	}
+
 	checkstest.Golden(t, "testdata/platforms/causes.txt", all.String())
 }
 
 // The recorded platform is healthy, but its nodes were probed over a management network that does not connect them.
 func TestFailureAtAManagementAddressProvesNothing(t *testing.T) {
-	found := onlyProblems(judgeRecording(t, readRecording(t, "healthy/management"), nil))
-	require.Len(t, found, 12*11)
-	for _, f := range found {
-		require.Equal(t, checks.Unknown, f.Status, f.Message)
-		require.Contains(t, f.Needs, checks.HostsEntryRef(f.Target))
+	findings := onlyProblems(judgeRecording(t, readRecording(t, "healthy/management"), nil))
+	require.Len(t, findings, 12*11)
+	for _, finding := range findings {
+		require.Equal(t, checks.Unknown, finding.Status, finding.Message)
+		require.Contains(t, finding.Needs, checks.HostsEntryRef(finding.Target))
 	}
 }
 
 func TestNodeThatIsGone(t *testing.T) {
-	others := xslices.Filter(readRecording(t, "unplugged"), func(n runner.Node) bool { return n.Name() != "mbox1.example.com" })
-	found := onlyProblems(judgeRecording(t, others, nil))
-	require.Len(t, found, 1)
-	require.Contains(t, found[0].Remedy.String(), "take it out of the inventory")
+	others := xslices.Filter(readRecording(t, "unplugged"), func(n runner.Node) bool {
+		return n.Name() != "mbox1.example.com"
+	})
+	findings := onlyProblems(judgeRecording(t, others, nil))
+	require.Len(t, findings, 1)
+	require.Contains(t, findings[0].Remedy.String(), "take it out of the inventory")
 }
 
 func TestEdgesStayAsConsequences(t *testing.T) {
-	edges := xslices.Filter(judgeRecording(t, readRecording(t, "firewalld"), nil), func(f checks.Finding) bool { return f.Target == "svc1.example.com:8300/tcp" })
+	edges := xslices.Filter(judgeRecording(t, readRecording(t, "firewalld"), nil), func(f checks.Finding) bool {
+		return f.Target == "svc1.example.com:8300/tcp"
+	})
+
 	require.Len(t, edges, 5)
+
 	for _, f := range edges {
 		require.NotEmpty(t, f.Vantage)
 		require.Equal(t, portCheck.Ref("firewall on svc1.example.com"), *f.Cause)
@@ -93,10 +108,16 @@ func TestEdgesStayAsConsequences(t *testing.T) {
 func TestWaiversOfEdgesAndCauses(t *testing.T) {
 	var never, past checks.Date
 	require.NoError(t, errors.Join(never.UnmarshalText([]byte("2999-01-01")), past.UnmarshalText([]byte("2020-01-01"))))
+
 	waiver := func(target, vantage string, until checks.Date) checks.Settings {
-		return checks.Settings{checks.Waivers.Key: []checks.Waiver{{Check: portCheck.ID, Target: target, Vantage: vantage, Accept: checks.Fail, Until: until}}}
+		return checks.Settings{
+			checks.Waivers.Key: []checks.Waiver{
+				{Check: portCheck.ID, Target: target, Vantage: vantage, Accept: checks.Fail, Until: until},
+			},
+		}
 	}
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		recording string
 		settings  checks.Settings
 		left      int
@@ -108,17 +129,26 @@ func TestWaiversOfEdgesAndCauses(t *testing.T) {
 		"from one node": {"port", waiver("svc2.example.com:389/tcp", "mta1.example.com", never), 1},
 		"expired":       {"port", waiver("svc2.example.com:389/tcp", "", past), 5},
 		"the sender":    {"sender", waiver("", "mta1.example.com", never), 0},
-		"maintenance":   {"unplugged", checks.Settings{checks.MaintenanceWindowsSetting.Key: []checks.MaintenanceWindow{{Node: "mbox1", Until: never}}}, 0},
-	} {
-		found := onlyProblems(judgeRecording(t, readRecording(t, c.recording), c.settings))
-		require.Equal(t, c.left, len(found), "%s:\n%s", name, checkstest.RenderFindings(found))
+		"maintenance": {
+			"unplugged",
+			checks.Settings{
+				checks.MaintenanceWindowsSetting.Key: []checks.MaintenanceWindow{{Node: "mbox1", Until: never}},
+			},
+			0,
+		},
+	}
+
+	for name, test := range tests {
+		findings := onlyProblems(judgeRecording(t, readRecording(t, test.recording), test.settings))
+		require.Equal(t, test.left, len(findings), "%s:\n%s", name, checkstest.RenderFindings(findings))
 	}
 }
 
 // If no traffic fails, a foreign MAC address is a finding only if the ARP tables of the nodes contradict each other.
 func TestHardwareAddresses(t *testing.T) {
 	const other = "02:00:00:00:00:99"
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		vantage, addresses string
 		findings           int
 	}{
@@ -126,17 +156,22 @@ func TestHardwareAddresses(t *testing.T) {
 		"a bridge rewrites one":     {"", "5", 0},
 		"proxy ARP":                 {"svc1", "[56]", 0},
 		"one node has another card": {"svc1", "5", 1},
-	} {
-		nodes, entry := readRecording(t, "port"), regexp.MustCompile(`[0-9a-f:]{17}( 10\.99\.8\.`+c.addresses+")")
+	}
+
+	for name, test := range tests {
+		nodes := readRecording(t, "port")
+		entry := regexp.MustCompile(`[0-9a-f:]{17}( 10\.99\.8\.` + test.addresses + ")")
+
 		for _, n := range nodes {
 			for i, o := range n.Observations {
 				n.Observations[i].Data = bytes.ReplaceAll(o.Data, []byte("silent"), []byte("refused"))
-				if o.Kind == arpProbe.Kind && strings.HasPrefix(o.Vantage, c.vantage) {
+				if o.Kind == arpProbe.Kind && strings.HasPrefix(o.Vantage, test.vantage) {
 					n.Observations[i].Data = entry.ReplaceAll(o.Data, []byte(other+"$1"))
 				}
 			}
 		}
-		require.Len(t, onlyProblems(judgeRecording(t, nodes, nil)), c.findings, name)
+
+		require.Len(t, onlyProblems(judgeRecording(t, nodes, nil)), test.findings, name)
 	}
 }
 
@@ -144,11 +179,15 @@ func TestHardwareAddresses(t *testing.T) {
 func TestListeningTellsWhichOfTwoDrops(t *testing.T) {
 	nodes := readRecording(t, "drops-one")
 	svc1 := &nodes[0]
+
 	svc1.Observations = append(svc1.Observations, checks.Observation{
-		Subject: Module.Name, Kind: listenerProbe.Kind, Vantage: svc1.Name(),
-		Data: json.RawMessage(`{"ports":{"udp":[8301]},"from":{"10.99.8.4":{"udp":[8301]}}}`),
+		Subject: Module.Name,
+		Kind:    listenerProbe.Kind,
+		Vantage: svc1.Name(),
+		Data:    json.RawMessage(`{"ports":{"udp":[8301]},"from":{"10.99.8.4":{"udp":[8301]}}}`),
 	})
-	found := onlyProblems(judgeRecording(t, []runner.Node{*svc1, nodes[3]}, nil))
-	require.Len(t, found, 1)
-	require.Equal(t, "firewall on mbox2.example.com", found[0].Target)
+
+	findings := onlyProblems(judgeRecording(t, []runner.Node{*svc1, nodes[3]}, nil))
+	require.Len(t, findings, 1)
+	require.Equal(t, "firewall on mbox2.example.com", findings[0].Target)
 }

@@ -26,9 +26,10 @@ func TestCountingPassesHidesNoProblem(t *testing.T) {
 
 // peerProblems returns the rendered findings about other nodes, except the passes.
 // The tally already holds earlierPasses passes of each check that counts them.
-func peerProblems(c checkstest.Case, earlierPasses int) string {
-	c.Scope.EveryPass = false
-	tally := c.Scope.NewTally()
+func peerProblems(testCase checkstest.Case, earlierPasses int) string {
+	testCase.Scope.EveryPass = false
+	tally := testCase.Scope.NewTally()
+
 	for _, check := range []*checks.Check{pingCheck, mtuCheck, portCheck} {
 		pass := check.Pass(checks.Inferred("earlier"), "earlier", "passes")
 		for range earlierPasses {
@@ -36,13 +37,20 @@ func peerProblems(c checkstest.Case, earlierPasses int) string {
 		}
 	}
 
-	observations := checks.NewObservations(c.Seen)
-	vantage := &probingNode{networkDiagnosis: diagnose(newPlatformIndex(c.Scope, observations), observations), tally: tally}
+	observations := checks.NewObservations(testCase.Seen)
+	vantage := &probingNode{
+		networkDiagnosis: diagnose(newPlatformIndex(testCase.Scope, observations), observations),
+		tally:            tally,
+	}
+
 	for name, vantageObservations := range observations.ByVantage() {
 		vantage.loadProbeResults(name, vantageObservations)
 		vantage.judgePeersAndPorts()
 	}
-	return checkstest.RenderFindings(xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }))
+
+	return checkstest.RenderFindings(
+		xslices.Filter(tally.Findings(), func(f checks.Finding) bool { return f.Status != checks.Pass }),
+	)
 }
 
 func TestSilentPortsCountOnlyIfAllAreConclusive(t *testing.T) {
@@ -50,7 +58,7 @@ func TestSilentPortsCountOnlyIfAllAreConclusive(t *testing.T) {
 	interrupted := groupOf(gossipTCPPort, peer.NoResponse)
 	interrupted.ProbeError.Code = checks.CodeInterrupted
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		other portsWithSameOutcome
 		want  int
 	}{
@@ -58,16 +66,20 @@ func TestSilentPortsCountOnlyIfAllAreConclusive(t *testing.T) {
 		"an interrupted attempt":      {interrupted, 0},
 		"a rejection by a firewall":   {groupOf(gossipTCPPort, peer.Rejected), 0},
 		"an open group without ports": {portsWithSameOutcome{portOutcome: groupOf(sshPort, peer.Open).portOutcome}, 0},
-	} {
+	}
+
+	for name, test := range tests {
 		var signs lifeSigns
-		signs.addPorts([]portsWithSameOutcome{silent, c.other}, checks.Provenance{})
-		assert.Equal(t, c.want, signs.silentPorts, name)
+		signs.addPorts([]portsWithSameOutcome{silent, test.other}, checks.Provenance{})
+		assert.Equal(t, test.want, signs.silentPorts, name)
 	}
 }
 
 // interfacesWith returns a node that resolves its own name to resolved, and has addresses on one interface.
 func interfacesWith(resolved string, addresses ...string) interfacesData {
-	prefixes := xslices.Map(addresses, func(address string) netip.Prefix { return netip.MustParsePrefix(address + "/24") })
+	prefixes := xslices.Map(addresses, func(address string) netip.Prefix {
+		return netip.MustParsePrefix(address + "/24")
+	})
 	return interfacesData{
 		Interfaces: []checks.Interface{{Name: "eth0", Addresses: prefixes}},
 		Resolved:   []netip.Addr{netip.MustParseAddr(resolved)},
@@ -75,36 +87,50 @@ func interfacesWith(resolved string, addresses ...string) interfacesData {
 }
 
 func TestDetectManagementAddress(t *testing.T) {
-	const listed, internal = "192.168.7.1", "10.0.0.1"
-	for name, c := range map[string]struct {
+	const (
+		listed   = "192.168.7.1"
+		internal = "10.0.0.1"
+	)
+
+	tests := map[string]struct {
 		addressFrom string
 		interfaces  interfacesData
 		want        bool
 	}{
 		"the name resolves to the other interface": {"ansible_host", interfacesWith(internal, internal, listed), true},
 		"the name resolves to the ansible_host":    {"ansible_host", interfacesWith(listed, internal, listed), false},
-		"the name resolves to loopback":            {"ansible_host", interfacesWith("127.0.1.1", "127.0.1.1", listed), false},
-		"the ansible_host is translated":           {"ansible_host", interfacesWith(internal, internal), false},
-		"the address is not an ansible_host":       {"DNS", interfacesWith(internal, internal, listed), false},
-	} {
+		"the name resolves to loopback": {
+			"ansible_host",
+			interfacesWith("127.0.1.1", "127.0.1.1", listed),
+			false,
+		},
+		"the ansible_host is translated":     {"ansible_host", interfacesWith(internal, internal), false},
+		"the address is not an ansible_host": {"DNS", interfacesWith(internal, internal, listed), false},
+	}
+
+	for name, test := range tests {
 		node := testNode(0)
 		node.AddressFrom = "/etc/hosts"
-		node.detectManagementAddress(platform.Node{Address: netip.MustParseAddr(listed), AddressFrom: c.addressFrom}, c.interfaces)
-		assert.Equal(t, c.want, node.isManagementAddress(listed), name)
+		node.detectManagementAddress(platform.Node{Address: netip.MustParseAddr(listed), AddressFrom: test.addressFrom},
+			test.interfaces)
+		assert.Equal(t, test.want, node.isManagementAddress(listed), name)
 	}
 }
 
 func TestOnlyProblemsAtAManagementAddressBecomeUnknown(t *testing.T) {
-	for status, want := range map[checks.Status]checks.Status{
+	tests := map[checks.Status]checks.Status{
 		checks.Pass: checks.Pass,
 		checks.Skip: checks.Skip,
 		checks.Fail: checks.Unknown,
-	} {
+	}
+
+	for status, want := range tests {
 		d := testDiagnosis(2, nil)
 		d.nodes[1].managementAddress = "192.168.7.2"
 		vantage := probingNode{networkDiagnosis: d, tally: d.scope.NewTally(), self: d.nodes[0]}
 
-		vantage.reportTrafficFinding(checks.Finding{Check: pingCheck, Target: "n1", Status: status}, "n1", "192.168.7.2", trafficAnyPingAnswered)
+		vantage.reportTrafficFinding(checks.Finding{Check: pingCheck, Target: "n1", Status: status}, "n1",
+			"192.168.7.2", trafficAnyPingAnswered)
 		assert.Equal(t, want, vantage.tally.Findings()[0].Status)
 	}
 }

@@ -30,7 +30,10 @@ func testNode(index int) *indexedNode {
 
 // groupOf returns an outcome group with a single port.
 func groupOf(port transportPort, state peer.ContactState) portsWithSameOutcome {
-	return portsWithSameOutcome{portOutcome{Contact: peer.Contact{State: state}}, portsByProtocol{port.protocol: {port.number}}}
+	return portsWithSameOutcome{
+		portOutcome{Contact: peer.Contact{State: state}},
+		portsByProtocol{port.protocol: {port.number}},
+	}
 }
 
 func TestMergeKeepsEarlierEvidence(t *testing.T) {
@@ -46,7 +49,9 @@ func TestUDPRefusalCountsUnlessTCPFails(t *testing.T) {
 }
 
 func TestTraceCountsOnlyWithoutOtherEvidence(t *testing.T) {
-	from, to := testNode(0), testNode(1)
+	from := testNode(0)
+	to := testNode(1)
+
 	passed := func(ping checks.Echo) trafficSet {
 		return linkFromPings(pingTraceMTUData{Ping: &ping, Path: &checks.Path{Reached: true}}, from, to).passed
 	}
@@ -65,7 +70,7 @@ func TestLinkFromPorts(t *testing.T) {
 	silentUDP := groupOf(gossipUDPPort, peer.NoResponse)
 	silentUDP.SilentAfterRetries = true
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		groups    []portsWithSameOutcome
 		phase     checks.Phase
 		listening bool // The target listens on the UDP port.
@@ -102,19 +107,27 @@ func TestLinkFromPorts(t *testing.T) {
 			groups: []portsWithSameOutcome{silentUDP},
 			want:   linkState{failed: gossipUDPTraffic},
 		},
-		"UDP silence proves nothing after the installation": {groups: []portsWithSameOutcome{silentUDP}, phase: checks.Health},
+		"UDP silence proves nothing after the installation": {
+			groups: []portsWithSameOutcome{silentUDP},
+			phase:  checks.Health,
+		},
 		"UDP silence proves nothing beside an open TCP port": {
 			groups: []portsWithSameOutcome{groupOf(gossipTCPPort, peer.Open), silentUDP},
 			want:   linkState{passed: gossipTCPTraffic},
 		},
-	} {
-		from, to := testNode(0), testNode(1)
-		from.vantage.Phase = c.phase
-		to.listener = &listenerLog{ports: map[transportPort]bool{gossipUDPPort: c.listening}}
-		if c.heard {
+	}
+
+	for name, test := range tests {
+		from := testNode(0)
+		to := testNode(1)
+		from.vantage.Phase = test.phase
+		to.listener = &listenerLog{ports: map[transportPort]bool{gossipUDPPort: test.listening}}
+
+		if test.heard {
 			to.listener.clients = map[transportPort][]netip.Addr{gossipUDPPort: {from.Address}}
 		}
-		assert.Equal(t, c.want, linkFromPorts(newPortResults(c.groups), from, to), name)
+
+		assert.Equal(t, test.want, linkFromPorts(newPortResults(test.groups), from, to), name)
 	}
 }
 
@@ -125,7 +138,7 @@ func TestBlockingNode(t *testing.T) {
 	repliesLost := linkState{failed: sshTraffic, repliesLost: true}
 	working := linkState{passed: sshTraffic}
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		forward, backward linkState
 		want              int
 	}{
@@ -135,23 +148,27 @@ func TestBlockingNode(t *testing.T) {
 		"only the way back is rejected":          {working, rejected, nobody},
 		"the sender drops the replies":           {repliesLost, silent, 0},
 		"both ends get packets and lose replies": {repliesLost, repliesLost, nobody},
-	} {
-		matrix := linkMatrix{{{}, c.forward}, {c.backward, {}}}
+	}
+
+	for name, test := range tests {
+		matrix := linkMatrix{{{}, test.forward}, {test.backward, {}}}
 		node, known := matrix.blockingNode(trafficEdge{from: 0, to: 1})
 		if !known {
 			node = nobody
 		}
-		assert.Equal(t, c.want, node, name)
+		assert.Equal(t, test.want, node, name)
 	}
 }
 
 func TestHasNoRoute(t *testing.T) {
-	for contact, want := range map[peer.Contact]bool{
+	tests := map[peer.Contact]bool{
 		{State: peer.Unreachable, Words: "no route to host"}:         true,
 		{State: peer.Rejected, Words: "network unreachable"}:         true,
 		{State: peer.Rejected, Words: "administratively prohibited"}: false,
 		{State: peer.WrongProtocol, Words: "host unreachable"}:       false,
-	} {
+	}
+
+	for contact, want := range tests {
 		assert.Equal(t, want, portOutcome{Contact: contact}.hasNoRoute(), "%+v", contact)
 	}
 }

@@ -22,36 +22,76 @@ func TestOutboundOfAnMTA(t *testing.T) {
 		repo, key     = "repo.zextras.io:443", "keyserver.ubuntu.com:443"
 		provider      = platform.PublicMailExchanger + ":25"
 	)
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		file, text   string
 		closed, want []string
 	}{
-		"port 25 is blocked":    {postfix, "relayhost =\nmyorigin = example.com\n", []string{provider}, []string{"fail " + provider}},
-		"a proxy takes no mail": {"etc/environment", "https_proxy=proxy.example.com:3128\n", []string{provider}, []string{"fail " + provider}},
-		"a relay":               {postfix, "relayhost =\n [relay.example.com]:587\n", []string{provider}, []string{"skip " + provider}},
-		"a mirror":              {list, entry, []string{repo, key}, []string{"skip " + repo, "skip " + key}},
-		"a mirror that is down": {list, entry, []string{own}, []string{"fail " + own, "skip " + repo, "skip " + key}},
-		"one of two is down":    {list, entry + "deb https://repo.zextras.io/release/ubuntu jammy main\n", []string{repo}, []string{"warn " + repo, "skip " + key}},
-	} {
+		"port 25 is blocked": {
+			file:   postfix,
+			text:   "relayhost =\nmyorigin = example.com\n",
+			closed: []string{provider},
+			want:   []string{"fail " + provider},
+		},
+		"a proxy takes no mail": {
+			file:   "etc/environment",
+			text:   "https_proxy=proxy.example.com:3128\n",
+			closed: []string{provider},
+			want:   []string{"fail " + provider},
+		},
+		"a relay": {
+			file:   postfix,
+			text:   "relayhost =\n [relay.example.com]:587\n",
+			closed: []string{provider},
+			want:   []string{"skip " + provider},
+		},
+		"a mirror": {
+			file:   list,
+			text:   entry,
+			closed: []string{repo, key},
+			want:   []string{"skip " + repo, "skip " + key},
+		},
+		"a mirror that is down": {
+			file:   list,
+			text:   entry,
+			closed: []string{own},
+			want:   []string{"fail " + own, "skip " + repo, "skip " + key},
+		},
+		"one of two is down": {
+			file:   list,
+			text:   entry + "deb https://repo.zextras.io/release/ubuntu jammy main\n",
+			closed: []string{repo},
+			want:   []string{"warn " + repo, "skip " + key},
+		},
+	}
+
+	for name, test := range tests {
 		scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA))
 		scope.Vantages[0].OS.ID = "ubuntu"
-		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{c.file: c.text}), Network: checkstest.FakeNetwork{
-			LookupFunc: lookupSucceeds,
-			DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-				if slices.Contains(c.closed, address) {
-					return dialRefused(ctx, network, address)
-				}
-				here, there := net.Pipe()
-				return here, there.Close()
+
+		host := checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{test.file: test.text}),
+			Network: checkstest.FakeNetwork{
+				LookupFunc: lookupSucceeds,
+				DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+					if slices.Contains(test.closed, address) {
+						return dialRefused(ctx, network, address)
+					}
+					client, server := net.Pipe()
+					return client, server.Close()
+				},
 			},
-		}}
-		observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{outboundCheck}}, scope, host)
+		}
+
+		observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{outboundCheck}},
+			scope, host)
 		var got []string
-		for _, f := range judgeOutboundServices(scope, scope.Self(), checks.NewObservations(observations)) {
-			if f.Status != checks.Pass {
-				got = append(got, fmt.Sprintf("%s %s", f.Status, f.Target))
+		for _, finding := range judgeOutboundServices(scope, scope.Self(), checks.NewObservations(observations)) {
+			if finding.Status != checks.Pass {
+				got = append(got, fmt.Sprintf("%s %s", finding.Status, finding.Target))
 			}
 		}
-		require.Equal(t, c.want, got, name)
+
+		require.Equal(t, test.want, got, name)
 	}
 }

@@ -20,20 +20,24 @@ import (
 )
 
 func TestServiceTargets(t *testing.T) {
-	require.Equal(t, "repo.zextras.io:443 keyserver.ubuntu.com:443 archive.apache.org:443", outboundTargetNames(t, threeNodes()),
+	require.Equal(t, "repo.zextras.io:443 keyserver.ubuntu.com:443 archive.apache.org:443",
+		outboundTargetNames(t, threeNodes()),
 		"of this system, this release, these components")
 }
 
 // outboundTargetNames returns the names of the outside services that are probed, separated by spaces.
 func outboundTargetNames(t *testing.T, scope checks.Scope) string {
 	t.Helper()
+
 	targets, err := outboundTargets(scope, checks.Host{})
 	require.NoError(t, err)
+
 	var out []string
 	for _, target := range targets {
 		require.Equal(t, target.Name, target.Address)
 		out = append(out, target.Name)
 	}
+
 	return strings.Join(out, " ")
 }
 
@@ -48,18 +52,32 @@ func TestServicesByReleaseAndSystem(t *testing.T) {
 // The judge uses its own policy.outbound. A probed service that is not on that list is ignored, and a listed
 // service that was not probed is unknown.
 func TestJudgeUsesItsOwnServiceList(t *testing.T) {
-	every := []platform.Component{platform.ComponentAny}
+	allComponents := []platform.Component{platform.ComponentAny}
 	scope := threeNodes()
+
 	outboundSetting.Set(scope.Settings, []Outbound{
-		{Host: "mirror.example.com", Port: 443, Components: every, Why: "our mirror"},
-		{Host: "mirror.example.com", Port: 443, Components: every, Why: "the same once more"},
-		{Host: "10.0.0.99", Port: 3128, Components: every, Why: "the proxy"},
+		{Host: "mirror.example.com", Port: 443, Components: allComponents, Why: "our mirror"},
+		{Host: "mirror.example.com", Port: 443, Components: allComponents, Why: "the same once more"},
+		{Host: "10.0.0.99", Port: 3128, Components: allComponents, Why: "the proxy"},
 	})
+
 	require.Equal(t, "mirror.example.com:443 10.0.0.99:3128", outboundTargetNames(t, scope))
+
 	observations := []checks.Observation{
-		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "repo.zextras.io:443"}, Data: json.RawMessage(`{"state":"silent"}`)},
-		{Kind: "outbound", Vantage: "svc1.example.com", Target: checks.Target[json.RawMessage]{Name: "10.0.0.99:3128"}, Data: json.RawMessage(`{"state":"open"}`)},
+		{
+			Kind:    "outbound",
+			Vantage: "svc1.example.com",
+			Target:  checks.Target[json.RawMessage]{Name: "repo.zextras.io:443"},
+			Data:    json.RawMessage(`{"state":"silent"}`),
+		},
+		{
+			Kind:    "outbound",
+			Vantage: "svc1.example.com",
+			Target:  checks.Target[json.RawMessage]{Name: "10.0.0.99:3128"},
+			Data:    json.RawMessage(`{"state":"open"}`),
+		},
 	}
+
 	findings, _ := judge(scope, checks.NewObservations(observations))
 	require.Len(t, findings, 2)
 	require.Equal(t, checks.Unknown, findings[0].Status)
@@ -73,8 +91,10 @@ func TestSettings(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, Module.Settings, 4)
 	require.NoError(t, outboundSetting.Check(outboundSetting.Default))
+
 	every := []platform.Component{platform.ComponentAny}
-	for wrong, o := range map[string]Outbound{
+
+	tests := map[string]Outbound{
 		"neither a full name nor": {Host: "mirror", Port: 443, Components: every},
 		"host \"x;y\"":            {Host: "x;y", Port: 443, Components: every},
 		"port 0":                  {Host: "mirror.example.com", Components: every},
@@ -82,81 +102,130 @@ func TestSettings(t *testing.T) {
 		"no node needs it":        {Host: "mirror.example.com", Port: 443},
 		"no component \"mail\"":   {Host: "mirror.example.com", Port: 443, Components: []platform.Component{"mail"}},
 		"os \"debian\"":           {Host: "mirror.example.com", Port: 443, Components: every, OS: "debian"},
-	} {
-		require.ErrorContains(t, outboundSetting.Check([]Outbound{o}), wrong)
 	}
-	for _, bad := range []string{"-5", "0", "575", "65536"} {
-		_, err := minMTUSetting.Decode(checkstest.StrictDecoder([]byte(bad)))
-		require.Error(t, err, bad)
+
+	for invalid, outbound := range tests {
+		require.ErrorContains(t, outboundSetting.Check([]Outbound{outbound}), invalid)
 	}
+
+	for _, value := range []string{"-5", "0", "575", "65536"} {
+		_, err := minMTUSetting.Decode(checkstest.StrictDecoder([]byte(value)))
+		require.Error(t, err, value)
+	}
+
 	_, err = maxRTTSetting.Decode(checkstest.StrictDecoder([]byte(`"-1ms"`)))
 	require.Error(t, err)
 }
 
 func TestObserveOutbound(t *testing.T) {
-	open := checkstest.FakeNetwork{LookupFunc: lookupSucceeds, DialFunc: func(context.Context, string, string) (net.Conn, error) {
-		here, there := net.Pipe()
-		there.Close()
-		return here, nil
-	}}
-	for name, c := range map[string]struct {
+	open := checkstest.FakeNetwork{
+		LookupFunc: lookupSucceeds,
+		DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			there.Close()
+			return here, nil
+		},
+	}
+
+	tests := map[string]struct {
 		network checkstest.FakeNetwork
 		files   map[string]string
 		want    string
 	}{
-		"open":         {open, map[string]string{"etc/environment": "https_proxy=proxy.example.com:3128\n"}, `{"state":"open"}`},
-		"no such name": {checkstest.FakeNetwork{}, nil, `{"unresolved":"lookup repo.zextras.io: no such host"}`},
-		"refused":      {checkstest.FakeNetwork{LookupFunc: lookupSucceeds, DialFunc: dialRefused}, nil, `{"state":"refused"}`},
-		"no name server responds": {checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
-			<-ctx.Done()
-			return nil, fmt.Errorf("no name server responds: %w", context.DeadlineExceeded)
-		}}, nil, `{"unanswered":true}`},
-		"apt's proxy": {hangingNetwork(), map[string]string{
-			"etc/apt/apt.conf.d/95proxy": "// Acquire::http::Proxy \"http://old:1\";\nAcquire::https::Proxy \"http://user:secret@proxy.example.com:3128/\";\n",
-		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/apt/apt.conf.d/95proxy)"}`},
-		"the environment's proxy": {hangingNetwork(), map[string]string{
-			"etc/environment": "PATH=\"/usr/bin\"\nhttps_proxy=user:secret@proxy.example.com:3128\n",
-		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/environment)"}`},
-		"dnf's proxy": {hangingNetwork(), map[string]string{
-			"etc/dnf/dnf.conf": "[main]\nproxy = http://proxy.example.com:3128\nproxy_username=user\n",
-		}, `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/dnf/dnf.conf)"}`},
-		"no proxy": {hangingNetwork(), map[string]string{
-			"etc/apt/apt.conf":  "Acquire::http::Proxy \"DIRECT\";\nAcquire::Retries \"3\";\n",
-			"etc/dnf/dnf.conf":  "[main]\nproxy=_none_\n",
-			"etc/environment":   "no_proxy=localhost\n# http_proxy=http://off:1\n",
-			"etc/apt/apt.conf2": "Acquire::http::Proxy \"http://not-read:1\";\n",
-		}, `{"state":"silent"}`},
-	} {
+		"open": {
+			network: open,
+			files:   map[string]string{"etc/environment": "https_proxy=proxy.example.com:3128\n"},
+			want:    `{"state":"open"}`,
+		},
+		"no such name": {
+			network: checkstest.FakeNetwork{},
+			want:    `{"unresolved":"lookup repo.zextras.io: no such host"}`,
+		},
+		"refused": {
+			network: checkstest.FakeNetwork{LookupFunc: lookupSucceeds, DialFunc: dialRefused},
+			want:    `{"state":"refused"}`,
+		},
+		"no name server responds": {
+			network: checkstest.FakeNetwork{LookupFunc: func(ctx context.Context, _ string) ([]netip.Addr, error) {
+				<-ctx.Done()
+				return nil, fmt.Errorf("no name server responds: %w", context.DeadlineExceeded)
+			}},
+			want: `{"unanswered":true}`,
+		},
+		"apt's proxy": {
+			network: hangingNetwork(),
+			files: map[string]string{
+				"etc/apt/apt.conf.d/95proxy": "// Acquire::http::Proxy \"http://old:1\";\n" +
+					"Acquire::https::Proxy \"http://user:secret@proxy.example.com:3128/\";\n",
+			},
+			want: `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/apt/apt.conf.d/95proxy)"}`,
+		},
+		"the environment's proxy": {
+			network: hangingNetwork(),
+			files: map[string]string{
+				"etc/environment": "PATH=\"/usr/bin\"\nhttps_proxy=user:secret@proxy.example.com:3128\n",
+			},
+			want: `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/environment)"}`,
+		},
+		"dnf's proxy": {
+			network: hangingNetwork(),
+			files: map[string]string{
+				"etc/dnf/dnf.conf": "[main]\nproxy = http://proxy.example.com:3128\nproxy_username=user\n",
+			},
+			want: `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/dnf/dnf.conf)"}`,
+		},
+		"no proxy": {
+			network: hangingNetwork(),
+			files: map[string]string{
+				"etc/apt/apt.conf":  "Acquire::http::Proxy \"DIRECT\";\nAcquire::Retries \"3\";\n",
+				"etc/dnf/dnf.conf":  "[main]\nproxy=_none_\n",
+				"etc/environment":   "no_proxy=localhost\n# http_proxy=http://off:1\n",
+				"etc/apt/apt.conf2": "Acquire::http::Proxy \"http://not-read:1\";\n",
+			},
+			want: `{"state":"silent"}`,
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			host := checks.Host{Files: checkstest.FakeFiles(c.files), Network: c.network}
+			host := checks.Host{Files: checkstest.FakeFiles(test.files), Network: test.network}
 			data, err := connectToService(contextWithTimeout(t, 20*time.Millisecond), host, "repo.zextras.io:443")
 			require.NoError(t, err)
-			require.JSONEq(t, c.want, toJSON(t, data))
+			require.JSONEq(t, test.want, toJSON(t, data))
 		})
 	}
 }
 
 // Dialling resolves the name again. A DNS timeout at that point is a probe error and not a fault of the service.
 func TestObserveOutboundDNSTimeoutWhileDialling(t *testing.T) {
-	n := hangingNetwork()
-	n.DialFunc = func(context.Context, string, string) (net.Conn, error) {
-		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "i/o timeout", Name: "repo.zextras.io", IsTimeout: true}}
+	network := hangingNetwork()
+
+	network.DialFunc = func(context.Context, string, string) (net.Conn, error) {
+		return nil, &net.OpError{
+			Op:  "dial",
+			Net: "tcp",
+			Err: &net.DNSError{Err: "i/o timeout", Name: "repo.zextras.io", IsTimeout: true},
+		}
 	}
-	data, err := connectToService(contextWithTimeout(t, time.Minute), checks.Host{Network: n}, "repo.zextras.io:443")
+
+	data, err := connectToService(contextWithTimeout(t, time.Minute), checks.Host{Network: network},
+		"repo.zextras.io:443")
 	require.ErrorContains(t, err, "lookup repo.zextras.io: i/o timeout")
 	require.Zero(t, data)
 }
 
 // Running out of file descriptors is a probe error, and not a fault of the service or of its name.
 func TestObserveOutboundLocalFailure(t *testing.T) {
-	n := hangingNetwork()
-	n.LookupFunc = func(_ context.Context, name string) ([]netip.Addr, error) {
+	network := hangingNetwork()
+	network.LookupFunc = func(_ context.Context, name string) ([]netip.Addr, error) {
 		return nil, os.NewSyscallError("socket", syscall.EMFILE)
 	}
-	host := checks.Host{Network: n, Machine: checkstest.FakeMachine{}}
+
+	host := checks.Host{Network: network, Machine: checkstest.FakeMachine{}}
 	data, err := connectToService(t.Context(), host, "repo.zextras.io:443")
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Zero(t, data)
+
 	self, err := observeInterfaces(t.Context(), host, checks.Target[checks.NoParams]{Name: "svc1.example.com"})
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Empty(t, self.LookupError)

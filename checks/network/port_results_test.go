@@ -15,12 +15,19 @@ import (
 )
 
 func TestPortsThatNeedNotListen(t *testing.T) {
-	const from, to = "node1.example.com", "node2.example.com"
-	scope := checkstest.Scope(checkstest.Node(from, "10.0.0.1", platform.ComponentProxy, platform.ComponentMailstore), checkstest.Node(to, "10.0.0.2", platform.ComponentMailstore, platform.ComponentVideo))
+	const (
+		from = "node1.example.com"
+		to   = "node2.example.com"
+	)
+
+	scope := checkstest.Scope(checkstest.Node(from, "10.0.0.1", platform.ComponentProxy, platform.ComponentMailstore),
+		checkstest.Node(to, "10.0.0.2", platform.ComponentMailstore, platform.ComponentVideo))
 	scope.EveryPass = true
+
 	targets, err := portTargets(scope, checks.Host{})
 	require.NoError(t, err)
-	for name, c := range map[string]struct {
+
+	tests := map[string]struct {
 		ports []int
 		state peer.ContactState
 		want  checks.Status
@@ -31,19 +38,35 @@ func TestPortsThatNeedNotListen(t *testing.T) {
 		"one of the advanced ports":  {[]int{8735}, peer.Refused, checks.Fail},
 		"the mailstore does not run": {[]int{7071, 7110, 8735, 8742, 8743}, peer.Refused, checks.Fail},
 		"a firewall":                 {[]int{7143, 8735, 8742, 8743}, peer.NoResponse, checks.Fail},
-	} {
-		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[protocolTCP]), func(n int) bool { return slices.Contains(c.ports, n) })
-		data, err := json.Marshal([]portsWithSameOutcome{{portOutcome{Contact: peer.Contact{State: peer.Open}}, portsByProtocol{protocolTCP: open}}, {portOutcome{Contact: peer.Contact{State: c.state}}, portsByProtocol{protocolTCP: c.ports}}})
+	}
+
+	for name, test := range tests {
+		open := slices.DeleteFunc(slices.Clone(targets[0].Ask[protocolTCP]), func(n int) bool {
+			return slices.Contains(test.ports, n)
+		})
+
+		data, err := json.Marshal([]portsWithSameOutcome{
+			{portOutcome{Contact: peer.Contact{State: peer.Open}}, portsByProtocol{protocolTCP: open}},
+			{portOutcome{Contact: peer.Contact{State: test.state}}, portsByProtocol{protocolTCP: test.ports}},
+		})
 		require.NoError(t, err)
+
 		findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
-			{Kind: portsProbe.Kind, Vantage: from, Data: data, Target: checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"}},
+			{
+				Kind:    portsProbe.Kind,
+				Vantage: from,
+				Data:    data,
+				Target:  checks.Target[json.RawMessage]{Name: to, Node: to, Address: "10.0.0.2"},
+			},
 		}))
+
 		got := map[checks.FindingRef]checks.Status{}
-		for _, f := range findings {
-			got[f.Check.Ref(f.Target)] = f.Status
+		for _, finding := range findings {
+			got[finding.Check.Ref(finding.Target)] = finding.Status
 		}
-		for _, n := range c.ports {
-			assert.Equal(t, c.want, got[checks.PortRef(to, n, protocolTCP)], "%s: %d", name, n)
+
+		for _, n := range test.ports {
+			assert.Equal(t, test.want, got[checks.PortRef(to, n, protocolTCP)], "%s: %d", name, n)
 		}
 	}
 }

@@ -23,18 +23,30 @@ type simulation struct {
 }
 
 // newSimulation returns a healthy platform of 5 to 50 nodes, which probe each other by the real port rules.
-func newSimulation(r *rand.Rand) *simulation {
-	n := 5 + r.IntN(46)
-	s := &simulation{Rand: r, linkMatrix: newLinkMatrix(n), spare: r.Perm(n), broken: map[networkFault][]trafficEdge{}}
-	between, roles := trafficBetweenRoles(), make([]int, n)
+func newSimulation(random *rand.Rand) *simulation {
+	nodeCount := 5 + random.IntN(46)
+
+	sim := &simulation{
+		Rand:       random,
+		linkMatrix: newLinkMatrix(nodeCount),
+		spare:      random.Perm(nodeCount),
+		broken:     map[networkFault][]trafficEdge{},
+	}
+
+	between := trafficBetweenRoles()
+	roles := make([]int, nodeCount)
+
 	for i := range roles {
-		roles[i], s.tried = r.IntN(len(between)), append(s.tried, make([]trafficSet, n))
+		roles[i] = random.IntN(len(between))
+		sim.tried = append(sim.tried, make([]trafficSet, nodeCount))
 	}
-	for e, l := range s.allLinks() {
-		l.passed = between[roles[e.from]][roles[e.to]]
-		s.tried[e.from][e.to] = l.passed
+
+	for e, link := range sim.allLinks() {
+		link.passed = between[roles[e.from]][roles[e.to]]
+		sim.tried[e.from][e.to] = link.passed
 	}
-	return s
+
+	return sim
 }
 
 var trafficBetweenRoles = sync.OnceValue(func() [][]trafficSet {
@@ -46,27 +58,30 @@ var trafficBetweenRoles = sync.OnceValue(func() [][]trafficSet {
 		{platform.ComponentProxy},
 		{platform.ComponentVideo},
 	}
+
 	out := make([][]trafficSet, len(roles))
 	for i, from := range roles {
 		for _, to := range roles {
 			set := trafficAnyPingAnswered | trafficAllPingsAnswered
-			for _, e := range platform.EdgesBetween(platform.Node{Components: from}, platform.Node{Components: to}, platform.Release26_6) {
+			for _, e := range platform.EdgesBetween(platform.Node{Components: from}, platform.Node{Components: to},
+				platform.Release26_6) {
 				set |= transportPort{e.Number, e.Port.Protocol}.asTrafficSet()
 			}
 			out[i] = append(out[i], set)
 		}
 	}
+
 	return out
 })
 
 // block makes the given traffic fail from each node in from to each node in to.
-func (s *simulation) block(f networkFault, from, to []int, probes trafficSet, by packetBlocker) {
-	for _, a := range from {
-		for _, b := range to {
-			if l, hit := &s.linkMatrix[a][b], probes&s.tried[a][b]; hit != 0 {
-				l.passed &^= hit
-				l.merge(linkState{failed: hit, blocker: by})
-				s.broken[f] = append(s.broken[f], trafficEdge{a, b, hit})
+func (s *simulation) block(fault networkFault, from, to []int, probes trafficSet, blocker packetBlocker) {
+	for _, source := range from {
+		for _, destination := range to {
+			if link, hit := &s.linkMatrix[source][destination], probes&s.tried[source][destination]; hit != 0 {
+				link.passed &^= hit
+				link.merge(linkState{failed: hit, blocker: blocker})
+				s.broken[fault] = append(s.broken[fault], trafficEdge{source, destination, hit})
 			}
 		}
 	}
@@ -80,131 +95,160 @@ func (s *simulation) sever(f networkFault, from, to []int, by packetBlocker) {
 
 // plant adds a fault of a random kind.
 func (s *simulation) plant() {
-	x, all := s.spare[:1], s.Perm(len(s.linkMatrix))
+	culprit := s.spare[:1]
+	nodes := s.Perm(len(s.linkMatrix))
 	s.spare = s.spare[1:]
-	others := xslices.Filter(all, func(node int) bool { return node != x[0] })
-	some, here := others[:2+s.IntN(len(others)-2)], networkFault{faultAtNode, x[0]}
-	common := []transportPort{{22, protocolTCP}, {8301, protocolTCP}, {8301, protocolUDP}, {20000, protocolTCP}}[s.IntN(4)].asTrafficSet()
+	others := xslices.Filter(nodes, func(node int) bool { return node != culprit[0] })
+	subset := others[:2+s.IntN(len(others)-2)]
+	here := networkFault{faultAtNode, culprit[0]}
+
+	common := []transportPort{{22, protocolTCP}, {8301, protocolTCP}, {8301, protocolUDP}, {20000, protocolTCP}}[s.IntN(
+		4,
+	)].asTrafficSet()
+
 	ports := common | trafficSet(s.Uint64())&allPortTraffic
 
 	switch s.IntN(11) {
 	case 0:
-		s.sever(networkFault{faultNodeDown, x[0]}, all, x, blockerUnknown)
+		s.sever(networkFault{faultNodeDown, culprit[0]}, nodes, culprit, blockerUnknown)
 	case 1: // A firewall blocks some ports for all nodes.
-		s.block(here, all, x, ports, []packetBlocker{blockerUnknown, blockerTargetFirewall}[s.IntN(2)])
+		s.block(here, nodes, culprit, ports, []packetBlocker{blockerUnknown, blockerTargetFirewall}[s.IntN(2)])
 	case 2: // A firewall blocks some ports for some nodes.
-		s.block(here, some, x, ports, blockerUnknown)
+		s.block(here, subset, culprit, ports, blockerUnknown)
 	case 3: // Only one sender fails to reach some ports.
-		s.block(here, x, all, ports, blockerUnknown)
+		s.block(here, culprit, nodes, ports, blockerUnknown)
 	case 4:
-		s.block(networkFault{kind: faultPlatformWide}, all, all, common, blockerUnknown)
+		s.block(networkFault{kind: faultPlatformWide}, nodes, nodes, common, blockerUnknown)
+
 	case 5:
 		if s.broken[networkFault{kind: faultPartition}] == nil {
-			at, closed := 2+s.IntN(len(all)-3), []trafficSet{allTraffic, ports}[s.IntN(2)]
-			s.block(networkFault{kind: faultPartition}, all[:at], all[at:], closed, blockerUnknown)
-			s.block(networkFault{kind: faultPartition}, all[at:], all[:at], closed, blockerUnknown)
+			at := 2 + s.IntN(len(nodes)-3)
+			closed := []trafficSet{allTraffic, ports}[s.IntN(2)]
+			s.block(networkFault{kind: faultPartition}, nodes[:at], nodes[at:], closed, blockerUnknown)
+			s.block(networkFault{kind: faultPartition}, nodes[at:], nodes[:at], closed, blockerUnknown)
 		}
+
 	case 6:
-		at := s.IntN(len(some))
-		s.block(here, x, some[:at], trafficAllPingsAnswered, blockerUnknown)
-		s.block(here, some[at:], x, trafficAllPingsAnswered, blockerUnknown)
+		at := s.IntN(len(subset))
+		s.block(here, culprit, subset[:at], trafficAllPingsAnswered, blockerUnknown)
+		s.block(here, subset[at:], culprit, trafficAllPingsAnswered, blockerUnknown)
+
 	case 7:
-		s.block(networkFault{faultDuplicateAddress, x[0]}, x, some, allTraffic, blockerUnknown)
-		for _, misled := range some {
-			s.linkMatrix[misled][x[0]].reachesImpostor = true
+		s.block(networkFault{faultDuplicateAddress, culprit[0]}, culprit, subset, allTraffic, blockerUnknown)
+		for _, misled := range subset {
+			s.linkMatrix[misled][culprit[0]].reachesImpostor = true
 		}
+
 	case 8:
-		s.sever(here, x, others[:1], blockerSenderRoute)
+		s.sever(here, culprit, others[:1], blockerSenderRoute)
 	case 9:
-		s.sever(here, x, others[:1], blockerSenderFirewall)
+		s.sever(here, culprit, others[:1], blockerSenderFirewall)
 	case 10:
-		s.sever(here, others[:1], x, blockerTargetFirewall)
+		s.sever(here, others[:1], culprit, blockerTargetFirewall)
 	}
 }
 
 // allFaultsAreVisible reports whether each fault breaks some traffic that no other fault breaks.
 // For example, a firewall in front of a node that is down cannot be detected.
 func (s *simulation) allFaultsAreVisible() bool {
-	n := len(s.linkMatrix)
-	once, twice := make([]trafficSet, n*n), make([]trafficSet, n*n)
+	nodeCount := len(s.linkMatrix)
+	once := make([]trafficSet, nodeCount*nodeCount)
+	twice := make([]trafficSet, nodeCount*nodeCount)
+
 	for _, edges := range s.broken {
 		for _, e := range edges {
-			twice[e.from*n+e.to] |= once[e.from*n+e.to] & e.traffic
-			once[e.from*n+e.to] |= e.traffic
+			twice[e.from*nodeCount+e.to] |= once[e.from*nodeCount+e.to] & e.traffic
+			once[e.from*nodeCount+e.to] |= e.traffic
 		}
 	}
+
 	for _, edges := range s.broken {
-		if !slices.ContainsFunc(edges, func(e trafficEdge) bool { return e.traffic&^twice[e.from*n+e.to] != 0 }) {
+		if !slices.ContainsFunc(edges, func(e trafficEdge) bool {
+			return e.traffic&^twice[e.from*nodeCount+e.to] != 0
+		}) {
 			return false
 		}
 	}
+
 	return true
 }
 
 // simulate returns a random platform with the given number of visible faults.
 func simulate(seed, faults int) *simulation {
 	for r := rand.New(rand.NewPCG(uint64(seed), uint64(faults))); ; {
-		s := newSimulation(r)
+		sim := newSimulation(r)
 		for range faults {
-			s.plant()
+			sim.plant()
 		}
-		if len(s.broken) == faults && s.allFaultsAreVisible() {
-			return s
+
+		if len(sim.broken) == faults && sim.allFaultsAreVisible() {
+			return sim
 		}
 	}
 }
 
 // explainsAll reports whether all failed traffic is attributed to exactly one fault that could have caused it.
-func (s *simulation) explainsAll(found faultAssignment) bool {
-	left, passed := newLinkMatrix(len(s.linkMatrix)), trafficSet(0)
+func (s *simulation) explainsAll(assignment faultAssignment) bool {
+	unexplained := newLinkMatrix(len(s.linkMatrix))
+	passed := trafficSet(0)
+
 	for e, l := range s.allLinks() {
-		left[e.from][e.to].failed = l.failed | l.passed.onlyIf(l.reachesImpostor)
+		unexplained[e.from][e.to].failed = l.failed | l.passed.onlyIf(l.reachesImpostor)
 		passed |= l.passed
 	}
 
-	for f, edges := range found.faults {
-		for _, e := range edges {
-			can := f.node == e.from || f.node == e.to
+	for f, edges := range assignment.faults {
+		for _, edge := range edges {
+			canExplain := f.node == edge.from || f.node == edge.to
 			switch f.kind {
 			case faultPartition:
-				can = found.partitionOf[e.from] != found.partitionOf[e.to]
+				canExplain = assignment.partitionOf[edge.from] != assignment.partitionOf[edge.to]
 			case faultPlatformWide:
-				can = e.traffic&passed == 0
+				canExplain = edge.traffic&passed == 0
 			}
-			if !can || e.traffic&^left[e.from][e.to].failed != 0 {
+
+			if !canExplain || edge.traffic&^unexplained[edge.from][edge.to].failed != 0 {
 				return false
 			}
-			left[e.from][e.to].failed &^= e.traffic
+
+			unexplained[edge.from][edge.to].failed &^= edge.traffic
 		}
 	}
-	return len(left.failedEdges()) == 0
+
+	return len(unexplained.failedEdges()) == 0
 }
 
-func (s *simulation) foundPlantedFaults(found faultAssignment) bool {
-	return maps.EqualFunc(s.broken, found.faults, func(_, _ []trafficEdge) bool { return true })
+func (s *simulation) foundPlantedFaults(assignment faultAssignment) bool {
+	return maps.EqualFunc(s.broken, assignment.faults, func(_, _ []trafficEdge) bool { return true })
 }
 
 func requirePlantedFaultsAreFound(t *testing.T, seeds int) {
 	t.Helper()
+
 	var same, asMany, fewer int
 	for seed := range seeds {
-		s := simulate(seed, 1)
-		found := s.findExplainingFaults()
-		require.True(t, s.foundPlantedFaults(found) && s.explainsAll(found), "seed %d: planted %v, found %v", seed, slices.Collect(maps.Keys(s.broken)), slices.Collect(maps.Keys(found.faults)))
+		sim := simulate(seed, 1)
+		assignment := sim.findExplainingFaults()
+		require.True(t, sim.foundPlantedFaults(assignment) && sim.explainsAll(assignment),
+			"seed %d: planted %v, found %v", seed, slices.Collect(maps.Keys(sim.broken)),
+			slices.Collect(maps.Keys(assignment.faults)))
 
-		s = simulate(seed, 2+seed%2)
-		found = s.findExplainingFaults()
-		require.True(t, s.explainsAll(found), "seed %d", seed)
+		sim = simulate(seed, 2+seed%2)
+		assignment = sim.findExplainingFaults()
+		require.True(t, sim.explainsAll(assignment), "seed %d", seed)
+
 		switch {
-		case s.foundPlantedFaults(found):
+		case sim.foundPlantedFaults(assignment):
 			same++
-		case len(found.faults) == len(s.broken):
+		case len(assignment.faults) == len(sim.broken):
 			asMany++
-		case len(found.faults) < len(s.broken):
+		case len(assignment.faults) < len(sim.broken):
 			fewer++
 		}
 	}
-	t.Logf("of %d sets of two or three faults: %d named, %d explained by as many others, %d by fewer", seeds, same, asMany, fewer)
+
+	t.Logf("of %d sets of two or three faults: %d named, %d explained by as many others, %d by fewer", seeds, same,
+		asMany, fewer)
 	require.GreaterOrEqual(t, 100*(same+asMany), 99*seeds)
 }
 
@@ -235,46 +279,55 @@ func TestFaultOfOneLink(t *testing.T) {
 	impostor := linkState{passed: trafficAnyPingAnswered, reachesImpostor: true}
 
 	// want is the fault to which the failure from node 0 to node 1 must be attributed.
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		links linksByPair
 		want  networkFault
 	}{
 		"only the sender has an impostor": {
-			linksByPair{{0, 1}: failed, {2, 0}: impostor},
-			networkFault{faultDuplicateAddress, 0},
+			links: linksByPair{{0, 1}: failed, {2, 0}: impostor},
+			want:  networkFault{faultDuplicateAddress, 0},
 		},
 		"both ends have an impostor that a third node reaches": {
-			linksByPair{{0, 1}: failed, {2, 0}: impostor, {2, 1}: impostor},
-			networkFault{faultDuplicateAddress, 1},
+			links: linksByPair{{0, 1}: failed, {2, 0}: impostor, {2, 1}: impostor},
+			want:  networkFault{faultDuplicateAddress, 1},
 		},
 		"each end reaches the impostor of the other": {
-			linksByPair{{0, 1}: impostor, {1, 0}: impostor},
-			networkFault{faultDuplicateAddress, 1},
+			links: linksByPair{{0, 1}: impostor, {1, 0}: impostor},
+			want:  networkFault{faultDuplicateAddress, 1},
 		},
 		"the replies go to the impostor of the sender": {
-			linksByPair{{0, 1}: failed, {1, 0}: impostor, {2, 1}: impostor},
-			networkFault{faultDuplicateAddress, 0},
+			links: linksByPair{{0, 1}: failed, {1, 0}: impostor, {2, 1}: impostor},
+			want:  networkFault{faultDuplicateAddress, 0},
 		},
 		"the rejection may come from the impostor": {
-			linksByPair{{0, 1}: rejected, {2, 1}: impostor},
-			networkFault{faultDuplicateAddress, 1},
+			links: linksByPair{{0, 1}: rejected, {2, 1}: impostor},
+			want:  networkFault{faultDuplicateAddress, 1},
 		},
 		"one rejection among the failures of a sender": {
-			linksByPair{{0, 1}: rejected, {0, 2}: failed, {0, 3}: failed, {2, 3}: {passed: sshTraffic}},
-			networkFault{faultAtNode, 0},
+			links: linksByPair{{0, 1}: rejected, {0, 2}: failed, {0, 3}: failed, {2, 3}: {passed: sshTraffic}},
+			want:  networkFault{faultAtNode, 0},
 		},
 		"both ends are faulty, and others reach the port": {
-			linksByPair{{0, 1}: failed, {0, 2}: failed, {0, 3}: failed, {2, 1}: gossipFailed, {3, 1}: gossipFailed},
-			networkFault{faultAtNode, 0},
+			links: linksByPair{
+				{0, 1}: failed,
+				{0, 2}: failed,
+				{0, 3}: failed,
+				{2, 1}: gossipFailed,
+				{3, 1}: gossipFailed,
+			},
+			want: networkFault{faultAtNode, 0},
 		},
-	} {
+	}
+
+	for name, test := range tests {
 		var got []networkFault
-		for fault, edges := range c.links.matrix(4).findExplainingFaults().faults {
+		for fault, edges := range test.links.matrix(4).findExplainingFaults().faults {
 			if slices.ContainsFunc(edges, func(edge trafficEdge) bool { return edge.from == 0 && edge.to == 1 }) {
 				got = append(got, fault)
 			}
 		}
-		require.Equal(t, []networkFault{c.want}, got, name)
+
+		require.Equal(t, []networkFault{test.want}, got, name)
 	}
 }
 
@@ -286,6 +339,7 @@ func TestPartitionNeedsAFailureBetweenItsGroups(t *testing.T) {
 		{2, 3}: {passed: sshTraffic},
 		{0, 2}: {failed: gossipTCPTraffic},
 	}
+
 	require.Empty(t, links.matrix(4).findExplainingFaults().partitionOf)
 }
 
@@ -296,6 +350,7 @@ func TestOfTwoEqualPartitionsThatOfTheLowerPortWins(t *testing.T) {
 		{0, 2}: {passed: gossipTCPTraffic, failed: sshTraffic},
 		{1, 3}: {passed: gossipTCPTraffic},
 	}
+
 	require.Equal(t, []int{1, 1, 2, 2}, links.matrix(4).findExplainingFaults().partitionOf)
 }
 
@@ -303,28 +358,37 @@ func TestVertexCoverKeepsNodesThatAreCertainlyAtFault(t *testing.T) {
 	silent := linkState{failed: sshTraffic}
 	rejected := linkState{failed: sshTraffic, blocker: blockerTargetFirewall}
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		links linksByPair
 		want  []bool
 	}{
 		"a sender that blocks": {
-			linksByPair{{0, 1}: {failed: sshTraffic, blocker: blockerSenderRoute}},
-			[]bool{true, false, false, false, false},
+			links: linksByPair{{0, 1}: {failed: sshTraffic, blocker: blockerSenderRoute}},
+			want:  []bool{true, false, false, false, false},
 		},
 		"two targets that reject even replies": {
-			linksByPair{{0, 1}: rejected, {1, 0}: silent, {0, 2}: rejected, {2, 0}: silent},
-			[]bool{false, true, true, false, false},
+			links: linksByPair{{0, 1}: rejected, {1, 0}: silent, {0, 2}: rejected, {2, 0}: silent},
+			want:  []bool{false, true, true, false, false},
 		},
 		"a rejecting target whose links other faulty nodes would cover": {
-			linksByPair{
-				{0, 1}: rejected, {1, 0}: silent, {2, 1}: silent,
-				{0, 3}: silent, {0, 4}: silent, {3, 0}: silent, {4, 0}: silent,
-				{2, 3}: silent, {2, 4}: silent, {3, 2}: silent,
+			links: linksByPair{
+				{0, 1}: rejected,
+				{1, 0}: silent,
+				{2, 1}: silent,
+				{0, 3}: silent,
+				{0, 4}: silent,
+				{3, 0}: silent,
+				{4, 0}: silent,
+				{2, 3}: silent,
+				{2, 4}: silent,
+				{3, 2}: silent,
 			},
-			[]bool{true, true, true, false, false},
+			want: []bool{true, true, true, false, false},
 		},
-	} {
-		matrix := c.links.matrix(5)
-		require.Equal(t, c.want, matrix.greedyVertexCover(matrix.failedEdges()), name)
+	}
+
+	for name, test := range tests {
+		matrix := test.links.matrix(5)
+		require.Equal(t, test.want, matrix.greedyVertexCover(matrix.failedEdges()), name)
 	}
 }

@@ -37,94 +37,201 @@ region_one,BACKEND,0,UP,1,,,,
 `
 
 func TestObserveHAProxy(t *testing.T) {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/;csv" {
 			_, _ = io.WriteString(w, sampleHAProxyStats)
 		}
 	}))
 
-	defer s.Close()
-	any4 := netip.MustParseAddr("0.0.0.0")
+	defer server.Close()
+	anyIPv4 := netip.MustParseAddr("0.0.0.0")
+
 	host := checks.Host{
 		Machine: checkstest.FakeMachine{Sockets: []checks.Listener{
-			{Protocol: "tcp", Address: any4, Port: 5432, Process: "haproxy"},
-			{Protocol: "tcp", Address: any4, Port: 5432, Process: "haproxy"}, // Each HAProxy thread has its own socket.
-			{Protocol: "udp", Address: any4, Port: 389},
-			{Protocol: "tcp", Address: netip.MustParseAddr("10.0.0.7"), Port: 389, Process: "slapd"}, // This one is not on localhost.
-			{Protocol: "tcp", Address: any4, Port: 22, Process: "sshd"},
-			{Protocol: "tcp", Address: any4, Port: 7000},
+			{Protocol: "tcp", Address: anyIPv4, Port: 5432, Process: "haproxy"},
+			// Each HAProxy thread has its own socket.
+			{Protocol: "tcp", Address: anyIPv4, Port: 5432, Process: "haproxy"},
+			{Protocol: "udp", Address: anyIPv4, Port: 389},
+			// This one is not on localhost.
+			{Protocol: "tcp", Address: netip.MustParseAddr("10.0.0.7"), Port: 389, Process: "slapd"},
+			{Protocol: "tcp", Address: anyIPv4, Port: 22, Process: "sshd"},
+			{Protocol: "tcp", Address: anyIPv4, Port: 7000},
 		}},
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			require.Equal(t, "127.0.0.1:7000", address)
-			return (&net.Dialer{}).DialContext(ctx, network, s.Listener.Addr().String())
+			return (&net.Dialer{}).DialContext(ctx, network, server.Listener.Addr().String())
 		}},
 	}
 
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
+
 	got, err := observeHAProxy(ctx, host, parameterlessTarget{})
 	require.NoError(t, err)
 	require.Equal(t, haproxyData{
 		Ports: map[int]string{5432: "haproxy", 7000: ""},
 		Servers: []haproxyServer{
-			{"ldap_service_back", "ldap-1", "", "UP", "L7OK"},
-			{"ldap_service_back", "ldap-2", "", "UP", "L7OK"},
-			{"region_one", "svc1.example.com", "", "UP", "L7OK"},
-			{"region_one", "svc2.example.com", "", "DOWN", "L7STS"},
+			{Proxy: "ldap_service_back", Name: "ldap-1", Address: "", Status: "UP", CheckStatus: "L7OK"},
+			{Proxy: "ldap_service_back", Name: "ldap-2", Address: "", Status: "UP", CheckStatus: "L7OK"},
+			{Proxy: "region_one", Name: "svc1.example.com", Address: "", Status: "UP", CheckStatus: "L7OK"},
+			{Proxy: "region_one", Name: "svc2.example.com", Address: "", Status: "DOWN", CheckStatus: "L7STS"},
 		},
 	}, got)
 }
 
 func TestJudgeHAProxy(t *testing.T) {
 	const node = "mbox1.example.com"
-	held := func(process string) map[int]string {
+	heldBy := func(process string) map[int]string {
 		return map[int]string{5432: process, 389: process, 7000: process}
 	}
 
-	all := held("haproxy")
+	all := heldBy("haproxy")
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		ports    map[int]string
 		old, new string // The test replaces old with new in the statistics.
 		unread   string
 		want     []string // want holds the findings for ports 5432, 389 and 7000.
 	}{
-		"well":               {all, "", "", "", []string{"unknown HAProxy forwards only to svc1.example.com, which could not be confirmed as the leader", "pass 2 directory servers", "pass"}},
-		"process not seen":   {held(""), "", "", "", []string{"unknown HAProxy forwards only", "pass", "pass"}},
-		"not there":          {nil, "", "", "", []string{"fail nothing listens on port 5432", "fail nothing", "fail nothing"}},
-		"pgpool":             {map[int]string{5432: "pgpool", 389: "haproxy", 7000: "haproxy"}, "", "", "", []string{"fail port 5432 of mbox1.example.com is taken by pgpool", "pass", "pass"}},
-		"no statistics":      {all, "", "", "no", []string{"unknown", "unknown", "unknown the statistics cannot be read"}},
-		"no leader":          {all, "svc1.example.com,0,UP", "svc1.example.com,0,DOWN", "", []string{"fail HAProxy has no leader to forward to", "pass", "pass"}},
-		"writes to both":     {all, "0,DOWN,1,L7STS", "0,UP,1,L7OK", "", []string{"fail sends writes to svc1.example.com, svc2.example.com", "pass", "pass"}},
-		"not asked":          {all, "svc1.example.com,0,UP", "svc1.example.com,0,no check", "", []string{"fail does not ask Patroni", "pass", "pass"}},
-		"a node unknown":     {all, "one,svc2", "one,old", "", []string{"warn does not know every database node", "pass", "pass"}},
-		"about to fail":      {all, "svc1.example.com,0,UP", "svc1.example.com,0,UP 1/3", "", []string{"warn the state of svc1.example.com is changing", "pass", "pass"}},
-		"none known":         {all, "region_one,svc", "region_one,pg", "", []string{"fail knows no database node", "pass", "pass"}},
-		"a directory down":   {all, "ldap-2,0,UP", "ldap-2,0,DOWN", "", []string{"unknown", "fail HAProxy considers svc2.example.com down", "pass"}},
-		"a directory missed": {all, "ldap-2", "other", "", []string{"unknown", "warn does not know every directory server", "pass"}},
-		"missed, other down": {all, "ldap-1,0,UP,1,L7OK,0,,\nldap_service_back,ldap-2", "ldap-1,0,DOWN,1,L4CON,0,,\nldap_service_back,other", "", []string{"unknown", "fail HAProxy considers svc1.example.com down, and does not know svc2.example.com", "pass"}},
-	} {
+		"well": {
+			ports:  all,
+			old:    "",
+			new:    "",
+			unread: "",
+			want: []string{
+				"unknown HAProxy forwards only to svc1.example.com, which could not be confirmed as the leader",
+				"pass 2 directory servers",
+				"pass",
+			},
+		},
+		"process not seen": {
+			ports:  heldBy(""),
+			old:    "",
+			new:    "",
+			unread: "",
+			want:   []string{"unknown HAProxy forwards only", "pass", "pass"},
+		},
+		"not there": {
+			ports:  nil,
+			old:    "",
+			new:    "",
+			unread: "",
+			want:   []string{"fail nothing listens on port 5432", "fail nothing", "fail nothing"},
+		},
+		"pgpool": {
+			ports:  map[int]string{5432: "pgpool", 389: "haproxy", 7000: "haproxy"},
+			old:    "",
+			new:    "",
+			unread: "",
+			want:   []string{"fail port 5432 of mbox1.example.com is taken by pgpool", "pass", "pass"},
+		},
+		"no statistics": {
+			ports:  all,
+			old:    "",
+			new:    "",
+			unread: "no",
+			want:   []string{"unknown", "unknown", "unknown the statistics cannot be read"},
+		},
+		"no leader": {
+			ports:  all,
+			old:    "svc1.example.com,0,UP",
+			new:    "svc1.example.com,0,DOWN",
+			unread: "",
+			want:   []string{"fail HAProxy has no leader to forward to", "pass", "pass"},
+		},
+		"writes to both": {
+			ports:  all,
+			old:    "0,DOWN,1,L7STS",
+			new:    "0,UP,1,L7OK",
+			unread: "",
+			want:   []string{"fail sends writes to svc1.example.com, svc2.example.com", "pass", "pass"},
+		},
+		"not asked": {
+			ports:  all,
+			old:    "svc1.example.com,0,UP",
+			new:    "svc1.example.com,0,no check",
+			unread: "",
+			want:   []string{"fail does not ask Patroni", "pass", "pass"},
+		},
+		"a node unknown": {
+			ports:  all,
+			old:    "one,svc2",
+			new:    "one,old",
+			unread: "",
+			want:   []string{"warn does not know every database node", "pass", "pass"},
+		},
+		"about to fail": {
+			ports:  all,
+			old:    "svc1.example.com,0,UP",
+			new:    "svc1.example.com,0,UP 1/3",
+			unread: "",
+			want:   []string{"warn the state of svc1.example.com is changing", "pass", "pass"},
+		},
+		"none known": {
+			ports:  all,
+			old:    "region_one,svc",
+			new:    "region_one,pg",
+			unread: "",
+			want:   []string{"fail knows no database node", "pass", "pass"},
+		},
+		"a directory down": {
+			ports:  all,
+			old:    "ldap-2,0,UP",
+			new:    "ldap-2,0,DOWN",
+			unread: "",
+			want:   []string{"unknown", "fail HAProxy considers svc2.example.com down", "pass"},
+		},
+		"a directory missed": {
+			ports:  all,
+			old:    "ldap-2",
+			new:    "other",
+			unread: "",
+			want:   []string{"unknown", "warn does not know every directory server", "pass"},
+		},
+		"missed, other down": {
+			ports:  all,
+			old:    "ldap-1,0,UP,1,L7OK,0,,\nldap_service_back,ldap-2",
+			new:    "ldap-1,0,DOWN,1,L4CON,0,,\nldap_service_back,other",
+			unread: "",
+			want: []string{
+				"unknown",
+				"fail HAProxy considers svc1.example.com down, and does not know svc2.example.com",
+				"pass",
+			},
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			text := strings.ReplaceAll(sampleHAProxyStats, c.old, c.new)
-			if c.old == "" {
+			text := strings.ReplaceAll(sampleHAProxyStats, test.old, test.new)
+			if test.old == "" {
 				text = sampleHAProxyStats
 			}
+
 			if name == "none known" {
 				text = strings.ReplaceAll(text, "pg1.example.com", "pg1")
 			}
+
 			backends, err := parseHAProxyStats([]byte(text))
 			require.NoError(t, err)
+
 			scope := twoDatabaseScope(node, true)
-			seen := singleObservation(t, node, "haproxy", node, haproxyData{c.ports, backends, c.unread})
+			seen := singleObservation(t, node, "haproxy", node, haproxyData{test.ports, backends, test.unread})
+
 			got, _ := judgePostgres(scope, seen)
 			require.Len(t, got, 3)
+
 			for i, f := range got {
-				status, message, _ := strings.Cut(c.want[i], " ")
+				status, message, _ := strings.Cut(test.want[i], " ")
 				require.Equal(t, checks.Status(status), f.Status, f.Message)
 				require.Contains(t, f.Message.String(), message)
 			}
+
 			if name == "a directory down" {
-				require.Equal(t, []checks.FindingRef{checks.PortRef("svc2.example.com", ldapPort, "tcp"), checks.PingRef("svc2.example.com")}, got[1].Needs)
+				require.Equal(t, []checks.FindingRef{
+					checks.PortRef("svc2.example.com", ldapPort, "tcp"),
+					checks.PingRef("svc2.example.com"),
+				}, got[1].Needs)
 			}
 		})
 	}
@@ -134,6 +241,7 @@ func TestJudgeHAProxy(t *testing.T) {
 func TestHAProxyInterrupted(t *testing.T) {
 	const node = "mbox1.example.com"
 	ctx, cancel := context.WithCancel(t.Context())
+
 	host := checks.Host{
 		Machine: checkstest.FakeMachine{Sockets: []checks.Listener{
 			{Protocol: "tcp", Address: localhostAddresses[0], Port: 389, Process: "haproxy"},
@@ -145,16 +253,21 @@ func TestHAProxyInterrupted(t *testing.T) {
 		}},
 	}
 
-	seen, err := observeHAProxy(ctx, host, parameterlessTarget{})
+	data, err := observeHAProxy(ctx, host, parameterlessTarget{})
 	require.ErrorIs(t, err, context.Canceled)
 
-	raw, err := json.Marshal(seen)
+	raw, err := json.Marshal(data)
 	require.NoError(t, err)
 
 	got, _ := judgePostgres(twoDatabaseScope(node, true), checks.NewObservations([]checks.Observation{{
-		Subject: Module.Name, Kind: "haproxy", Vantage: node, Data: raw, Unseen: &checks.ProbeError{Code: checks.CodeInterrupted},
-		Target: checks.Target[json.RawMessage]{Name: node, Node: node},
+		Subject: Module.Name,
+		Kind:    "haproxy",
+		Vantage: node,
+		Data:    raw,
+		Unseen:  &checks.ProbeError{Code: checks.CodeInterrupted},
+		Target:  checks.Target[json.RawMessage]{Name: node, Node: node},
 	}}))
+
 	outcomes := map[string]string{}
 	for _, f := range got {
 		outcomes[f.Target] = string(f.Status) + " " + f.Message.String()
@@ -172,6 +285,7 @@ func FuzzParseStats(f *testing.F) {
 	f.Add([]byte(sampleHAProxyStats))
 	f.Add([]byte("# pxname,svname,status\n\"\n"))
 	f.Add([]byte("<html>"))
+
 	f.Fuzz(func(t *testing.T, text []byte) {
 		backends, err := parseHAProxyStats(text)
 		require.True(t, err == nil || backends == nil)
@@ -206,16 +320,22 @@ func TestObserveUnits(t *testing.T) {
 		{Name: "postgresql.service", Load: "loaded", File: "disabled", Active: "inactive", Sub: "dead"},
 		{Name: "postgresql-16.service", Load: "not-found", File: "", Active: "inactive", Sub: "dead"},
 	}, got)
+
 	_, err = observeUnits(t.Context(), checks.Host{Run: checkstest.FakeCommands(nil)}, parameterlessTarget{})
 	require.ErrorIs(t, err, fs.ErrNotExist)
-	_, err = observeUnits(t.Context(), checks.Host{Run: func(context.Context, string, ...string) (string, error) { return "", nil }}, parameterlessTarget{})
+
+	_, err = observeUnits(t.Context(),
+		checks.Host{Run: func(context.Context, string, ...string) (string, error) { return "", nil }},
+		parameterlessTarget{})
 	require.EqualError(t, err, "systemctl show lists no unit")
 }
 
 // parseUnits returns the units in the output of systemctl show.
 func parseUnits(text string) []systemd.Unit {
-	out, _ := systemd.Show(context.Background(), checks.Host{Run: func(context.Context, string, ...string) (string, error) { return text, nil }})
-	return out
+	units, _ := systemd.Show(context.Background(), checks.Host{
+		Run: func(context.Context, string, ...string) (string, error) { return text, nil },
+	})
+	return units
 }
 
 func TestService(t *testing.T) {
@@ -224,34 +344,66 @@ func TestService(t *testing.T) {
 		return parseUnits(strings.Replace(ubuntuUnitsOutput, old, new, 1))
 	}
 
-	instance := parseUnits(ubuntuUnitsOutput + "\nId=postgresql@16-main.service\nLoadState=loaded\nActiveState=active\nSubState=running\nUnitFileState=enabled-runtime\n")
+	instance := parseUnits(ubuntuUnitsOutput +
+		"\nId=postgresql@16-main.service\n" +
+		"LoadState=loaded\n" +
+		"ActiveState=active\n" +
+		"SubState=running\n" +
+		"UnitFileState=enabled-runtime\n")
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		units   []systemd.Unit
 		want    checks.Status
 		message string
 	}{
-		"well":                 {parseUnits(ubuntuUnitsOutput), checks.Pass, ""},
-		"enabled":              {change("UnitFileState=disabled", "UnitFileState=enabled"), checks.Fail, "postgresql.service"},
-		"active without doing": {change("inactive\nSubState=dead\nUnitFileState=disabled", "active\nSubState=exited\nUnitFileState=disabled"), checks.Pass, ""},
-		"instance runs":        {instance, checks.Fail, "postgresql@16-main.service"},
-		"Patroni at boot":      {change("UnitFileState=enabled", "UnitFileState=disabled"), checks.Fail, "does not start at boot"},
-		"Patroni stopped":      {change("ActiveState=active", "ActiveState=failed"), checks.Fail, "patroni.service is failed"},
-		"no Patroni":           {parseUnits(ubuntuUnitsOutput)[1:], checks.Fail, "patroni.service is not installed"},
-	} {
-		f := judgeOnlyResult(t, systemdUnitsProbe.Results(singleObservation(t, node, "service", node, c.units)), judgeSystemdUnits)
-		require.Equal(t, c.want, f.Status, name)
-		require.Contains(t, f.Message.String(), c.message, name)
+		"well": {units: parseUnits(ubuntuUnitsOutput), want: checks.Pass},
+		"enabled": {
+			units:   change("UnitFileState=disabled", "UnitFileState=enabled"),
+			want:    checks.Fail,
+			message: "postgresql.service",
+		},
+		"active without doing": {
+			units: change("inactive\nSubState=dead\nUnitFileState=disabled",
+				"active\nSubState=exited\nUnitFileState=disabled"),
+			want: checks.Pass,
+		},
+		"instance runs": {units: instance, want: checks.Fail, message: "postgresql@16-main.service"},
+		"Patroni at boot": {
+			units:   change("UnitFileState=enabled", "UnitFileState=disabled"),
+			want:    checks.Fail,
+			message: "does not start at boot",
+		},
+		"Patroni stopped": {
+			units:   change("ActiveState=active", "ActiveState=failed"),
+			want:    checks.Fail,
+			message: "patroni.service is failed",
+		},
+		"no Patroni": {
+			units:   parseUnits(ubuntuUnitsOutput)[1:],
+			want:    checks.Fail,
+			message: "patroni.service is not installed",
+		},
 	}
 
-	unseen := checks.NewObservations([]checks.Observation{{Kind: "service", Unseen: &checks.ProbeError{Code: checks.CodeOther}}})
-	require.Equal(t, checks.Unknown, judgeOnlyResult(t, systemdUnitsProbe.Results(unseen), judgeSystemdUnits).Status)
+	for name, test := range tests {
+		f := judgeOnlyResult(t, systemdUnitsProbe.Results(singleObservation(t, node, "service", node, test.units)),
+			judgeSystemdUnits)
+		require.Equal(t, test.want, f.Status, name)
+		require.Contains(t, f.Message.String(), test.message, name)
+	}
+
+	failedObservation := checks.NewObservations([]checks.Observation{
+		{Kind: "service", Unseen: &checks.ProbeError{Code: checks.CodeOther}},
+	})
+
+	require.Equal(t, checks.Unknown,
+		judgeOnlyResult(t, systemdUnitsProbe.Results(failedObservation), judgeSystemdUnits).Status)
 }
 
 // judgeOnlyResult requires exactly one probe result and returns the judge's finding for it.
 func judgeOnlyResult[S, F any](t *testing.T, results iter.Seq[S], judge func(S) F) F {
 	t.Helper()
-	all := slices.Collect(results)
-	require.Len(t, all, 1)
-	return judge(all[0])
+	collected := slices.Collect(results)
+	require.Len(t, collected, 1)
+	return judge(collected[0])
 }

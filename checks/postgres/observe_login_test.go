@@ -19,60 +19,75 @@ import (
 type sessionScript func(b *pgproto3.Backend, conn net.Conn)
 
 // serveScript starts a fake PostgreSQL without TLS that follows the script, and returns its address.
-func serveScript(t *testing.T, play sessionScript) string {
+func serveScript(t *testing.T, script sessionScript) string {
 	t.Helper()
-	return checkstest.Serve(t, func(conn net.Conn) { handleConnection(conn, play) })
+	return checkstest.Serve(t, func(conn net.Conn) { handleConnection(conn, script) })
 }
 
-func handleConnection(conn net.Conn, play sessionScript) {
+func handleConnection(conn net.Conn, script sessionScript) {
 	_ = conn.SetDeadline(time.Now().Add(5 * time.Second))
-	b := pgproto3.NewBackend(conn, conn)
-	first, err := b.ReceiveStartupMessage()
+	backend := pgproto3.NewBackend(conn, conn)
+	first, err := backend.ReceiveStartupMessage()
+
 	if _, ssl := first.(*pgproto3.SSLRequest); ssl {
 		_, _ = conn.Write([]byte("N"))
 		return
 	}
+
 	if _, start := first.(*pgproto3.StartupMessage); err != nil || !start {
 		return
 	}
-	play(b, conn)
+
+	script(backend, conn)
 }
 
 func observeLoginAt(t *testing.T, ctx context.Context, address string) (sqlSessionData, error) {
 	t.Helper()
-	host := checks.Host{Network: checkstest.FakeNetwork{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
+
+	host := checks.Host{
+		Network: checkstest.FakeNetwork{},
+		Secret:  func(platform.SecretRef) (string, error) { return "hunter2", nil },
+	}
+
 	return observeLogin(ctx, host, checks.Target[loginParams]{
-		Name: "svc1.example.com", Node: "svc1.example.com", Address: address,
-		Ask: loginParams{Login: platform.Login{User: "carbonio_adm", Password: platform.SecretRef{Env: "PASSWORD"}}, Unverified: true},
+		Name:    "svc1.example.com",
+		Node:    "svc1.example.com",
+		Address: address,
+		Ask: loginParams{
+			Login:      platform.Login{User: "carbonio_adm", Password: platform.SecretRef{Env: "PASSWORD"}},
+			Unverified: true,
+		},
 	})
 }
 
 // serveHealthySession accepts the login and answers the probe's two queries.
-func serveHealthySession(b *pgproto3.Backend) {
-	b.Send(&pgproto3.AuthenticationOk{})
-	b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
-	_ = b.Flush()
-	replyToQuery(b, [][][]string{
+func serveHealthySession(backend *pgproto3.Backend) {
+	backend.Send(&pgproto3.AuthenticationOk{})
+	backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
+	_ = backend.Flush()
+
+	replyToQuery(backend, [][][]string{
 		{{"160004", "f", "on", "500", "61"}},
 		{{"core", "core"}, {"ha", "carbonio_adm"}},
 		{{"svc2_example_com", "t", "0", "reserved"}, {"old", "f", "3221225472", "extended"}},
 	})
-	replyToQuery(b, [][][]string{{{"core", "2.31", "2.35"}}})
-	_, _ = b.Receive() // The client ends with a Terminate message.
+
+	replyToQuery(backend, [][][]string{{{"core", "2.31", "2.35"}}})
+	_, _ = backend.Receive() // The client ends with a Terminate message.
 }
 
 // replyToQuery reads one query and sends the result sets.
-func replyToQuery(b *pgproto3.Backend, results [][][]string) {
-	if _, err := b.Receive(); err != nil {
+func replyToQuery(backend *pgproto3.Backend, results [][][]string) {
+	if _, err := backend.Receive(); err != nil {
 		return
 	}
 
 	row := func(values ...string) {
-		d := &pgproto3.DataRow{}
+		dataRow := &pgproto3.DataRow{}
 		for _, v := range values {
-			d.Values = append(d.Values, []byte(v))
+			dataRow.Values = append(dataRow.Values, []byte(v))
 		}
-		b.Send(d)
+		backend.Send(dataRow)
 	}
 
 	for _, rows := range results {
@@ -80,24 +95,33 @@ func replyToQuery(b *pgproto3.Backend, results [][][]string) {
 		for range rows[0] {
 			columns.Fields = append(columns.Fields, pgproto3.FieldDescription{Name: []byte("a")})
 		}
-		b.Send(columns)
+
+		backend.Send(columns)
 		for _, values := range rows {
 			row(values...)
 		}
-		b.Send(&pgproto3.CommandComplete{CommandTag: []byte("SELECT")})
+
+		backend.Send(&pgproto3.CommandComplete{CommandTag: []byte("SELECT")})
 	}
 
-	b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
-	_ = b.Flush()
+	backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
+	_ = backend.Flush()
 }
 
 func TestObserveSQL(t *testing.T) {
-	got, err := observeLoginAt(t, timeoutContext(t, time.Minute), serveScript(t, func(b *pgproto3.Backend, _ net.Conn) { serveHealthySession(b) }))
+	got, err := observeLoginAt(t, timeoutContext(t, time.Minute),
+		serveScript(t, func(b *pgproto3.Backend, _ net.Conn) { serveHealthySession(b) }))
 	require.NoError(t, err)
 	require.Equal(t, sqlSessionData{
-		Version: 160004, ReadOnly: true, MaxConnections: 500, Connections: 61,
-		Databases:  []databaseOwnership{{"core", "core"}, {"ha", "carbonio_adm"}},
-		Slots:      []replicationSlot{{"svc2_example_com", true, 0, "reserved"}, {"old", false, 3 << 30, "extended"}},
+		Version:        160004,
+		ReadOnly:       true,
+		MaxConnections: 500,
+		Connections:    61,
+		Databases:      []databaseOwnership{{"core", "core"}, {"ha", "carbonio_adm"}},
+		Slots: []replicationSlot{
+			{Name: "svc2_example_com", Active: true, RetainedBytes: 0, WALStatus: "reserved"},
+			{Name: "old", Active: false, RetainedBytes: 3 << 30, WALStatus: "extended"},
+		},
 		Collations: &collationData{Mismatches: []collationMismatch{{"core", "2.31", "2.35"}}},
 	}, got)
 }
@@ -105,48 +129,69 @@ func TestObserveSQL(t *testing.T) {
 func TestObserveSQLBadly(t *testing.T) {
 	ctx := withManualDeadline(t.Context())
 
-	for name, c := range map[string]struct {
-		play sessionScript
-		want string
+	tests := map[string]struct {
+		script sessionScript
+		want   string
 	}{
-		"cleartext password": {func(b *pgproto3.Backend, conn net.Conn) {
-			b.Send(&pgproto3.AuthenticationCleartextPassword{})
-			_ = b.Flush()
-			got := make([]byte, 100)
-			n, _ := conn.Read(got)
-			if strings.Contains(string(got[:n]), "hunter2") {
-				panic("the password was handed to whoever listens")
-			}
-		}, "require_auth"},
-		"message of 1 GiB": {func(_ *pgproto3.Backend, conn net.Conn) { _, _ = conn.Write([]byte{'R', 0x40, 0, 0, 0, 0}) }, "expected at most 65536"},
-		"no PostgreSQL": {func(_ *pgproto3.Backend, conn net.Conn) {
-			_, _ = conn.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"))
-		}, ""},
-		"rows without end": {func(b *pgproto3.Backend, _ net.Conn) {
-			b.Send(&pgproto3.AuthenticationOk{})
-			b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
-			b.Send(&pgproto3.RowDescription{Fields: []pgproto3.FieldDescription{{Name: []byte("a")}}})
-			for b.Flush() == nil {
-				b.Send(&pgproto3.DataRow{Values: [][]byte{make([]byte, 10000)}})
-			}
-		}, "the response is larger than 1048576 bytes"},
-		"silence": {func(_ *pgproto3.Backend, conn net.Conn) {
-			ctx.expire()
-			_, _ = conn.Read(make([]byte, 1))
-		}, "deadline"},
-		"silence after the question": {func(b *pgproto3.Backend, conn net.Conn) {
-			b.Send(&pgproto3.AuthenticationOk{})
-			b.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
-			_ = b.Flush()
-			_, _ = b.Receive()
-			ctx.expire()
-			_, _ = conn.Read(make([]byte, 1))
-		}, "deadline"},
-	} {
+		"cleartext password": {
+			script: func(b *pgproto3.Backend, conn net.Conn) {
+				b.Send(&pgproto3.AuthenticationCleartextPassword{})
+				_ = b.Flush()
+				got := make([]byte, 100)
+				n, _ := conn.Read(got)
+
+				if strings.Contains(string(got[:n]), "hunter2") {
+					panic("the password was handed to whoever listens")
+				}
+			},
+			want: "require_auth",
+		},
+		"message of 1 GiB": {
+			script: func(_ *pgproto3.Backend, conn net.Conn) { _, _ = conn.Write([]byte{'R', 0x40, 0, 0, 0, 0}) },
+			want:   "expected at most 65536",
+		},
+		"no PostgreSQL": {
+			script: func(_ *pgproto3.Backend, conn net.Conn) {
+				_, _ = conn.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"))
+			},
+			want: "",
+		},
+		"rows without end": {
+			script: func(backend *pgproto3.Backend, _ net.Conn) {
+				backend.Send(&pgproto3.AuthenticationOk{})
+				backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
+				backend.Send(&pgproto3.RowDescription{Fields: []pgproto3.FieldDescription{{Name: []byte("a")}}})
+				for backend.Flush() == nil {
+					backend.Send(&pgproto3.DataRow{Values: [][]byte{make([]byte, 10000)}})
+				}
+			},
+			want: "the response is larger than 1048576 bytes",
+		},
+		"silence": {
+			script: func(_ *pgproto3.Backend, conn net.Conn) {
+				ctx.expire()
+				_, _ = conn.Read(make([]byte, 1))
+			},
+			want: "deadline",
+		},
+		"silence after the question": {
+			script: func(backend *pgproto3.Backend, conn net.Conn) {
+				backend.Send(&pgproto3.AuthenticationOk{})
+				backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
+				_ = backend.Flush()
+				_, _ = backend.Receive()
+				ctx.expire()
+				_, _ = conn.Read(make([]byte, 1))
+			},
+			want: "deadline",
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			ctx = withManualDeadline(t.Context())
-			_, err := observeLoginAt(t, ctx, serveScript(t, c.play))
-			require.ErrorContains(t, err, c.want)
+			_, err := observeLoginAt(t, ctx, serveScript(t, test.script))
+			require.ErrorContains(t, err, test.want)
 			require.NotContains(t, err.Error(), "hunter2")
 		})
 	}

@@ -29,14 +29,23 @@ import (
 // selfSignedCertificate returns a self-signed certificate for the name.
 func selfSignedCertificate(t *testing.T, name string) tls.Certificate {
 	t.Helper()
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
-	c := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
+
+	template := &x509.Certificate{
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: name},
+		DNSNames:              []string{name},
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              time.Now().Add(time.Hour),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
 	}
-	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
+
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	require.NoError(t, err)
+
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
@@ -44,22 +53,25 @@ func selfSignedCertificate(t *testing.T, name string) tls.Certificate {
 // logins the clients that send a user name.
 func serveWithTLS(t *testing.T, cert *tls.Certificate, listener net.Listener, logins *atomic.Int64) string {
 	t.Helper()
+
 	serve := func(conn net.Conn) {
 		_ = conn.SetDeadline(time.Now().Add(time.Minute))
-		b := pgproto3.NewBackend(conn, conn)
-		first, err := b.ReceiveStartupMessage()
-		if _, asks := first.(*pgproto3.SSLRequest); asks && cert == nil {
+		backend := pgproto3.NewBackend(conn, conn)
+		first, err := backend.ReceiveStartupMessage()
+
+		if _, wantsTLS := first.(*pgproto3.SSLRequest); wantsTLS && cert == nil {
 			_, _ = conn.Write([]byte("N"))
 			return
-		} else if asks {
+		} else if wantsTLS {
 			_, _ = conn.Write([]byte("S"))
 			conn = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{*cert}})
-			b = pgproto3.NewBackend(conn, conn)
-			first, err = b.ReceiveStartupMessage()
+			backend = pgproto3.NewBackend(conn, conn)
+			first, err = backend.ReceiveStartupMessage()
 		}
+
 		if _, names := first.(*pgproto3.StartupMessage); err == nil && names {
 			logins.Add(1)
-			serveHealthySession(b)
+			serveHealthySession(backend)
 		}
 	}
 
@@ -77,43 +89,64 @@ func serveWithTLS(t *testing.T, cert *tls.Certificate, listener net.Listener, lo
 			conn.Close()
 		}
 	}()
+
 	return listener.Addr().String()
 }
 
 // The login is sent only over verified TLS, or to a node that the administrator allows. Any other server does not
 // even receive the user name.
 func TestLoginTransports(t *testing.T) {
-	good, other := selfSignedCertificate(t, "svc1.example.com"), selfSignedCertificate(t, "svc2.example.com")
+	good := selfSignedCertificate(t, "svc1.example.com")
+	other := selfSignedCertificate(t, "svc2.example.com")
+
 	trusted := fstest.MapFS{}
 	for name, c := range map[string]tls.Certificate{"good.pem": good, "other.pem": other} {
-		trusted["opt/zextras/conf/ca/"+name] = &fstest.MapFile{Data: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})}
+		trusted["opt/zextras/conf/ca/"+name] = &fstest.MapFile{
+			Data: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]}),
+		}
 	}
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		cert       *tls.Certificate
 		files      fstest.MapFS
 		allowed    bool
 		wantReason string // wantReason is empty if the login must be sent.
 	}{
-		"verified":                 {&good, trusted, false, ""},
-		"another's name":           {&other, trusted, false, "certificate is valid for svc2.example.com"},
-		"not trusted":              {&good, nil, false, "unknown authority"},
-		"no TLS":                   {nil, trusted, false, "refused TLS"},
-		"not trusted, but allowed": {&good, nil, true, ""},
-		"no TLS, but allowed":      {nil, trusted, true, ""},
-	} {
+		"verified": {cert: &good, files: trusted, allowed: false, wantReason: ""},
+		"another's name": {
+			cert:       &other,
+			files:      trusted,
+			allowed:    false,
+			wantReason: "certificate is valid for svc2.example.com",
+		},
+		"not trusted":              {cert: &good, files: nil, allowed: false, wantReason: "unknown authority"},
+		"no TLS":                   {cert: nil, files: trusted, allowed: false, wantReason: "refused TLS"},
+		"not trusted, but allowed": {cert: &good, files: nil, allowed: true, wantReason: ""},
+		"no TLS, but allowed":      {cert: nil, files: trusted, allowed: true, wantReason: ""},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var logins atomic.Int64
-			host := checks.Host{Files: c.files, Network: checkstest.FakeNetwork{}, Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil }}
+			host := checks.Host{
+				Files:   test.files,
+				Network: checkstest.FakeNetwork{},
+				Secret:  func(platform.SecretRef) (string, error) { return "hunter2", nil },
+			}
+
 			got, err := observeLogin(timeoutContext(t, time.Minute), host, checks.Target[loginParams]{
-				Node: "svc1.example.com", Address: serveWithTLS(t, c.cert, nil, &logins), Ask: loginParams{Login: platform.Login{User: "carbonio_adm"}, Unverified: c.allowed},
+				Node:    "svc1.example.com",
+				Address: serveWithTLS(t, test.cert, nil, &logins),
+				Ask:     loginParams{Login: platform.Login{User: "carbonio_adm"}, Unverified: test.allowed},
 			})
 			require.NoError(t, err)
-			if c.wantReason == "" {
+
+			if test.wantReason == "" {
 				require.Equal(t, 160004, got.Version)
 				return
 			}
-			require.Contains(t, got.UnverifiedReason, c.wantReason)
+
+			require.Contains(t, got.UnverifiedReason, test.wantReason)
 			require.Zero(t, got.Version)
 			require.Zero(t, logins.Load(), "the login was sent")
 		})
@@ -126,9 +159,11 @@ func TestLoginOverSocket(t *testing.T) {
 	listener, err := net.Listen("unix", file)
 	require.NoError(t, err)
 	defer listener.Close()
+
 	var logins atomic.Int64
 	serveWithTLS(t, nil, listener, &logins)
 	owner := "nobody"
+
 	host := checks.Host{
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if network == "unix" {
@@ -139,11 +174,17 @@ func TestLoginOverSocket(t *testing.T) {
 		Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil },
 		Owner:  func(net.Conn) (string, error) { return owner, nil },
 	}
-	target := checks.Target[loginParams]{Node: "svc1.example.com", Address: "127.0.0.1:1", Ask: loginParams{Login: platform.Login{User: "carbonio_adm"}, Socket: postgresSocketPath}}
+
+	target := checks.Target[loginParams]{
+		Node:    "svc1.example.com",
+		Address: "127.0.0.1:1",
+		Ask:     loginParams{Login: platform.Login{User: "carbonio_adm"}, Socket: postgresSocketPath},
+	}
+
 	got, err := observeLogin(timeoutContext(t, time.Minute), host, target)
 	require.NoError(t, err)
 	require.Equal(t, "refused", string(got.Contact.State), "only the network is left")
-	require.Zero(t, logins.Load(), "the login was sent to nobody")
+	require.Zero(t, logins.Load(), "the login must not have been sent")
 
 	owner = "postgres"
 	got, err = observeLogin(timeoutContext(t, time.Minute), host, target)
@@ -153,6 +194,7 @@ func TestLoginOverSocket(t *testing.T) {
 
 	listener.Close()
 	target.Address = serveScript(t, func(*pgproto3.Backend, net.Conn) {})
+
 	got, err = observeLogin(timeoutContext(t, time.Minute), host, target)
 	require.NoError(t, err)
 	require.Contains(t, got.UnverifiedReason, "refused TLS")
@@ -167,14 +209,22 @@ func TestARefusedPasswordIsSentOnce(t *testing.T) {
 			b.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: code, Message: "no"})
 			_ = b.Flush()
 		})
+
 		host := checks.Host{
 			Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return (&net.Dialer{}).DialContext(ctx, "tcp", refusing)
 			}},
 			Secret: func(platform.SecretRef) (string, error) { return "hunter2", nil },
 		}
+
 		_, err := observeLogin(timeoutContext(t, time.Minute), host, checks.Target[loginParams]{
-			Node: "svc1.example.com", Address: refusing, Ask: loginParams{Login: platform.Login{User: "carbonio_adm"}, Socket: postgresSocketPath, Unverified: true},
+			Node:    "svc1.example.com",
+			Address: refusing,
+			Ask: loginParams{
+				Login:      platform.Login{User: "carbonio_adm"},
+				Socket:     postgresSocketPath,
+				Unverified: true,
+			},
 		})
 		require.NoError(t, err)
 		require.Equal(t, want, tried.Load(), code)
@@ -184,7 +234,11 @@ func TestARefusedPasswordIsSentOnce(t *testing.T) {
 // The server's error response is recorded with its SQLSTATE code, and truncated.
 func TestRefusal(t *testing.T) {
 	got, err := observeLoginAt(t, timeoutContext(t, time.Minute), serveScript(t, func(b *pgproto3.Backend, _ net.Conn) {
-		b.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: sqlStateTooManyConnections, Message: "sorry, too many clients already\x1b[2J" + strings.Repeat("!", 5000)})
+		b.Send(&pgproto3.ErrorResponse{
+			Severity: "FATAL",
+			Code:     sqlStateTooManyConnections,
+			Message:  "sorry, too many clients already\x1b[2J" + strings.Repeat("!", 5000),
+		})
 		_ = b.Flush()
 	}))
 	require.NoError(t, err)

@@ -24,27 +24,34 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 
 // twoDatabaseScope returns the scope of a platform with two database nodes, as seen from the node self.
 func twoDatabaseScope(self string, inventory bool) checks.Scope {
-	s := checkstest.Scope(
+	scope := checkstest.Scope(
 		checkstest.Node("svc1.example.com", "10.0.0.1", platform.ComponentDatabase, platform.ComponentDirectory),
 		checkstest.Node("svc2.example.com", "10.0.0.2", platform.ComponentDatabase, platform.ComponentDirectory),
 		checkstest.Node("mbox1.example.com", "", platform.ComponentDBConnector, platform.ComponentMailstore),
 		checkstest.Node("mta1.example.com", "", platform.ComponentMTA),
 	)
-	s.Vantages[0].Node = self
+
+	scope.Vantages[0].Node = self
 	if inventory {
-		s.Topology.Inventory = &platform.Inventory{}
+		scope.Topology.Inventory = &platform.Inventory{}
 	}
-	return s
+
+	return scope
 }
 
 // singleObservation returns the observations of a run that made only one probe.
 func singleObservation(t *testing.T, vantage, kind, node string, data any) checks.Observations {
 	t.Helper()
+
 	raw, err := json.Marshal(data)
 	require.NoError(t, err)
+
 	return checks.NewObservations([]checks.Observation{{
-		Subject: Module.Name, Kind: kind, Vantage: vantage, Data: raw,
-		Target: checks.Target[json.RawMessage]{Name: node, Node: node},
+		Subject: Module.Name,
+		Kind:    kind,
+		Vantage: vantage,
+		Data:    raw,
+		Target:  checks.Target[json.RawMessage]{Name: node, Node: node},
 	}})
 }
 
@@ -52,67 +59,96 @@ func TestTargets(t *testing.T) {
 	members := []string{"member svc1.example.com 10.0.0.1:8008", "member svc2.example.com 10.0.0.2:8008"}
 	withSecret := checks.Host{Secret: func(platform.SecretRef) (string, error) { return "", nil }}
 	withLogin := twoDatabaseScope("svc1.example.com", true)
-	loginSetting.Set(withLogin.Settings, platform.Login{User: "carbonio_adm", Password: platform.SecretRef{File: "/root/pg"}})
+	loginSetting.Set(withLogin.Settings,
+		platform.Login{User: "carbonio_adm", Password: platform.SecretRef{File: "/root/pg"}})
 	one := twoDatabaseScope("svc1.example.com", true)
 	one.Topology.Nodes = one.Topology.Nodes[:1]
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		scope checks.Scope
 		host  checks.Host
 		want  []string
 	}{
-		"database node":           {twoDatabaseScope("svc1.example.com", true), checks.Host{}, append(members, "service svc1.example.com ")},
-		"connector":               {twoDatabaseScope("mbox1.example.com", true), checks.Host{}, append(members, "haproxy mbox1.example.com ")},
-		"neither":                 {twoDatabaseScope("mta1.example.com", true), checks.Host{}, append(members, "haproxy mta1.example.com ")},
-		"no inventory":            {twoDatabaseScope("mbox1.example.com", false), checks.Host{}, members},
-		"one database node":       {one, checks.Host{}, nil},
-		"a login, and no secrets": {withLogin, checks.Host{}, append(members, "service svc1.example.com ")},
-		"a login": {withLogin, withSecret, append(members,
-			"sql svc1.example.com 10.0.0.1:5432", "sql svc2.example.com 10.0.0.2:5432", "service svc1.example.com ")},
-	} {
+		"database node": {
+			scope: twoDatabaseScope("svc1.example.com", true),
+			host:  checks.Host{},
+			want:  append(members, "service svc1.example.com "),
+		},
+		"connector": {
+			scope: twoDatabaseScope("mbox1.example.com", true),
+			host:  checks.Host{},
+			want:  append(members, "haproxy mbox1.example.com "),
+		},
+		"neither": {
+			scope: twoDatabaseScope("mta1.example.com", true),
+			host:  checks.Host{},
+			want:  append(members, "haproxy mta1.example.com "),
+		},
+		"no inventory":      {scope: twoDatabaseScope("mbox1.example.com", false), host: checks.Host{}, want: members},
+		"one database node": {scope: one, host: checks.Host{}, want: nil},
+		"a login, and no secrets": {
+			scope: withLogin,
+			host:  checks.Host{},
+			want:  append(members, "service svc1.example.com "),
+		},
+		"a login": {
+			scope: withLogin,
+			host:  withSecret,
+			want: append(members,
+				"sql svc1.example.com 10.0.0.1:5432", "sql svc2.example.com 10.0.0.2:5432",
+				"service svc1.example.com "),
+		},
+	}
+
+	for name, test := range tests {
 		var got []string
 		for _, probe := range Module.Probes() {
-			plan, err := probe.Plan(c.scope, c.host)
+			plan, err := probe.Plan(test.scope, test.host)
 			require.NoError(t, err)
 			for _, p := range plan {
 				got = append(got, p.Kind+" "+p.Target.Name+" "+p.Target.Address)
 				require.NotContains(t, string(p.Target.Ask), `"password":""`)
 			}
 		}
-		require.Equal(t, c.want, got, name)
+
+		require.Equal(t, test.want, got, name)
 	}
 
-	require.Equal(t, []int{389, 7000}, expectedHAProxyPorts(twoDatabaseScope("mta1.example.com", true), "mta1.example.com"))
+	require.Equal(t, []int{389, 7000},
+		expectedHAProxyPorts(twoDatabaseScope("mta1.example.com", true), "mta1.example.com"))
 }
 
 func TestLoginSetting(t *testing.T) {
 	require.Empty(t, loginSetting.Value(twoDatabaseScope("svc1.example.com", true)))
 
-	for text, wrong := range map[string]string{
+	tests := map[string]string{
 		`{"user": "carbonio_adm", "password": {"file": "/root/pg"}}`: "",
 		`{}`:                            "",
 		`{"user": "carbonio_adm"}`:      "logins.postgres: password: want one of env",
 		`{"password": {"env": "PG"}}`:   "logins.postgres: user is missing",
 		`{"user": "x", "pass": "word"}`: "unknown field",
-	} {
+	}
+
+	for text, invalid := range tests {
 		_, err := loginSetting.Decode(checkstest.StrictDecoder([]byte(text)))
-		if wrong == "" {
+		if invalid == "" {
 			require.NoError(t, err, text)
 			continue
 		}
-		require.ErrorContains(t, err, wrong, text)
+		require.ErrorContains(t, err, invalid, text)
 	}
 }
 
 func TestOneDatabaseNode(t *testing.T) {
 	scope := twoDatabaseScope("svc1.example.com", true)
 	scope.Topology.Nodes = scope.Topology.Nodes[:1]
+
 	findings, clusters := judgePostgres(scope, checks.NewObservations(nil))
 	require.Empty(t, clusters)
 
 	outcomes := map[*checks.Check]checks.Status{}
-	for _, f := range findings {
-		outcomes[f.Check] = f.Status
+	for _, finding := range findings {
+		outcomes[finding.Check] = finding.Status
 	}
 
 	for _, c := range allChecks {
@@ -121,7 +157,8 @@ func TestOneDatabaseNode(t *testing.T) {
 		}
 	}
 
-	findings, _ = judgePostgres(scope, singleObservation(t, "svc1.example.com", "sql", "svc1.example.com", sqlSessionData{Version: 160004}))
+	findings, _ = judgePostgres(scope,
+		singleObservation(t, "svc1.example.com", "sql", "svc1.example.com", sqlSessionData{Version: 160004}))
 	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == versionCheck })
 	require.Equal(t, checks.Pass, findings[i].Status)
 }
@@ -129,7 +166,8 @@ func TestOneDatabaseNode(t *testing.T) {
 func TestClusters(t *testing.T) {
 	two := []string{"svc1.example.com", "svc2.example.com"}
 	three := append(two, "svc3.example.com")
-	for name, c := range map[string]struct{ members, able, unseen []string }{
+
+	tests := map[string]struct{ members, able, wantUnknown []string }{
 		"well-patroni-4":           {two, two, nil},
 		"replica-not-streaming":    {two, two[:1], nil},
 		"two-vantages-one-cut-off": {two, two, nil}, // The leader streams to the unreachable member.
@@ -140,22 +178,38 @@ func TestClusters(t *testing.T) {
 		"leader-silent":            {two, nil, two},
 		"old-leader-hangs":         {three, nil, three},
 		"replica-gone-of-two":      {two, two[:1], nil},
-	} {
-		read := checkstest.ReadCase(t, Module, name)
-		_, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
-		require.Len(t, clusters, len(read.Scope.Vantages), name)
+	}
+
+	for name, test := range tests {
+		testCase := checkstest.ReadCase(t, Module, name)
+		_, clusters := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
+		require.Len(t, clusters, len(testCase.Scope.Vantages), name)
+
 		for i, got := range clusters {
 			want := checks.Cluster{
-				Check: failureToleranceCheck, Vantage: read.Scope.Vantages[i].Node, Service: "PostgreSQL",
-				Members: c.members, Able: c.able, Unseen: c.unseen, Needs: 1, Rests: []string{"mesh"},
+				Check:   failureToleranceCheck,
+				Vantage: testCase.Scope.Vantages[i].Node,
+				Service: "PostgreSQL",
+				Members: test.members,
+				Able:    test.able,
+				Unseen:  test.wantUnknown,
+				Needs:   1,
+				Rests:   []string{"mesh"},
 			}
+
 			require.Equal(t, want.Members, got.Members, name)
 			require.ElementsMatch(t, want.Able, got.Able, name)
 			require.ElementsMatch(t, want.Unseen, got.Unseen, name)
-			if len(c.able) > 0 {
-				want.Leader = c.able[0]
+
+			if len(test.able) > 0 {
+				want.Leader = test.able[0]
 			}
-			got.Able, got.Unseen, want.Able, want.Unseen = nil, nil, nil, nil
+
+			got.Able = nil
+			got.Unseen = nil
+			want.Able = nil
+			want.Unseen = nil
+
 			require.Equal(t, want, got, name)
 		}
 	}
@@ -164,35 +218,40 @@ func TestClusters(t *testing.T) {
 // editedCase reads a recorded case and replaces strings in its data. pairs alternates old and new strings.
 func editedCase(t *testing.T, name string, pairs ...string) checkstest.Case {
 	t.Helper()
-	c := checkstest.ReadCase(t, Module, name)
-	for i, o := range c.Seen {
-		c.Seen[i].Data = []byte(strings.NewReplacer(pairs...).Replace(string(o.Data)))
+	testCase := checkstest.ReadCase(t, Module, name)
+	for i, o := range testCase.Seen {
+		testCase.Seen[i].Data = []byte(strings.NewReplacer(pairs...).Replace(string(o.Data)))
 	}
-	return c
+	return testCase
 }
 
 const loopbackAPIFragment = `"api_url": "http://127.0.0.1:8008/patroni", "host"`
 
 // Failsafe mode keeps the leader working without Consul only if the leader can reach every other member.
 func TestFailsafeMode(t *testing.T) {
-	for name, c := range map[string]struct {
-		host   string
-		beside platform.Component
-		rests  string
+	tests := map[string]struct {
+		host             string
+		colocated        platform.Component
+		wantDependencies string
 	}{
 		"on nodes of their own": {`"host"`, platform.ComponentDirectory, "PostgreSQL failover"},
 		"on mesh servers":       {`"host"`, platform.ComponentMesh, "PostgreSQL"},
 		"advertising loopback":  {loopbackAPIFragment, platform.ComponentDirectory, "PostgreSQL"},
-	} {
-		read := editedCase(t, "synchronous", `"ttl"`, `"failsafe_mode": true, "ttl"`, `"host"`, c.host)
-		for i, n := range read.Scope.Topology.Nodes {
+	}
+
+	for name, test := range tests {
+		testCase := editedCase(t, "synchronous", `"ttl"`, `"failsafe_mode": true, "ttl"`, `"host"`, test.host)
+		for i, n := range testCase.Scope.Topology.Nodes {
 			if n.Has(platform.ComponentDatabase) {
-				read.Scope.Topology.Nodes[i].Components = []platform.Component{platform.ComponentDatabase, c.beside}
+				testCase.Scope.Topology.Nodes[i].Components = []platform.Component{
+					platform.ComponentDatabase, test.colocated,
+				}
 			}
 		}
-		_, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
+
+		_, clusters := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
 		i := slices.IndexFunc(clusters, func(c checks.Cluster) bool { return len(c.Rests) > 0 })
-		require.Equal(t, c.rests, clusters[i].Service, name)
+		require.Equal(t, test.wantDependencies, clusters[i].Service, name)
 	}
 }
 
@@ -208,7 +267,8 @@ func TestWritesWait(t *testing.T) {
 		for state, want := range map[string]bool{"sync": false, "quorum": false, "async": true} {
 			c := editedCase(t, name, `"application_name"`, `"sync_state": "`+state+`", "application_name"`)
 			findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
-			require.Equal(t, want, slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Stopped }), "%s: %s", name, state)
+			require.Equal(t, want, slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Stopped }),
+				"%s: %s", name, state)
 		}
 	}
 }
@@ -217,49 +277,61 @@ func TestWritesWait(t *testing.T) {
 func TestSeenThroughTheLeader(t *testing.T) {
 	const silent = `{"contact":{"state":"silent"}}`
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		lag, contact string
 		want         checks.Status
 	}{
-		"close behind":     {`"lag": 0`, silent, checks.Pass},
-		"unplanned":        {`"lag": 0, "tags": {"clonefrom": true, "nofailover": false, "failover_priority": 0}`, silent, checks.Pass},
-		"nosync":           {`"lag": 0, "tags": {"nosync": true}`, silent, checks.Pass}, // nosync matters only in synchronous mode.
+		"close behind": {`"lag": 0`, silent, checks.Pass},
+		"unplanned": {
+			`"lag": 0, "tags": {"clonefrom": true, "nofailover": false, "failover_priority": 0}`,
+			silent,
+			checks.Pass,
+		},
+		// nosync matters only in synchronous mode.
+		"nosync":           {`"lag": 0, "tags": {"nosync": true}`, silent, checks.Pass},
 		"far behind":       {`"lag": 2097152`, silent, checks.Unknown},
 		"lag unknown":      {`"lag": "unknown"`, silent, checks.Unknown},
 		"nofailover":       {`"lag": 0, "tags": {"nofailover": true}`, silent, checks.Fail},
 		"priority 0":       {`"lag": 0, "tags": {"failover_priority": "0"}`, silent, checks.Fail},
 		"Patroni is stuck": {`"lag": 0`, `{"contact":{"state":"mute"}}`, checks.Unknown},
-	} {
-		read := checkstest.ReadCase(t, Module, "two-vantages-one-cut-off")
-		for i, o := range read.Seen {
-			read.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"lag": 0`), []byte(c.lag))
+	}
+
+	for name, test := range tests {
+		testCase := checkstest.ReadCase(t, Module, "two-vantages-one-cut-off")
+		for i, o := range testCase.Seen {
+			testCase.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"lag": 0`), []byte(test.lag))
 			if bytes.Contains(o.Data, []byte("silent")) {
-				read.Seen[i].Data = []byte(c.contact)
+				testCase.Seen[i].Data = []byte(test.contact)
 			}
 		}
-		findings, clusters := judgePostgres(read.Scope, checks.NewObservations(read.Seen))
+
+		findings, clusters := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool {
 			return f.Check == failureToleranceCheck && f.Vantage == "mbox2.example.com"
 		})
-		require.Equal(t, c.want, findings[i].Status, name)
-		require.Equal(t, c.want == checks.Unknown, slices.Contains(clusters[1].Unseen, "svc2.example.com"), name)
+
+		require.Equal(t, test.want, findings[i].Status, name)
+		require.Equal(t, test.want == checks.Unknown, slices.Contains(clusters[1].Unseen, "svc2.example.com"), name)
 	}
 }
 
 // A missing leader is not an outage if another node finds a working one.
 func TestNoLeaderFromHereOnly(t *testing.T) {
-	c := checkstest.ReadCase(t, Module, "two-vantages-one-cut-off")
-	c.Seen = slices.DeleteFunc(c.Seen, func(o checks.Observation) bool { return o.Vantage == "mbox2.example.com" })
+	testCase := checkstest.ReadCase(t, Module, "two-vantages-one-cut-off")
+	testCase.Seen = slices.DeleteFunc(testCase.Seen, func(o checks.Observation) bool {
+		return o.Vantage == "mbox2.example.com"
+	})
+
 	for _, o := range checkstest.ReadCase(t, Module, "no-leader").Seen {
 		o.Vantage = "mbox2.example.com"
-		c.Seen = append(c.Seen, o)
+		testCase.Seen = append(testCase.Seen, o)
 	}
 
-	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
+	findings, _ := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
 	outcomes := map[string]checks.Finding{}
-	for _, f := range findings {
-		if f.Check == leaderCheck {
-			outcomes[f.Vantage] = f
+	for _, finding := range findings {
+		if finding.Check == leaderCheck {
+			outcomes[finding.Vantage] = finding
 		}
 	}
 
@@ -274,23 +346,28 @@ func TestPartOfACluster(t *testing.T) {
 		c := checkstest.ReadCase(t, Module, name)
 		c.Scope.Topology.Inventory = nil
 		findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
-		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == want && f.Target == clusterTarget })
+
+		i := slices.IndexFunc(findings, func(f checks.Finding) bool {
+			return f.Check == want && f.Target == clusterTarget
+		})
+
 		require.Equal(t, checks.Unknown, findings[i].Status, name)
 		require.NotContains(t, findings[i].Message.String(), "not in the inventory")
 	}
 }
 
 func TestInterruptedProbesPassNothing(t *testing.T) {
-	c := checkstest.ReadCase(t, Module, "well-patroni-4")
-	for i, o := range c.Seen {
+	testCase := checkstest.ReadCase(t, Module, "well-patroni-4")
+	for i, o := range testCase.Seen {
 		if o.Kind == patroniProbe.Kind {
-			c.Seen[i].Unseen = &checks.ProbeError{Code: checks.CodeInterrupted}
+			testCase.Seen[i].Unseen = &checks.ProbeError{Code: checks.CodeInterrupted}
 		}
 	}
-	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
-	for _, f := range findings {
-		if f.Target == clusterTarget && f.Check != databaseOwnersCheck {
-			require.Equal(t, checks.Unknown, f.Status, f.Check.ID)
+
+	findings, _ := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
+	for _, finding := range findings {
+		if finding.Target == clusterTarget && finding.Check != databaseOwnersCheck {
+			require.Equal(t, checks.Unknown, finding.Status, finding.Check.ID)
 		}
 	}
 }
@@ -300,14 +377,17 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 	const node = "svc1.example.com"
 	scope := twoDatabaseScope(node, false)
 	scope.Topology.Nodes = scope.Topology.Nodes[:1]
+
 	targets, err := systemdUnitTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Len(t, targets, 1)
+
 	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadStateNotFound: checks.Skip} {
-		findings, _ := judgePostgres(scope, singleObservation(t, node, "service", node, []systemd.Unit{{Name: patroniUnit, Load: load}}))
+		findings, _ := judgePostgres(scope,
+			singleObservation(t, node, "service", node, []systemd.Unit{{Name: patroniUnit, Load: load}}))
 		require.NotEmpty(t, findings)
-		for _, f := range findings {
-			require.Equal(t, want, f.Status, f.Check.ID)
+		for _, finding := range findings {
+			require.Equal(t, want, finding.Status, finding.Check.ID)
 		}
 	}
 }
@@ -315,12 +395,21 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 // Before 3.1.1, Patroni promoted any replica if none had ever been synchronous (verified with 3.0.2). Only the DCS
 // knows whether one ever was.
 func TestNeverSynchronous(t *testing.T) {
-	for version, want := range map[string]checks.Status{"3.0.2": checks.Unknown, "3.1.0": checks.Unknown, "3.1.1": checks.Fail, "4.0.4": checks.Fail} {
-		c := checkstest.ReadCase(t, Module, "synchronous-without-standby")
-		for i, o := range c.Seen {
-			c.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"version": "4.0.4"`), []byte(`"version": "`+version+`"`))
+	tests := map[string]checks.Status{
+		"3.0.2": checks.Unknown,
+		"3.1.0": checks.Unknown,
+		"3.1.1": checks.Fail,
+		"4.0.4": checks.Fail,
+	}
+
+	for version, want := range tests {
+		testCase := checkstest.ReadCase(t, Module, "synchronous-without-standby")
+		for i, o := range testCase.Seen {
+			testCase.Seen[i].Data = bytes.ReplaceAll(o.Data, []byte(`"version": "4.0.4"`),
+				[]byte(`"version": "`+version+`"`))
 		}
-		findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
+
+		findings, _ := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == failureToleranceCheck })
 		require.Equal(t, want, findings[i].Status, version)
 	}
@@ -335,17 +424,32 @@ func TestNewer(t *testing.T) {
 
 // The judge returns findings for any data that a member may report.
 func FuzzJudgeAnswer(f *testing.F) {
-	f.Add([]byte(`{"status": {"state": "running", "role": "replica", "scheduled_restart": {}}, "later": {"state": "starting"}, "date": "2026-11-22T01:00:00Z"}`))
-	f.Add([]byte(`{"status": {"state": "running", "role": "primary", "tags": {"failover_priority": "x"}}, "config": {"ttl": -1, "synchronous_mode": 1e308}, "cluster": {"members": [{}]}}`))
+	f.Add([]byte(`{"status": {"state": "running", "role": "replica", "scheduled_restart": {}},` +
+		` "later": {"state": "starting"}, "date": "2026-11-22T01:00:00Z"}`))
+	f.Add([]byte(`{"status": {"state": "running", "role": "primary", "tags": {"failover_priority": "x"}},` +
+		` "config": {"ttl": -1, "synchronous_mode": 1e308}, "cluster": {"members": [{}]}}`))
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		raw := func(text string) checks.Observation {
-			return checks.Observation{Subject: Module.Name, Kind: patroniProbe.Kind, Vantage: "mbox1.example.com", Data: json.RawMessage(text)}
+			return checks.Observation{
+				Subject: Module.Name,
+				Kind:    patroniProbe.Kind,
+				Vantage: "mbox1.example.com",
+				Data:    json.RawMessage(text),
+			}
 		}
-		seen := []checks.Observation{raw(`{"status": ` + leaderStatusJSON + `, "cluster": ` + clusterJSON + `}`), raw(string(data))}
+
+		observation := []checks.Observation{
+			raw(`{"status": ` + leaderStatusJSON + `, "cluster": ` + clusterJSON + `}`),
+			raw(string(data)),
+		}
+
 		for i, name := range []string{"svc1.example.com", "svc2.example.com"} {
-			seen[i].Target = checks.Target[json.RawMessage]{Name: name, Node: name, Address: "10.0.0.1:8008"}
+			observation[i].Target = checks.Target[json.RawMessage]{Name: name, Node: name, Address: "10.0.0.1:8008"}
 		}
-		findings, clusters := judgePostgres(twoDatabaseScope("mbox1.example.com", true), checks.NewObservations(seen))
+
+		findings, clusters := judgePostgres(twoDatabaseScope("mbox1.example.com", true),
+			checks.NewObservations(observation))
 		require.NotEmpty(t, findings)
 		require.NotEmpty(t, clusters)
 	})

@@ -12,18 +12,20 @@ import (
 )
 
 func TestParseListLineProblems(t *testing.T) {
-	for line, want := range map[string]entryProblem{
+	tests := map[string]entryProblem{
 		"deb ":                          problemTooFewWords,
 		"deb [arch=amd64]":              problemTooFewWords,
 		`deb "" noble main`:             problemNotURL,
 		"deb [=x] http://a/ noble main": problemBadOption,
-	} {
+	}
+
+	for line, want := range tests {
 		assert.Equal(t, want, parseAptListLine(line).Problem, line)
 	}
 }
 
 func TestConflictingOptions(t *testing.T) {
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		first, second string
 		want          entryProblem
 	}{
@@ -31,7 +33,9 @@ func TestConflictingOptions(t *testing.T) {
 		"a minimum age is added later": {"arch=amd64", "valid-until-min=5", ""},
 		"a maximum age is added later": {"arch=amd64", "valid-until-max=5", ""},
 		"trust is added later":         {"arch=amd64", "trusted=yes", problemConflictingOptions},
-	} {
+	}
+
+	for name, test := range tests {
 		list := fmt.Sprintf("deb [%s] http://a/ noble main\ndeb [%s] http://a/ noble main\n", test.first, test.second)
 		second := parseAptLists([]sourceFile{{Path: "a.list", Text: list}})[1]
 
@@ -56,15 +60,18 @@ func TestSplitSignedBy(t *testing.T) {
 }
 
 func TestEntryLimit(t *testing.T) {
-	for file, format := range map[string]string{
+	tests := map[string]string{
 		"a.list":    "deb http://a/%d noble main\n",
 		"a.sources": "Types: deb\nURIs: http://a/%d\nSuites: noble\nComponents: main\n\n",
 		"a.repo":    "[r%d]\nbaseurl=http://a/\n",
-	} {
+	}
+
+	for file, format := range tests {
 		var content strings.Builder
 		for i := range maxEntriesPerFile {
 			fmt.Fprintf(&content, format, i)
 		}
+
 		entries := parseSourceFile(file, content.String())
 		require.Len(t, entries, maxEntriesPerFile, file)
 		assert.Empty(t, entries[maxEntriesPerFile-1].Problem, file)
@@ -95,13 +102,15 @@ func TestParseDeb822EdgeCases(t *testing.T) {
 }
 
 func TestScanStanza(t *testing.T) {
-	for content, wantOK := range map[string]bool{
+	tests := map[string]bool{
 		"A: b\n\n": true,
 		"A:\n\n":   true,
 		": b\n\n":  true,
 		"A: b\n":   false,
 		"A: ":      false,
-	} {
+	}
+
+	for content, wantOK := range tests {
 		_, _, ok := scanStanza(content)
 		assert.Equal(t, wantOK, ok, "%q", content)
 	}
@@ -157,14 +166,23 @@ func TestRepairListLine(t *testing.T) {
 }
 
 func TestCommandsQuoteNothingUnsafe(t *testing.T) {
-	assert.Empty(t, formatSafeCommand("'%s'", singleQuotedAptLine("deb https://"+platform.RedactionMarker+"@a/ noble main")))
+	assert.Empty(t,
+		formatSafeCommand("'%s'", singleQuotedAptLine("deb https://"+platform.RedactionMarker+"@a/ noble main")))
 	assert.Equal(t, `\x61\x3b\x62`, sedLiteral("a;b"))
 	assert.Empty(t, keyFilePath("file:///etc/pki/key-$releasever"))
 }
 
 func TestRewriteEntryCommand(t *testing.T) {
 	unchanged := func(*repoEntry) {}
-	entry := repoEntry{File: "a.list", Raw: "x", URIs: []string{"http://a/"}, Suites: []string{"noble"}, Components: []string{"main"}}
+
+	entry := repoEntry{
+		File:       "a.list",
+		Raw:        "x",
+		URIs:       []string{"http://a/"},
+		Suites:     []string{"noble"},
+		Components: []string{"main"},
+	}
+
 	assert.Contains(t, rewriteEntryCommand(entry, unchanged), "c deb http://a/ noble main'")
 
 	stanza := entry

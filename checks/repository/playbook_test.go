@@ -14,7 +14,8 @@ import (
 // This test covers the playbook's URL rule for dnf. The cases for apt are in fixtures/conformance.
 func TestPlaybookURLsOfDNF(t *testing.T) {
 	const vendor = "https://repo.zextras.io/release/rhel"
-	for _, test := range []struct {
+
+	tests := []struct {
 		baseurl     string
 		phase       checks.Phase
 		wantFailure bool
@@ -24,7 +25,9 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 		{"https://mirror.example.com/release/rhel9", checks.Preinstall, true},
 		// No playbook is about to run on an installed node.
 		{"https://mirror.example.com/release/rhel9", checks.Health, false},
-	} {
+	}
+
+	for _, test := range tests {
 		scope := singleNodeScope(rhel9)
 		scope.Vantages[0].Release = platform.Release26_9
 		scope.Vantages[0].Phase = test.phase
@@ -35,6 +38,7 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 		hasFailure := slices.ContainsFunc(findings, func(finding checks.Finding) bool {
 			return finding.Check == mixedChannelsCheck && finding.Status == checks.Fail
 		})
+
 		assert.Equal(t, test.wantFailure, hasFailure, test)
 	}
 }

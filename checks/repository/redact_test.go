@@ -55,34 +55,46 @@ var urlsWithLogins = []string{
 
 func TestLoginsAreNotRecorded(t *testing.T) {
 	for _, url := range urlsWithLogins {
-		for file, content := range map[string]string{
+		tests := map[string]string{
 			zextrasList:    "deb " + url + " jammy main\n",
 			vendorList:     url + " jammy main\n",
 			zextrasSources: "URIs: " + url + "\nTypes: deb\nSuites: jammy\nComponents: main\n",
 			zextrasRepo:    "[zextras]\nbaseurl=" + url + "\n " + url + "\ngpgkey=" + url + "\n",
-		} {
+		}
+
+		for file, content := range tests {
 			assertNoSecret(t, hostWithFile(file, content), content)
 		}
 	}
 }
 
 func TestStrayLinesAreNotRecorded(t *testing.T) {
-	for _, stray := range []string{
+	strays := []string{
 		"password hunter2", "hunter2", "hunter2==", "password hunter2=", "Password: hunter2", "X-Note: hunter2",
 		"X-Note: a\n hunter2", "me:hunter2", "hunter:hunter", "pasword=hunter2", "password = my hunter2",
 		"  password hunter2", "machine m.example.com login me\tpassword\thunter2", "secrethunter", "zextrashunter",
 		"curl -u me:hunter2 https://m.example.com/key", "[hunter2", "[a] hunter2", "[a] # hunter2", "\ufeffhunter2",
 		"password\u00a0hunter2", " # hunter2", "/hunter2+A/x",
-	} {
-		for file, valid := range map[string]string{
-			zextrasList: jammyLine, vendorList: "", zextrasSources: oneStanza, vendorSources: "", zextrasRepo: rhel9Repo,
-		} {
-			for _, content := range []string{
+	}
+
+	for _, stray := range strays {
+		tests := map[string]string{
+			zextrasList:    jammyLine,
+			vendorList:     "",
+			zextrasSources: oneStanza,
+			vendorSources:  "",
+			zextrasRepo:    rhel9Repo,
+		}
+
+		for file, valid := range tests {
+			contents := []string{
 				valid + stray + "\n",
 				stray + "\n" + valid,
 				strings.ReplaceAll(valid+stray+"\n", "\n", "\r\n"),
 				strings.ReplaceAll(valid+stray+"\n", "\n", "\r"),
-			} {
+			}
+
+			for _, content := range contents {
 				assertNoSecret(t, hostWithFile(file, content), file+": "+content)
 			}
 		}
@@ -90,7 +102,7 @@ func TestStrayLinesAreNotRecorded(t *testing.T) {
 }
 
 func TestSecretsWithinEntriesAreNotRecorded(t *testing.T) {
-	for _, test := range []struct{ file, content string }{
+	tests := []struct{ file, content string }{
 		{zextrasList, "deb [pw=hunter2 arch=amd64] https://m.example.com/ jammy main\n"},
 		{zextrasList, "deb [arch=amd64 hunter2] https://m.example.com/ jammy main\n"},
 		{zextrasList, "deb [auth=me:hunter2 https://m.example.com/ jammy main\n"},
@@ -102,7 +114,9 @@ func TestSecretsWithinEntriesAreNotRecorded(t *testing.T) {
 		{zextrasSources, strings.Replace(oneStanza, "main", "main # hunter2", 1)},
 		{zextrasRepo, "[zextras]\nbaseurl=https://m.example.com/ ; hunter2\n  hunter2\nenabled=1 hunter2\n"},
 		{"etc/dnf/dnf.conf", "[main]\ngpgcheck=1\n proxy_pasword hunter2\n"},
-	} {
+	}
+
+	for _, test := range tests {
 		assertNoSecret(t, hostWithFile(test.file, test.content), test.content)
 	}
 }
@@ -113,20 +127,26 @@ func TestPackageManagersDoNotRepeatSecrets(t *testing.T) {
 		require.NoError(t, err)
 		return string(encoded)
 	}
+
 	misreadURLs := []string{"https://me:hunter", "hunter", "hunter@m.example.com/zextras"}
 
-	for _, output := range []string{
+	outputs := []string{
 		"E: Type 'hunter2' is not known on line 2 in source list /etc/apt/sources.list.d/zextras.list",
 		"E: Conflicting values set for option Trusted regarding source https://me/hunter@m.example.com/ jammy",
 		"'https://me:12/hunter%40m.example.com/dists/jammy/main/binary-amd64/Packages.xz' x 0",
 		dnfOutput(dnfScriptOutput{Repos: []dnfRepo{{ID: "zextras", Path: "/" + zextrasRepo, URLs: misreadURLs}}}),
-		dnfOutput(dnfScriptOutput{Logged: []string{"Invalid configuration value: proxy=me:hunter2 in /etc/dnf/dnf.conf; x"}}),
+		dnfOutput(dnfScriptOutput{
+			Logged: []string{"Invalid configuration value: proxy=me:hunter2 in /etc/dnf/dnf.conf; x"},
+		}),
 		dnfOutput(dnfScriptOutput{Error: "Error parsing 'me:hunter2@proxy': URL must be http, ftp, file or https"}),
-	} {
+	}
+
+	for _, output := range outputs {
 		host := hostWithoutPackageManager(checkstest.FakeFiles(map[string]string{
 			zextrasList: "deb https://me:12/hunter@m.example.com jammy main\n",
 			zextrasRepo: rhel9Repo,
 		}))
+
 		host.Run = func(_ context.Context, program string, _ ...string) (string, error) {
 			if isApt := program == "sh"; isApt == strings.HasPrefix(output, "{") {
 				return "", fs.ErrNotExist
@@ -155,11 +175,13 @@ func TestRemedyForHiddenLineKeepsValidEntries(t *testing.T) {
 			zextrasList: jammyLine,
 			vendorList:  valid + stray + "\n",
 		}))
+
 		findings := problemFindings(t, jammy, hostWithoutPackageManager(disk.Files()))
 		require.Len(t, findings, 1)
 
 		remedy := findings[0].Remedy.String()
 		assert.NotContains(t, remedy, "hunter")
+
 		disk.RunRemedy(t, remedy+"\n"+remedy)
 
 		repaired, err := os.ReadFile(filepath.Join(string(disk), vendorList))
@@ -169,7 +191,7 @@ func TestRemedyForHiddenLineKeepsValidEntries(t *testing.T) {
 }
 
 func TestEntriesWithoutSecretsAreRecordedUnchanged(t *testing.T) {
-	for _, test := range []struct{ file, content string }{
+	tests := []struct{ file, content string }{
 		{zextrasList, jammyLine},
 		{zextrasList, "deb [ arch+=arm64 lang=de by-hash=force ] http://nexus:8081/zextras@26.6/ compass extra\n"},
 		{zextrasList, "deb [signed-by=/etc/keys/bob@example.com.gpg] file:/srv/@repo ./\n"},
@@ -178,16 +200,24 @@ func TestEntriesWithoutSecretsAreRecordedUnchanged(t *testing.T) {
 		{zextrasSources, oneStanza + "Architectures-Add: riscv64\nValid-Until-Max: 86400\n"},
 		{zextrasSources, "Types: deb deb-src\nURIs: http://a/\n http://[fd00::1]:81/b\nSuites: ours\n theirs\n"},
 		{zextrasRepo, "[ours]x\nbaseurl=http://a:$port/@b,http://c:81\n /mnt/repo\n $mirror/rhel9\nenabled = True\n"},
-		{zextrasRepo, "[ours]\nbaseurl=https ://repo.zextras.io/rc\n ht\u00a0tp://a/$b\n https://repo\r.zextras.io/rc\n"},
-	} {
+		{
+			zextrasRepo,
+			"[ours]\nbaseurl=https ://repo.zextras.io/rc\n ht\u00a0tp://a/$b\n https://repo\r.zextras.io/rc\n",
+		},
+	}
+
+	for _, test := range tests {
 		assert.Equal(t, test.content, stripSecrets(test.file, test.content))
 	}
 }
 
 // Redaction must not change which entries a file has, whose they are, or whether they are valid.
 func TestRedactionKeepsTheStructure(t *testing.T) {
-	for _, test := range []struct{ file, content string }{
-		{vendorList, "deb [password=x arch=amd64] http://a/ jammy main\ndeb [arch=i386 foo=bar] http://a/ jammy main\n"},
+	tests := []struct{ file, content string }{
+		{
+			vendorList,
+			"deb [password=x arch=amd64] http://a/ jammy main\ndeb [arch=i386 foo=bar] http://a/ jammy main\n",
+		},
 		{vendorList, "install the-zextras-repository\nhunter[#\ndeb [foo] http://a/ jammy main\n"},
 		{vendorSources, "X-Repolib-Name: Our Zextras mirror\nTypes: deb\nURIs: http://a/\nSuites: ./\n"},
 		{vendorSources, "Types: deb\nstray\nURIs: http://a/\n\nDescription:\n text\nTypes: deb\n\nstray\n"},
@@ -195,7 +225,9 @@ func TestRedactionKeepsTheStructure(t *testing.T) {
 		{zextrasRepo, "[a] text\n"},
 		{zextrasRepo, "[a]\n name=x\n"},
 		{zextrasRepo, "[a]\n=x\n"},
-	} {
+	}
+
+	for _, test := range tests {
 		want := parseSourceFile(test.file, test.content)
 		got := parseSourceFile(test.file, stripSecrets(test.file, test.content))
 		require.Len(t, got, len(want), test.content)

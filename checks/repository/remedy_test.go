@@ -32,9 +32,11 @@ func TestKeepOneEntryRemedyIsAutomatable(t *testing.T) {
 		node := nodeSources{packageSystem: packageSystemFor(checks.Vantage{OS: jammy}), carbonioEntries: entries}
 		return node.keepOneEntryRemedy()
 	}
+
 	entry := func(file, raw string) repoEntry { return repoEntry{File: file, Line: 1, Raw: raw} }
 
 	assert.True(t, isAutomatable(remedy(entry("/zextras.list", "deb a"), entry("/carbonio.list", "deb a"))))
 	assert.False(t, isAutomatable(remedy(entry("/zextras.list", "deb a"), entry("/carbonio.list", "deb b"))))
-	assert.False(t, isAutomatable(remedy(entry("/zextras.sources", "Types: deb"), entry("/carbonio.sources", "Types: deb"))))
+	assert.False(t,
+		isAutomatable(remedy(entry("/zextras.sources", "Types: deb"), entry("/carbonio.sources", "Types: deb"))))
 }

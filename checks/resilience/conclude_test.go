@@ -27,7 +27,7 @@ func TestPlaceholderClusters(t *testing.T) {
 		checkstest.Node(mbox1, "", platform.ComponentMailstore),
 	}}}
 
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		findings    []checks.Finding
 		wantMembers [][]string
 	}{
@@ -35,11 +35,17 @@ func TestPlaceholderClusters(t *testing.T) {
 		"a check for all nodes":   {findingsWithStatus(meshTolerance, checks.Fail), [][]string{{svc1, mbox1}}},
 		"a skipped check":         {findingsWithStatus(meshTolerance, checks.Skip), nil},
 		"not a tolerance check":   {findingsWithStatus(&checks.Check{ID: "hosts.self"}, checks.Fail), nil},
-		"one check, twice":        {slices.Repeat(findingsWithStatus(kafkaTolerance, checks.Unknown), 2), [][]string{{svc1}}},
-	} {
+		"one check, twice": {
+			slices.Repeat(findingsWithStatus(kafkaTolerance, checks.Unknown), 2),
+			[][]string{{svc1}},
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			placeholders := placeholdersForMissingClusters(scope, test.findings, nil)
-			require.Equal(t, test.wantMembers, xslices.Map(placeholders, func(c checks.Cluster) []string { return c.Unseen }))
+			require.Equal(t, test.wantMembers,
+				xslices.Map(placeholders, func(c checks.Cluster) []string { return c.Unseen }))
 		})
 	}
 }
@@ -47,9 +53,11 @@ func TestPlaceholderClusters(t *testing.T) {
 // An unchecked member is explained by its module's failures and by its tolerance check, each named once.
 func TestCausesOfUncheckedMembers(t *testing.T) {
 	clusters := clustersWithUnobserved("Kafka")
-	clusters[1].Able, clusters[1].Unseen = nil, clusters[1].Members
+	clusters[1].Able = nil
+	clusters[1].Unseen = clusters[1].Members
 
 	brokers := &checks.Check{ID: "kafka.brokers"}
+
 	findings := []checks.Finding{
 		{Check: kafkaTolerance, Target: "unknown", Status: checks.Unknown},
 		{Check: kafkaTolerance, Target: "passed", Status: checks.Pass},
@@ -89,6 +97,7 @@ func TestClusterOfTheMaximumSizeIsJudged(t *testing.T) {
 	for i := range maxClusterMembers {
 		members = append(members, fmt.Sprint("node", i))
 	}
+
 	clusters := []checks.Cluster{{Check: meshTolerance, Service: "mesh", Members: members, Able: members, Needs: 1}}
 
 	require.Equal(t, checks.Pass, findingOn(t, toleranceFindings(checks.Scope{}, nil, clusters), platformTarget).Status)
@@ -113,5 +122,6 @@ func TestOneUncheckedDependencyMakesTheToleranceUnknown(t *testing.T) {
 		{Service: "healthy", Members: node, Able: node, Needs: 1},
 	}
 
-	require.Equal(t, "app: unknown, because it stops with unchecked, healthy", services.describeTolerances()[0].String())
+	require.Equal(t, "app: unknown, because it stops with unchecked, healthy",
+		services.describeTolerances()[0].String())
 }

@@ -22,7 +22,11 @@ const svc1, svc2, svc3 = "svc1.example.com", "svc2.example.com", "svc3.example.c
 
 // These checks stand in for the tolerance checks of the other modules.
 var (
-	kafkaTolerance     = &checks.Check{ID: "kafka.tolerance", Clusters: true, Components: []platform.Component{platform.ComponentKafka}}
+	kafkaTolerance = &checks.Check{
+		ID:         "kafka.tolerance",
+		Clusters:   true,
+		Components: []platform.Component{platform.ComponentKafka},
+	}
 	postgresTolerance  = &checks.Check{ID: "postgres.tolerance", Clusters: true}
 	directoryTolerance = &checks.Check{ID: "directory.tolerance", Clusters: true}
 	meshTolerance      = &checks.Check{ID: "mesh.tolerance", Clusters: true}
@@ -35,13 +39,42 @@ const mbox1 = "mbox1.example.com"
 // elect their leader through Consul, two LDAP masters and three Consul servers.
 func referenceClusters(down ...string) []checks.Cluster {
 	up := func(members ...string) []string { return cluster.Difference(members, down) }
-	three, two := []string{svc1, svc2, svc3}, []string{svc1, svc2}
+	three := []string{svc1, svc2, svc3}
+	two := []string{svc1, svc2}
 	inSync := [][]string{up(svc1, svc2), up(svc2, svc3), up(svc1, svc3)}
+
 	return []checks.Cluster{
-		{Check: kafkaTolerance, Vantage: mbox1, Service: "Kafka", Members: three, Able: up(three...), Needs: 2, Together: inSync, Least: 1},
-		{Check: kafkaTolerance, Vantage: mbox1, Service: "Kafka transactions", Members: three, Able: up(three...), Needs: 1, Together: inSync, Least: 2, Rests: []string{"Kafka"}},
+		{
+			Check:    kafkaTolerance,
+			Vantage:  mbox1,
+			Service:  "Kafka",
+			Members:  three,
+			Able:     up(three...),
+			Needs:    2,
+			Together: inSync,
+			Least:    1,
+		},
+		{
+			Check:    kafkaTolerance,
+			Vantage:  mbox1,
+			Service:  "Kafka transactions",
+			Members:  three,
+			Able:     up(three...),
+			Needs:    1,
+			Together: inSync,
+			Least:    2,
+			Rests:    []string{"Kafka"},
+		},
 		{Check: postgresTolerance, Vantage: mbox1, Service: "PostgreSQL", Members: two, Able: up(two...), Needs: 1},
-		{Check: postgresTolerance, Vantage: mbox1, Service: "PostgreSQL failover", Members: two, Able: up(two...), Needs: 1, Rests: []string{"mesh"}},
+		{
+			Check:   postgresTolerance,
+			Vantage: mbox1,
+			Service: "PostgreSQL failover",
+			Members: two,
+			Able:    up(two...),
+			Needs:   1,
+			Rests:   []string{"mesh"},
+		},
 		{Check: directoryTolerance, Vantage: mbox1, Service: "directory", Members: two, Able: up(two...), Needs: 1},
 		{Check: meshTolerance, Vantage: mbox1, Service: "mesh", Members: three, Able: up(three...), Needs: 2},
 	}
@@ -53,10 +86,10 @@ func findingsWithStatus(checked *checks.Check, s checks.Status) []checks.Finding
 }
 
 func TestImpactOfLosingANode(t *testing.T) {
-	for _, c := range []struct {
-		down []string
-		lose string
-		want string
+	tests := []struct {
+		down     []string
+		lostNode string
+		want     string
 	}{
 		{nil, svc1, "Kafka transactions"},
 		{nil, svc2, "Kafka transactions"},
@@ -66,9 +99,12 @@ func TestImpactOfLosingANode(t *testing.T) {
 		{[]string{svc1}, svc3, "Kafka, mesh, and therefore PostgreSQL failover"},
 		{[]string{svc3}, svc1, "Kafka, mesh, and therefore PostgreSQL failover"},
 		{[]string{svc2, svc3}, svc1, "PostgreSQL, directory"}, // The other services had already stopped.
-	} {
-		p := mergeClusters(referenceClusters(c.down...))
-		assert.Equal(t, c.want, p.impactOfLosing(c.lose).excluding(p.impactOfLosing()).String(), "%v down, %s lost", c.down, c.lose)
+	}
+
+	for _, test := range tests {
+		services := mergeClusters(referenceClusters(test.down...))
+		assert.Equal(t, test.want, services.impactOfLosing(test.lostNode).excluding(services.impactOfLosing()).String(),
+			"%v down, %s lost", test.down, test.lostNode)
 	}
 }
 
@@ -81,6 +117,7 @@ func TestDependenciesStopTransitively(t *testing.T) {
 		{Service: "b", Members: []string{"n2"}, Able: []string{"n2"}, Needs: 1, Rests: []string{"a", "c"}},
 		{Service: "a", Members: []string{"n1"}, Able: []string{"n1"}, Needs: 1, Rests: []string{"nobody"}},
 	})
+
 	assert.Equal(t, "a, and therefore b, c", p.impactOfLosing("n1").String())
 	assert.Equal(t, "c, and therefore b", p.impactOfLosing("n3").String())
 	assert.True(t, p.impactOfLosing().isEmpty())
@@ -95,46 +132,67 @@ func TestMargins(t *testing.T) {
 		"directory can lose 1 more",
 		"mesh can lose 1 more",
 	}, strings.Split(mergeClusters(referenceClusters()).describeTolerances().String(), "\n"))
-	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances().String(), "PostgreSQL failover can lose no more, and stops with mesh")
-	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances().String(), "PostgreSQL failover has stopped, and stops with mesh")
+
+	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances().String(),
+		"PostgreSQL failover can lose no more, and stops with mesh")
+	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances().String(),
+		"PostgreSQL failover has stopped, and stops with mesh")
 }
 
 // clustersWithUnobserved returns the reference clusters, with all members of one service in an unknown state.
 func clustersWithUnobserved(service string) []checks.Cluster {
-	all := referenceClusters()
-	for i, c := range all {
+	clusters := referenceClusters()
+	for i, c := range clusters {
 		if c.Service == service {
-			all[i].Able, all[i].Unseen = nil, c.Members
+			clusters[i].Able = nil
+			clusters[i].Unseen = c.Members
 		}
 	}
-	return all
+
+	return clusters
 }
 
 // toleranceFindings returns the module's findings without those of resilience.order.
 func toleranceFindings(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
-	return slices.DeleteFunc(concludeResilience(scope, findings, clusters), func(f checks.Finding) bool { return f.Check == restartOrderCheck })
+	return slices.DeleteFunc(concludeResilience(scope, findings, clusters), func(f checks.Finding) bool {
+		return f.Check == restartOrderCheck
+	})
 }
 
 // Nodes share a restart round if each component keeps one node. No order is given while a node is down.
 func TestOrder(t *testing.T) {
-	scope := checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}, Nodes: []platform.Node{
-		checkstest.Node(svc1, "", platform.ComponentKafka, platform.ComponentMesh), checkstest.Node(svc2, "", platform.ComponentKafka, platform.ComponentMesh), checkstest.Node(svc3, "", platform.ComponentKafka, platform.ComponentMesh),
-		checkstest.Node(mbox1, "", platform.ComponentMailstore), checkstest.Node("mbox2.example.com", "", platform.ComponentMailstore),
-		checkstest.Node("mta1.example.com", "", platform.ComponentMTA), checkstest.Node("mta2.example.com", "", platform.ComponentMTA), checkstest.Node("docs1.example.com", "", platform.ComponentDocs),
-	}}}
+	scope := checks.Scope{Topology: platform.Topology{
+		Inventory: &platform.Inventory{},
+		Nodes: []platform.Node{
+			checkstest.Node(svc1, "", platform.ComponentKafka, platform.ComponentMesh),
+			checkstest.Node(svc2, "", platform.ComponentKafka, platform.ComponentMesh),
+			checkstest.Node(svc3, "", platform.ComponentKafka, platform.ComponentMesh),
+			checkstest.Node(mbox1, "", platform.ComponentMailstore),
+			checkstest.Node("mbox2.example.com", "", platform.ComponentMailstore),
+			checkstest.Node("mta1.example.com", "", platform.ComponentMTA),
+			checkstest.Node("mta2.example.com", "", platform.ComponentMTA),
+			checkstest.Node("docs1.example.com", "", platform.ComponentDocs),
+		},
+	}}
+
 	orderFinding := func(clusters []checks.Cluster) checks.Finding {
-		all := concludeResilience(scope, nil, clusters)
-		return all[len(all)-1]
+		findings := concludeResilience(scope, nil, clusters)
+		return findings[len(findings)-1]
 	}
 
 	require.Equal(t, strings.Join([]string{
-		"1. svc1.example.com, mbox1.example.com, mta1.example.com, docs1.example.com: Kafka transactions, access to the mailboxes on mbox1.example.com, Docs",
-		"2. svc2.example.com, mbox2.example.com, mta2.example.com: Kafka transactions, access to the mailboxes on mbox2.example.com",
+		"1. svc1.example.com, mbox1.example.com, mta1.example.com, docs1.example.com: Kafka transactions, " +
+			"access to the mailboxes on mbox1.example.com, Docs",
+		"2. svc2.example.com, mbox2.example.com, mta2.example.com: Kafka transactions, " +
+			"access to the mailboxes on mbox2.example.com",
 		"3. svc3.example.com: Kafka transactions",
 	}, "\n"), orderFinding(referenceClusters()).Evidence["seen"].String())
+
 	require.Equal(t, checks.Skip, orderFinding(referenceClusters(svc3)).Status)
-	require.Contains(t, orderFinding(referenceClusters(svc3)).Message.String(), "first bring back svc3.example.com (Kafka")
-	require.Equal(t, checks.Skip, orderFinding(clustersWithUnobserved("mesh")).Status, "resilience.tolerance says what was not seen")
+	require.Contains(t, orderFinding(referenceClusters(svc3)).Message.String(),
+		"first bring back svc3.example.com (Kafka")
+	require.Equal(t, checks.Skip, orderFinding(clustersWithUnobserved("mesh")).Status,
+		"resilience.tolerance says what was not seen")
 }
 
 // The findings for each state of the platform match a golden file, whatever the order of the clusters.
@@ -146,41 +204,62 @@ func TestConclude(t *testing.T) {
 	}
 
 	half := clustersWithUnobserved("PostgreSQL")
-	half[2].Able, half[2].Unseen = []string{svc1}, []string{svc2}
-	single := []checks.Cluster{{Check: meshTolerance, Vantage: svc1, Service: "mesh", Members: []string{svc1}, Able: []string{svc1}, Needs: 1}}
+	half[2].Able = []string{svc1}
+	half[2].Unseen = []string{svc2}
+
+	single := []checks.Cluster{
+		{Check: meshTolerance, Vantage: svc1, Service: "mesh", Members: []string{svc1}, Able: []string{svc1}, Needs: 1},
+	}
+
 	lagging := referenceClusters()
 	for i := range lagging[:2] {
 		lagging[i].Together = [][]string{{svc2}, {svc2, svc3}, {svc1, svc3}}
 	}
 
-	unheard := []checks.Finding{{Check: kafkaTolerance, Target: "kafka", Vantage: svc1, Status: checks.Unknown, Defect: true}}
+	unheard := []checks.Finding{
+		{Check: kafkaTolerance, Target: "kafka", Vantage: svc1, Status: checks.Unknown, Defect: true},
+	}
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		clusters []checks.Cluster
 		findings []checks.Finding
 	}{
-		"healthy":                    {referenceClusters(), nil},
-		"one-down":                   {referenceClusters(svc1), findingsWithStatus(kafkaTolerance, checks.Fail)},
-		"two-down":                   {referenceClusters(svc2, svc3), slices.Concat(findingsWithStatus(kafkaTolerance, checks.Fail), findingsWithStatus(meshTolerance, checks.Fail))},
-		"seen-by-another":            {seenTwice, nil},
-		"mesh-unseen":                {clustersWithUnobserved("mesh"), findingsWithStatus(meshTolerance, checks.Unknown)},
-		"mesh-unseen-elsewhere-down": {append(clustersWithUnobserved("mesh"), referenceClusters(svc3)[:5]...), findingsWithStatus(meshTolerance, checks.Unknown)},
-		"postgres-in-part":           {half, findingsWithStatus(postgresTolerance, checks.Unknown)},
-		"single-server":              {single, nil},
-		"one-replica-in-sync":        {lagging, findingsWithStatus(kafkaTolerance, checks.Fail)},
-		"stopped-on-its-own":         {stoppedServiceClusters(), findingsWithStatus(kafkaTolerance, checks.Warn)},
-		"judge-broken":               {referenceClusters()[2:], unheard},
-	} {
+		"healthy":  {referenceClusters(), nil},
+		"one-down": {referenceClusters(svc1), findingsWithStatus(kafkaTolerance, checks.Fail)},
+		"two-down": {
+			referenceClusters(svc2, svc3),
+			slices.Concat(findingsWithStatus(kafkaTolerance, checks.Fail),
+				findingsWithStatus(meshTolerance, checks.Fail)),
+		},
+		"seen-by-another": {seenTwice, nil},
+		"mesh-unseen":     {clustersWithUnobserved("mesh"), findingsWithStatus(meshTolerance, checks.Unknown)},
+		"mesh-unseen-elsewhere-down": {
+			append(clustersWithUnobserved("mesh"), referenceClusters(svc3)[:5]...),
+			findingsWithStatus(meshTolerance, checks.Unknown),
+		},
+		"postgres-in-part":    {half, findingsWithStatus(postgresTolerance, checks.Unknown)},
+		"single-server":       {single, nil},
+		"one-replica-in-sync": {lagging, findingsWithStatus(kafkaTolerance, checks.Fail)},
+		"stopped-on-its-own":  {stoppedServiceClusters(), findingsWithStatus(kafkaTolerance, checks.Warn)},
+		"judge-broken":        {referenceClusters()[2:], unheard},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{
-				checkstest.Node(svc1, "", platform.ComponentKafka), checkstest.Node(svc2, "", platform.ComponentKafka), checkstest.Node(svc3, "", platform.ComponentKafka),
+				checkstest.Node(svc1, "", platform.ComponentKafka),
+				checkstest.Node(svc2, "", platform.ComponentKafka),
+				checkstest.Node(svc3, "", platform.ComponentKafka),
 			}}}
-			got := toleranceFindings(scope, c.findings, c.clusters)
+
+			got := toleranceFindings(scope, test.findings, test.clusters)
 			checkstest.RequireValidFindings(t, Module, got, nil)
 			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
-			backwards := slices.Clone(c.clusters)
+
+			backwards := slices.Clone(test.clusters)
 			slices.Reverse(backwards)
-			for i, f := range toleranceFindings(scope, c.findings, backwards) {
+
+			for i, f := range toleranceFindings(scope, test.findings, backwards) {
 				assert.Equal(t, got[i].Status, f.Status)
 				assert.Equal(t, got[i].Message.String(), f.Message.String())
 			}
@@ -201,23 +280,42 @@ func TestUnobservedServiceMakesItsNodesUnknown(t *testing.T) {
 
 // stoppedServiceClusters returns one cluster that has too few working members.
 func stoppedServiceClusters() []checks.Cluster {
-	return []checks.Cluster{{Check: kafkaTolerance, Vantage: mbox1, Service: "Kafka transactions", Members: []string{svc1, svc2}, Able: []string{svc1}, Needs: 2}}
+	return []checks.Cluster{
+		{
+			Check:   kafkaTolerance,
+			Vantage: mbox1,
+			Service: "Kafka transactions",
+			Members: []string{svc1, svc2},
+			Able:    []string{svc1},
+			Needs:   2,
+		},
+	}
 }
 
 // A stopped service is a failure, unless its own module only warns about it.
 func TestStoppedStatus(t *testing.T) {
-	for own, want := range map[checks.Status]checks.Status{
-		checks.Pass: checks.Fail, checks.Warn: checks.Warn, checks.Fail: checks.Fail,
-	} {
-		got := toleranceFindings(checks.Scope{}, findingsWithStatus(kafkaTolerance, own), stoppedServiceClusters())
-		assert.Equal(t, want, got[0].Status, "when it says %s itself", own)
+	tests := map[checks.Status]checks.Status{
+		checks.Pass: checks.Fail,
+		checks.Warn: checks.Warn,
+		checks.Fail: checks.Fail,
+	}
+
+	for checkStatus, want := range tests {
+		got := toleranceFindings(checks.Scope{}, findingsWithStatus(kafkaTolerance, checkStatus),
+			stoppedServiceClusters())
+		assert.Equal(t, want, got[0].Status, "when it says %s itself", checkStatus)
 	}
 }
 
 // A cluster without members, or one that its module could not observe, is not reported as stopped.
 func TestAClusterWithoutMembersHasNotStopped(t *testing.T) {
-	require.Empty(t, toleranceFindings(checks.Scope{}, nil, []checks.Cluster{{Check: meshTolerance, Service: "mesh", Needs: 1}}))
-	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(mbox1, "", platform.ComponentMailstore)}}}
+	require.Empty(t,
+		toleranceFindings(checks.Scope{}, nil, []checks.Cluster{{Check: meshTolerance, Service: "mesh", Needs: 1}}))
+
+	scope := checks.Scope{
+		Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(mbox1, "", platform.ComponentMailstore)}},
+	}
+
 	for _, f := range toleranceFindings(scope, findingsWithStatus(meshTolerance, checks.Unknown), nil) {
 		require.Equal(t, checks.Unknown, f.Status, f.Message)
 	}
@@ -225,8 +323,12 @@ func TestAClusterWithoutMembersHasNotStopped(t *testing.T) {
 
 // If a module fails and returns no cluster, the failure tolerance of its nodes is unknown.
 func TestFailedWithoutACluster(t *testing.T) {
-	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(svc1, "", platform.ComponentKafka)}}}
-	for _, f := range toleranceFindings(scope, findingsWithStatus(kafkaTolerance, checks.Fail), referenceClusters()[4:5]) {
+	scope := checks.Scope{
+		Topology: platform.Topology{Nodes: []platform.Node{checkstest.Node(svc1, "", platform.ComponentKafka)}},
+	}
+
+	for _, f := range toleranceFindings(scope, findingsWithStatus(kafkaTolerance, checks.Fail),
+		referenceClusters()[4:5]) {
 		if f.Target != svc2 {
 			require.Equal(t, checks.Unknown, f.Status, f.Message)
 		}
@@ -245,24 +347,41 @@ func TestPassNamesOnlyObservedServices(t *testing.T) {
 
 func TestNoFindingsWithoutClusters(t *testing.T) {
 	require.Empty(t, toleranceFindings(checks.Scope{}, nil, nil))
-	require.Empty(t, toleranceFindings(checks.Scope{}, []checks.Finding{{Check: &checks.Check{ID: "hosts.self"}, Status: checks.Fail}}, nil))
+	require.Empty(t,
+		toleranceFindings(checks.Scope{},
+			[]checks.Finding{{Check: &checks.Check{ID: "hosts.self"}, Status: checks.Fail}}, nil))
 }
 
 // The simulation ends for any clusters, and losing one more node never stops fewer services.
 func FuzzLose(f *testing.F) {
 	f.Add("abc", "ab", 2, "b", "")
 	f.Add("ab", "", -1, "", "s0")
-	f.Fuzz(func(t *testing.T, members, alive string, needs int, together, rests string) {
-		p := mergeClusters([]checks.Cluster{
-			{Service: "s0", Members: strings.Split(members, ""), Able: strings.Split(alive, ""), Needs: needs, Rests: []string{"s1"}},
-			{Service: "s1", Members: strings.Split(members, ""), Together: [][]string{strings.Split(together, "")}, Least: needs, Rests: strings.Split(rests, ",")},
+
+	f.Fuzz(func(t *testing.T, members, alive string, needs int, together, dependencies string) {
+		services := mergeClusters([]checks.Cluster{
+			{
+				Service: "s0",
+				Members: strings.Split(members, ""),
+				Able:    strings.Split(alive, ""),
+				Needs:   needs,
+				Rests:   []string{"s1"},
+			},
+			{
+				Service:  "s1",
+				Members:  strings.Split(members, ""),
+				Together: [][]string{strings.Split(together, "")},
+				Least:    needs,
+				Rests:    strings.Split(dependencies, ","),
+			},
 		})
-		now := p.impactOfLosing()
-		for _, n := range p.possiblyWorkingNodes() {
-			more := p.impactOfLosing(n)
-			require.True(t, now.excluding(more).isEmpty(), "losing %q starts something", n)
+
+		baseline := services.impactOfLosing()
+		for _, n := range services.possiblyWorkingNodes() {
+			afterLoss := services.impactOfLosing(n)
+			require.True(t, baseline.excluding(afterLoss).isEmpty(), "losing %q starts something", n)
 		}
-		require.Len(t, p.describeTolerances(), 2)
+
+		require.Len(t, services.describeTolerances(), 2)
 	})
 }
 
@@ -271,7 +390,8 @@ func TestClusterOfThousandsIsRefused(t *testing.T) {
 	for i := range maxClusterMembers {
 		clusters[0].Members = append(slices.Clip(clusters[0].Members), fmt.Sprint("node", i))
 	}
-	found := toleranceFindings(checks.Scope{}, nil, clusters)
-	require.Len(t, found, 1)
-	require.Equal(t, checks.Unknown, found[0].Status)
+
+	findings := toleranceFindings(checks.Scope{}, nil, clusters)
+	require.Len(t, findings, 1)
+	require.Equal(t, checks.Unknown, findings[0].Status)
 }

@@ -35,38 +35,46 @@ unused devices: <none>
 `
 	)
 
-	for name, test := range map[string]struct {
+	tests := map[string]struct {
 		files map[string]string
 		want  string
 	}{
-		"XFS": {nil, `{}`},
+		"XFS": {want: `{}`},
 		"healthy": {
-			map[string]string{"sys/fs/ext4/sda2/errors_count": "0\n", "sys/fs/ext4/dm-0/errors_count": "0\n"},
-			`{"looked": 2}`,
+			files: map[string]string{"sys/fs/ext4/sda2/errors_count": "0\n", "sys/fs/ext4/dm-0/errors_count": "0\n"},
+			want:  `{"looked": 2}`,
 		},
 		"errors on a volume with another name": {
-			map[string]string{
+			files: map[string]string{
 				"sys/fs/ext4/dm-0/errors_count":    "3\n",
 				"sys/fs/ext4/dm-0/last_error_time": "1798078328\n",
 				"sys/class/block/dm-0/dev":         "253:0\n",
 			},
-			`{"looked": 1, "files": [{"point": "/opt", "source": "/dev/mapper/vg-opt", "errors": 3, "last": "2026-12-24T02:12:08Z"}]}`,
+			want: `{"looked": 1, "files": [{"point": "/opt", "source": "/dev/mapper/vg-opt", "errors": 3, ` +
+				`"last": "2026-12-24T02:12:08Z"}]}`,
 		},
 		"errors on a volume that is not mounted": {
-			map[string]string{"sys/fs/ext4/sdx1/errors_count": "1\n"},
-			`{"looked": 1, "files": [{"source": "/dev/sdx1", "errors": 1}]}`,
+			files: map[string]string{"sys/fs/ext4/sdx1/errors_count": "1\n"},
+			want:  `{"looked": 1, "files": [{"source": "/dev/sdx1", "errors": 1}]}`,
 		},
 		"arrays": {
-			map[string]string{"proc/mdstat": arrays},
-			`{"looked": 3, "arrays": [{"name": "md1", "disks": 3, "missing": 1}, {"name": "md2", "disks": 2, "missing": 1, "rebuilding": true}]}`,
+			files: map[string]string{"proc/mdstat": arrays},
+			want: `{"looked": 3, "arrays": [{"name": "md1", "disks": 3, "missing": 1},` +
+				` {"name": "md2", "disks": 2, "missing": 1, "rebuilding": true}]}`,
 		},
-		"no arrays": {map[string]string{"proc/mdstat": "Personalities : \nunused devices: <none>\n"}, `{}`},
-	} {
+		"no arrays": {
+			files: map[string]string{"proc/mdstat": "Personalities : \nunused devices: <none>\n"},
+			want:  `{}`,
+		},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{"proc/self/mountinfo": root}
 			if strings.Contains(test.want, "/opt") {
 				files["proc/self/mountinfo"] += opt
 			}
+
 			maps.Copy(files, test.files)
 
 			got, err := observeDiskErrors(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)})

@@ -9,7 +9,7 @@ import (
 )
 
 func TestDevicePathForSpec(t *testing.T) {
-	for spec, want := range map[string]string{
+	tests := map[string]string{
 		`/dev/sdb1`:    `/dev/sdb1`,
 		`UUID=0c6d`:    `/dev/disk/by-uuid/0c6d`,
 		`LABEL="mail"`: `/dev/disk/by-label/mail`,
@@ -19,7 +19,9 @@ func TestDevicePathForSpec(t *testing.T) {
 		`LABEL=stores`: `/dev/disk/by-label/stores`,
 		`LABEL=a b`:    `/dev/disk/by-label/a\x20b`,
 		`LABEL=città`:  `/dev/disk/by-label/città`,
-	} {
+	}
+
+	for spec, want := range tests {
 		assert.Equal(t, want, devicePathForSpec(spec), spec)
 	}
 }
@@ -54,7 +56,8 @@ func TestAcceptsType(t *testing.T) {
 	assert.True(t, newEntry("/dev/sdb1", "auto", "").acceptsFilesystemType("ext4"))
 	assert.True(t, newEntry("/dev/sdb1", "xfs,ext4", "").acceptsFilesystemType("ext4"))
 	assert.True(t, newEntry("/dev/sdb1", "novfat", "").acceptsFilesystemType("ext4"))
-	assert.True(t, newEntry("/srv/opt", "xfs", "bind").acceptsFilesystemType("ext4"), "mount ignores the type of a bind mount")
+	assert.True(t, newEntry("/srv/opt", "xfs", "bind").acceptsFilesystemType("ext4"),
+		"mount ignores the type of a bind mount")
 	assert.False(t, newEntry("/dev/sdb1", "xfs", "").acceptsFilesystemType("ext4"))
 }
 

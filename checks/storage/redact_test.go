@@ -11,7 +11,7 @@ import (
 )
 
 func TestFstabPasswordsAreNotRecorded(t *testing.T) {
-	for _, line := range []string{
+	lines := []string{
 		"//nas/mail /opt cifs username=bob,password=hunter,hunter,vers=3.0",
 		"//nas/mail /opt cifs password=hunter,,hunter=x",
 		`//nas/mail /opt cifs password="hunter,hunter"`,
@@ -27,7 +27,9 @@ func TestFstabPasswordsAreNotRecorded(t *testing.T) {
 		"//nas/mail /opt username=bob%hunter2 0 0",
 		"//nas/mail /opt cifs,pass=hunter,hunter 0 0",
 		"//nas/mail,user=bob%hunter2 /opt cifs",
-	} {
+	}
+
+	for _, line := range lines {
 		entries := parseFstab(line, path.Clean)
 
 		require.Len(t, entries, 1)
@@ -37,13 +39,15 @@ func TestFstabPasswordsAreNotRecorded(t *testing.T) {
 }
 
 func TestAutofsPasswordsAreNotRecorded(t *testing.T) {
-	for _, line := range []string{
+	lines := []string{
 		"-fstype=cifs,password=hunter,hunter ://nas/mail",
 		"-fstype=cifs,password=hunter hunter",
 		"-fstype=cifs ://nas/mail hunter2",
 		"-user=bob%hunter2 ://nas/mail",
 		"-fstype=cifs;password=hunter2 ://nas/mail",
-	} {
+	}
+
+	for _, line := range lines {
 		assert.NotContains(t, fmt.Sprint(*parseAutofsEntry(strings.Fields(line), "opt", nil)), "hunter", line)
 	}
 }
@@ -57,13 +61,15 @@ func TestJudgedOptionsSurviveRedaction(t *testing.T) {
 }
 
 func TestEntriesWithoutCredentialsAreRecordedUnchanged(t *testing.T) {
-	for _, line := range []string{
+	lines := []string{
 		"LABEL=passwords /opt btrfs subvol=@opt,compress=zstd:3,ssd,x-systemd.passno=2",
 		"nas:/mail /opt nfs4 vers=4.2,sec=krb5,nconnect=4,fsc",
 		"UUID=1 /opt defaults,errors=remount-ro 0",
 		"/dev/sdb1 /opt f2fs lazytime,inline_xattr",
 		"admin@1.cephfs=/mail /opt ceph noatime",
-	} {
+	}
+
+	for _, line := range lines {
 		entry := parseFstab(line, path.Clean)[0]
 
 		assert.Equal(t, line, entry.Spec+" /opt "+entry.Type+" "+strings.Join(entry.Options, ","))

@@ -13,15 +13,19 @@ import (
 func TestARemedyFindsItsLineOfFstab(t *testing.T) {
 	const (
 		observed = "LABEL=mail /opt/ xfs noexec 0 2\n"
-		others   = "tmpfs /tmp tmpfs noexec\n#" + observed + "LABEL=mail /opt/x xfs noexec\nLABEL=new /opt/ xfs noexec\n"
+		others   = "tmpfs /tmp tmpfs noexec\n#" + observed +
+			"LABEL=mail /opt/x xfs noexec\nLABEL=new /opt/ xfs noexec\n"
 	)
+
 	volume := mountedVolume{activeMount{Point: optDir}, nextBootMount{Fstab: &parseFstab(observed, path.Clean)[0]}}
 	remedy := volume.replaceOptionsCommand(oppositeMountOptions) + "\n" + volume.setMountFieldCommand(2, "Type", "ext4")
 
-	for laterFstab, want := range map[string]string{
+	tests := map[string]string{
 		others + observed: others + "LABEL=mail /opt/ ext4 exec 0 2\n",
 		others:            others,
-	} {
+	}
+
+	for laterFstab, want := range tests {
 		disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": laterFstab})
 
 		disk.RunRemedy(t, remedy)

@@ -35,48 +35,67 @@ func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 // The zxid changes all the time, so it must not count as a change in the evidence.
 func TestZxidIsAnAmount(t *testing.T) {
 	evidenceFor := func(zxid string) checks.Text {
-		c := checkstest.ReadCase(t, Module, "healthy")
-		for i, o := range c.Seen {
-			c.Seen[i].Data = []byte(strings.ReplaceAll(string(o.Data), "4294967302", zxid))
+		testCase := checkstest.ReadCase(t, Module, "healthy")
+		for i, o := range testCase.Seen {
+			testCase.Seen[i].Data = []byte(strings.ReplaceAll(string(o.Data), "4294967302", zxid))
 		}
-		findings, _ := judgeEnsemble(c.Scope, checks.NewObservations(c.Seen))
+
+		findings, _ := judgeEnsemble(testCase.Scope, checks.NewObservations(testCase.Seen))
 		i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == transactionLagCheck })
 		return findings[i].Evidence["seen"]
 	}
-	one, next := evidenceFor("4294967302"), evidenceFor("4294969302")
+
+	one := evidenceFor("4294967302")
+	next := evidenceFor("4294969302")
 	require.NotEqual(t, one.String(), next.String())
 	require.Equal(t, one.WithoutAmounts(), next.WithoutAmounts())
 }
 
 func TestTargets(t *testing.T) {
-	s := checks.Scope{
+	scope := checks.Scope{
 		Vantages: []checks.Vantage{{Node: "svc1.example.com", Release: platform.Release25_6}},
 		Topology: platform.Topology{Nodes: []platform.Node{
-			{Name: "svc1.example.com", Address: netip.MustParseAddr("10.0.0.11"), Components: []platform.Component{platform.ComponentZooKeeper}},
+			{
+				Name:       "svc1.example.com",
+				Address:    netip.MustParseAddr("10.0.0.11"),
+				Components: []platform.Component{platform.ComponentZooKeeper},
+			},
 			{Name: "svc2.example.com", Components: []platform.Component{platform.ComponentZooKeeper}},
 			{Name: "mbox1.example.com", Components: []platform.Component{platform.ComponentMailstore}},
 		}},
 	}
 
-	got, err := serverTargets(s, checks.Host{})
+	got, err := serverTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []serverTarget{
 		{Name: "svc1.example.com", Node: "svc1.example.com", Address: "10.0.0.11:2181"},
 		{Name: "svc2.example.com", Node: "svc2.example.com"},
 	}, got)
+
 	_, err = observeServer(t.Context(), checks.Host{}, got[1])
 	require.ErrorIs(t, err, checks.ErrNoAddress)
 
-	s.Vantages[0].Release = platform.Release25_9
-	got, err = serverTargets(s, checks.Host{})
+	scope.Vantages[0].Release = platform.Release25_9
+	got, err = serverTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Empty(t, got)
 }
 
 const (
 	followerReply = "Zookeeper version: 3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c, built on 2024-02-12 22:16 UTC\n" +
-		"Latency min/avg/max: 0/0.5/12\nReceived: 4\nSent: 3\nConnections: 1\nOutstanding: 0\nZxid: 0x2000000a1\nMode: follower\nNode count: 139\n"
-	leaderReply         = "Zookeeper version: 3.8.4\nZxid: 0x2000000a1\nMode: leader\nNode count: 139\nProposal sizes last/min/max: 32/32/105\n"
+		"Latency min/avg/max: 0/0.5/12\n" +
+		"Received: 4\n" +
+		"Sent: 3\n" +
+		"Connections: 1\n" +
+		"Outstanding: 0\n" +
+		"Zxid: 0x2000000a1\n" +
+		"Mode: follower\n" +
+		"Node count: 139\n"
+	leaderReply = "Zookeeper version: 3.8.4\n" +
+		"Zxid: 0x2000000a1\n" +
+		"Mode: leader\n" +
+		"Node count: 139\n" +
+		"Proposal sizes last/min/max: 32/32/105\n"
 	idleReply           = "This ZooKeeper instance is not currently serving requests\n"
 	notWhitelistedReply = "srvr is not executed because it is not in the whitelist.\n"
 )
@@ -85,7 +104,9 @@ const (
 // the AdminServer returns the documents, which are keyed by command.
 func newFakeServerHost(t *testing.T, handleClient func(net.Conn), documents map[string]string) checks.Host {
 	t.Helper()
+
 	port := checkstest.Serve(t, handleClient)
+
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, ok := documents[strings.TrimPrefix(r.URL.Path, "/commands/")]
 		switch {
@@ -95,19 +116,28 @@ func newFakeServerHost(t *testing.T, handleClient func(net.Conn), documents map[
 			for err := error(nil); err == nil; {
 				_, err = w.Write([]byte(`{"session_id_to_ephemeral_paths": {}}`))
 			}
+
 		default:
 			io.WriteString(w, body)
 		}
 	}))
 
 	t.Cleanup(admin.Close)
-	return checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-		at := map[string]string{"10.0.0.11:2181": port, "10.0.0.11:18080": admin.Listener.Addr().String()}[address]
-		if at == "" {
-			return nil, fmt.Errorf("nobody may dial %s", address)
-		}
-		return (&net.Dialer{}).DialContext(ctx, network, at)
-	}}}
+
+	return checks.Host{
+		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+			destination := map[string]string{
+				"10.0.0.11:2181":  port,
+				"10.0.0.11:18080": admin.Listener.Addr().String(),
+			}[address]
+
+			if destination == "" {
+				return nil, fmt.Errorf("nobody may dial %s", address)
+			}
+
+			return (&net.Dialer{}).DialContext(ctx, network, destination)
+		}},
+	}
 }
 
 // replyToSrvr returns a connection handler that answers the command srvr with text.
@@ -124,44 +154,85 @@ func TestObserve(t *testing.T) {
 	brokers := `{"expiry_time_to_session_ids": {"7986000": [72058114348613632]},
 		"session_id_to_ephemeral_paths": {"72058114348613632": ["/brokers/ids/3"], "1": ["/controller", "/brokers/ids/1"]}, "command": "dump", "error": null}`
 
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		port  func(net.Conn)
 		admin map[string]string
 		want  string
 	}{
-		"follower": {replyToSrvr(followerReply), nil, `{"mode": "follower", "zxid": 8589934753, "has_zxid": true}`},
-		"leader":   {replyToSrvr(leaderReply), map[string]string{"dump": brokers}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "brokers": ["1", "3"]}`},
-		"leader without an AdminServer": {replyToSrvr(leaderReply), nil, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
-			"no_brokers": "the AdminServer responds with 302 Found"}`},
-		"endless document": {replyToSrvr(leaderReply), map[string]string{"dump": "endless"}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
-			"no_brokers": "the response is larger than 1048576 bytes"}`},
-		"sessions withheld": {replyToSrvr(leaderReply), map[string]string{"dump": `{"command": "dump", "error": "not now"}`}, `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "no_brokers": "not now"}`},
-		"no majority":       {replyToSrvr(idleReply), nil, `{"idle": true}`},
-		"not allowed":       {replyToSrvr(notWhitelistedReply), nil, `{"withheld": true}`},
-		"allowed over HTTP": {replyToSrvr(notWhitelistedReply), map[string]string{"monitor": `{"server_state": "follower", "version": "3.8.4", "quorum_size": 3, "error": null}`}, `{"mode": "follower"}`},
-		"idle over HTTP":    {replyToSrvr(notWhitelistedReply), map[string]string{"monitor": `{"command": "monitor", "error": "This ZooKeeper instance is not currently serving requests"}`}, `{"idle": true}`},
-		"hangs up":          {func(net.Conn) {}, nil, `{"contact": {"state": "hung-up"}}`},
-		"junk":              {replyToSrvr("\x00\xff\x1b[2J"), nil, `{"contact": {"state": "stranger", "words": "ZooKeeper server"}}`},
-		"no number":         {replyToSrvr("Zxid: 0xnothing\nMode: follower\n"), nil, `{"mode": "follower"}`},
-		"silent, but over HTTP": {
-			func(c net.Conn) { io.Copy(io.Discard, c) },
-			map[string]string{"monitor": `{"server_state": "leader", "version": "3.8.4"}`, "dump": brokers},
-			`{"mode": "leader", "brokers": ["1", "3"]}`,
+		"follower": {
+			port: replyToSrvr(followerReply),
+			want: `{"mode": "follower", "zxid": 8589934753, "has_zxid": true}`,
 		},
-		"silent": {func(c net.Conn) { io.Copy(io.Discard, c) }, nil, `{"contact": {"state": "mute"}}`},
-	} {
+		"leader": {
+			port:  replyToSrvr(leaderReply),
+			admin: map[string]string{"dump": brokers},
+			want:  `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "brokers": ["1", "3"]}`,
+		},
+		"leader without an AdminServer": {
+			port: replyToSrvr(leaderReply),
+			want: `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
+			"no_brokers": "the AdminServer responds with 302 Found"}`,
+		},
+		"endless document": {
+			port:  replyToSrvr(leaderReply),
+			admin: map[string]string{"dump": "endless"},
+			want: `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
+			"no_brokers": "the response is larger than 1048576 bytes"}`,
+		},
+		"sessions withheld": {
+			port:  replyToSrvr(leaderReply),
+			admin: map[string]string{"dump": `{"command": "dump", "error": "not now"}`},
+			want:  `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "no_brokers": "not now"}`,
+		},
+		"no majority": {port: replyToSrvr(idleReply), want: `{"idle": true}`},
+		"not allowed": {port: replyToSrvr(notWhitelistedReply), want: `{"withheld": true}`},
+		"allowed over HTTP": {
+			port: replyToSrvr(notWhitelistedReply),
+			admin: map[string]string{
+				"monitor": `{"server_state": "follower", "version": "3.8.4", "quorum_size": 3, "error": null}`,
+			},
+			want: `{"mode": "follower"}`,
+		},
+		"idle over HTTP": {
+			port: replyToSrvr(notWhitelistedReply),
+			admin: map[string]string{
+				"monitor": `{"command": "monitor", "error": "This ZooKeeper instance is not currently serving requests"}`,
+			},
+			want: `{"idle": true}`,
+		},
+		"hangs up": {port: func(net.Conn) {}, want: `{"contact": {"state": "hung-up"}}`},
+		"junk": {
+			port: replyToSrvr("\x00\xff\x1b[2J"),
+			want: `{"contact": {"state": "stranger", "words": "ZooKeeper server"}}`,
+		},
+		"no number": {port: replyToSrvr("Zxid: 0xnothing\nMode: follower\n"), want: `{"mode": "follower"}`},
+		"silent, but over HTTP": {
+			port:  func(c net.Conn) { io.Copy(io.Discard, c) },
+			admin: map[string]string{"monitor": `{"server_state": "leader", "version": "3.8.4"}`, "dump": brokers},
+			want:  `{"mode": "leader", "brokers": ["1", "3"]}`,
+		},
+		"silent": {port: func(c net.Conn) { io.Copy(io.Discard, c) }, want: `{"contact": {"state": "mute"}}`},
+	}
+
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
-			data, err := observeServer(ctx, newFakeServerHost(t, c.port, c.admin), serverTarget{Address: "10.0.0.11:2181"})
+
+			data, err := observeServer(ctx, newFakeServerHost(t, test.port, test.admin),
+				serverTarget{Address: "10.0.0.11:2181"})
 			require.NoError(t, err)
-			require.NoError(t, ctx.Err(), "within its time")
+			require.NoError(t, ctx.Err(), "the probe must return before its deadline")
+
 			text, err := json.Marshal(data)
 			require.NoError(t, err)
-			if name == "hangs up" && strings.Contains(string(text), "reset") { // The kernel may reset the connection instead of closing it.
+
+			// The kernel may reset the connection instead of closing it.
+			if name == "hangs up" && strings.Contains(string(text), "reset") {
 				return
 			}
-			require.JSONEq(t, c.want, string(text))
+
+			require.JSONEq(t, test.want, string(text))
 		})
 	}
 }
@@ -169,11 +240,12 @@ func TestObserve(t *testing.T) {
 // The probe retries during an election, and then records the voters that the new leader lists.
 func TestObserveElection(t *testing.T) {
 	var requests atomic.Int32
-	port := func(c net.Conn) {
+
+	port := func(conn net.Conn) {
 		if requests.Add(1) < 3 {
-			replyToSrvr(idleReply)(c)
+			replyToSrvr(idleReply)(conn)
 		} else {
-			replyToSrvr(leaderReply)(c)
+			replyToSrvr(leaderReply)(conn)
 		}
 	}
 
@@ -184,15 +256,23 @@ func TestObserveElection(t *testing.T) {
 	}), serverTarget{Address: "10.0.0.11:2181"})
 	require.NoError(t, err)
 	require.EqualValues(t, 3, requests.Load())
-	require.Equal(t, serverData{Mode: modeLeader, Zxid: 0x2000000a1, HasZxid: true, Voters: []string{"::1", "svc1.example.com", "svc3.example.com"}}, data)
+	require.Equal(t, serverData{
+		Mode:    modeLeader,
+		Zxid:    0x2000000a1,
+		HasZxid: true,
+		Voters:  []string{"::1", "svc1.example.com", "svc3.example.com"},
+	}, data)
 }
 
 func TestRefusedConnectionIsRecorded(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	data, err := observeServer(t.Context(), checks.Host{Network: checkstest.FakeNetwork{}}, serverTarget{Address: l.Addr().String()})
+
+	data, err := observeServer(t.Context(), checks.Host{Network: checkstest.FakeNetwork{}},
+		serverTarget{Address: l.Addr().String()})
 	require.NoError(t, err)
+
 	text, err := json.Marshal(data)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"contact": {"state": "refused"}}`, string(text))
@@ -201,19 +281,26 @@ func TestRefusedConnectionIsRecorded(t *testing.T) {
 // An interrupted probe returns an error, so that the server is not blamed.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	host := newFakeServerHost(t, func(c net.Conn) { cancel(); io.Copy(io.Discard, c) }, nil)
+	host := newFakeServerHost(t, func(c net.Conn) {
+		cancel()
+		io.Copy(io.Discard, c)
+	}, nil)
+
 	_, err := observeServer(ctx, host, serverTarget{Address: "10.0.0.11:2181"})
 	require.ErrorIs(t, err, context.Canceled)
 }
 
 func TestClusters(t *testing.T) {
-	all := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
-	for name, able := range map[string][]string{"healthy": all, "server_down": all[1:], "no_quorum": {}, "standalone": all[1:]} {
+	nodes := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
+	tests := map[string][]string{"healthy": nodes, "server_down": nodes[1:], "no_quorum": {}, "standalone": nodes[1:]}
+
+	for name, able := range tests {
 		c := checkstest.ReadCase(t, Module, name)
 		_, clusters := judgeEnsemble(c.Scope, checks.NewObservations(c.Seen))
 		require.Len(t, clusters, 1)
+
 		got := clusters[0]
-		require.Equal(t, all, got.Members, name)
+		require.Equal(t, nodes, got.Members, name)
 		require.Equal(t, able, got.Able, name)
 		require.Equal(t, 2, got.Needs, name)
 	}
@@ -229,10 +316,16 @@ func TestNoClusterWithoutInventory(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, seed := range []string{
-		"", "Zookeeper version: 3.8.0-${mvngit.commit.id}, built on 2024-12-29 17:54 UTC\nZxid: 0x100000000\nMode: leader\n",
-		notServingMessage, "srvr " + notWhitelistedMessage + ".", "Mode:", "Mode: follower\nZxid: -1\nZxid: 0xffffffffffffffffff",
-	} {
+	seeds := []string{
+		"",
+		"Zookeeper version: 3.8.0-${mvngit.commit.id}, built on 2024-12-29 17:54 UTC\nZxid: 0x100000000\nMode: leader\n",
+		notServingMessage,
+		"srvr " + notWhitelistedMessage + ".",
+		"Mode:",
+		"Mode: follower\nZxid: -1\nZxid: 0xffffffffffffffffff",
+	}
+
+	for _, seed := range seeds {
 		f.Add(seed)
 	}
 
@@ -244,6 +337,7 @@ func FuzzParse(f *testing.F) {
 				outcomes++
 			}
 		}
+
 		require.Equal(t, 1, outcomes, "one verdict on every answer: %+v", s)
 	})
 }

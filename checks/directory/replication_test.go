@@ -1,0 +1,298 @@
+package directory
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+func TestVector(t *testing.T) {
+	twoServers := directorySnapshot{Members: []*serverState{{}, {}}}
+
+	vector := twoServers.parseCSNs([]string{
+		laterCSN2,
+		csn1,
+		csn2,
+		"20261122004857.148561Z#000000#000#000000",
+		"nonsense",
+		"20261122004857.1Z#0#1#0",
+	})
+
+	require.Equal(t, csnVector{"001": csn1, "002": laterCSN2}, vector,
+		"the later of two CSNs is kept; ID 000 and malformed values are ignored")
+
+	oneServer := directorySnapshot{Members: []*serverState{{}, {ldapServer: ldapServer{Replica: true}}}}
+	require.Len(t, oneServer.parseCSNs([]string{"20261122004857.148561Z#000000#000#000000"}), 1)
+}
+
+// firstReadingTime is the time of the first reading of every server that serverWithCSNs returns.
+var firstReadingTime = time.Date(2026, 11, 22, 1, 0, 0, 0, time.UTC)
+
+// serverWithCSNs returns a responding server that has the same CSNs in its first and last reading.
+func serverWithCSNs(node string, csns ...string) *serverState {
+	return &serverState{
+		ldapServer: ldapServer{Name: node},
+		LDAP:       portResult{Contact: peer.Contact{State: peer.Open}},
+		User:       rootDN,
+		First:      &replicationReading{At: firstReadingTime, CSNs: csns},
+		Last:       &replicationReading{At: firstReadingTime.Add(maxConvergenceWait), CSNs: csns},
+	}
+}
+
+func TestJudgeCSN(t *testing.T) {
+	const (
+		old  = "20261122004850.000000Z#000000#002#000000"
+		none = "20261122004850.000000Z#000000#000#000000"
+	)
+
+	tests := map[string]struct {
+		members []*serverState
+		want    []string
+	}{
+		"joined without an ID": {
+			members: []*serverState{
+				serverWithCSNs("a", csn1, csn2),
+				serverWithCSNs("b", csn2, csn1),
+				serverWithCSNs("c", csn1),
+			},
+			want: []string{
+				"pass a",
+				"pass b",
+				"fail c: c lacks changes that others have, even after 3s; to a: has nothing of server ID 2\n" +
+					"to b: has nothing of server ID 2",
+			},
+		},
+		"older": {
+			members: []*serverState{
+				serverWithCSNs("a", csn1, csn2),
+				serverWithCSNs("b", csn2, csn1),
+				serverWithCSNs("c", old, csn1),
+			},
+			want: []string{
+				"pass a",
+				"pass b",
+				"fail c: c lacks changes that others have, even after 3s; to a: -7.205s for server ID 2\n" +
+					"to b: -7.205s for server ID 2",
+			},
+		},
+		"parted": {
+			members: []*serverState{
+				serverWithCSNs("a", csn1, old),
+				serverWithCSNs("b", csn2, "20261122004840.000000Z#000000#001#000000"),
+			},
+			want: []string{
+				"fail a: a and b have diverged: each lacks changes of the other, " +
+					"even after 3s; to b: +17.149s for server ID 1, -7.205s for server ID 2",
+				"fail b: b and a have diverged: each lacks changes of the other, " +
+					"even after 3s; to a: -17.149s for server ID 1, +7.205s for server ID 2",
+			},
+		},
+		"an ID that nobody wrote under": {
+			members: []*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1)},
+			want:    []string{"pass a", "pass b"},
+		},
+		"only its own": {
+			members: []*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1, csn2)},
+			want: []string{
+				"warn a: a has no changes of server ID 2: b made them when it was set up, or they were never replicated; ",
+				"pass b",
+			},
+		},
+		"nothing since the IDs": {
+			members: []*serverState{serverWithCSNs("a", none), serverWithCSNs("b", none)},
+			want:    []string{"pass a", "pass b"},
+		},
+		"remains of before": {
+			members: []*serverState{serverWithCSNs("a", none, csn1), serverWithCSNs("b", csn1)},
+			want:    []string{"pass a", "pass b"},
+		},
+		"not replicated": {
+			members: []*serverState{serverWithCSNs("a", csn1, csn2), serverWithCSNs("b")},
+			want:    []string{"pass a", "fail b: b does not replicate: it has no contextCSN; "},
+		},
+		"nonsense": {
+			members: []*serverState{
+				serverWithCSNs("a", csn1, "20991232004850.000000Z#000000#00g#000000", "\x1b[2J"),
+				serverWithCSNs("b", csn1),
+			},
+			want: []string{"pass a", "pass b"},
+		},
+		"one and all": {members: []*serverState{serverWithCSNs("a", csn1)}, want: nil},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			findings, _ := stateWithInventory(t, test.members...).judgeAllChecks()
+
+			for _, finding := range findings {
+				if finding.Check != csnCheck || finding.Status == checks.Skip {
+					continue
+				}
+
+				line := string(finding.Status) + " " + finding.Target
+				if finding.Status != checks.Pass {
+					line += ": " + finding.Message.String() + "; " + finding.Evidence["lag"].String()
+				}
+
+				got = append(got, line)
+			}
+
+			require.Equal(t, test.want, got)
+		})
+	}
+}
+
+// A broken link explains missing changes only if its provider has those changes.
+func TestLagNeeds(t *testing.T) {
+	a := serverWithCSNs("a", csn1, csn2)
+	b := serverWithCSNs("b", csn1, csn2)
+	c := serverWithCSNs("c", csn1)
+
+	needs := func(l ...replicationLink) []checks.FindingRef {
+		c.Last.Links = l
+		v := stateWithInventory(t, a, b, c, downServer("d", false))
+		return v.judgeCSN(v.Members[2], v.newestCSNsAtFirstRead()).Needs
+	}
+
+	monitor := replicationLinksCheck.Ref("c")
+	require.Contains(t, needs(replicationLink{Provider: "ldap://a:389/"}), monitor)
+	require.NotContains(t, needs(replicationLink{Provider: "ldap://d:389/"}), monitor)
+	require.NotContains(t, needs(replicationLink{Provider: "ldap://a:389/", Connected: true}), monitor)
+}
+
+func TestJudgeAgreements(t *testing.T) {
+	agreementsTo := func(hosts ...string) []syncAgreement {
+		var out []syncAgreement
+		for i, h := range hosts {
+			out = append(out, syncAgreement{RID: strconv.Itoa(100 + i), Provider: "ldap://" + h + ":389/"})
+		}
+		return out
+	}
+
+	tests := map[string]struct {
+		config replicationConfig
+		want   string
+		remedy string
+	}{
+		"all": {config: replicationConfig{Agreements: agreementsTo("b", "c"), MultiMaster: true}, want: "pass"},
+		"one missing": {
+			config: replicationConfig{Agreements: agreementsTo("b"), MultiMaster: true},
+			want:   "fail a does not replicate from c",
+			remedy: "-r 101 -m ldap://c:389/",
+		},
+		"with itself": {
+			config: replicationConfig{Agreements: agreementsTo("b", "c", "a"), MultiMaster: true},
+			want:   "warn a replicates from servers that are not other masters of this platform: ldap://a:389/",
+			remedy: "zmldapmmrtool -q'\nsu - zextras -c '/opt/zextras/libexec/zmldapmmrtool -d -o 102'",
+		},
+		"with a replica": {
+			config: replicationConfig{Agreements: agreementsTo("b", "r"), MultiMaster: true},
+			want:   "fail a does not replicate from c",
+			remedy: "-r 102",
+		},
+		"two missing": {
+			config: replicationConfig{MultiMaster: true},
+			want:   "fail a does not replicate from b, c",
+			remedy: "-r 100 -m ldap://b:389/'\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/",
+		},
+		"twice": {
+			config: replicationConfig{Agreements: append(agreementsTo("b"), agreementsTo("c")...), MultiMaster: true},
+			want:   "fail a has two agreements with rid 100",
+			remedy: "zmldapmmrtool -u -o 100 -r 101'",
+		},
+		"a trick": {
+			config: replicationConfig{
+				Agreements:  append(agreementsTo("b", "c"), syncAgreement{RID: "7'; reboot", Provider: "ldap://x"}),
+				MultiMaster: true,
+			},
+			want:   "warn a replicates from",
+			remedy: "zmldapmmrtool -q'\nsu - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
+		},
+		"read only": {
+			config: replicationConfig{Agreements: agreementsTo("b", "c")},
+			want:   "fail a accepts no changes: it replicates, but olcMirrorMode is not set",
+			remedy: "olcMirrorMode: TRUE\n",
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			m := serverWithCSNs("a")
+			m.Config = &test.config
+			v := stateWithInventory(t, m, serverWithCSNs("b"), serverWithCSNs("c"),
+				&serverState{ldapServer: ldapServer{Name: "r", Replica: true}})
+
+			f := v.judgeAgreements(v.Members[0])
+			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), test.want), f.Message)
+			require.Contains(t, f.Remedy.String(), test.remedy)
+		})
+	}
+}
+
+// A remedy never assigns a server ID that another master has, or receives from another remedy.
+func TestServerIDRemedy(t *testing.T) {
+	serverWithID := func(node string, ids ...string) *serverState {
+		m := serverWithCSNs(node)
+		m.Config = &replicationConfig{ServerIDs: ids}
+		return m
+	}
+
+	tests := map[string]struct {
+		members []*serverState
+		want    []string
+	}{
+		"the same": {
+			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "1"), serverWithID("c", "2")},
+			want:    []string{"# on b olcServerID: 5", "# on b olcServerID: 5", ""},
+		},
+		"all the same": {
+			members: []*serverState{serverWithID("a", "3"), serverWithID("b", "3"), serverWithID("c", "3")},
+			want:    []string{"# on b olcServerID: 2", "# on b olcServerID: 2", "# on c olcServerID: 6"},
+		},
+		"none": {
+			members: []*serverState{serverWithID("a"), serverWithID("b"), serverWithID("c", "1")},
+			want:    []string{"# on a olcServerID: 4", "# on b olcServerID: 2", ""},
+		},
+		"one hidden": {
+			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "1"), serverWithCSNs("c")},
+			want: []string{
+				"# make sure first that c does not have ID 2 # on b olcServerID: 2",
+				"# make sure first that c does not have ID 2 # on b olcServerID: 2",
+				"",
+			},
+		},
+		"one of others": {
+			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "2", "3"), serverWithID("c", "3")},
+			want:    []string{"", "# on b olcServerID: 5", "# on c olcServerID: 6"},
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			v := stateWithInventory(t, test.members...)
+			for i, m := range v.Members {
+				var got []string
+				renumbering := slices.DeleteFunc(v.judgeServerID(m).Remedy, func(s checks.Step) bool {
+					return strings.Contains(s.Run+s.Advice, ldifMergeDir)
+				})
+
+				for line := range strings.Lines(renumbering.String()) {
+					if !strings.HasPrefix(line, "# then") && strings.HasPrefix(line, "# ") ||
+						strings.HasPrefix(line, "olcServerID: ") {
+						got = append(got, strings.TrimSpace(line))
+					}
+				}
+
+				require.Equal(t, test.want[i], strings.Join(got, " "))
+			}
+		})
+	}
+}
