@@ -17,13 +17,13 @@ type Module struct {
 	// from the findings of other modules whether the clusters can restart.
 	Conclude func(Scope, []Finding, []Cluster) []Finding
 
-	// Local is set if each node checks only itself. A report then blames the node that made a finding, whatever the
-	// finding's target is. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
+	// Local is set if each node checks only itself. A report then blames the node that made a finding, even if the
+	// finding is about another node. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
 	Local bool
 	// RunsAnywhere is set if the checks also work on a machine outside the platform, such as Ansible's control node.
 	RunsAnywhere bool
-	// RemedyScope is the part of the platform that the module's remedies change.
-	// The generated Ansible playbook cites it as the reason for leaving a remedy to a person.
+	// RemedyScope is the part of the platform that the module's remedies change, such as firewalls or disks. When the
+	// generated Ansible playbook leaves a remedy to a person, the playbook names this part as the reason.
 	RemedyScope RemedyScope
 	// ChecksPaths is set if findings describe the network path from the probing node to the target node.
 	// Reports draw the connection matrix from those findings.
@@ -68,9 +68,9 @@ type Check struct {
 	// Components limits the check to nodes with one of these components. If it is empty, the check applies to all.
 	Components []platform.Component
 
-	// Probes collect the data that the check is judged from. If a user selects only this check, only these run. A check
-	// without findings is skipped if its probes had no targets, and is unknown if they had some. A check without probes
-	// gets its findings from [Module.Conclude].
+	// Probes collect the data that the check is judged from. If a user selects only this check, only these probes run.
+	// If the judge returns no finding, the check is skipped when the probes had nothing to examine, and is unknown
+	// otherwise. A check without probes gets its findings from [Module.Conclude].
 	Probes []AnyProbe
 	// Looks is the name that Probes had in 0.3.0. Set either field; [Assemble] copies its value to the other field.
 	//
@@ -86,8 +86,8 @@ type Check struct {
 	// such as a bucket or --canary. If it is not set, the check is skipped as not configured.
 	Wants AnySetting
 
-	// Clusters is set if the judge returns a [Cluster] for this check, which the [Module.Conclude] of later modules
-	// then reads.
+	// Clusters is set if the module's judge returns a [Cluster], a description of a replicated service, for this check.
+	// Later modules read that description in their function [Module.Conclude].
 	Clusters bool
 	// Lines is set if a target can include a line number, as in "/etc/hosts:2".
 	Lines bool
@@ -99,12 +99,12 @@ type Check struct {
 	Since string
 	// Local is set if the check examines the node that runs it; see [Module.Local].
 	Local bool
-	// FixFirst is set if this check must be fixed before the remedies of checks that are listed earlier can work.
-	// The generated Ansible playbook then starts with this check's remedy.
+	// FixFirst is set if the remedies of other checks work only after this check's fault is fixed. The generated
+	// Ansible playbook then starts with this check's remedy, even if other checks are listed earlier.
 	FixFirst bool
 
 	// assembledProbes is the value that Assemble last stored in both Probes and its deprecated alias, the field Looks.
-	// It shows which of the two fields was changed since.
+	// Comparing each field with this copy reveals which field a caller has changed since then.
 	assembledProbes []AnyProbe
 }
 

@@ -44,9 +44,9 @@ type Finding struct {
 	// Sources cite the requirement. If a judge leaves them empty, the check's sources apply.
 	Sources []platform.Source
 
-	// Needs lists findings that would explain this one if they failed, in addition to those of [Check.Needs].
-	// A cause must come from the same probing node as this finding.
-	// The exceptions are platform-wide findings, and a cause that a node found on itself.
+	// Needs lists possible causes of this finding, in addition to the checks in [Check.Needs]. A listed finding becomes
+	// the cause only if it fails. Normally the same node must have made both findings. That rule is relaxed for
+	// findings about the whole platform, and for a failure that a node found on itself.
 	Needs []FindingRef
 	// Sums is set if the finding is a group, which summarises several related findings; see [Finding.AsGroup].
 	Sums bool
@@ -57,8 +57,8 @@ type Finding struct {
 
 	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef
-	// Original holds the status and message that the judge gave the finding.
-	// The runner saves them here before it replaces them by a reference to the finding's root cause.
+	// Original holds the status and message that the judge gave the finding. The runner saves both here before it
+	// rewrites the finding to point to its root cause.
 	Original *OriginalVerdict
 	// Waived is set by the runner if a waiver or a maintenance window covers the finding.
 	Waived *Waived
@@ -220,9 +220,10 @@ func (f Finding) AsOutage() Finding {
 	return f
 }
 
-// AsGroup marks f as a group: the common cause of other findings of its module, called its members (see
-// [Finding.InGroup]). The runner reports f instead of its members, except those that a waiver names or that have
-// another cause. If no member is left, f is dropped. The groups of one check must have different targets.
+// AsGroup marks f as a group: a finding that summarises other findings of its module, called its members (see
+// [Finding.InGroup]). The runner reports f instead of the members. A member leaves the group if a waiver matches the
+// member, or if the member has another cause. If no member is left, f is dropped. Two groups of one check must not have
+// the same target.
 func (f Finding) AsGroup() Finding {
 	f.Sums = true
 	return f

@@ -26,8 +26,8 @@ type Host struct {
 	// user if the name is empty. The Command has a fixed PATH, which includes the directories of Nagios plugins.
 	// It refuses a program or #! interpreter that another user could have modified.
 	Plugin func(user string) Command
-	// SudoCallerPlugin is like Plugin, but also accepts programs of the user who called sudo. It is only for a
-	// configuration that is this user's own. If it is nil, Plugin is used.
+	// SudoCallerPlugin is like Plugin, but also runs programs that belong to the user who called sudo. Use it only if
+	// the configuration that names the programs belongs to that user too. If the field is nil, Plugin is used.
 	SudoCallerPlugin func(user string) Command
 
 	Machine Machine

@@ -21,13 +21,14 @@ type Observation struct {
 	Data    json.RawMessage         `json:"data,omitempty"`
 	// Unseen is the reason why the data is missing or incomplete, or nil.
 	Unseen *ProbeError `json:"unseen,omitempty"`
-	// Alike lists further targets that had the same parameters and the same data, as most nodes of a large
-	// platform have. At is then the start of the first probe, and Took the duration of the slowest.
+	// Alike lists further targets whose probes had the same parameters and returned the same data. That is common on a
+	// large platform. If Alike is set, the field At is the start of the first of those probes, and the field Took is
+	// the duration of the slowest.
 	Alike NodeList `json:"alike,omitempty"`
 }
 
-// A NodeList holds node names with their addresses, in the form "NAME ADDRESS, NAME ADDRESS". It is a string because
-// that costs less time and memory than a slice, and all lists together can have an entry for each pair of nodes.
+// A NodeList holds node names with their addresses, in the form "NAME ADDRESS, NAME ADDRESS". A string costs less time
+// and memory than a slice. That matters because every node may list every other node.
 type NodeList string
 
 // Count returns the number of nodes in the list.

@@ -22,8 +22,8 @@ type Probe[Params, Data any] struct {
 	Kind string
 	// Timeout is the deadline of a probe that needs more time than --timeout gives. Zero means --timeout.
 	Timeout time.Duration
-	// Grace is the extra time that a writing probe gets to undo its changes after its deadline or an interrupt.
-	// See [CleanupContext].
+	// Grace is the extra time in which a probe that makes changes can undo them. This time starts when the probe
+	// reaches its deadline or the user interrupts the run. See [CleanupContext].
 	Grace time.Duration
 	// Root explains which part of the probe needs root, for example [RootForJournal]. It is empty if no part does.
 	// Run as another user, the probe reports that permission was denied.
@@ -33,7 +33,8 @@ type Probe[Params, Data any] struct {
 	Alone bool
 	// Optional is set if the probe only helps to explain other results, so that no check is unknown without it.
 	Optional bool
-	// Repeats is set if the probe's data repeats its parameters. The parameters are then not stored separately.
+	// Repeats is set if the collected data contains a copy of the probe's parameters. An observation then stores only
+	// the data, and leaves out the parameters.
 	Repeats bool
 	// Common is set if many nodes of a large platform collect identical data, which is then decoded only once.
 	// A judge must not modify such data.
@@ -46,9 +47,10 @@ type Probe[Params, Data any] struct {
 	// belongs in the data. An error means that the data is missing or incomplete; data returned with it is kept.
 	// Observe must wait for every goroutine that it starts.
 	Observe func(context.Context, Host, Target[Params]) (Data, error)
-	// Certain reports whether the data is conclusive: it cannot be the result of a timeout, so it can be trusted even
-	// if this machine was overloaded. Only the probe can know that, because programs report their own timeouts in
-	// many ways. If Certain is nil, a slow probe that ran during an overload is retried, and then reported as unknown.
+	// Certain reports whether the data can be trusted even if this machine was overloaded. That is the case if no
+	// timeout can have produced the data. Only the probe can tell, because programs report their own timeouts in many
+	// ways. If Certain is nil, a probe that was slow during an overload is retried. If the retry is no better, the
+	// result is unknown.
 	Certain func(Data) bool
 }
 

@@ -11,9 +11,9 @@ import (
 
 // A FindingRef refers to a finding by its check ID and target, usually to name it as a possible cause.
 //
-// Within a module, [Check.Ref] creates one. Modules do not import each other, so a reference to another module's check
-// cannot be a pointer. Such a reference comes from a constructor such as [PingRef]. The module that owns the check uses
-// the same constructor, so that both modules spell the target alike.
+// Within a module, [Check.Ref] creates a reference. Modules do not import each other, so a module cannot call Ref on
+// another module's check. It calls a constructor such as [PingRef] instead. The module that owns the check calls the
+// same constructor, so that both modules spell the target alike.
 type FindingRef struct{ check, target string }
 
 // Ref returns a reference to the check's finding on a target.
@@ -90,7 +90,8 @@ func HostsEntryRef(node string) FindingRef { return FindingRef{HostsNodesID, nod
 // HostsAgreementRef returns a reference to the finding that all hosts files give the node the same address.
 func HostsAgreementRef(node string) FindingRef { return FindingRef{HostsAgreeID, node} }
 
-// HostsDuplicateRef returns a reference to the finding that /etc/hosts gives the node only one address.
+// HostsDuplicateRef returns a reference to the finding on whether /etc/hosts has duplicate entries for the node. That
+// finding passes if the file gives the node only one address.
 func HostsDuplicateRef(node string) FindingRef { return FindingRef{HostsDuplicatesID, node} }
 
 // HostsSelfRef returns a reference to the finding that /etc/hosts maps the node's name to its own address.
@@ -164,7 +165,8 @@ func PortRef(node string, port int, protocol string) FindingRef {
 	return FindingRef{NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port)) + "/" + protocol}
 }
 
-// LocalPortRef returns a reference to a node's own finding that the service on one of its TCP ports responds.
+// LocalPortRef returns a reference to the finding on whether the service on a TCP port responds, as tested by the node
+// that runs the service.
 func LocalPortRef(node string, port int) FindingRef {
 	return FindingRef{ServicesPortsID, PortRef(node, port, "tcp").target}
 }

@@ -99,8 +99,8 @@ func (r Remedy) Automatable(stateCommand string) Remedy {
 	return steps
 }
 
-// ForVantage returns r with the given node name filled into all steps made by [RunHere].
-// An empty name means that several nodes made the finding.
+// ForVantage returns r with a node name filled into all steps made by [RunHere]. The parameter vantage names the node
+// that made the finding. Pass "" if several nodes made it; the steps then get a label that stands for all of them.
 func (r Remedy) ForVantage(vantage string) Remedy {
 	steps := slices.Clone(r)
 	for i, step := range steps {
@@ -145,9 +145,9 @@ func IsShellSafe(words ...string) bool {
 	})
 }
 
-// SetHostnameRemedy returns the remedy that sets a node's host name to the name that the platform expects, or nil if
-// that name is not a valid FQDN.
-// Once Carbonio is installed, its services depend on the current host name, so a rename is left to a person.
+// SetHostnameRemedy returns the remedy that sets a node's host name to the name that the platform expects. It returns
+// nil if the expected name is not a valid FQDN. Once Carbonio is installed, its services depend on the current host
+// name. The remedy that renames an installed node is therefore not marked as automatable, and a person must run it.
 func SetHostnameRemedy(vantage Vantage, currentName string) Remedy {
 	if !platform.IsValidFQDN(vantage.Node) {
 		return nil

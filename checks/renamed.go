@@ -9,9 +9,9 @@ var currentRefByOldRef = map[FindingRef]FindingRef{
 	{"repository.mixed", "the platform"}: {"repository.mixed", "all nodes"},
 }
 
-// TranslateOldCheckName translates a module name or check ID, and a target that may be empty, from an earlier release's
-// names to this release's.
-// Call it right after reading names from users or stored files, so that all other code sees only current names.
+// TranslateOldCheckName returns the current names for a check and a target that an earlier release named differently.
+// The parameter check is a check ID or a module name, and target may be empty. Call the function right after reading
+// names from users or stored files, so that all other code sees only current names.
 func TranslateOldCheckName(check, target string) (string, string) {
 	if current, found := currentRefByOldRef[FindingRef{check, target}]; found {
 		return current.check, current.target

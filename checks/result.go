@@ -155,7 +155,8 @@ func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resul
 		return cached
 	}
 
-	// A full cache means that the data differs from node to node, so no entry is worth keeping.
+	// The cache fills up only if the data differs from node to node. The cached results are then unlikely to be reused,
+	// so discard them all.
 	if len(cache) == maxCachedResults {
 		clear(cache)
 	}

@@ -111,8 +111,9 @@ type Vantage struct {
 
 // Values of [Vantage.ReleaseFrom] for a release that is only assumed. Observations store them, so they must not change.
 const (
-	// ReleaseFromDefault is used if the node has no version file, as before the installation.
-	// If the file exists but cannot be read, the error follows this prefix.
+	// ReleaseFromDefault says that the newest known Carbonio release is assumed, because the node has no version file,
+	// for example before the installation. If the file exists but is unreadable, the read error is appended to this
+	// text.
 	ReleaseFromDefault = "the newest known"
 	// ReleaseFromZooKeeperDefault is used if the node has no version file and its Kafka still needs ZooKeeper.
 	ReleaseFromZooKeeperDefault = ReleaseFromDefault + " with ZooKeeper"

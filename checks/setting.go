@@ -156,9 +156,9 @@ func Between[T numericSettingType](low, high T) Bounds[T] {
 	}}
 }
 
-// Clamped returns bounds that replace a value outside them by the nearest bound; see [OutOfRangeError].
-// They are for settings that had no bounds in 0.1.0, where users gave extreme values to turn a warning on or off.
-// Negative values and NaN are still rejected.
+// Clamped returns bounds under which a value that is too low or too high is replaced by the nearest bound, and not
+// rejected; see [OutOfRangeError]. Negative values and NaN are still rejected. Use Clamped for settings that had no
+// bounds in release 0.1.0, where users gave extreme values to turn a warning on or off.
 func Clamped[T numericSettingType](low, high T) Bounds[T] {
 	strict := Between(low, high)
 	return Bounds[T]{strict.description, func(value T) error {

@@ -10,8 +10,9 @@ const MaxListedFindings = 5_000
 
 // A Tally collects a judge's findings, and merges them if there are too many to keep in memory.
 //
-// A thousand nodes that ping each other produce a million findings. The tally lists the first [MaxListedFindings]
-// passes of a check, and as many other findings. Beyond that limit it merges all of them:
+// A thousand nodes that ping each other produce a million findings. For each check, the tally keeps up to
+// [MaxListedFindings] passes individually, and the same number of findings with other statuses. If either kind exceeds
+// that limit, the tally merges all findings of that kind:
 //
 //   - Passes become one finding for each probing node, such as "999 targets pass", with the largest value of
 //     each metric.
@@ -90,8 +91,9 @@ func (t *Tally) Add(findings ...Finding) {
 	}
 }
 
-// CountPasses adds a number of passes without the cost of building a finding for each, and reports whether it did.
-// It returns false while the check's passes are still listed one by one, and if the data is incomplete.
+// CountPasses adds a number of passes to the check's total, without the cost of building a finding for each pass. It
+// adds nothing and returns false if the tally has not yet started to merge the check's passes, or if the probe data is
+// incomplete.
 func (t *Tally) CountPasses(check *Check, provenance Provenance, passes int, measurements ...Measurement) bool {
 	if t.passTotals[check] == nil || !provenance.complete {
 		return false
@@ -128,8 +130,9 @@ func findingCountKeyOf(finding *Finding) findingCountKey {
 	return findingCountKey{check: finding.Check, isPass: finding.Status == Pass}
 }
 
-// mergeEarlierFindings replaces the individual findings of one kind, a check's passes or its other findings, by merged
-// ones. It is called when their number first exceeds MaxListedFindings.
+// mergeEarlierFindings merges findings that the tally has so far kept individually. The parameter class selects either
+// the passes of one check, or all other findings of that check. The function is called when the number of those
+// findings first exceeds MaxListedFindings.
 func (t *Tally) mergeEarlierFindings(class findingCountKey) {
 	if class.isPass {
 		t.passTotals[class.check] = map[string]*Finding{}
@@ -165,8 +168,8 @@ func (t *Tally) mergeFinding(finding *Finding) {
 		t.merged = append(t.merged, merged)
 	}
 
-	// Keep the shortest list of possible causes.
-	// A cause that only one node named cannot explain the merged finding of all nodes.
+	// Each node's finding lists its possible causes in Needs. Keep the shortest of those lists, because a cause that
+	// only one node named cannot explain a finding that all the nodes made.
 	if len(finding.Needs) < len(merged.Needs) {
 		merged.Needs = finding.Needs
 	}

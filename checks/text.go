@@ -52,8 +52,8 @@ func (t Text) WithoutAmounts() string {
 	}).String()
 }
 
-// WithoutValues returns the message with a [MessagePlaceholder] for each argument, so that it is the same for the same
-// fault on different targets. If that would leave no letters, it returns the result of [Text.WithoutAmounts] instead.
+// WithoutValues returns the message with a [MessagePlaceholder] in place of each argument. The same fault then has the
+// same text on all targets. If the result would contain no letters, the method returns [Text.WithoutAmounts] instead.
 func (t Text) WithoutValues() string {
 	template := t.mapArgs(func(any) any { return verbIgnoringString(MessagePlaceholder) }).String()
 	if strings.ContainsFunc(template, unicode.IsLetter) {

@@ -56,7 +56,8 @@ type Waiver struct {
 	Line int `json:"-" yaml:"-"`
 }
 
-// UnmarshalYAML decodes a waiver, and returns an error if it is incomplete. The YAML reader adds the line number.
+// UnmarshalYAML decodes a waiver, and returns an error if the waiver is incomplete. The error needs no line number,
+// because the YAML reader adds one.
 func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 	type waiver Waiver // a copy of the type without UnmarshalYAML, to avoid endless recursion
 	if err := platform.DecodeYAML(node, (*waiver)(w)); err != nil {
@@ -130,7 +131,8 @@ type MaintenanceWindow struct {
 	Reason string `json:"reason" yaml:"reason"`
 }
 
-// UnmarshalYAML decodes a window, and returns an error if it is incomplete. The YAML reader adds the line number.
+// UnmarshalYAML decodes a maintenance window, and returns an error if the window is incomplete. The error needs no line
+// number, because the YAML reader adds one.
 func (w *MaintenanceWindow) UnmarshalYAML(node *platform.YAMLNode) error {
 	type window MaintenanceWindow // a copy of the type without UnmarshalYAML, to avoid endless recursion
 	if err := platform.DecodeYAML(node, (*window)(w)); err != nil {

@@ -38,8 +38,8 @@ type Run struct {
 
 	// Told is the start time of the last run whose changes were shown to the user.
 	Told time.Time `json:"told"`
-	// Problems lists the problems as of the last run whose changes were shown to the user, including recently fixed
-	// ones. A problem that has appeared since is left out, so that the next run still reports it as new.
+	// Problems lists the problems that the user has been told about, including recently fixed ones. A problem that
+	// appeared in a run whose changes were not shown is left out, so that the next run still reports it as new.
 	Problems []Problem     `json:"problems"`
 	Measured []Measurement `json:"measured"`
 }
@@ -89,8 +89,9 @@ type problemUpdate struct {
 	isPresent bool           // the current report has the problem
 }
 
-// matchProblemsWithReport returns an update for each problem of the earlier run r or of the current report.
-// The updates are in the order of the report's findings, followed by the problems that the report no longer mentions.
+// matchProblemsWithReport pairs each problem with what the current report says about it. It covers the problems of the
+// earlier run r and those of the current report. The result is in the order of the report's findings, followed by the
+// problems that the report no longer mentions.
 func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	updates := map[string]*problemUpdate{}
 	var active []report.Known
@@ -128,8 +129,8 @@ func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	return ordered
 }
 
-// WithChangesUnreported returns the run with the problems of the previous one. Store this result if the run's
-// changes were not shown to anybody, so that they are still new for the next run.
+// WithChangesUnreported returns a copy of the run whose list of problems is taken from the previous run. Store this
+// copy if the run's changes were not shown to anybody. The next run then reports the same changes as new.
 func (r Run) WithChangesUnreported(previous Run) Run {
 	r.Told = previous.Told
 	r.Problems = previous.Problems

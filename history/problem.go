@@ -33,8 +33,8 @@ const (
 	// flappingStartThreshold is the share of recent runs in which a problem must have appeared or disappeared to count
 	// as flapping. Newer runs weigh more.
 	flappingStartThreshold = 0.30
-	// flappingStopThreshold ends flapping: the weighted share of recent runs in which the problem appeared or
-	// disappeared must fall below it.
+	// flappingStopThreshold decides when a problem no longer counts as flapping (coming and going). The share of recent
+	// runs in which the problem appeared or disappeared must fall below this value. Newer runs weigh more.
 	flappingStopThreshold = 0.25
 	// stoppedFlappingSuffix is how Problem.Past ends if the problem was present in the last three runs.
 	// Such a problem is not flapping.
@@ -57,7 +57,8 @@ func (p *Problem) applyRunResult(
 	wasOpen, wasFlapping := p.wasPresentInLastRun(), p.Flapping
 
 	if change != nil && change.Kind == report.ChangeUnchecked {
-		// Show nothing if the user knows that the check no longer runs, or if the problem was already absent.
+		// This run did not check for the problem. Show nothing if the user has already been told that the check no
+		// longer runs, or if the problem was already gone.
 		if p.Unchecked || !wasOpen {
 			return report.Change{}, false
 		}

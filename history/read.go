@@ -80,7 +80,8 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 	return runs, damaged, err
 }
 
-// A RunFilter reports whether to select a run, given how many runs are newer and how many there are in total.
+// A RunFilter reports whether to select one of the stored runs. The parameter newer is the number of runs that are
+// newer than this run, and total is the number of all stored runs.
 type RunFilter func(newer, total int) bool
 
 // NewestRuns is the [RunFilter] that selects as many of the newest runs as a sparkline has points.

@@ -201,9 +201,9 @@ func (r Run) sharesNodeWith(current report.Report, renames report.NodeRenames) b
 	})
 }
 
-// detectNodeRenames returns the nodes of the stored run that have a new name in currentNames. That list must start with
-// the nodes that ran probes. The node of a single-node run is recognised by its machine ID under any name, because the
-// check system.hostname may advise renaming it.
+// detectNodeRenames returns the nodes of the stored run that have a new name in currentNames. The list currentNames
+// must start with the nodes that ran probes. If the stored run had a single node, that node is also recognised by its
+// machine ID, whatever its new name is. This matters because the check system.hostname may advise renaming a node.
 func (r Run) detectNodeRenames(currentNames []string, machine string) report.NodeRenames {
 	renames := report.DetectRenames(r.Nodes, currentNames)
 

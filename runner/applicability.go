@@ -24,8 +24,9 @@ func newProbingNode(scope checks.Scope, vantage checks.Vantage) probingNode {
 	return probingNode{Vantage: vantage, node: node, inTopology: inTopology}
 }
 
-// skipReason returns why the check does not apply to this node, or "" if it applies.
-// A check that the user named and configured runs whatever the node's components are.
+// skipReason returns why the check does not apply to this node, or "" if it applies. A check normally applies only to
+// nodes with certain components. That limit is lifted if the user asked for the check by name and also gave the setting
+// that the check requires.
 func (v probingNode) skipReason(
 	module *checks.Module, check *checks.Check, selection Selection, scope checks.Scope,
 ) string {

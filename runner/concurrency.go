@@ -40,8 +40,8 @@ func newProbeLimiter(plan Plan, options Options) *probeLimiter {
 	return limiter
 }
 
-// limiterForHost returns the concurrency limit and responsiveness of the host that the probe connects to.
-// It must not be called concurrently.
+// limiterForHost returns the limiter that all probes of this probe's target host share, and creates it on first use.
+// The method must not be called concurrently.
 func (l *probeLimiter) limiterForHost(probe scheduledProbe) *hostProbeLimiter {
 	key := probe.targetHost()
 	if l.hosts[key] == nil {
@@ -81,8 +81,8 @@ func (l *probeLimiter) acquire(probe scheduledProbe, host *hostProbeLimiter) (re
 
 // A hostProbeLimiter limits the concurrent probes of one host, and tracks whether the host responds.
 //
-// If one of the first probes times out and none has had a response, the host is given up. The probes that are
-// still queued do not run, because they would only make the run one timeout longer.
+// The limiter gives up on the host if one of the first probes times out before any probe has had a response. The probes
+// that are still queued then do not run, because they would only time out too and prolong the run.
 type hostProbeLimiter struct {
 	slots      semaphore
 	logGivenUp sync.Once
@@ -118,8 +118,8 @@ const (
 	maxDescriptorsPerProbe = 16
 )
 
-// capParallelismByFileLimit returns how many probes, up to parallel, can run at once within RLIMIT_NOFILE.
-// Any more would fail to open their sockets, and observe nothing.
+// capParallelismByFileLimit returns how many probes can run at once within the limit on open files (RLIMIT_NOFILE). The
+// result never exceeds the argument parallel. Further probes would fail to open their sockets, and observe nothing.
 func capParallelismByFileLimit(parallel, descriptorsEach int) int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || limit.Cur > 1<<20 {
@@ -128,7 +128,8 @@ func capParallelismByFileLimit(parallel, descriptorsEach int) int {
 	return capParallelismByDescriptors(parallel, int(limit.Cur), descriptorsEach)
 }
 
-// capParallelismByDescriptors returns how many probes, from 1 to parallel, fit into the available file descriptors.
+// capParallelismByDescriptors returns how many probes can run at once with the available file descriptors. The result
+// is at least 1, and never exceeds the argument parallel.
 func capParallelismByDescriptors(parallel, available, descriptorsEach int) int {
 	return max(1, min(parallel, (available-reservedDescriptors)/descriptorsEach))
 }

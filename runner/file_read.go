@@ -41,9 +41,9 @@ type Reader struct {
 
 // Read reads an observations file, or several concatenated ones, and returns the run of each node.
 //
-// Damage within a node's section is recorded in that run's Fault, and does not affect other nodes. The error
-// describes damage that belongs to no node, and the readable runs are returned with it. The name is that of the
-// file, for use in messages.
+// Damage within one node's part of the file is recorded in the field Fault of that node's run, and does not affect
+// other nodes. The returned error describes damage that belongs to no node. The readable runs are returned even with
+// such an error. The parameter name is the file name to show in messages.
 func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 	parser := fileParser{Reader: r, fileName: name}
 	lines := bufio.NewReader(textfile.NewUTF8Reader(input))
@@ -89,8 +89,8 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 	}
 }
 
-// readBoundedLine appends the next line to the empty buffer and returns it.
-// For a line longer than maxFileLineBytes it returns bufio.ErrTooLong, and the next call continues after that line.
+// readBoundedLine reads the next line into buffer, which must be empty, and returns the line. For a line longer than
+// maxFileLineBytes it returns bufio.ErrTooLong, and the next call continues after that line.
 func readBoundedLine(input *bufio.Reader, buffer []byte) ([]byte, error) {
 	isTooLong := false
 	for {
@@ -137,7 +137,8 @@ type nodeSectionState int
 const (
 	nodeSectionNotStarted nodeSectionState = iota // before the first header, or after an unreadable header
 	nodeSectionOpen                               // between a header and its trailer
-	// nodeSectionAfterBadLine follows an unreadable observation. If that is the last line, the file is truncated.
+	// nodeSectionAfterBadLine means that the previous line was an unreadable observation. If no further line follows,
+	// the file counts as truncated.
 	nodeSectionAfterBadLine
 	nodeSectionComplete // directly after a trailer
 )
@@ -171,7 +172,8 @@ func (p *fileParser) markNodeDamaged(format string, args ...any) {
 var (
 	// headerPrefix identifies a header at the start of a line.
 	headerPrefix = []byte(`{"schema":`)
-	// midLineHeaderPrefix identifies a header in the middle of a line, where a file follows a truncated one.
+	// midLineHeaderPrefix identifies a file header in the middle of a line. That happens if files are concatenated and
+	// the earlier file was cut off within a line.
 	midLineHeaderPrefix = []byte(`{"schema":"carbonio-check/observations/`)
 )
 
@@ -282,7 +284,8 @@ func (p *fileParser) loadPlanIfDamaged() {
 	}
 }
 
-// parseTopology sets the topology of the current run. A line that equals the previous one is not decoded again.
+// parseTopology decodes a line that holds the platform's topology, and stores the topology in the current node's run.
+// If the previous node had an identical line, the topology of that node is reused.
 func (p *fileParser) parseTopology(line []byte) {
 	if !bytes.Equal(line, p.lastTopologyLine) {
 		var decoded topologyLine
@@ -325,7 +328,8 @@ func (p *fileParser) rejectStrayLine() {
 func (p *fileParser) rejectLongLine() {
 	switch {
 	case len(p.oldFormatLines) > 0:
-		// Store invalid JSON in place of the overlong line, so that the file still counts as damaged after conversion.
+		// These lines have the format of an earlier release, and are converted later. Store invalid JSON in place of
+		// the overlong line, so that the converted file still counts as damaged.
 		p.oldFormatLines = append(p.oldFormatLines, []byte("{"))
 	case !p.isInSection():
 		p.rejectStrayLine()
@@ -380,8 +384,8 @@ func (p *fileParser) rejectDuplicateObservations() {
 	}
 }
 
-// rejectPrecedingBadLine marks the current node's run as faulty if an unreadable observation precedes the current line.
-// Truncation can damage only the last line, so such a file has been modified.
+// rejectPrecedingBadLine marks the current node's run as faulty if the previous line was an unreadable observation.
+// Truncation can damage only the last line of a file, so a bad line in the middle means that the file was modified.
 func (p *fileParser) rejectPrecedingBadLine() {
 	if p.state == nodeSectionAfterBadLine {
 		p.markNodeDamaged("one of its lines is not an observation")
@@ -412,8 +416,9 @@ func (p *fileParser) parseObservation(line []byte) {
 	}
 }
 
-// decodeObservation returns the observation on the line.
-// If an earlier line had the same large data, only the fields before the data are decoded, and the rest is shared.
+// decodeObservation returns the observation on the line. Many nodes record identical large data, which is decoded only
+// once. If an earlier line had the same data, the function decodes only the fields before "data", and takes the
+// remaining fields from the earlier observation.
 func (r *Reader) decodeObservation(line []byte) (checks.Observation, error) {
 	var observation checks.Observation
 

@@ -137,8 +137,8 @@ func (c *findingCollector) runJudge(module *checks.Module) (output judgeOutput) 
 	return output
 }
 
-// runConclude returns the judged findings, followed by those that the module's Conclude draws from all findings
-// so far. A panic makes all of the module's checks unknown.
+// runConclude calls the module's Conclude function, which derives further findings from all findings so far. It returns
+// the findings of the module's judge, followed by the derived ones. A panic makes all of the module's checks unknown.
 func (c *findingCollector) runConclude(module *checks.Module, judged []checks.Finding) (findings []checks.Finding) {
 	if module.Conclude == nil {
 		return judged
@@ -246,8 +246,9 @@ func newDefectFinding(check *checks.Check, message string) checks.Finding {
 	return finding
 }
 
-// withCheckDefaults returns the finding with the check's general remedy and sources filled in, if it reports a
-// problem and lacks them. It also reports an invalid status as a bug, and lets only a failure count as an outage.
+// withCheckDefaults returns the finding completed and corrected. A warning or failure that lacks a remedy or sources
+// gets those of its check. A finding with an invalid status becomes a bug report. The outage mark is removed from any
+// finding that is not a failure.
 func withCheckDefaults(finding checks.Finding) checks.Finding {
 	if !slices.Contains(checks.Statuses, finding.Status) {
 		defect := checks.DefectMessage("the status %q of: %s", finding.Status, finding.Message)

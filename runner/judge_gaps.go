@@ -68,8 +68,9 @@ func (m MergedRun) checksSelectedOn(node string) Selection {
 	return m.Asked
 }
 
-// skipReason returns why the check does not apply to the given node, or "" if it applies.
-// A check that requires a setting applies wherever its probes ran, because the user configured it there.
+// skipReason returns why the check does not apply to the given node, or "" if it applies. Some checks run only if the
+// user gives a setting, such as a bucket. If such a check's probes ran on the node, the user must have given the
+// setting there, so the check applies.
 func (c *findingCollector) skipReason(module *checks.Module, check *checks.Check, vantage probingNode) string {
 	reason := vantage.skipReason(module, check, c.run.checksSelectedOn(vantage.Node), c.run.Scope)
 	if reason != "" && check.Wants != nil && len(c.observationsFor(module, check, vantage.Node)) > 0 {
@@ -151,8 +152,9 @@ func (c *findingCollector) dataNotCollectedFinding(check *checks.Check, node str
 	return check.Unknown(checks.Unobserved(node), "", "was not checked")
 }
 
-// emptyDerivedCheckFinding returns a finding for a check that is derived from other checks and produced no finding.
-// The status is Unknown if the node could not judge one of the cluster checks, and Skip otherwise.
+// emptyDerivedCheckFinding returns a substitute finding for a check that is derived from other checks and produced no
+// finding. The status is Unknown if the node has an unknown finding for any check that describes a cluster, such as
+// Kafka. Otherwise the status is Skip.
 func (c *findingCollector) emptyDerivedCheckFinding(check *checks.Check, node string) checks.Finding {
 	for _, finding := range c.findings {
 		if finding.Check.Clusters && finding.Vantage == node && finding.Status == checks.Unknown {

@@ -37,10 +37,11 @@ func compareNodeNames(a, b Node) int { return strings.Compare(a.Name(), b.Name()
 // normalizeNodeName returns the name as topologies spell it: in lower case and without a final dot.
 func normalizeNodeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
-// Merge combines the runs of several nodes. It uses the inventory and upgrade target that most of them had.
+// Merge combines the runs of several nodes. If the runs differ in their inventory, or in the Carbonio release to
+// upgrade to, Merge follows the majority.
 //
-// A bad input affects only its own node, whose missing observations become unknown. An input is bad if its file
-// is truncated or modified, if it used another inventory or upgrade target, or if the inventory lacks its node.
+// A bad run affects only its own node, whose missing observations become unknown. A run is bad if its file is truncated
+// or modified, if it disagrees with that majority, or if its node is not in the inventory.
 func Merge(runs []Node) (MergedRun, error) {
 	runs, duplicateNotes, err := sortAndDeduplicateRuns(runs)
 	if err != nil {
@@ -129,8 +130,9 @@ func mergeSelections(runs []Node) Selection {
 	return merged
 }
 
-// pickRunWithMajorityInventory returns a run with the inventory and upgrade target that most runs have.
-// Runs with an inventory take precedence over runs without. In a tie the first run wins, and the notes say so.
+// pickRunWithMajorityInventory returns a run that agrees with most runs on the inventory and on the release to upgrade
+// to. Runs with an inventory take precedence over runs without. In a tie the first run wins, and tieNotes reports the
+// tie.
 func pickRunWithMajorityInventory(runs []Node) (reference Node, tieNotes []string) {
 	var setups [][]Node // the runs, grouped by their inventory and by the release to upgrade to
 	for _, run := range runs {
@@ -167,8 +169,8 @@ func pickRunWithMajorityInventory(runs []Node) (reference Node, tieNotes []strin
 
 func (n Node) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
 
-// describeRunInputMismatch returns a message if the run had another upgrade target or inventory than the
-// reference run, and "" otherwise.
+// describeRunInputMismatch returns a message if the run differs from the reference run in its inventory, or in the
+// Carbonio release to upgrade to. Otherwise it returns "".
 func describeRunInputMismatch(run, reference Node) string {
 	if run.Scope.Upgrade != reference.Scope.Upgrade {
 		return fmt.Sprintf(
@@ -197,8 +199,8 @@ func isSameInventory(a, b *platform.Inventory) bool {
 	return a == b || slices.EqualFunc(a.Groups, b.Groups, isSameGroup)
 }
 
-// majorityTopology returns the topology of the runs that have the same inventory and upgrade target as the reference
-// run. Each node gets the address that most of those runs found for it.
+// majorityTopology merges the topologies of the runs that agree with the reference run on the inventory and on the
+// release to upgrade to. Each node gets the address that most of those runs found for that node.
 func majorityTopology(runs []Node, reference Node) platform.Topology {
 	var matching, fromMembers []platform.Topology
 	for _, run := range runs {
@@ -216,7 +218,8 @@ func majorityTopology(runs []Node, reference Node) platform.Topology {
 	return mergeTopologies(matching).WithMajorityAddresses(fromMembers)
 }
 
-// mergeTopologies returns the first topology that has an inventory, or else the union of the nodes of all.
+// mergeTopologies returns the first topology that has an inventory. If no topology has one, it returns a topology with
+// the nodes of all the given topologies.
 func mergeTopologies(topologies []platform.Topology) platform.Topology {
 	for _, topology := range topologies {
 		if topology.Inventory != nil {
@@ -246,8 +249,9 @@ func hasNode(topology platform.Topology, name string) bool {
 	return ok
 }
 
-// reasonToExcludeRun returns why a node's run must be left out of the merged results, or "" if it can be used.
-// A node that lacked the inventory did not probe its peers, and would show each cluster with a single member.
+// reasonToExcludeRun returns why a node's run must be left out of the merged results, or "" if the run can be used. One
+// reason is that the node ran without the inventory that the others had. Such a node did not probe the other nodes, so
+// its results would show each cluster with a single member.
 func reasonToExcludeRun(topology platform.Topology, run Node) string {
 	switch {
 	case topology.Inventory == nil || run.Asked.RunsAnywhere():
@@ -317,8 +321,9 @@ func (m *MergedRun) addMissingObservations(run Node) {
 	}
 }
 
-// withTargetsMarkedUnknown returns the plan for a run whose observations were discarded. Each probe's targets are
-// replaced by one entry that marks them as unknown. A probe that had no targets still has none.
+// withTargetsMarkedUnknown returns the planned targets for a run whose observations were discarded. For each probe, the
+// list of targets is replaced by a record that the targets could not be listed. A probe that had no targets gets no
+// such record.
 func (p PlannedTargets) withTargetsMarkedUnknown() PlannedTargets {
 	reduced := PlannedTargets{}
 	for probe, targets := range p {
@@ -336,8 +341,9 @@ func (p PlannedTargets) withTargetsMarkedUnknown() PlannedTargets {
 	return reduced
 }
 
-// withAllProbesMarkedFailed returns the plan for a run that was made for another platform. It marks the targets of
-// every probe as unknown. Even an empty target list says nothing about this platform.
+// withAllProbesMarkedFailed returns the planned targets for a run that was made with another inventory or for another
+// upgrade. Every probe gets a record that its targets could not be listed. That includes probes without targets,
+// because they might have had some with the right inventory and upgrade.
 func (p PlannedTargets) withAllProbesMarkedFailed() PlannedTargets {
 	failed := PlannedTargets{}
 	for probe := range p {

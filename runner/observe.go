@@ -29,8 +29,9 @@ const MaxObservationBytes = maxFileLineBytes / 2
 // After that the run continues without the probe, whose goroutine is left behind.
 const probeAbandonDelay = 50 * time.Millisecond
 
-// The probes of one kind get a head start to send their first packets before the next kind needs the CPUs.
-// Otherwise the time that a packet waits on this machine would be measured as part of its round trip.
+// After starting the probes of one kind, such as all pings, the runner pauses before it starts the next kind. The pause
+// lets the started probes send their first packets without competing for the CPUs. Otherwise the time that a packet
+// waits on this machine would be measured as part of its round trip.
 const (
 	// startupPausePerProbe is roughly the CPU time that a remote probe uses before it starts to wait.
 	startupPausePerProbe      = 100 * time.Microsecond
@@ -161,7 +162,7 @@ type probeAttempt struct {
 	partlyOverloaded bool
 }
 
-// runPlan runs every probe once, within the concurrency limits. The attempts are in the order of the plan.
+// runPlan runs every probe once, within the concurrency limits. It returns the results in the order of the plan.
 func (o *probeRunner) runPlan(ctx context.Context, plan Plan) []probeAttempt {
 	attempts := make([]probeAttempt, len(plan.probes))
 	limiter := newProbeLimiter(plan, o.options)
@@ -217,7 +218,7 @@ func (o *probeRunner) runUnlessAborted(ctx context.Context, probe scheduledProbe
 	return attempt
 }
 
-// newAttempt returns an attempt that starts now and has no result yet.
+// newAttempt returns the record for one execution of the probe, with the current time as its start and no data yet.
 func (o *probeRunner) newAttempt(probe scheduledProbe) probeAttempt {
 	return probeAttempt{Observation: checks.Observation{
 		Subject: probe.subject,
@@ -235,8 +236,9 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 	o.options.Progress.Began(label)
 	defer o.options.Progress.Ended(label)
 
-	// A probe that reaches its own deadline blames the remote server for being slow. The end of the whole run is not
-	// that server's fault, so it cancels the probe's context instead of shortening the probe's deadline.
+	// If a probe reaches its own deadline, the remote server is blamed for being slow. The server is not at fault if
+	// the whole run ends first. So the probe's context does not inherit the run's deadline, and is cancelled instead
+	// when the run ends.
 	timeout, cleanupTime := probe.timeBudget(runCtx, o.options)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(runCtx), timeout)
 	defer cancel()
@@ -293,8 +295,9 @@ func (p scheduledProbe) timeout(options Options) time.Duration {
 	return options.Timeout
 }
 
-// timeBudget returns how long the probe may run, and how long it may take afterwards to undo its changes. For a probe
-// that makes changes, both periods end by the run's deadline, and the cleanup gets at most a quarter of the time left.
+// timeBudget returns how long the probe may run, and how long it may take afterwards to undo its changes. A probe that
+// makes changes must finish both before the deadline of the whole run. Its cleanup gets at most a quarter of the time
+// until that deadline.
 func (p scheduledProbe) timeBudget(runCtx context.Context, options Options) (timeout, cleanupTime time.Duration) {
 	timeout = p.timeout(options)
 	cleanupTime = p.Grace
@@ -345,7 +348,8 @@ func callWithRecoverAndTimeout[T any](ctx context.Context, grace time.Duration, 
 	}
 }
 
-// toProbeError classifies the error of a probe. If the probe timed out, the result states the length of timeout.
+// toProbeError classifies the error of a probe. If the probe timed out, the result includes the time limit, such as
+// "5s".
 func toProbeError(err error, timeout time.Duration) *checks.ProbeError {
 	if errors.Is(err, errPanic) {
 		return &checks.ProbeError{Code: checks.CodeDefect, Words: checks.DefectMessage("%v", err)}

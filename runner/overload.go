@@ -24,8 +24,9 @@ const (
 // maxParallelRetries limits how many probes are retried at once after an overload.
 const maxParallelRetries = 8
 
-// retryOverloaded repeats the attempts that an overload may have spoiled, a few at a time and with twice the timeout.
-// It replaces them in attempts. A result that is still suspect afterwards is not trusted.
+// retryOverloaded runs each probe again whose result an overload of this machine may have spoiled. The retries run a
+// few at a time, with twice the timeout. Each new result replaces the old one in the slice attempts. If an overload may
+// have spoiled the new result too, that result is not trusted.
 func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts []probeAttempt) {
 	slots := make(semaphore, capParallelismByFileLimit(maxParallelRetries, maxDescriptorsPerProbe))
 
@@ -58,8 +59,9 @@ func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts [
 	running.Wait()
 }
 
-// discardIfTimersWereLate replaces the observation's data or timeout by an overload error,
-// if this machine's timers were late during the probe. Any other probe error is kept.
+// discardIfTimersWereLate marks the observation as spoiled by an overload if this machine's timers fired late during
+// the probe. It then drops the data and records an overload error. An observation that already has an error other than
+// a timeout is left unchanged.
 func (o *probeRunner) discardIfTimersWereLate(observation *checks.Observation) {
 	delay := o.timerDelays.longestDelay(observation.At, observation.At.Add(observation.Took))
 	hasOtherError := observation.Unseen != nil && observation.Unseen.Code != checks.CodeTimeout
@@ -74,13 +76,14 @@ func (o *probeRunner) discardIfTimersWereLate(observation *checks.Observation) {
 	}
 }
 
-// mayBeOverloaded reports whether an overload of this machine may have spoiled the attempt.
+// mayBeOverloaded reports whether an overload of this machine may have spoiled the probe's result.
 func (o *probeRunner) mayBeOverloaded(probe scheduledProbe, attempt probeAttempt) bool {
 	return o.findOverloadSymptom(probe, attempt) != overloadNone
 }
 
-// findOverloadSymptom returns why an overload of this machine may have spoiled the attempt, or overloadNone.
-// Either the probe reported a lack of resources, or it was slow while this machine's timers were late.
+// findOverloadSymptom returns the reason to suspect that an overload of this machine spoiled the probe's result, or
+// overloadNone. Either the probe reported a lack of resources, or the probe was slow while this machine's timers fired
+// late.
 func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAttempt) overloadSymptom {
 	switch {
 	case attempt.Unseen != nil && attempt.Unseen.Code == checks.CodeOverloaded:
@@ -91,9 +94,9 @@ func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAtt
 		return overloadNone
 	}
 
-	// A probe counts as slow well before its deadline, because one of its connections may time out earlier.
-	// A connection may get only half of the probe's time, to leave time for a second server, and never gets more than
-	// the run's default timeout.
+	// A probe counts as slow once it has used two fifths of its time, because one of its connections may time out long
+	// before the probe does. A connection may get only half of the probe's time, to leave time for a second server. A
+	// connection also never gets more than the run's default timeout, so that timeout caps the time used here.
 	timeout := probe.timeout(o.options)
 	if attempt.Took < min(timeout, o.options.Timeout)*2/5 {
 		return overloadNone

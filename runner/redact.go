@@ -34,7 +34,8 @@ type registeredSecret struct {
 const (
 	// minUnambiguousSecretBytes is the length below which a secret might also occur in ordinary data.
 	minUnambiguousSecretBytes = 8
-	// minTruncatedSecretBytes is how many bytes of a secret a truncated text must end with for them to be redacted.
+	// minTruncatedSecretBytes is the length of the shortest partial secret that is redacted. A text ends in a partial
+	// secret if the text was cut off in the middle of the secret.
 	minTruncatedSecretBytes = 4
 )
 
@@ -82,8 +83,8 @@ func (r *secretRedactor) redact(observation *checks.Observation) {
 	})
 }
 
-// redactTruncatedSecret redacts the first part of the secret if the text ends with it.
-// A server's text is truncated when it is recorded, and the cut may fall within a secret.
+// redactTruncatedSecret redacts a partial secret at the end of the text, such as "hunt" for the secret "hunter2". A
+// server's text is truncated when it is recorded, and the cut may fall within a secret.
 func redactTruncatedSecret(text, secret string) string {
 	trimmed := strings.TrimSuffix(text, "…")
 	for length := min(len(secret)-1, len(trimmed)); length >= minTruncatedSecretBytes; length-- {
@@ -106,9 +107,10 @@ func rewriteObservationStrings(observation *checks.Observation, rewrite func(key
 	}
 }
 
-// mapJSONStrings returns the JSON document with every string, including object keys, replaced by the result of
-// rewrite. For a value, key is the object key that last preceded it. For an object key, key is "".
-// It returns nil if a string is malformed, which means that a probe's own marshaller is broken.
+// mapJSONStrings returns the JSON document with every string replaced by the result of the callback rewrite. For the
+// field "name": "value", it calls rewrite("", "name") and then rewrite("name", "value"). A string in an array is passed
+// with the most recent field name. The function returns nil if a string is malformed, which means that a probe's own
+// marshaller is broken.
 func mapJSONStrings(document []byte, rewrite func(key, text string) string) []byte {
 	var rewritten bytes.Buffer
 	var lastKey, text string

@@ -8,9 +8,9 @@ import (
 	"slices"
 )
 
-// fileUpgradeBySchema maps the schema of an earlier release to the function that converts one node's lines to the next
-// released schema. To change the format, add a step and leave the existing ones unchanged.
-// Version 2 was never released.
+// fileUpgradeBySchema maps each old file format, named by its schema, to the function that converts one node's lines to
+// the next released format. When the format changes, add a new function and leave the existing ones unchanged. Format
+// version 2 was never released.
 var fileUpgradeBySchema = map[string]func(lines [][]byte) [][]byte{
 	"carbonio-check/observations/v1": upgradeFromV1,
 }
@@ -47,7 +47,8 @@ func (r RunInfo) isOlderThan(release string) bool {
 	return versionErr == nil && limitErr == nil && slices.Compare(version[:], limit[:]) < 0
 }
 
-// A jsonObject is a decoded JSON object. Upgrade steps use it instead of the modules' types, which may change.
+// A jsonObject is a decoded JSON object. The code that converts old file formats uses it instead of the modules' own
+// types, because those types may change.
 type jsonObject map[string]any
 
 // asObject returns a decoded JSON value as an object, or nil if it is something else.

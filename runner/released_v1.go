@@ -68,8 +68,8 @@ type (
 	}
 )
 
-// upgradeFromV1 returns one node's lines converted to version 3.
-// Unreadable lines are kept so that the Reader rejects the file, which may have lost other data too.
+// upgradeFromV1 converts one node's lines from file format version 1 to version 3. It passes unreadable lines on
+// unchanged, so that the Reader rejects the file. A file with an unreadable line may have lost other data too.
 func upgradeFromV1(lines [][]byte) [][]byte {
 	var header headerV1
 	if err := decodeLineV1(lines[0], &header); err != nil {
@@ -169,7 +169,8 @@ func (h headerV1) userSettings() jsonObject {
 	return settings
 }
 
-// releaseSource returns where the Carbonio release in the header came from. Without --release, 0.1.0 assumed 26.6.
+// releaseSource returns a text that says how the Carbonio release in the header was determined. carbonio-check 0.1.0
+// assumed Carbonio 26.6 by default, so any other release must have come from the flag --release.
 func (h headerV1) releaseSource(vantage jsonObject) string {
 	switch {
 	case h.Scope.Release != "26.6":

@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// observationUpgradesFromV1 maps a probe of file format version 1, named by module and kind, to the function that
-// upgrades its observations in place. The args are those of the version 1 target. A probe without an entry has kept its
-// format.
+// observationUpgradesFromV1 maps a probe, named like "clock.machine", to the function that converts the probe's
+// observations from file format version 1 in place. The parameter args holds the arguments that version 1 stored with
+// the probed target. The probes that are not listed here have kept their format.
 var observationUpgradesFromV1 = map[string]func(observation *observationV3, args []string){
 	"clock.machine":       upgradeClockMachineV1,
 	"clock.server":        upgradeClockServerV1,
@@ -179,8 +179,9 @@ func upgradeCertificateV1(certificate jsonObject) jsonObject {
 	return certificate
 }
 
-// splitHostsObservationV1 splits a version 1 observation into one of /etc/hosts and one of the machine.
-// A probe error goes to the machine's observation, and also to that of /etc/hosts if it has no data.
+// splitHostsObservationV1 splits a version 1 observation in two: one observation holds the file /etc/hosts, and the
+// other holds the machine's host name and addresses. The machine's observation keeps any probe error. The file's
+// observation keeps the error only if the probe learned nothing about the file.
 func splitHostsObservationV1(combined observationV3) []observationV3 {
 	data := combined.dataObject()
 
@@ -201,8 +202,8 @@ func splitHostsObservationV1(combined observationV3) []observationV3 {
 	return []observationV3{file, machine}
 }
 
-// mergePortObservationV1 adds the result for one port to the observation of all ports of its node, which it creates if
-// needed.
+// mergePortObservationV1 adds the result for one port to the observation that holds all ports of the same node. It
+// creates that observation if there is none yet.
 func mergePortObservationV1(observations []observationV3, port observationV3, protocol string) []observationV3 {
 	// The error is ignored, because the target's address is missing if the node's address was unknown.
 	host, portText, _ := net.SplitHostPort(port.Target.Address)

@@ -31,8 +31,8 @@ func (j Judgement) ChecksToRetry() []string {
 	return slices.Compact(checkIDs)
 }
 
-// ForRetry returns a selection that runs only the probes of the given checks.
-// The other checks stay selected because they may share a retried probe, which must then collect their data again too.
+// ForRetry returns a selection that runs only the probes of the given checks. The other checks stay selected, because
+// one probe can serve several checks. A retried probe must collect the data for all of its checks again.
 func (s Selection) ForRetry(checkIDs []string) Selection {
 	s.retried = checkIDs
 	return s
@@ -55,9 +55,9 @@ func (n *Node) ApplyRetry(retry Node) {
 	maps.Copy(n.Planned, retry.Planned)
 }
 
-// UpdateObservations adds the observations of a later run, each replacing the earlier one of its probe and target.
-// If n was read from a file, one observation may cover many targets and cannot be replaced, so later must then hold
-// only probes that n lacks.
+// UpdateObservations adds the observations of a later run to the node. Each new observation replaces the old one of the
+// same probe and target. Replacing does not work if the node was read from a file, because one observation in a file
+// may cover many targets. In that case the later run must hold only probes that the node does not have yet.
 func (n *Node) UpdateObservations(later Node) {
 	updated := map[observationKey]bool{}
 	for _, observation := range later.Observations {

@@ -107,11 +107,11 @@ func (g causeGraph) addFailureAsPossibleCause(i int) {
 	}
 }
 
-// findPossibleGroupMembers returns the findings that each group finding may summarise, and copies the group's waiver to
-// them.
+// findPossibleGroupMembers maps the index of each group finding, which summarises related findings, to the indexes of
+// the findings that may become its members. If the group is waived, those findings are waived too.
 //
-// A finding is not a candidate if it is waived, if a waiver names it, or if its status is worse than the group's.
-// A waived group summarises only the findings of its own check.
+// A finding cannot become a member if it is already waived, or if a waiver matches it. A member must have the same
+// status as the group, unless the group is a failure. A waived group takes only findings of its own check.
 func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]int {
 	groups := map[checks.FindingRef]int{}
 	for i := range g.findings {
@@ -142,9 +142,9 @@ func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]
 	return candidates
 }
 
-// attributeMembersToGroup makes a group finding, which summarises related findings, the cause of each candidate that
-// has no other root cause. It reports whether it did. At least one of those candidates must have the same status as the
-// group, or nothing changes.
+// attributeMembersToGroup makes a group finding, which summarises related findings, the cause of its members. The
+// members are the candidates that have no other root cause. If no member has the same status as the group, the function
+// changes nothing and returns false.
 func (g causeGraph) attributeMembersToGroup(group int, candidates []int, rootCauses map[int]int) bool {
 	members := slices.DeleteFunc(candidates, func(i int) bool {
 		_, hasCause := rootCauses[i]
@@ -163,8 +163,9 @@ func (g causeGraph) attributeMembersToGroup(group int, candidates []int, rootCau
 	return true
 }
 
-// removeWaivedRootCauses stops waived failures from acting as root causes, and reports whether it found any.
-// It keeps a failure that has a cause itself, or that is waived through a maintenance window.
+// removeWaivedRootCauses removes the waived root causes from the graph's list of possible causes, and reports whether
+// it removed any. A waived failure stays in the list if another failure causes it, or if a maintenance window waived
+// it.
 func (g causeGraph) removeWaivedRootCauses(rootCauses map[int]int) bool {
 	isWaivedRootCause := func(i int) bool {
 		_, hasCause := rootCauses[i]
@@ -239,8 +240,9 @@ func (g causeGraph) directCause(i int) (int, bool) {
 	return 0, false
 }
 
-// canFailureOnNodeExplain reports whether a failure of the dependency, as found by the given node, explains the
-// finding.
+// canFailureOnNodeExplain reports whether a failure can be the cause of the given finding, judging by the nodes that
+// reported the two. The parameter dependency refers to the failure, and vantage names the node that reported the
+// failure.
 func (g causeGraph) canFailureOnNodeExplain(vantage string, dependency checks.FindingRef, finding *checks.Finding) bool {
 	switch {
 	case vantage == finding.Vantage, vantage == "":

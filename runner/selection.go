@@ -70,9 +70,9 @@ func unknownNameError(name string, known []string) error {
 	return fmt.Errorf("unknown %s %q: see carbonio-check list", noun, name)
 }
 
-// findDependencies returns the IDs of the checks whose findings the selected checks are derived from.
-// A derived check lists them in Check.From.
-// If that list is empty, it depends on each check of an earlier module that reports clusters or is itself derived.
+// findDependencies returns the IDs of the checks whose findings the selected checks are derived from. A check lists
+// those source checks in Check.From. A derived check with an empty list gets default sources from all earlier modules:
+// the checks that describe a cluster, and the checks that are derived too.
 func findDependencies(suite checks.Suite, selection Selection) []string {
 	var dependencies, earlierInputs []string
 	for _, module := range suite.Modules() {
@@ -133,12 +133,14 @@ func (s Selection) HasOnlyModules(subjects ...string) bool {
 // RunsAnywhere reports whether every selected check also works on a machine outside the platform.
 func (s Selection) RunsAnywhere() bool { return s.runsAnywhere }
 
-// Has reports whether the check is selected, either on request or as a dependency.
+// Has reports whether the check is selected, either because the user requested it, or because a requested check is
+// derived from its findings.
 func (s Selection) Has(checkID string) bool {
 	return s.IsRequested(checkID) || slices.Contains(s.dependencies, checkID) && !namesIncludeCheck(s.skipped, checkID)
 }
 
-// IsRequested reports whether the check is selected for its own sake, and not only as a dependency.
+// IsRequested reports whether the user requested the check. It is false for a check that is selected only because
+// another check needs its findings.
 func (s Selection) IsRequested(checkID string) bool {
 	return (s.IsAll() || namesIncludeCheck(s.requested, checkID)) && !namesIncludeCheck(s.skipped, checkID)
 }

@@ -12,11 +12,11 @@ import (
 // waiverExpiryWarningPeriod is how long before its expiry a waiver causes a warning.
 const waiverExpiryWarningPeriod = 14 * 24 * time.Hour
 
-// applyWaivers marks the findings that a waiver or a maintenance window covers. If a waiver names a finding but
-// does not cover it, the reason is appended to the finding's message.
+// applyWaivers marks the findings that a waiver or a maintenance window covers. A waiver may match a finding and still
+// not cover it, for example because the waiver has expired. That reason is then appended to the finding's message.
 //
-// It returns a warning for each waiver that expires soon or is no longer needed. The warning belongs to the
-// waiver's check, because a separate check would be skipped on every platform without waivers.
+// It returns a warning for each waiver that expires soon or is no longer needed. The warning is reported under the
+// check that the waiver names. A separate check for waivers would show up as skipped on every platform that has none.
 func (c *findingCollector) applyWaivers() []checks.Finding {
 	now := c.run.Run.Started
 	waivers := checks.Waivers.Value(c.run.Scope)
@@ -57,8 +57,8 @@ func (c *findingCollector) applyWaivers() []checks.Finding {
 	return warnings
 }
 
-// activeMaintenance returns the maintenance windows that are open at the given time, in the form in which a finding
-// records them.
+// activeMaintenance returns a record for each node that is under maintenance at the given time. Each record can be
+// stored in a finding, to mark the finding as waived.
 func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
 	var active []checks.Waived
 	for _, node := range c.run.Scope.Topology.Nodes {

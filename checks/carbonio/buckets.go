@@ -10,9 +10,9 @@ import (
 
 // ListBuckets returns Carbonio's list of buckets as JSON text.
 //
-// The manual of Carbonio 26.9 documents "powerstore s3Connector list", and does not say whether "core listBuckets"
-// still exists. So "core listBuckets" is tried first, and fromConnectors is true if only the s3Connector command
-// worked. If neither works, the result is that of "core listBuckets".
+// It first runs "core listBuckets". The manual of Carbonio 26.9 does not say whether that command still exists, and
+// documents "powerstore s3Connector list". So that second command is the fallback, and fromConnectors is true if the
+// output comes from the fallback. If neither command works, the output and error are those of "core listBuckets".
 func ListBuckets(ctx context.Context, host checks.Host) (output string, fromConnectors bool, err error) {
 	output, err = Run(ctx, host, "--json", "core", "listBuckets", "all")
 	_, exited := errors.AsType[*checks.ExitError](err)

@@ -16,8 +16,9 @@ import (
 
 const localConfigPath = "/opt/zextras/conf/localconfig.xml"
 
-// ReadAttribute returns the effective value of an attribute, its own or an inherited one, from "carbonio config get".
-// The owner is either "global", or "server" followed by the server's name.
+// ReadAttribute returns the value of a Carbonio attribute from "carbonio config get". If the attribute is not set
+// directly, it returns the inherited value. The arguments in owner say whose attribute to read: either "global", or
+// "server" followed by the server's name.
 func ReadAttribute(ctx context.Context, host checks.Host, attribute string, owner ...string) (string, error) {
 	var response struct {
 		Values []struct{ Attribute, Value, InheritedValue string }

@@ -21,9 +21,10 @@ const (
 	maxInjectionsPerJSONField = 2
 )
 
-// RequireNoInjection fails the test if observed text can put a command into a remedy, which administrators paste
-// into a root shell. It appends shell commands to each string of each case in turn, and judges the case again.
-// The string is replaced everywhere, also in the scope and the targets, so that the judge takes the same path.
+// RequireNoInjection fails the test if observed text can put a command into a remedy, which administrators paste into a
+// root shell. It appends shell commands to each string of each test case in turn, and judges the case again. Every copy
+// of the string is changed, also in the scope and the targets. The copies thus still match each other, and the judge
+// runs the same code as before.
 func RequireNoInjection(t *testing.T, module *checks.Module, cases []Case) {
 	t.Helper()
 	suite, err := checks.Assemble(module)

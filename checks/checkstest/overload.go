@@ -12,7 +12,8 @@ import (
 	"go.uber.org/goleak"
 )
 
-// TestingT is the part of *testing.T that an [Attempt] also implements.
+// TestingT holds the methods of *testing.T that the test helpers need. An [Attempt], which replaces *testing.T in a
+// test that may be repeated, has these methods too.
 type TestingT interface {
 	Errorf(format string, args ...any)
 	FailNow()
@@ -27,10 +28,11 @@ func Main(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// An Attempt stands in for *testing.T in [RetryIfOverloaded]. It collects failures instead of reporting them.
+// An Attempt is one execution of a test that [RetryIfOverloaded] may repeat. The test uses it in place of *testing.T.
+// It collects the test's failures instead of reporting them.
 type Attempt struct{ failures []string }
 
-// attemptAbortPanic is the panic value with which FailNow ends an attempt.
+// attemptAbortPanic is the value with which Attempt.FailNow panics, to stop the current execution of a test function.
 type attemptAbortPanic struct{}
 
 // Errorf records a failure.
@@ -38,10 +40,10 @@ func (a *Attempt) Errorf(format string, args ...any) {
 	a.failures = append(a.failures, fmt.Sprintf(format, args...))
 }
 
-// Helper does nothing, because an attempt reports no line numbers.
+// Helper does nothing, because the failures that an Attempt collects carry no line numbers.
 func (*Attempt) Helper() {}
 
-// FailNow ends the attempt.
+// FailNow stops the current execution of the test function.
 func (a *Attempt) FailNow() { panic(attemptAbortPanic{}) }
 
 func (a *Attempt) run(test func(*Attempt)) {
@@ -56,9 +58,9 @@ func (a *Attempt) run(test func(*Attempt)) {
 // maxRetryTime is how long RetryIfOverloaded keeps trying before it skips the test.
 const maxRetryTime = 20 * time.Second
 
-// RetryIfOverloaded runs a test that depends on real time and can therefore fail on a busy machine.
-// A failure counts only if the process waited for a CPU for less than maxDelay during the attempt. Otherwise the test
-// is repeated, and after twenty seconds it is skipped.
+// RetryIfOverloaded runs a test that depends on real time and can therefore fail on a busy machine. It measures how
+// long the process waits for a CPU while the test runs. If the test fails and that wait was shorter than maxDelay, the
+// failure counts. After a longer wait the failed test is repeated. After twenty seconds of repeats it is skipped.
 func RetryIfOverloaded(t *testing.T, maxDelay time.Duration, test func(t *Attempt)) {
 	t.Helper()
 	deadline := time.Now().Add(maxRetryTime)

@@ -28,9 +28,10 @@ func RequireHarmlessRemedy(t *testing.T, check *checks.Check, remedy checks.Reme
 	}
 }
 
-// requireHarmlessUnderAnyFileName fails the test if a remedy could overwrite a user's file that has the same name as a
-// file which the remedy creates in the current directory.
-// It gives each input file each of those names in turn, and judges the case again.
+// requireHarmlessUnderAnyFileName fails the test if a remedy could overwrite its own input because two file names
+// happen to be equal. Suppose that a remedy reads /root/a.pem and creates new.pem in the current directory. The
+// function then renames the input to /root/new.pem in the test case, judges the case again, and checks the new
+// remedies.
 func requireHarmlessUnderAnyFileName(
 	t *testing.T, module *checks.Module, suite checks.Suite, testCase Case, findings []checks.Finding,
 ) {
@@ -71,8 +72,9 @@ func remedyInputOutputPairs(findings []checks.Finding) map[inputOutputFilePair]b
 	return clashes
 }
 
-// findOverwrittenInput returns the first file that a script reads and later overwrites, or "".
-// Replacing a file with mv or cp is allowed if that happens only after all commands since the read have succeeded.
+// findOverwrittenInput returns the first file that a script reads and later overwrites, or "". One pattern is allowed:
+// "convert FILE > NEW && mv NEW FILE". There, mv or cp replaces the file only if every command since the read has
+// succeeded.
 func findOverwrittenInput(script string) string {
 	lastReadInChain := map[string]int{}
 	var created []string

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// A shellCommand is one simple command of a script. Any operand that it does not write counts as a file that it reads.
+// A shellCommand is one simple command of a script. Each operand counts as an input file, unless the command is known
+// to write to that operand.
 type shellCommand struct {
 	name          string
 	reads, writes []string

@@ -108,8 +108,9 @@ func (c Case) deriveVariant(t *testing.T, module *checks.Module, description, ed
 	return variant
 }
 
-// diffRenderedFindings compares two lists of rendered findings, and returns the paragraphs that only one list has,
-// marked with "-" and "+". If a paragraph keeps its first line, only that line and the changed ones are shown.
+// diffRenderedFindings compares two lists of findings, each finding rendered as a paragraph. It marks removed
+// paragraphs with "-" and added ones with "+". Two paragraphs with the same first line count as one changed finding,
+// which is shown as that first line and the lines that differ.
 func diffRenderedFindings(before, after []string) string {
 	removed, added := multisetDifference(before, after), multisetDifference(after, before)
 

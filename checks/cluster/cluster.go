@@ -69,8 +69,9 @@ func UnknownWithoutInventory(check *checks.Check, basis checks.Basis, target, se
 	return check.Unknown(basis, target, "without an inventory it is unknown which nodes run %s", service)
 }
 
-// ClearRefutedOutages stops findings from counting as a service outage if the service demonstrably works: either
-// another node passes the same check on the same target, or isWorking returns true. It modifies and returns findings.
+// ClearRefutedOutages removes the outage mark from each finding whose service demonstrably works. A service works if
+// another node passes the same check on the same target, or if isWorking returns true for the check. The function
+// modifies the slice findings and returns it.
 func ClearRefutedOutages(findings []checks.Finding, isWorking func(*checks.Check) bool) []checks.Finding {
 	for i, finding := range findings {
 		refutes := func(other checks.Finding) bool {

@@ -48,8 +48,8 @@ func (r PollResult[M]) Every() Tristate {
 	return Yes
 }
 
-// AtLeast returns whether the statement holds for n or more members.
-// It returns No only if even all unobserved members together would not be enough.
+// AtLeast returns whether the statement holds for n or more members. It returns No only if the count would stay below n
+// even if the statement held for every unobserved member.
 func (r PollResult[M]) AtLeast(n int) Tristate {
 	switch {
 	case len(r.Yes) >= n:

@@ -9,9 +9,9 @@ import (
 	"carbonio-check/platform"
 )
 
-// DescribeRestartImpact returns a list of the services that stop while a batch of nodes restarts.
-// The list has the mailboxes on those nodes, the components that no other node has, and any service that the function
-// stopsByDesign names for one of the nodes.
+// DescribeRestartImpact returns a comma-separated list of what is unavailable while the nodes in batch restart. The
+// list names the mailboxes on those nodes, and the components that no node outside the batch has. The callback
+// stopsByDesign can add one more service for each restarting node.
 func DescribeRestartImpact(nodes, batch []platform.Node, stopsByDesign func(node string) string) string {
 	var stopped []string
 	for _, node := range batch {

@@ -37,9 +37,10 @@ func readDpkgStatus(files fs.FS) ([]Package, error) {
 	return parseDpkgStatus(io.LimitReader(file, maxDpkgStatusSize))
 }
 
-// parseDpkgStatus returns the packages whose files are on disk, whether they are configured or not.
-// Each paragraph (see deb-control(5)) has the lines "Package: NAME", "Status: WANT FLAG STATE" and "Version: VERSION",
-// in that order. The file is parsed at every start, so only the values that are kept are copied.
+// parseDpkgStatus returns the packages whose files are on disk, whether the packages are configured or not. Each
+// paragraph of dpkg's status file (see deb-control(5)) has the lines "Package: NAME", "Status: WANT FLAG STATE" and
+// "Version: VERSION", in that order. carbonio-check parses this file at every start, so to save time the function
+// copies only the values that it keeps.
 func parseDpkgStatus(reader io.Reader) ([]Package, error) {
 	scanner := bufio.NewScanner(reader)
 	scanner.Buffer(make([]byte, 64<<10), maxDpkgLineSize)

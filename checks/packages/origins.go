@@ -84,7 +84,8 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 	return origins, cmp.Or(aptErr, dnfErr)
 }
 
-// findCarbonioURIs returns the URIs of the enabled entries that belong to Carbonio, by their text or the file name.
+// findCarbonioURIs returns the URIs of Carbonio's enabled repositories in a configuration file of apt or dnf. It
+// recognises a Carbonio repository by the text of the repository's definition, or by the name of the file.
 func findCarbonioURIs(fileName, content string) []string {
 	format := repositoryFormatByExtension[path.Ext(fileName)]
 

@@ -49,8 +49,9 @@ const (
 	NoCertificate CertificateFault = "none"
 )
 
-// ExamineCertificate returns the facts about a chain that a server presented for a host name, including whether the
-// roots trust it at any time. The validity period is that of the whole path, so it ends when the first CA expires.
+// ExamineCertificate returns the facts about a certificate chain that a server presented for a host name. One fact is
+// whether the chain leads to one of the given root CAs, regardless of the current date. The recorded validity period
+// covers the CAs too, so it ends early if a CA expires before the server's certificate.
 func ExamineCertificate(chain []*x509.Certificate, name string, roots *x509.CertPool) Certificate {
 	if len(chain) == 0 {
 		return Certificate{None: true}
@@ -92,9 +93,9 @@ func subjectAlternativeNames(certificate *x509.Certificate) []string {
 	return names[:min(len(names), maxCertificateNames)]
 }
 
-// findLongestValidTrustPath returns the path to a root that stays valid longest, or an error if none is valid at any
-// time.
-// Each CA has its own validity period, so it tries every moment at which a certificate of the chain starts or ends.
+// findLongestValidTrustPath returns the path from the server's certificate to a root CA. If there are several paths, it
+// picks the one that expires last. It returns an error if no path is valid at any time. Each CA has its own validity
+// period, so the chain is verified at the start and at the end of each certificate's period.
 func findLongestValidTrustPath(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, intermediate := range chain[1:] {
@@ -139,9 +140,10 @@ func isCertificateDateError(err error) bool {
 	return ok && invalid.Reason == x509.Expired
 }
 
-// findTrustPathIgnoringDates returns a path to a root even if its certificates are never all valid at once, as when a
-// CA expired before the certificate that it signed became valid. crypto/x509 cannot skip the date check, so the
-// function verifies copies that never expire, at a time when the root is valid.
+// findTrustPathIgnoringDates returns a path to a root CA even if the certificates on the path are never all valid at
+// once. For example, a CA may have expired before the certificate that it signed became valid. crypto/x509 cannot skip
+// the date check. The function therefore verifies copies of the certificates that never expire, and picks a
+// verification time at which the root CA is valid.
 func findTrustPathIgnoringDates(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certificate, error) {
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool(), CurrentTime: chain[0].NotBefore}
 	copies := make([]x509.Certificate, len(chain))

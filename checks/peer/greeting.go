@@ -28,8 +28,9 @@ const (
 const xmlDeclaration = "<?xml version='1.0'?>"
 
 const (
-	// maxGreetingAttempts allows retries, because a busy server drops some connections.
-	// sshd does so when many nodes connect at once (see MaxStartups in sshd_config(5)).
+	// maxGreetingAttempts is how many times a probe connects to get a server's greeting. Retries are needed because a
+	// busy server drops some connections. sshd does so when many nodes connect at once (see MaxStartups in
+	// sshd_config(5)).
 	maxGreetingAttempts = 3
 	greetingRetryDelay  = 400 * time.Millisecond
 
@@ -40,8 +41,9 @@ const (
 )
 
 // FetchGreeting connects to a TCP address and returns the server's greeting, which must start with prefix. It retries
-// if the server may merely be busy. If no greeting arrives, the line is empty, and the returned [Contact] gives the
-// reason. For [WrongProtocol], it quotes the first line that the server sent instead.
+// if the server may merely be busy. If no greeting arrives, the returned line is empty, and the returned [Contact]
+// gives the reason. If the server speaks another protocol ([WrongProtocol]), the Contact quotes the server's first
+// line.
 func FetchGreeting(
 	ctx context.Context, network checks.Network, address, prefix string,
 ) (line string, contact Contact, err error) {

@@ -45,7 +45,8 @@ func parseUnit(properties unitProperties) Unit {
 	}
 }
 
-// queryProperties returns the comma-separated properties for each of the named units.
+// queryProperties runs "systemctl show" and returns the properties of each named unit. The parameter properties lists
+// the wanted property names, separated by commas.
 func queryProperties(ctx context.Context, host checks.Host, properties string, names []string) ([]unitProperties, error) {
 	output, err := host.Run(ctx, "systemctl", append([]string{"show", "--property=" + properties}, names...)...)
 
