@@ -49,9 +49,11 @@ func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, p
 // runIDEnvironmentVariable returns the environment entry that identifies every local process that the play starts.
 func (p Play) runIDEnvironmentVariable() string { return "CARBONIO_CHECK_RUN=" + p.ID }
 
-// terminateLeftoverProcesses ends the local processes that ansible-playbook has left running: when Ansible gives up on
-// a task, the task's ssh keeps waiting. The processes are found by a marker in their environment. A separate process
-// group would be simpler, but would keep them from prompting on the terminal.
+// terminateLeftoverProcesses ends the local processes that ansible-playbook has left running. For example, when Ansible
+// gives up on a task, the task's ssh process keeps waiting.
+//
+// The processes are found by an environment variable that holds the run's ID. Killing a separate process group would be
+// simpler, but processes in such a group could not prompt on the terminal.
 func (p Play) terminateLeftoverProcesses() {
 	marker := []byte(p.runIDEnvironmentVariable() + "\x00")
 	environPaths, _ := filepath.Glob("/proc/[0-9]*/environ")

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// An Outcome holds the result of a play for each host that took part.
-// A host that failed after it had sent its results has both a file and a failure.
+// An Outcome holds the result of a playbook run for each host that took part. A host appears in both Files and Failed
+// if it failed after it had sent its results.
 type Outcome struct {
 	// Files maps each host to the path of its result file. Beside that file there may be others, whose names end
 	// in [ListenerFileSuffix] or [SoloBenchmarkFileSuffix].
@@ -97,8 +97,9 @@ func (h *hostProgress) applyEvent(event taskEvent) {
 	}
 }
 
-// recordFailure keeps the first failed task and the first message. They may come from different events,
-// because a task with no_log fails without a message, and the next task supplies it.
+// recordFailure records the name of the host's first failed task, and the first error message. The name and the message
+// may come from different tasks: a task with Ansible's no_log option fails without a message, and the next task then
+// reports the message.
 func (h *hostProgress) recordFailure(task, message string, isTimeout bool) {
 	if !h.hasFailed() {
 		h.firstFailure.Task = task
@@ -120,7 +121,8 @@ func (h *hostProgress) hasEnded() bool { return h.hasRunCleanup || h.hasFailed()
 // A hostTracker holds the state of each host that has started a task, by name.
 type hostTracker map[string]*hostProgress
 
-// recordEvent updates the state of the event's host, and notifies watcher when that host begins or ends.
+// recordEvent updates the recorded progress of the host that the event is about. It calls watcher.Began for the host's
+// first event, and watcher.Ended when the host has finished the playbook or failed.
 func (t hostTracker) recordEvent(event taskEvent, watcher Watcher) {
 	host := t[event.Host]
 	if host == nil {

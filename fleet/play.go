@@ -135,7 +135,8 @@ func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, er
 // maxDuration returns the time after which ansible-playbook is stopped, in case the timeouts of its tasks fail.
 func (p Play) maxDuration() time.Duration {
 	if p.Playbook == PlaybookBenchmark {
-		// A benchmark needs p.Time for the preparation, for each node alone, and for all nodes together.
+		// A benchmark takes p.Time once for the preparation, once for each node's run on its own, and once for the run
+		// of all nodes together.
 		return time.Duration(p.Nodes+2)*p.Time + p.Overtime
 	}
 	return p.Time + p.Overtime

@@ -37,8 +37,8 @@ func (p Play) populateWorkDir(dir string) error {
 	)
 }
 
-// writeSelfExtractor writes the program to scriptPath as a self-extracting script, which has a third of its size.
-// The size matters because all nodes copy the file from one control node at the same time.
+// writeSelfExtractor writes the program to scriptPath as a self-extracting script, which is a third as large as the
+// program. The size matters because all nodes copy the file from one control node at the same time.
 func writeSelfExtractor(programPath, scriptPath, runID string) error {
 	program, err := os.Open(programPath)
 	if err != nil {

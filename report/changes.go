@@ -95,7 +95,8 @@ func changesHeadline(report Report, changes []Change) string {
 		if kind == ChangeNew {
 			breakdown = formatCountsBySection(results)
 		} else {
-			// Results from a stored run lack the flag isSelfReported, so it is set again.
+			// Results that were read from an earlier run's file lack the flag isSelfReported. countFaults needs the
+			// flag, so it is computed again.
 			markSelfReportedProblems(results)
 		}
 		faultCount := countFaults(results, func(Result) bool { return true })
@@ -129,8 +130,8 @@ func formatCountsBySection(results []Result) string {
 	return " (" + strings.Join(counts, ", ") + ")"
 }
 
-// comparedRunSuffix returns the text after the headline.
-// It gives the time of the earlier run, and mentions an interrupt.
+// comparedRunSuffix returns the text that follows the counts of changes, such as "  since 2026-01-31 06:00 UTC". That
+// time is the start of the earlier run. If the current run was interrupted, the text says that too.
 func comparedRunSuffix(since time.Time, run RunInfo) string {
 	suffix := "  (first run)"
 	if !since.IsZero() {
@@ -157,8 +158,9 @@ func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, re
 	}
 }
 
-// drawPastProblems briefly lists problems that are no longer reported, such as fixed ones, with their last message.
-// Changes with the same Reason are listed together. Each line starts with the symbol for symbolStatus.
+// drawPastProblems briefly lists problems that are no longer reported, such as fixed ones. Each line starts with the
+// symbol for symbolStatus, and shows the message from the earlier run. Changes with the same Reason are listed
+// together.
 func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Status, changes []Change) {
 	changes = changesOfKind(changes, kind)
 	if len(changes) == 0 {
@@ -192,8 +194,8 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 		}
 	}
 
-	// This list shows no evidence or remedies.
-	// They are cleared, so that results which differ only in them share a line.
+	// This list shows no evidence or remedies. Both fields are cleared, so that two results share a line if they differ
+	// only in their evidence or remedy.
 	results := changedResults(changes)
 	for i := range results {
 		results[i].Evidence = nil

@@ -12,9 +12,11 @@ import (
 // checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.
 const checkmkCacheLifetime = 24 * time.Hour
 
-// WriteCheckmk writes a section of Checkmk local checks, for the agent's spool directory or for a script in its local
-// directory. It has one service for the verdict, and one for each check module (such as dns) that applies. A single
-// empty or malformed line would make Checkmk discard all local checks of the node.
+// WriteCheckmk writes the report as "local checks" for the monitoring system Checkmk. The output can go into the
+// Checkmk agent's spool directory, or be printed by a script in the agent's directory "local". It defines one Checkmk
+// service for the verdict, and one for each check module (such as dns) that applies.
+//
+// Every line must be valid: a single empty or malformed line makes Checkmk discard all local checks of the node.
 func WriteCheckmk(w io.Writer, report Report) error {
 	var output strings.Builder
 	writeService := func(state int, name, text string) {

@@ -46,9 +46,9 @@ func (s problemSection) entries(results []Result) []*problemEntry {
 	return collapseResults(results, s.status, s.include)
 }
 
-// A problemEntry is one heading of a report, with the messages (lines) that the reader can fix together.
-// The lines belong to one check, and describe one fault or have the same remedy.
-// As an exception, unknown results of several checks share an entry if they have the same reason.
+// A problemEntry is one heading of a report, with the messages below it that the reader can fix together. Normally the
+// messages belong to one check, and describe one fault or have the same remedy. Results with the status unknown are an
+// exception: they share a heading across checks if they have the same reason.
 type problemEntry struct {
 	lines []*entryLine
 
@@ -62,7 +62,7 @@ type problemEntry struct {
 type entryLine struct {
 	check    string
 	message  string
-	pattern  string // the message, with the target's name (if any) replaced by a placeholder
+	pattern  string // the message, with checks.MessagePlaceholder instead of the target's name
 	targets  []string
 	vantages []string
 	evidence map[string]string // the evidence that all of the line's results share
@@ -72,15 +72,15 @@ type entryLine struct {
 	similarNodes []string
 }
 
-// A blockedCheckCount counts the results of one check that a root cause has turned into skips.
+// A blockedCheckCount counts the results of one check that were skipped because of a failure elsewhere.
 type blockedCheckCount struct {
 	check string
 	count int
 }
 
-// collapseResults merges similar results into report entries.
-// It uses only the results that have the given status and for which include returns true.
-// Entries that cause an outage come first, then those that block the most checks; the rest keep their order.
+// collapseResults merges similar results into report entries, each of which is one heading with its messages. It uses
+// only the results that have the given status and for which include returns true. Problems that cause an outage come
+// first, followed by the problems that block the most checks. Ties keep their order.
 func collapseResults(results []Result, status checks.Status, include func(Result) bool) []*problemEntry {
 	selected := xslices.Filter(results, func(result Result) bool { return result.Status == status && include(result) })
 
@@ -128,7 +128,7 @@ func mergeAcrossNodes(results []Result) []*entryLine {
 			linesByStatement[key] = line
 			lines = append(lines, line)
 
-		// The message now covers several nodes, so the first node's name is removed from it.
+		// The line now covers several nodes, so it gets the form of the message that does not name a node.
 		case result.isSelfReported:
 			line.message = key.message
 			line.pattern = key.message
@@ -142,8 +142,8 @@ func mergeAcrossNodes(results []Result) []*entryLine {
 	return lines
 }
 
-// mergeAcrossTargets merges lines in which the same nodes report the same message about different targets.
-// If there are only a few such lines and their evidence or remedies differ, they stay separate.
+// mergeAcrossTargets merges lines in which the same nodes report the same message about different targets, such as two
+// ports. A few such lines stay separate if their evidence or remedies differ. Many such lines are always merged.
 func mergeAcrossTargets(lines []*entryLine) []*entryLine {
 	type statement struct{ check, pattern, vantages string }
 
@@ -189,8 +189,11 @@ func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 	return first
 }
 
-// groupLinesIntoEntries groups the lines into report entries: one for each fault, or for each pair of check and remedy.
-// Lines with the status unknown are never grouped by fault, but by message if several checks have the same message.
+// groupLinesIntoEntries groups message lines under the headings of a report. Lines share a heading if they describe the
+// same fault, or if they have the same check and remedy.
+//
+// Lines with the status unknown are never grouped by fault. If several checks are unknown with the same message and
+// remedy, their lines share a heading.
 func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemEntry {
 	type entryKey struct{ check, message, remedy string }
 	isSharedMessage := findMessagesSharedByChecks(lines)
@@ -233,7 +236,8 @@ func findMessagesSharedByChecks(lines []*entryLine) map[string]bool {
 	return shared
 }
 
-// linkCausesAndConsequences records in each entry the findings that caused it, and the results that it caused.
+// linkCausesAndConsequences records two things for each problem in entries: the findings that caused the problem, and
+// the results that the problem caused.
 func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
 	entriesByRef := map[Ref]*problemEntry{}
 	for _, entry := range entries {
@@ -270,7 +274,7 @@ func (e *problemEntry) recordBlockedResult(check string) {
 	e.blockedChecks[i].count++
 }
 
-// blockedResultCount returns how many results are skipped because of this entry.
+// blockedResultCount returns how many results were skipped because of this problem.
 func (e *problemEntry) blockedResultCount() int {
 	total := 0
 	for _, blocked := range e.blockedChecks {
@@ -310,7 +314,8 @@ func (e *problemEntry) hasSingleCheck() bool {
 	return xslices.All(e.lines, func(line *entryLine) bool { return line.check == e.lines[0].check })
 }
 
-// isConsequence reports whether the entry is an outage that another finding caused. Such an entry shows no fix.
+// isConsequence reports whether the problem is an outage that another finding caused. The report shows no fix for such
+// an outage.
 func (e *problemEntry) isConsequence() bool { return len(e.rootCauses) > 0 }
 
 func (l *entryLine) faultKey() faultKey { return l.results[0].faultKey() }
@@ -318,8 +323,8 @@ func (l *entryLine) faultKey() faultKey { return l.results[0].faultKey() }
 // remedyText returns the remedy of the line's first result, without the name of the node that reported it.
 func (l *entryLine) remedyText() string { return nodeNeutralRemedy(l.results[0]).String() }
 
-// withTargetsOnly returns a line whose text lists up to maxNames targets and omits the message.
-// It is used below a heading that already shows the message.
+// withTargetsOnly returns a new line whose text is just the list of the targets of l, with up to maxNames names. Such a
+// line is used below a heading that already shows the message.
 func (l *entryLine) withTargetsOnly(maxNames int) *entryLine {
 	return &entryLine{
 		message:  formatTargetList(l.targets, maxNames),
@@ -329,12 +334,13 @@ func (l *entryLine) withTargetsOnly(maxNames int) *entryLine {
 	}
 }
 
-// keepSharedEvidence deletes from evidence every item that has a different value in other.
+// keepSharedEvidence compares two maps of evidence, and deletes from the first map every key whose value differs in the
+// second map.
 func keepSharedEvidence(evidence, other map[string]string) {
 	maps.DeleteFunc(evidence, func(name, value string) bool { return other[name] != value })
 }
 
-// evidenceExcept returns a copy of evidence without the keys that the map shared has.
+// evidenceExcept returns a copy of the map evidence, without the keys that also occur in the map shared.
 func evidenceExcept(evidence, shared map[string]string) map[string]string {
 	remaining := maps.Clone(evidence)
 	for name := range shared {

@@ -1,9 +1,10 @@
 package report
 
-// This file compares the problems of a report with those of an earlier run.
+// This file compares the problems of a report with the problems of an earlier run.
 //
-// A problem is recognised by its check, target and probing node, and never by its text. Only a pass fixes it. A target
-// that is missing from the next run may be healthy, but it may also have been unmounted, or no longer be checked.
+// A problem is recognised by its check, target and probing node, and never by its text. A problem counts as fixed only
+// if the check now passes. It is not enough that the target is missing from the later run: a missing disk, for example,
+// may be healthy, but it may also be unmounted or no longer checked.
 
 import (
 	"slices"
@@ -47,13 +48,13 @@ type Change struct {
 	Reason string    // for ChangeUnchecked, why the check did not run
 }
 
-// A Known is a problem that an earlier run reported. It has the context that a later run needs to tell whether the
-// problem is fixed, its target is gone, or its check no longer runs.
+// A Known is a problem that an earlier run reported, with some facts about that run. If a later run no longer reports
+// the problem, these facts help to tell why: the problem is fixed, its target is gone, or its check did not run.
 type Known struct {
 	Result
-	// Alone is set if the problem's check passed for no target on the same probing node.
-	// Such a check names the faulty item, such as a line of a file, as its target.
-	// After the fix it passes under another target, so any pass of the check then means that the problem is fixed.
+	// Alone is set if the problem's check had no passing result on the same probing node. Such a check uses the faulty
+	// item as its target, for example one line of a file. After the fix, the check passes with a different target. Any
+	// pass of the check therefore means that the problem is fixed.
 	Alone bool `json:"alone,omitempty"`
 	// Given lists the optional inputs that the earlier run had, such as "inventory (-i)".
 	// A later run without them checks less, so it cannot show that the problem is fixed.
@@ -86,8 +87,9 @@ func (r RunInfo) optionalInputNames() []string {
 	return inputs
 }
 
-// Compare returns how the report differs from an earlier run that had the given problems.
-// An earlier problem counts as unchanged if its check is now blocked by another failure, or is unknown.
+// Compare returns how the current report differs from an earlier run that had the given problems. An earlier problem
+// counts as unchanged if its check could not decide this time, because the result is unknown or another failure blocked
+// the check.
 func Compare(earlier []Known, current Report) []Change {
 	earlierByKey := map[string]Known{}
 	for _, problem := range earlier {
@@ -127,9 +129,12 @@ func Compare(earlier []Known, current Report) []Change {
 	return changes
 }
 
-// findProblemsGroupedByNewerRelease finds the problems that look new only because carbonio-check 0.3 began to merge
-// related findings into one summary finding. It maps each such summary to the worst earlier status of its parts. It
-// ignores earlier runs of 0.3 or later: if a summary replaces a single network path there, the fault has really grown.
+// findProblemsGroupedByNewerRelease finds the problems that look new only because carbonio-check was upgraded. Since
+// release 0.3, related findings are merged into one combined finding, which an older run cannot contain. The returned
+// map gives, for each combined finding, the worst status that its parts had in the older run.
+//
+// Earlier runs of release 0.3 or later are ignored. If such a run reported a single network path and the current run
+// reports a combined finding, the fault has really spread.
 func findProblemsGroupedByNewerRelease(earlierByKey map[string]Known, current Report) map[Ref]checks.Status {
 	regrouped := map[Ref]checks.Status{}
 	for _, result := range current.Findings {
@@ -206,8 +211,8 @@ func (o checkSummary) withResult(result Result) checkSummary {
 	return o
 }
 
-// An checkSummaryIndex holds the outcome of each check in a report, to explain why an earlier problem is absent from
-// it.
+// A checkSummaryIndex holds the outcome of each check in a report. It is used to explain why the report no longer has a
+// problem that an earlier run had.
 type checkSummaryIndex struct {
 	report    Report
 	nodeNames []string
@@ -276,7 +281,8 @@ func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, 
 		return ChangeGone, ""
 	}
 
-	// No change is reported if the report has a problem about the node, which explains why it ran no probes.
+	// If the report has a problem about the node itself, that problem already explains why the node ran no probes. The
+	// node's earlier problems then count as unchanged.
 	isProblemOfNode := func(result Result) bool { return result.Target == node && result.IsProblem() }
 	if slices.ContainsFunc(x.report.Findings, isProblemOfNode) {
 		return noChange, ""

@@ -83,8 +83,9 @@ func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
 	return target + ": " + line.message
 }
 
-// reportingNodesSuffix returns a suffix that names the nodes which reported the line, such as " (on all 15 nodes)".
-// It returns "" if only one node ran probes, or if the message already names the only reporting node.
+// reportingNodesSuffix returns a suffix that names the nodes which reported a problem, such as " (on all 15 nodes)". It
+// returns "" if only one node ran probes. It also returns "" if a single node reported the problem and the message
+// already names that node.
 func (d describer) reportingNodesSuffix(line *entryLine, maxNames int) string {
 	vantages := d.formatReportingNodes(line.vantages, maxNames)
 	isInMessage := len(line.vantages) == 1 && mentionsName(d.messageWithTargets(line, maxNames), line.vantages[0])
@@ -154,7 +155,8 @@ func formatTargetList(targets []string, maxNames int) string {
 	return listWithAnd(shortened, maxNames) + " (" + domain + ")"
 }
 
-// commonDomainSuffix returns the domain of the first name with a leading dot, if all names end with it, or else "".
+// commonDomainSuffix returns the domain that all names end with, such as ".example.com", or "" if there is none. It
+// tries only the full domain of the first name.
 func commonDomainSuffix(names []string) string {
 	_, domain, _ := strings.Cut(names[0], ".")
 	suffix := "." + domain
@@ -164,8 +166,8 @@ func commonDomainSuffix(names []string) string {
 	return suffix
 }
 
-// listWithAnd returns "a, b and c", or "a, b and 3 more" if there are more than limit items.
-// It exceeds the limit by one rather than write "and 1 more". There must be at least one item.
+// listWithAnd returns "a, b and c", or "a, b and 3 more" if there are more than limit items. It never writes "and 1
+// more", but names that last item instead. There must be at least one item.
 func listWithAnd(items []string, limit int) string {
 	last := len(items) - 1
 	switch {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxPreviewItems limits the length of a preview list, whose items all appear elsewhere on the page.
+	// maxPreviewItems limits the length of a list that is only a preview. The page shows all of the items elsewhere.
 	maxPreviewItems = 5
 	// maxFindingsPerEntry limits the findings listed under one entry, because a page of many megabytes opens slowly.
 	maxFindingsPerEntry = 500
@@ -36,7 +36,8 @@ type htmlEntry struct {
 	Findings     []htmlListItem
 	Sources      []Source
 
-	// Remedy holds the steps of all of the problem's remedies. If there are many remedies, it holds only the first.
+	// Remedy holds the steps of all remedies for the problem. If there are many remedies, it holds only the steps of
+	// the first remedy.
 	Remedy checks.Remedy
 	// FixCount is the number of remedies, and AllFixes is their full text.
 	// Both are set only if there are too many remedies to show at once.
@@ -133,8 +134,8 @@ func (p *htmlPage) addDetails(entry *htmlEntry, results []Result, sharedEvidence
 	entry.DetailsLabel = joinNonZeroCounts(counts...)
 }
 
-// listItemsUpTo converts up to limit values to list items.
-// If there are more, a final item counts the rest and ends with the given hint.
+// listItemsUpTo converts the first values, at most limit of them, to list items. If there are more values, it adds an
+// item such as "and 3 more", followed by the text in hint.
 func listItemsUpTo[T any](values []T, limit int, hint string, toItem func(T) htmlListItem) []htmlListItem {
 	items := xslices.Map(values[:min(len(values), limit)], toItem)
 	if omitted := len(values) - limit; omitted > 0 {
@@ -182,8 +183,8 @@ func (p *htmlPage) UrgentEntries() []*htmlEntry {
 // RemainingEntries returns the entries that come after the urgent ones.
 func (p *htmlPage) RemainingEntries() []*htmlEntry { return p.allEntries()[len(p.UrgentEntries()):] }
 
-// numberAndLinkEntries gives each entry a unique ID. It numbers the entries that need a fix, and links each
-// consequence to the entries of its root causes.
+// numberAndLinkEntries gives each problem on the page a unique HTML id, and numbers the problems that need a fix. A
+// problem that other problems caused gets links to those causes.
 func (p *htmlPage) numberAndLinkEntries() {
 	entries := p.allEntries()
 	entriesPerCheck := map[string]int{}
@@ -213,7 +214,8 @@ func (e *htmlEntry) isCausedBy(other *htmlEntry) bool {
 	})
 }
 
-// CauseNames returns the names of the entry's root causes, including waived ones, which have no entry to link to.
+// CauseNames returns the names of the findings that caused this problem. It includes waived findings, although the page
+// cannot link to them.
 func (e *htmlEntry) CauseNames() []string { return e.entry.rootCauses }
 
 // IsLocalFault reports whether the problem is a fault of the reporting nodes themselves.

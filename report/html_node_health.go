@@ -18,7 +18,7 @@ type nodeHealth struct {
 	hasWaivedProblem bool
 }
 
-// HealthOf returns the health of the named node, which it creates on first use.
+// HealthOf returns the record of the named node's problems. It creates the record on first use.
 func (p *htmlPage) HealthOf(node string) *nodeHealth {
 	if p.healthByNode[node] == nil {
 		isUnobserved := !p.IsVantage[node] || p.Verdict == runner.VerdictNothingChecked

@@ -65,9 +65,11 @@ const junitPlatformSuiteName = "platform"
 
 // WriteJUnit writes the report as JUnit XML, with one test suite for each node.
 //
-// Each check and target is one test case, however many nodes reported it. With a case for each finding, a node
-// that is down would be 40 red tests, and the report of 300 nodes would take 171 MB; GitLab accepts 30 MB.
-// CI servers identify a test by its suite, class and name, so none of these depends on the outcome.
+// Each pair of check and target is one test case, however many nodes reported it. One test case for each finding would
+// be too many. A single node that is down would then cause 40 failed tests. The report for 300 nodes would take 171 MB,
+// and GitLab accepts only 30 MB.
+//
+// CI servers identify a test by its suite, class and name, so these three stay the same whether a test passes or fails.
 func WriteJUnit(w io.Writer, report Report) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
@@ -100,7 +102,8 @@ func newJUnitReport(report Report) junitReport {
 	for _, testCase := range collectTestCases(report) {
 		node := testCase.results[0].Vantage
 		if len(report.Run.Vantages) > 1 {
-			// A test case goes into the suite of its target's node, because the reporting nodes differ from run to run.
+			// A test case goes into the suite of the node that the finding is about. The node that reported the finding
+			// is not used, because it can differ from run to run.
 			node = checks.ParseTargetName(testCase.name.Target).Node
 		}
 		if suitesByNode[node] == nil {

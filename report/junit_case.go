@@ -41,8 +41,8 @@ func collectTestCases(report Report) []*testCaseResults {
 	var cases []*testCaseResults
 	casesByRef := map[Ref]*testCaseResults{}
 	for _, result := range report.Findings {
-		// Drop the skips of a check that applies on other nodes.
-		// An MTA check, for example, is not a skipped test just because most nodes are no MTAs.
+		// If a check applies on some nodes, drop its "does not apply" results from the other nodes. An MTA check, for
+		// example, should not appear as a skipped test just because most nodes are not MTAs.
 		if result.Target == "" && caseOutcomeOf(result) == caseInapplicable && appliesSomewhere[result.Check] {
 			continue
 		}
@@ -54,7 +54,8 @@ func collectTestCases(report Report) []*testCaseResults {
 		}
 		testCase := casesByRef[name]
 		testCase.results = append(testCase.results, result)
-		// Also index the case by the full target, with its line number, which is how other results name their cause.
+		// Also index the test case by the full target, such as "/etc/hosts:2". Other results use the full target,
+		// including the line number, to refer to their cause.
 		casesByRef[result.ref()] = testCase
 	}
 
@@ -66,8 +67,8 @@ func collectTestCases(report Report) []*testCaseResults {
 	return cases
 }
 
-// A caseOutcome classifies a result for JUnit, for example as passed, waived or failed.
-// A test case takes the highest value among its results.
+// A caseOutcome classifies a result for JUnit, for example as passed, waived or failed. If a test case has several
+// results, the highest caseOutcome decides.
 type caseOutcome int
 
 const (
@@ -144,8 +145,8 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 	return element
 }
 
-// relevantResults returns the results that the test case's text describes: all of its problems.
-// If it has none, it returns the results that have the same outcome as the test case.
+// relevantResults returns the results to describe in the test case's text. These are all results that are problems. If
+// there are no problems, they are the results that have the same outcome as the test case.
 func (c *testCaseResults) relevantResults() []Result {
 	threshold := min(caseOutcomeOf(c.results[0]), caseWarning)
 	return xslices.Filter(c.results, func(result Result) bool { return caseOutcomeOf(result) >= threshold })

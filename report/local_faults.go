@@ -20,12 +20,11 @@ import (
 	"carbonio-check/checks"
 )
 
-// A faultKey is the same for all results that describe one fault. Usually those have the same check and target,
-// whichever nodes reported them. When nodes each find the fault on themselves, the key ignores the node's name in the
-// target and the values in the message.
+// A faultKey is the same for all results that describe one fault. Usually such results have the same check and target,
+// whichever nodes reported them.
 //
-// Usually that means the same check and target, from any number of probing nodes. For a local fault it means the same
-// check, the same target apart from its node, and the same message apart from its values.
+// Several nodes may also each find the same fault on themselves, such as a full disk. The key then ignores the node's
+// name in the target, and the values in the message.
 type faultKey struct{ check, target, messageForm string }
 
 // lineNumberPattern matches the line number in a target such as "/etc/hosts:2".
@@ -55,8 +54,9 @@ func countFaults(results []Result, include func(Result) bool) int {
 	return len(faults)
 }
 
-// markSelfReportedProblems sets isSelfReported on each problem that a node reports about itself, unless another node
-// reports a problem for the same check and target. It also sets parsedTarget for every problem.
+// markSelfReportedProblems sets isSelfReported on each problem that a node reports about itself. The flag stays false
+// if another node reports a problem for the same check and target. The function also sets the field parsedTarget of
+// every problem.
 func markSelfReportedProblems(results []Result) {
 	reportedByOthers := map[Ref]bool{}
 	for i := range results {
@@ -98,8 +98,9 @@ func (l *entryLine) isLocalFault() bool {
 	return l.results[0].isSelfReported || l.results[0].isAboutProbingNode()
 }
 
-// summarizeLocalFaults shortens the lines for a fault that several nodes each find on themselves. If such a fault has
-// more than maxDetailedItems results, one example replaces its lines. All other lines are returned unchanged.
+// summarizeLocalFaults shortens the report of a fault that several nodes each find on themselves. If such a fault has
+// more than maxDetailedItems results, all of its message lines are replaced by one example line. The lines of other
+// faults are returned unchanged.
 func summarizeLocalFaults(lines []*entryLine) []*entryLine {
 	linesByFault := map[faultKey][]*entryLine{}
 	for _, line := range lines {

@@ -46,8 +46,9 @@ func (r NodeRenames) Target(target string) string {
 	return parsed.String()
 }
 
-// Result returns the result with the current node names in its Vantage and Target fields.
-// If either changes, the fingerprint is cleared, so that the earlier name in the evidence does not count as a change.
+// Result returns the result with the current node names in its Vantage and Target fields. If a name changes, the
+// result's fingerprint (a hash of its message and evidence) is cleared. Otherwise the old name in the evidence would
+// make the problem look changed.
 func (r NodeRenames) Result(result Result) Result {
 	vantage, target := r.Node(result.Vantage), r.Target(result.Target)
 	if vantage != result.Vantage || target != result.Target {

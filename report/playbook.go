@@ -96,9 +96,9 @@ func newAnsiblePlay(report Report) *ansiblePlay {
 // Hosts returns the sorted names of the nodes that have at least one task.
 func (p *ansiblePlay) Hosts() []string { return slices.Sorted(maps.Keys(p.hasTask)) }
 
-// entriesInPlayOrder returns the problems in the order in which the playbook fixes them. Checks marked FixFirst come
-// first. The others keep the order of the check catalogue, which puts causes before their effects. Outages that another
-// problem caused come next, and unknown results last.
+// entriesInPlayOrder returns the problems in the order in which the playbook fixes them. The problems of checks marked
+// FixFirst come first. The problems of other checks follow in the order of the check catalogue, which puts causes
+// before their effects. Then come the outages that another problem caused, and finally the unknown results.
 func entriesInPlayOrder(results []Result) []*problemEntry {
 	positions := map[string]int{} // maps a check ID to its sort position
 	for i, result := range results {
@@ -123,7 +123,8 @@ func entriesInPlayOrder(results []Result) []*problemEntry {
 	return append(entries, collapseResults(results, checks.Unknown, Result.isNotWaived)...)
 }
 
-// addProblem adds a comment that describes the entry, followed by the items for its remedies.
+// addProblem adds one problem to the playbook: a comment that describes it, and then the tasks and comments for its
+// remedies.
 func (p *ansiblePlay) addProblem(entry *problemEntry) {
 	results := entry.results()
 	status := strings.ToUpper(string(results[0].Status))
@@ -139,8 +140,8 @@ func (p *ansiblePlay) addProblem(entry *problemEntry) {
 	p.Problems = append(p.Problems, items)
 }
 
-// remedyItems returns the tasks and comments for one remedy.
-// Once a command must be run by hand, all later steps become comments too, because they may depend on that command.
+// remedyItems returns the playbook's tasks and comments for one remedy. A command that a person must run becomes a
+// comment. All later steps of the remedy then become comments too, because they may depend on that command.
 func (p *ansiblePlay) remedyItems(result Result, remedy *remedyWithNodes) []playTaskOrComment {
 	var items []playTaskOrComment
 	var manualSteps checks.Remedy

@@ -115,8 +115,9 @@ type metricFamily struct {
 	sampleLines []string
 }
 
-// collectMetricFamilies returns the measured values by metric. The metrics with the fewest samples come first,
-// so that the round trips between all nodes do not displace values such as the free disk space.
+// collectMetricFamilies returns the measured values, grouped by metric. The metrics with the fewest samples come first,
+// because the output is cut off at maxPrometheusSamples. Otherwise the many round-trip times between nodes could crowd
+// out values such as the free disk space.
 func collectMetricFamilies(results []Result) []metricFamily {
 	linesByMetric := map[string][]string{}
 	isWritten := map[string]bool{}

@@ -30,8 +30,8 @@ func groupNodesByRemedy(results []Result) []*remedyWithNodes {
 			continue
 		}
 
-		// The key includes all fields of the steps, because the same command may be marked as safe to repeat on only
-		// some nodes.
+		// The map key includes all fields of the steps, not just the commands. The same command may be marked as safe
+		// to repeat on one node but not on another, and those remedies must stay separate.
 		key := fmt.Sprint([]checks.Step(steps))
 		if remediesByKey[key] == nil {
 			remediesByKey[key] = &remedyWithNodes{steps: steps}
@@ -68,9 +68,10 @@ func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 	})
 }
 
-// assignRemedyToNodes assigns the given nodes to the remedy's steps that are marked Step.Here, in place, and returns
-// the remedy. With preferAnsible, it turns the steps into Ansible commands if that is safe, which saves a login on each
-// node.
+// assignRemedyToNodes fills in where the remedy must run. Each step that is marked Step.Here (run on the reporting
+// node) gets the given nodes. The remedy is modified in place and returned.
+//
+// If preferAnsible is set and it is safe, those steps become Ansible commands, which saves a login on each node.
 func (d describer) assignRemedyToNodes(remedy checks.Remedy, nodes []string, preferAnsible bool) checks.Remedy {
 	useAnsible := preferAnsible && d.canRunWithAnsible(remedy, nodes)
 
@@ -138,8 +139,8 @@ func (d describer) ansibleCommand(nodes []string, commands string) string {
 		d.ansibleHostPattern(nodes), strings.Join(d.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
 }
 
-// ansibleHostPattern returns the pattern that selects the nodes. If they are most of a large platform,
-// the pattern excludes the few others instead, such as one node that is down.
+// ansibleHostPattern returns the Ansible host pattern that selects the given nodes. If these are most nodes of a large
+// platform, the pattern lists the exceptions instead, as in 'all,!mbox7'.
 func (d describer) ansibleHostPattern(nodes []string) string {
 	if d.areAllObservedNodes(nodes) && len(nodes) == d.run.Nodes {
 		return "all"

@@ -19,13 +19,14 @@ type Result struct {
 	Target  string        `json:"target"`
 	Vantage string        `json:"vantage"` // the node that ran the probe; empty for a platform-wide finding
 	Status  checks.Status `json:"status"`
-	// OwnStatus is the finding's original status, before it became a skip because the finding in BlockedBy explains it.
-	// It is empty if BlockedBy is nil, and in reports of releases before 0.4.0.
+	// OwnStatus is the status that the finding had originally. The finding was then turned into a skip, because the
+	// failure named in BlockedBy explains it. OwnStatus is empty if BlockedBy is nil, and in reports of releases before
+	// 0.4.0.
 	OwnStatus checks.Status     `json:"own_status,omitempty"`
 	Message   string            `json:"message"`
 	Evidence  map[string]string `json:"evidence,omitempty"`
-	// Pattern is a problem's Reason or Message, with the target's name (if any) replaced by a placeholder.
-	// Results that say the same thing about different targets have the same pattern.
+	// Pattern is a problem's Reason or Message, with the target's name (if any) replaced by
+	// [checks.MessagePlaceholder]. Results that say the same thing about different targets have the same pattern.
 	Pattern string `json:"pattern,omitempty"`
 	// Reason is why the check could not be made. It is set only if the message consists of nothing but that reason.
 	Reason string `json:"reason,omitempty"`
@@ -37,7 +38,8 @@ type Result struct {
 	Steps    checks.Remedy      `json:"steps,omitempty"`  // the remedy as separate steps
 	Source   string             `json:"source,omitempty"` // the titles of all source documents, joined into one string
 	Sources  []Source           `json:"sources,omitempty"`
-	// BlockedBy names the finding because of which this one is skipped: its root cause, or a summary that includes it.
+	// BlockedBy is set if this finding is skipped because of another finding, and names that other finding. The other
+	// finding is either the root cause, or combines this finding with similar ones.
 	BlockedBy *Ref `json:"blocked_by,omitempty"`
 	// Stopped marks an outage, in which something that the platform needs no longer works.
 	Stopped bool `json:"stopped,omitempty"`
@@ -45,7 +47,8 @@ type Result struct {
 	CausedBy *Ref `json:"caused_by,omitempty"`
 	// Waived is set if the finding does not count towards the verdict, and gives the reason.
 	Waived *Waived `json:"waived,omitempty"`
-	// Passes is set if this result stands for many passed targets that are not listed separately. It is their number.
+	// Passes is the number of passed targets that this one result stands for. It is set only if those targets are not
+	// listed separately.
 	Passes int `json:"passes,omitempty"`
 	// Took is the duration of the probe. Only the JUnit format shows it.
 	Took time.Duration `json:"-"`
@@ -59,8 +62,8 @@ type Result struct {
 	// messageForm is a problem's message without the values that were formatted into it.
 	// See [checks.Text.WithoutValues].
 	messageForm string
-	// ungrouped holds the original status and message of a finding that was merged into a summary finding.
-	// Otherwise it is nil.
+	// ungrouped holds the original status and message of this finding, if it was merged with similar findings into one.
+	// Otherwise the field is nil.
 	ungrouped *ungroupedVerdict
 
 	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
@@ -69,7 +72,7 @@ type Result struct {
 	parsedTarget   checks.TargetName
 }
 
-// An ungroupedVerdict is the original status and message of a finding, before it was merged into a summary finding.
+// An ungroupedVerdict is the status and message that a finding had before it was merged with similar findings into one.
 type ungroupedVerdict struct {
 	status  checks.Status
 	message string
@@ -179,8 +182,8 @@ func (r *Result) setRootCause(finding checks.Finding) {
 	}
 }
 
-// messageWithTargetPlaceholder returns the finding's text with a placeholder for the target's name, for the field
-// Result.Pattern.
+// messageWithTargetPlaceholder returns the value for Result.Pattern: the finding's text, with the target's name
+// replaced by [checks.MessagePlaceholder].
 func messageWithTargetPlaceholder(finding checks.Finding) string {
 	text := finding.Message
 	if finding.Reason.String() != "" {
@@ -216,8 +219,9 @@ func moduleNameOf(checkID string) string {
 // It consists of the check, target and probing node, and never depends on the message.
 func (r Result) Key() string { return r.Check + "\x00" + r.Target + "\x00" + r.Vantage }
 
-// IsProblem reports whether the result is a failure, a warning or an unknown, and is not waived. A finding that another
-// failure explains has become a skip, so it is no problem. Outages are the exception, because they keep their status.
+// IsProblem reports whether the result has the status fail, warn or unknown, and is not waived. A finding that another
+// failure explains does not count, because its status has been changed to skip. An outage does count even if another
+// failure explains it, because an outage keeps its status.
 func (r Result) IsProblem() bool {
 	return r.Waived == nil && (r.Status == checks.Warn || r.Status == checks.Unknown || r.Status == checks.Fail)
 }
@@ -237,8 +241,8 @@ func (r Result) ref() Ref { return Ref{Check: r.Check, Target: r.Target} }
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
 
-// beforeGrouping returns the result with its original status and message, if it was merged into a summary finding.
-// The connection matrix uses them to show which network paths fail, and how.
+// beforeGrouping returns the result as it was before it was merged with similar findings into one. The connection
+// matrix needs the original status and message, to show which network paths fail and how.
 func (r Result) beforeGrouping() Result {
 	if r.ungrouped != nil && r.ungrouped.message != "" {
 		r.Status = r.ungrouped.status

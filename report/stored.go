@@ -46,8 +46,8 @@ func (r Result) UpgradeStored() Result {
 		r.Sources = []Source{{Title: r.Source}}
 	}
 
-	// A finding that was merged into a summary keeps its original message in the evidence, under a key that is its
-	// original status, such as "fail". Restore both.
+	// A finding that was merged with similar findings keeps its original message in the evidence. The evidence key is
+	// the original status, such as "fail". Restore the status and the message from there.
 	for _, status := range checks.Statuses {
 		if message := r.Evidence[string(status)]; message != "" && r.BlockedBy != nil {
 			r.ungrouped = &ungroupedVerdict{status, message}

@@ -142,9 +142,9 @@ func headerFacts(report Report) []string {
 	return facts
 }
 
-// releaseSuffix returns the text that follows the Carbonio release in the header.
-// That is " on 3 of 5" if only some of the probing nodes have the release.
-// Otherwise it is the place where the release was read, in parentheses, or "" if that place differs between nodes.
+// releaseSuffix returns the text that follows the Carbonio release in the report's header. If only some of the probing
+// nodes have the release, the text is a count such as " on 3 of 5". If all have it, the text says in parentheses where
+// the release number was read. It is "" if the nodes read the number from different places.
 func releaseSuffix(release string, vantages []checks.Vantage) string {
 	var origins []string
 	for _, vantage := range vantages {

@@ -97,7 +97,8 @@ func newNodeAndPathIndex(report Report) *nodeAndPathIndex {
 	return survey
 }
 
-// addMeasurements records the result's node metrics and replication lags, where they are the worst so far.
+// addMeasurements records the values that the result measured, such as a node's free disk space or a replication lag.
+// Only the worst value of each kind is kept for each node.
 func (s *nodeAndPathIndex) addMeasurements(result Result) {
 	for metric, value := range result.Measured {
 		showsMetric := func(gauge nodeMetricColumn) bool { return gauge.metric == metric }
@@ -164,8 +165,8 @@ func (s *nodeAndPathIndex) hasFailingPath(from Node, nodes []Node) bool {
 	})
 }
 
-// isPathBroken reports whether a check fails on the path although its destination is up.
-// If no node reaches the destination, that node is at fault and not the path.
+// isPathBroken reports whether a check fails on the network path between two nodes, although the destination is up. If
+// no node at all reaches the destination, the destination is at fault and the path does not count as broken.
 func (s *nodeAndPathIndex) isPathBroken(pair nodePair) bool {
 	path := s.Paths[pair]
 	return path != nil && len(path.failureMessages) > 0 && s.isReachable[pair.to]
@@ -195,8 +196,9 @@ func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
 		return nodes
 	}
 
-	// A node is at fault only if both the message and the remedy name it. Neither is enough alone: a message also names
-	// the nodes that saw the problem, and a remedy may run on any cluster member that has the tools.
+	// A node is at fault only if both the message and the remedy name it. The message alone is not enough, because it
+	// also names the nodes that merely saw the problem. The remedy alone is not enough, because it may run on any
+	// cluster member that has the tools.
 	var nodes []string
 	for _, step := range result.Steps {
 		if slices.Contains(s.nodesNamedIn(result.Message), step.Node) {

@@ -51,8 +51,8 @@ var detailLevels = []detailLevel{
 
 func leastDetail() detailLevel { return detailLevels[len(detailLevels)-1] }
 
-// drawPageToFitScreen returns the report drawn at the highest level of detail that fits into maxPageLines.
-// Any remaining room is used for the fixes of further entries.
+// drawPageToFitScreen returns the report drawn at the highest level of detail that fits into maxPageLines. If lines are
+// left over, they are used to show the fixes of more problems.
 func drawPageToFitScreen(report Report, sections []collapsedSection, term terminal.Terminal) *terminalPage {
 	draw := func(detail detailLevel, lineBudget, guaranteedFixes int) *terminalPage {
 		page := newTerminalPage(report, term, detail)
@@ -85,7 +85,8 @@ func drawPageToFitScreen(report Report, sections []collapsedSection, term termin
 	return draw(leastDetail(), 0, 1)
 }
 
-// drawRecap returns a short page that repeats the verdict and the first entry, for when they have scrolled away.
+// drawRecap returns a short page that repeats the verdict and the first problem. It is printed after a long report,
+// whose beginning has scrolled off the screen.
 func drawRecap(report Report, sections []collapsedSection, term terminal.Terminal) *terminalPage {
 	page := newTerminalPage(report, term, leastDetail())
 	page.drawVerdictAndFirstEntry(report, sections)

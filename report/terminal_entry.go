@@ -167,8 +167,9 @@ func allEvidenceRows(evidence map[string]string) []detailRow {
 	return rows
 }
 
-// fixRows returns the rows for as many remedies as fit. While p.guaranteedFixes is above zero, it includes at least
-// one. A remedy is never cut short, because half of one may do harm.
+// fixRows returns the rows that show a problem's remedies, as many remedies as the level of detail has room for. If
+// p.guaranteedFixes is above zero, the first remedy is shown even without room. A remedy is never cut short, because
+// running half of a remedy may do harm.
 func (p *terminalPage) fixRows(remedies []checks.Remedy) []detailRow {
 	if len(remedies) == 0 {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// drawNetworkMatrix draws the status of the path from each node to each other one, if any path fails.
-// Only the rows of nodes with a failing path have cells.
+// drawNetworkMatrix draws a table with the status of the network path between each pair of nodes. It draws nothing
+// unless some path fails. A node's row is filled in only if a path from that node fails.
 func (p *terminalPage) drawNetworkMatrix(report Report) {
 	survey := newNodeAndPathIndex(report)
 	nodes := report.Platform.Nodes

@@ -45,8 +45,8 @@ type terminalPage struct {
 
 	// lineBudget is the number of lines after which drawing stops early. Zero means no limit.
 	lineBudget int
-	// guaranteedFixes counts down the problems that still get their fix shown, even if the level of detail has no room
-	// for fixes.
+	// guaranteedFixes is how many more problems will be shown with their fix, even if the level of detail has no room
+	// for fixes. The number falls as problems are drawn.
 	guaranteedFixes int
 	// hasOmissions is set once something has been left out, so that the footer can recommend --verbose.
 	hasOmissions bool
@@ -168,7 +168,8 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 	)
 }
 
-// drawSkipHint tells the reader how to get more checked, if nothing was checked or settings are missing.
+// drawSkipHint draws a hint on how to make skipped checks run. It does so if nothing was checked, or if checks were
+// skipped for lack of a setting.
 func (p *terminalPage) drawSkipHint(report Report) {
 	if report.Verdict == runner.VerdictNothingChecked {
 		const hint = "carbonio-check list     # which checks apply here, and why the others do not"
@@ -303,8 +304,8 @@ func (p *terminalPage) drawFooter(summary Summary) {
 	p.WriteParagraph(0, 2, dimSpan(hint))
 }
 
-// drawVerdictAndFirstEntry draws the verdict and the first entry that no other problem caused.
-// It reports whether there is such an entry.
+// drawVerdictAndFirstEntry draws the verdict, and then the first problem that is not the consequence of another
+// problem. It returns false if there is no such problem.
 func (p *terminalPage) drawVerdictAndFirstEntry(report Report, sections []collapsedSection) bool {
 	p.WriteNewline()
 	p.drawVerdictLine(report)

@@ -5,7 +5,7 @@ import "carbonio-check/checks"
 // A waiverSection holds the results that one waiver or maintenance window covers.
 type waiverSection struct {
 	waiver      Waived
-	resultCount int          // also counts the results that another problem caused, which get no line
+	resultCount int          // the number of waived results, including consequences, which are not listed
 	lines       []waivedLine // the waived problems, the most serious first
 }
 

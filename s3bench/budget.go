@@ -9,7 +9,7 @@ type byteBudget struct {
 	parent *byteBudget // If parent is not nil, bytes spent from this budget are charged to the parent too.
 }
 
-// equalShare returns a budget for one of n benchmark steps, which share the remaining bytes equally.
+// equalShare returns a new budget with 1/n of the remaining bytes, for one of n benchmark steps.
 func (b *byteBudget) equalShare(n int) *byteBudget {
 	return &byteBudget{limit: b.remaining() / int64(max(n, 1)), parent: b}
 }

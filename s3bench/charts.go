@@ -31,7 +31,8 @@ type chartLine struct {
 	Name   string
 	Points []chartPoint
 
-	// Paths holds the "points" attribute of each SVG polyline. An unmeasured step splits the curve in two.
+	// Paths holds the "points" attribute of each SVG polyline in the curve. A curve has several polylines if it has a
+	// gap, at a thread count that was not measured.
 	Paths []string
 }
 
@@ -75,7 +76,7 @@ func buildCharts(result Result, group []StepResult) []svgChart {
 
 	charts := []svgChart{buildRateChart(group, rateLimit)}
 	for i, kind := range latencyKindsForGroup(group) {
-		// Only the time to first byte has a policy limit. For reads, it is the first latency chart.
+		// Of the latencies, only the time to first byte of reads has a policy limit. That latency has the index 0.
 		limit := 0.0
 		if i == 0 {
 			limit = ttfbLimit

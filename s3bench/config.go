@@ -41,9 +41,9 @@ type Config struct {
 	// AllowObjectLock permits writing to a bucket with object lock, where the objects may be impossible to delete.
 	AllowObjectLock bool `json:"-"`
 
-	// Begin, if set, synchronises the run with other nodes. It is the time at which the first step starts on all of
-	// them, and later steps follow at fixed intervals. A synchronised step does not end early when its rate has
-	// settled, because the other nodes rely on its load.
+	// Begin, if set, synchronises the run with other nodes. The first benchmark step starts at this time on all nodes,
+	// and later steps follow at fixed intervals. A synchronised step keeps running even after its rate has become
+	// stable, because the other nodes must be measured under this node's load.
 	Begin time.Time `json:"-"`
 }
 

@@ -125,8 +125,8 @@ func latencyKindsForGroup(group []StepResult) []latencyKind {
 	return []latencyKind{{"time to first byte", firstByte}, {"time to last byte", lastByte}}
 }
 
-// earlyEndExplanations maps each reason for ending a step (StepResult.Ended) to the text that explains why the step's
-// rate has not settled.
+// earlyEndExplanations holds the remarks for benchmark steps that ended before their rate had become stable. The key is
+// the reason why the step ended, as in StepResult.Ended.
 var earlyEndExplanations = map[string]string{
 	EndedDurationLimit: "the time was up",
 	EndedObjectLimit:   "the limit of objects was reached",

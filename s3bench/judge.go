@@ -110,9 +110,11 @@ func okOrBelowPolicy(meetsLimit bool) string {
 	return VerdictBelowPolicy
 }
 
-// judgeThroughput judges the fastest read of the largest objects, among the steps whose rate has settled.
-// Small objects would measure the time per request instead.
-// One fast step is enough to pass, but a failure requires that all steps have settled.
+// judgeThroughput judges the highest rate at which the largest objects were read. Small objects are ignored, because
+// their rate mostly reflects the time per request.
+//
+// Only benchmark steps whose rate has settled count. One fast step is enough to pass. The verdict is a failure only if
+// every read step for that size has settled and was too slow.
 func judgeThroughput(result Result, settledReads []StepResult, minRate float64) Verdict {
 	verdict := Verdict{Name: CriterionThroughput, Want: fmt.Sprintf("at least %g MB/s", minRate)}
 
@@ -147,8 +149,8 @@ func findFastestStep(steps []StepResult, op string, size int64) StepResult {
 	return fastest
 }
 
-// judgeTTFB judges the worst average time to first byte among the settled reads of all sizes.
-// One slow step is enough to fail, but a pass requires that all steps have settled.
+// judgeTTFB judges the worst average time to first byte, among the read steps of all object sizes whose rate has
+// settled. One slow step is enough to fail. A pass requires that the rate of every read step has settled.
 func judgeTTFB(result Result, settledReads []StepResult, limit time.Duration) Verdict {
 	limitMillis := toMilliseconds(limit)
 	verdict := Verdict{Name: CriterionTTFB, Want: fmt.Sprintf("less than %g ms on average", limitMillis)}
@@ -247,9 +249,11 @@ func throughputDegradation(fewer, more StepResult) scalingDegradation {
 	}
 }
 
-// ttfbDegradation returns how much the time to first byte grows from the step with fewer threads to the step with more.
-// The result's growth factor is 0 if either step lacks that time, or if the step with more threads is still fast enough
-// (at most maxAlwaysStableTTFBMillis).
+// ttfbDegradation compares two benchmark steps, one with fewer threads and one with more. It returns the factor by
+// which the time to first byte grows with more threads.
+//
+// It returns the zero value if either step has no time to first byte. It also does so if the time with more threads is
+// at most maxAlwaysStableTTFBMillis, which is always acceptable.
 func ttfbDegradation(fewer, more StepResult) scalingDegradation {
 	if fewer.TTFB == nil || more.TTFB == nil || more.TTFB.Avg <= maxAlwaysStableTTFBMillis {
 		return scalingDegradation{}
@@ -302,7 +306,8 @@ func (r Result) describeMatchingReads(sizes []int64, matches func(StepResult) bo
 	return strings.Join(descriptions, "; ")
 }
 
-// suggestLargerLimitFlags returns command-line flags that raise each limit which ended a step before it had settled.
+// suggestLargerLimitFlags returns command-line flags for a longer run, such as "--duration 30s". There is one flag for
+// each limit that ended a benchmark step before the step's rate had settled.
 func (r Result) suggestLargerLimitFlags() string {
 	endedEarly := map[string]bool{}
 	for _, step := range r.Steps {

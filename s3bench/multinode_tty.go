@@ -93,8 +93,9 @@ func (p *terminalPage) writeNodeRow(node NodeResults, steps []StepResult, nameWi
 	p.WriteLine(0, terminal.Span{Text: strings.Join(cells, "")})
 }
 
-// writeTotalsRow writes, for each step, the combined rate of all nodes running together.
-// It is preceded by that rate as a percentage of the sum of the nodes' rates when running alone.
+// writeTotalsRow writes the table row with the totals of all nodes. Each benchmark step gets two cells. The second cell
+// is the total rate while all nodes ran together. The first cell gives that rate as a percentage of the total from the
+// runs in which each node was alone.
 func (p *terminalPage) writeTotalsRow(totals []StepTotal, steps []StepResult, nameWidth int) {
 	cells := []string{fmt.Sprintf("%-*s", nameWidth, totalsRowLabel)}
 

@@ -20,8 +20,9 @@ const (
 
 	maxPreflightAttempts = 6
 
-	// maxShutdownTime is the time reserved at the end of a run, though never more than a third of the run.
-	// A quarter of it is for requests in flight, and the rest is for deleting objects.
+	// maxShutdownTime is the time that is reserved for shutting down at the end of a run. A short run reserves only a
+	// third of its time. A quarter of the reserved time is for requests in flight, and the rest is for deleting
+	// objects.
 	maxShutdownTime = 40 * time.Second
 )
 
@@ -141,8 +142,9 @@ func newEmptyResult(runID string, started time.Time, s *store.Store, config Conf
 	}
 }
 
-// preflight verifies that objects can be written to the bucket and deleted again. Before the run writes gigabytes, it
-// tests this with the run's small manifest object and a one-byte object, which do no harm if they cannot be deleted.
+// preflight verifies that objects can be written to the bucket and deleted again, before the run writes gigabytes. It
+// uses two small objects: the manifest that identifies the run, and a one-byte object. These do no harm if they cannot
+// be deleted.
 func (r *benchmarkRun) preflight(ctx context.Context) error {
 	if err := retryPreflightRequest(ctx, r.store.VerifyAccess); err != nil {
 		return err
@@ -157,8 +159,9 @@ func (r *benchmarkRun) preflight(ctx context.Context) error {
 		return ErrObjectLock
 	}
 	if err != nil {
-		// This is only a note, because most bucket policies do not let Carbonio's S3 user read the object lock setting.
-		// A lock is also detected when the first test object is written and deleted.
+		// The error becomes a note and does not stop the run, because most bucket policies do not let Carbonio's S3
+		// user read the object lock setting. A lock is still detected later, when the first test object is written and
+		// deleted.
 		r.addNote("whether the bucket has object lock could not be read: %v", err)
 	}
 

@@ -42,7 +42,7 @@ const (
 
 // A stepPlan describes one step before it runs: which requests its workers send, and within which limits.
 type stepPlan struct {
-	// headline describes the whole step for progress reports: its operation, object size, thread count and unit.
+	// headline holds what progress reports show about the step: its operation, object size, thread count and unit.
 	headline StepResult
 
 	// operations describes each operation of the step, as a result whose measurements are still empty.
@@ -101,8 +101,8 @@ type activeStep struct {
 	abandonedRequest atomic.Bool // abandonedRequest is true if the run cancelled a request that had no response yet.
 	requestsStarted  atomic.Int64
 
-	// inFlightSince holds, for each worker, the start of its current request, or 0 if it is idle.
-	// One nanosecond is added to each start, so that it is never 0.
+	// inFlightSince holds, for each worker, the start time of its current request, or 0 if the worker is idle. One
+	// nanosecond is added to each start time, so that a request that starts at time 0 does not look idle.
 	inFlightSince []atomic.Int64
 
 	mu              sync.Mutex
@@ -265,8 +265,9 @@ func (s *activeStep) runWorker(ctx context.Context, index int, worker *workerSta
 	}
 }
 
-// stopWorkers tells all workers to stop and ends the measured period. A request that is still in flight counts
-// only with the part that lies before this moment, because later work happens under a smaller load.
+// stopWorkers tells all workers to stop, and ends the measured period. Of a request that is still in flight, only the
+// part before this moment is counted. The rest would distort the rate, because it runs while fewer workers load the
+// server.
 func (s *activeStep) stopWorkers() {
 	s.stopping.Store(true)
 
@@ -372,8 +373,9 @@ func (s *activeStep) endWarmUpIfDue(elapsed time.Duration) {
 	}
 }
 
-// fullyRecordedUntil returns the time up to which the recorded work is complete. That is no later than the start
-// of the oldest request in flight, because a request is recorded only when it ends. The caller must hold s.mu.
+// fullyRecordedUntil returns the time up to which all transferred bytes and requests have been recorded. A request is
+// recorded only when it ends, so that time is no later than the start of the oldest request in flight. The caller must
+// hold s.mu.
 func (s *activeStep) fullyRecordedUntil(elapsed time.Duration) time.Duration {
 	until := elapsed
 	if s.measurementEnd > 0 {

@@ -261,8 +261,8 @@ func (r *benchmarkRun) runListSteps(size int64) {
 	})
 }
 
-// writeObjectsForListing writes up to keysPerListing objects in a step that is not part of the result.
-// It returns the number of objects written.
+// writeObjectsForListing writes up to keysPerListing objects, so that the list workload has something to list. The
+// speed of these writes is not reported. It returns the number of objects written.
 func (r *benchmarkRun) writeObjectsForListing(size int64) int {
 	written := &writtenObjectSet{maxObjects: keysPerListing}
 	operation := StepResult{Op: OpPut, Size: size, Threads: slices.Max(r.config.Threads), Unit: unitRequestsPerSecond}

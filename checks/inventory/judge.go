@@ -58,8 +58,8 @@ func skipChecks(skipped []*checks.Check, basis checks.Basis, target, reason stri
 	})
 }
 
-// A linter applies the rules to one inventory and collects their findings.
-// It embeds a checks.Basis, so that it can be passed as the data on which those platform-wide findings rest.
+// A linter applies the rules to one inventory and collects their findings. Creating a finding requires a checks.Basis,
+// which stands for the data that the finding is based on. The linter embeds one, so the rules pass the linter itself.
 type linter struct {
 	checks.Basis
 	inventory *platform.Inventory
@@ -67,8 +67,8 @@ type linter struct {
 
 	// isFreshInstall is set if no node has Carbonio installed yet.
 	isFreshInstall bool
-	// singleServerInstall is set for a fresh installation on one server, if the release's playbook has special group
-	// rules for a single server.
+	// singleServerInstall is set if Carbonio is about to be installed on a single server, and the playbook of this
+	// release has special rules for the inventory groups of a single server.
 	singleServerInstall bool
 	// missingGroups are the Carbonio groups that the inventory does not declare.
 	missingGroups []string
@@ -121,8 +121,8 @@ type verdictFunc func(basis checks.Basis, target, format string, args ...any) ch
 
 func (l *linter) addFinding(finding checks.Finding) { l.findings = append(l.findings, finding) }
 
-// runRulesOrAddPass runs the rules of a check, and adds a passing finding with the given message if they report
-// nothing.
+// runRulesOrAddPass calls the function rules, which adds the findings of one check. If that function adds no finding,
+// runRulesOrAddPass adds a passing finding with the given message.
 func (l *linter) runRulesOrAddPass(rules func(), check *checks.Check, format string, args ...any) {
 	before := len(l.findings)
 	rules()

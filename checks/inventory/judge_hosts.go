@@ -49,9 +49,9 @@ func (l *linter) judgeHosts() {
 	l.judgeSharedAddresses()
 }
 
-// judgeHostListedTwice reports a host that one file lists twice in a group, and records each host's first appearance in
-// the map firstListing. Another file may list the host again to give it variables, and Ansible counts the host only
-// once.
+// judgeHostListedTwice reports a host that one inventory file lists twice in the same group. It records each host's
+// first appearance in the map firstListing. A second appearance in another file is fine: that file may give the host
+// variables, and Ansible counts the host only once.
 func (l *linter) judgeHostListedTwice(
 	group string, host platform.InventoryHost, firstListing map[string]platform.InventoryHost,
 ) {
@@ -61,7 +61,7 @@ func (l *linter) judgeHostListedTwice(
 		firstListing[host.Name] = host
 	case first.File == host.File && first.Line > 0:
 		l.reportHostListedTwice(host.Name, group, first.Line, host.Line)
-		// Resetting the entry clears its line number, so that a host listed three times is reported only once.
+		// Clear the recorded file and line of the host, so that a host listed three times is reported only once.
 		firstListing[host.Name] = platform.InventoryHost{}
 	}
 }
@@ -131,9 +131,11 @@ func isHostNameChar(r rune) bool {
 
 var topLevelDomainPattern = regexp.MustCompile(`\.[a-z]{2,}$`)
 
-// playbookHostNameProblem returns why the playbook that will run next rejects a host name that is valid in DNS, and the
-// expected form. It returns two empty strings if the name is accepted. The rules are those of fqdn_check in the Ansible
-// collection zxbot.sps_ansible_addons.
+// playbookHostNameProblem checks a host name against the rules of the Carbonio playbook, which are stricter than DNS.
+// It returns why the playbook would reject the name, and the form that the playbook expects. It returns two empty
+// strings if the name is accepted, or if no installation or upgrade is planned.
+//
+// The rules are those of fqdn_check in the Ansible collection zxbot.sps_ansible_addons.
 func (l *linter) playbookHostNameProblem(name string) (problem, want string) {
 	playbookWillRun := l.isFreshInstall || !l.scope.Upgrade.IsZero()
 	if !playbookWillRun || !l.nextPlaybookRelease().Requires(platform.GateLowerCaseNames) {

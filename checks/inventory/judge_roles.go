@@ -62,7 +62,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 			Got("%s", actual)
 	}
 
-	// If exactly one host is the leader, the remedy keeps its role and moves it to the top of the group.
+	// If exactly one host has the leader role, the remedy lets that host stay the leader, and moves the host to the top
+	// of the group.
 	if len(leaders) == 1 {
 		hosts = slices.Concat(leaders, xslices.Filter(hosts, func(host string) bool { return host != leaders[0] }))
 	}
@@ -79,8 +80,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 		WithRemedy(l.rewriteGroupRemedy(target, want))
 }
 
-// findValueOnlyAnsibleCanRead looks for a host on which only Ansible can evaluate the variable named by key.
-// If there is one, it returns a finding with the status unknown, and true.
+// findValueOnlyAnsibleCanRead looks for a host whose value of the inventory variable key can be evaluated only by
+// Ansible. If there is such a host, the function returns a finding with the status unknown, and true.
 func (l *linter) findValueOnlyAnsibleCanRead(
 	check *checks.Check, hosts []string, key, target string,
 ) (checks.Finding, bool) {
@@ -184,8 +185,8 @@ func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ord
 		return kafkaBrokerIDsCheck.Pass(l, target, "%s has three hosts with distinct IDs", target).Got("%s", actual)
 	}
 
-	// A running broker stores its ID on disk. If 1, 2 and 3 are all in use, the remedy therefore reorders the hosts
-	// instead of renumbering them.
+	// A running broker stores its ID on disk, so the ID should not change. If the IDs 1, 2 and 3 are all in use, the
+	// remedy therefore reorders the hosts instead of giving them new IDs.
 	if hostByID[1] != "" && hostByID[2] != "" && hostByID[3] != "" {
 		hosts = []string{hostByID[1], hostByID[2], hostByID[3]}
 	}

@@ -79,8 +79,9 @@ type varLocation struct {
 	line int
 }
 
-// resolveValue returns the variable's value, with any template evaluated for the hosts that use this definition.
-// It returns false if only Ansible can determine the value.
+// resolveValue returns the value of one definition of an inventory variable. If the value is a template, it returns
+// what the template evaluates to on a host that uses the definition. It returns false if only Ansible can determine the
+// value.
 func (l *linter) resolveValue(variable platform.InventoryVar) (string, bool) {
 	if variable.Opaque == "" {
 		return variable.Value, true

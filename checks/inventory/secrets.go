@@ -43,7 +43,8 @@ type secretFile struct {
 
 type secretFilesResult = checks.ProbeResult[inventoryParams, secretFilesData]
 
-// inventoryTargets returns the inventory as the only target, or no target if no inventory was given.
+// inventoryTargets returns what the probe for password files examines: one probe target with the inventory's path. It
+// returns no probe target if no inventory was given.
 func inventoryTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[inventoryParams], error) {
 	inventory := scope.Topology.Inventory
 	if inventory == nil {
@@ -122,9 +123,12 @@ func (l *linter) judgeSecrets(result secretFilesResult) {
 	}
 }
 
-// expectsSecretFile reports whether a password file must exist by now.
-// Before a standard installation no file is required, because a first playbook run may have stopped halfway.
-// A redundant inventory differs, because its playbooks run only after a complete installation.
+// expectsSecretFile reports whether the password file with the given suffix must already exist.
+//
+// With a standard inventory, the files are required only once Carbonio is installed, because a first playbook run may
+// have stopped halfway. With a redundant inventory they are always required, because the redundancy playbooks run only
+// after a complete installation. The password file of the PostgreSQL replica is required only on an installed,
+// redundant platform.
 func (l *linter) expectsSecretFile(suffix string, installed bool) bool {
 	if suffix == replicaPasswordSuffix {
 		return installed && l.isRedundant()

@@ -60,7 +60,7 @@ func (c *Canvas) Width() int { return c.width }
 // TextWidth returns how many columns the text takes on this canvas.
 func (c *Canvas) TextWidth(text string) int { return ansi.StringWidth(c.transliterate(text)) }
 
-// WriteNewline ends the current line. Between paragraphs it writes an empty line.
+// WriteNewline ends the current line. If it is called after a finished paragraph, the result is an empty line.
 func (c *Canvas) WriteNewline() { c.buffer.WriteByte('\n') }
 
 // WriteLine writes the spans as one indented line, however long it is.

@@ -81,7 +81,7 @@ func (n *Namespace) runCleanupPhase(ctx context.Context, phase cleanupPhase) err
 			return nil
 		}
 
-		// As long as the number of remaining keys falls, the count of attempts starts over.
+		// Whenever fewer keys remain than before, the deletion is making progress, so the retry counter starts over.
 		if remaining < previousRemaining {
 			attempt = 1
 		}
@@ -95,8 +95,9 @@ func (n *Namespace) runCleanupPhase(ctx context.Context, phase cleanupPhase) err
 	return nil
 }
 
-// shouldRetryCleanup reports whether a deletion that failed with err is worth repeating. A server that throttles is
-// retried until time runs out. One that is unreachable or failing gets maxRequestAttempts. A refusal is final.
+// shouldRetryCleanup reports whether a deletion that failed with err is worth repeating. If the server throttles
+// requests, the deletion is repeated until time runs out. If the server is unreachable or failing, the deletion is
+// tried up to maxRequestAttempts times. If the server refuses the deletion, it is not repeated.
 func shouldRetryCleanup(err error, attempt int) bool {
 	storeErr, ok := errors.AsType[*Error](err)
 	if !ok {
@@ -210,7 +211,8 @@ func (n *Namespace) deleteKeyAndMarker(ctx context.Context, key string) error {
 // If the listing fails, every key that may exist is assumed to exist. A listed key that the namespace does not track
 // is ignored, because it belongs to someone else even if it is below our prefix.
 func (n *Namespace) reconcileWithServer(ctx context.Context, phase cleanupPhase) {
-	// The listing gets only half of the remaining time, because it may never end and there is still more to delete.
+	// The listing gets only half of the remaining time. A faulty server may never finish the listing, and the other
+	// half is needed for deleting objects.
 	deadline, _ := ctx.Deadline()
 	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
 	defer cancel()

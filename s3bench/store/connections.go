@@ -13,8 +13,9 @@ import (
 	"time"
 )
 
-// maxConnectionIdleTime is how long an idle connection remains eligible for reuse. Servers keep idle connections for
-// longer, so a connection that breaks was dropped during a request rather than closed for being idle.
+// maxConnectionIdleTime is how long an idle connection may still be reused. Servers wait longer than this before they
+// close an idle connection. So if a reused connection breaks, the server dropped it during the request, and did not
+// close it for being idle.
 const maxConnectionIdleTime = time.Second
 
 // A connectionPool is an http.RoundTripper that reuses connections but never repeats a request.
@@ -118,8 +119,9 @@ func (p *connectionPool) closeIdle() {
 	p.idle = nil
 }
 
-// connectionLossErrors lists the errors that mean that the server dropped the connection. It includes net.ErrClosed,
-// because net/http closes a connection on reading its end, and a request still being sent may notice that first.
+// connectionLossErrors lists the errors that mean that the server dropped the connection. net.ErrClosed is among them
+// because net/http closes our side of a connection as soon as the server has closed its side. A request that is still
+// being sent then fails with net.ErrClosed.
 var connectionLossErrors = []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE, net.ErrClosed}
 
 // countIfConnectionLost counts a dropped connection and returns a connectionLostError if err indicates one.

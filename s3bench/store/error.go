@@ -93,8 +93,9 @@ var missingBucketConfigCodes = []string{
 	"NotImplemented", "MethodNotAllowed", "ObjectLockConfigurationNotFoundError", "NoSuchLifecycleConfiguration",
 }
 
-// isBucketConfigMissing reports whether the bucket lacks the requested configuration, or the server does not implement
-// it at all. A refusal by a proxy proves neither.
+// isBucketConfigMissing reports whether the bucket lacks the requested configuration, such as lifecycle rules, or the
+// server does not implement that feature. It returns false for an error from a proxy, which says nothing about the
+// bucket.
 func (e *Error) isBucketConfigMissing() bool {
 	if e.Alien {
 		return false
@@ -148,8 +149,8 @@ func isNotFound(err error, codes ...string) bool {
 	return isBare404 || slices.Contains(codes, storeErr.Code)
 }
 
-// isWriteRejected reports whether the server clearly refused a write, so that nothing was stored.
-// If the server stored the object regardless, the listing in Clean finds it.
+// isWriteRejected reports whether the server clearly refused a write, so that nothing should have been stored. If the
+// server stored the object anyway, Namespace.Clean still finds the object when it lists the bucket.
 func isWriteRejected(err error) bool {
 	storeErr, ok := errors.AsType[*Error](err)
 	if !ok {
@@ -196,8 +197,9 @@ func (s *Store) wrapError(op string, trace *s3CallRecord, err error) error {
 	return wrapped
 }
 
-// describeTransportError returns the message and the cause for an error that is not a response from the server.
-// The cause is nil if the message needs scrubbing, because the cause would expose the unscrubbed text.
+// describeTransportError returns the message and the underlying error (cause) for a failure such as a timeout, where
+// the server sent no error response. If the error's text is unsafe to display, for example because it contains a
+// credential, cause is nil. Otherwise a caller could read the unsafe text through cause.
 func (s *Store) describeTransportError(trace *s3CallRecord, err error) (message string, cause error) {
 	// The URL is dropped from the error, because it tells the user nothing new.
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {

@@ -23,11 +23,13 @@ type objectKeyContents struct {
 	// mayHaveUnknownUpload is true if the server may have opened a multipart upload without our receiving its ID.
 	mayHaveUnknownUpload bool
 
-	// hiddenMarkerRecorded is true once an S3 delete marker that our user cannot list has been scheduled for deletion.
+	// hiddenMarkerRecorded is true once a hidden S3 delete marker under this key has been scheduled for deletion. A
+	// marker is hidden if the server did not report it and our S3 user may not list versions.
 	hiddenMarkerRecorded bool
 }
 
-// mayHaveUnversionedObject reports whether the key itself, as opposed to a version of it, needs to be deleted.
+// mayHaveUnversionedObject reports whether an object may exist that must be deleted by its key alone, without a version
+// ID.
 func (s *objectKeyContents) mayHaveUnversionedObject() bool {
 	return s.hasUnversionedObject || s.writeUnconfirmed
 }
@@ -48,8 +50,8 @@ func (s *objectKeyContents) recordVersion(versionID string) {
 	}
 }
 
-// recordWrite records a successful write. The null version counts as an unversioned object, so that it is later
-// deleted by its key, which needs no permission to delete versions.
+// recordWrite records a successful write. The version ID "null", which S3 uses while versioning is off, is recorded as
+// no version. The object is then later deleted by its key alone, which needs no permission to delete versions.
 func (s *objectKeyContents) recordWrite(versionID string) {
 	if versionID == nullVersionID {
 		versionID = ""
@@ -57,7 +59,8 @@ func (s *objectKeyContents) recordWrite(versionID string) {
 	s.recordVersion(versionID)
 }
 
-// recordNoUnversionedObject records that the key itself is known not to exist. Versions of it may remain.
+// recordNoUnversionedObject records that no object without a version ID exists under the key. Objects with version IDs
+// may remain.
 func (s *objectKeyContents) recordNoUnversionedObject() {
 	s.hasUnversionedObject = false
 	s.writeUnconfirmed = false

@@ -47,8 +47,8 @@ type Leftover struct {
 // NeedsRunID reports whether the leftover is kept only because the user has not named its run.
 func (l Leftover) NeedsRunID() bool { return l.Foreign == keepReasonNeedsRunID }
 
-// isFromCarbonioCheck reports whether the leftover counts as written by carbonio-check, or would if the user gave its
-// run ID.
+// isFromCarbonioCheck reports whether carbonio-check appears to have written the leftover. That includes the objects of
+// release 0.1.0, even if they are kept because the user has not given their run ID.
 func (l Leftover) isFromCarbonioCheck() bool { return l.Foreign == "" || l.NeedsRunID() }
 
 func (l Leftover) isManifest() bool { return l.Run != "" && l.Key == manifestKey(l.Run) }
@@ -156,7 +156,8 @@ func (s *Store) listLeftoverUploads(ctx context.Context, prefix string) ([]liste
 		return uploads, nil
 	}
 
-	// MinIO finds no uploads for a prefix. It needs a complete key, or no prefix at all to list all that it remembers.
+	// MinIO returns no uploads when asked for a prefix. It lists uploads only for a complete key, or for the whole
+	// bucket. So list the whole bucket, and filter by the prefix here.
 	uploads, _ = s.listUploads(ctx, "")
 	isOutsidePrefix := func(upload listedUpload) bool { return !strings.HasPrefix(upload.key, prefix) }
 	return slices.DeleteFunc(uploads, isOutsidePrefix), nil
@@ -173,8 +174,8 @@ func runIDInKey(key string) string {
 	return runID
 }
 
-// determineOwnership decides which leftovers carbonio-check wrote.
-// It clears their Foreign field, and sets that field of all others to the reason for keeping them.
+// determineOwnership decides which leftovers carbonio-check wrote, and clears their Foreign field. For every other
+// leftover, it sets Foreign to the reason why that leftover must be kept.
 func (s *Store) determineOwnership(ctx context.Context, leftovers []Leftover) error {
 	manifests, err := s.readManifests(ctx, leftovers)
 	if err != nil {
@@ -319,8 +320,8 @@ func RemoveLeftovers(ctx context.Context, s *Store, leftovers []Leftover) (left 
 		return slices.DeleteFunc(slices.Clone(leftovers), isForeign), err
 	}
 
-	// It is safe to accept all objects of carbonio-check 0.1.0 here. Only those that the caller had already marked as
-	// removable are deleted, and that required the user to give their run ID.
+	// Marking all objects of carbonio-check 0.1.0 as removable is safe here. An object is deleted only if the caller
+	// had also passed it in as removable, and that required the user to give the object's run ID.
 	markLegacyLeftoversRemovable(current)
 
 	var objects, manifests []Leftover

@@ -32,11 +32,11 @@ var keyTagSuffixPattern = regexp.MustCompile(`^-[0-9a-f]{16}$`)
 
 var errInvalidManifest = errors.New("it is not the manifest of this run")
 
-// A runManifest is the first object that a run writes, and the only one whose key has no tag.
+// A runManifest is the first object that a run writes. It holds a random value, the nonce. Every other key of the run
+// ends in a tag, which is a few hex digits derived from the nonce.
 //
-// Every other key of the run ends in a tag that is derived from the manifest's nonce. A key that someone else wrote
-// below carbonio-check/<run ID>/ has no tag or a wrong one. The leftovers of a killed run can therefore be told
-// from objects that merely look like them.
+// A key that someone else wrote below carbonio-check/<run ID>/ has no tag or a wrong tag. The objects that a killed run
+// left behind can therefore be told from objects that merely look similar.
 type runManifest struct {
 	Schema  string    `json:"schema"`
 	Run     string    `json:"run"`

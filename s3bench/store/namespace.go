@@ -88,11 +88,12 @@ func (n *Namespace) Key(name string) string { return n.manifest.objectKey(name) 
 // ManifestSize returns the size in bytes of the manifest, which is written in addition to the run's objects.
 func (n *Namespace) ManifestSize() int64 { return int64(len(n.manifest.encodeJSON())) }
 
-// withWriteGracePeriod returns a context for a request that modifies the bucket. It ends writeGracePeriod after ctx
-// is cancelled, because a server may still execute an abandoned request, possibly after the cleanup has finished.
+// withWriteGracePeriod returns a context for a request that modifies the bucket. When ctx is cancelled, the returned
+// context lasts for another writeGracePeriod, so that the request can finish. A server might otherwise execute the
+// abandoned request after the cleanup, and leave an object behind.
 //
-// There is no grace period if ctx has already ended, so no new request starts. Nor is there one when ctx reaches
-// its deadline, because then no time is left.
+// There is no grace period in two cases. If ctx has already ended, no new request should start. If ctx reaches its
+// deadline, no time is left.
 func withWriteGracePeriod(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		return ctx, func() {}
@@ -111,8 +112,9 @@ func withWriteGracePeriod(ctx context.Context) (context.Context, context.CancelF
 	}
 }
 
-// prepareWrite returns the key for an object name. Before anything is sent under that key, it starts tracking the
-// key, makes sure that the manifest is written, and applies markPending to the key's state.
+// prepareWrite returns the S3 key for an object name, and must be called before anything is sent under that key. It
+// records the key for the cleanup, and makes sure that the run's manifest is in the bucket. It then calls markPending,
+// which notes in the key's record what kind of write is about to start.
 func (n *Namespace) prepareWrite(
 	ctx context.Context, name string, markPending func(*objectKeyContents),
 ) (string, error) {
@@ -265,9 +267,11 @@ var unsignedPayloadRejectionCodes = []string{
 	"XAmzContentSHA256Mismatch", "ContentSHA256Mismatch", "InvalidRequest", "NotImplemented", "MissingSecurityHeader",
 }
 
-// sendPreferablyUnsigned calls send to upload body without a payload signature. TLS already protects the payload,
-// and over plain HTTP the hashing would cost more than the rest of the request.
-// If the server rejects that and accepts a signed retry, every later payload is signed from the start.
+// sendPreferablyUnsigned calls send to upload body without a payload signature. Over TLS, the payload is already
+// protected. Over plain HTTP, the signature would cost more than the rest of the request.
+//
+// If the server rejects the unsigned payload, the upload is repeated with a signature. If that succeeds, all later
+// uploads are signed from the start.
 func (s *Store) sendPreferablyUnsigned(body io.Reader, send func(unsigned bool) error) error {
 	unsigned := !s.requiresSignedPayload.Load()
 	err := send(unsigned)
@@ -308,7 +312,8 @@ func (n *Namespace) Delete(ctx context.Context, name string) error {
 func (n *Namespace) DeleteMany(ctx context.Context, names ...string) error {
 	objects := make(chan minio.ObjectInfo, len(names))
 	for _, name := range names {
-		// It is safe to delete a name that was never written, because nobody else can know a key of this namespace.
+		// Each name is queued for deletion even if this run never wrote it. That cannot delete someone else's object,
+		// because the name's S3 key ends in a tag that nobody else can guess.
 		key := n.Key(name)
 		n.trackKey(key)
 		objects <- minio.ObjectInfo{Key: key}

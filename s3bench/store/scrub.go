@@ -90,9 +90,12 @@ func secretEncodings(secret string) []string {
 	return spellings
 }
 
-// base64FragmentOfSecret returns the characters that appear in the base64 encoding of any text that contains the secret
-// at an offset of alignment, modulo 3. It omits the characters at both ends, which also depend on the adjacent bytes.
-// It returns "" if the fragment is too short to identify the secret.
+// base64FragmentOfSecret returns a string by which the secret can be found inside a longer base64-encoded text. Base64
+// encodes groups of three bytes, so the string depends on where in a group the secret starts. The parameter alignment
+// is that position: 0, 1 or 2.
+//
+// The characters at both ends are left out if they also depend on the bytes around the secret. The function returns ""
+// if the rest is too short to identify the secret.
 func base64FragmentOfSecret(encoding *base64.Encoding, secret string, alignment int) string {
 	encoded := encoding.EncodeToString([]byte(strings.Repeat("\x00", alignment) + secret))
 

@@ -200,7 +200,8 @@ func (s *Store) readBucketConfig(ctx context.Context, op string, target any, req
 		return nil
 	}
 
-	// If the server sent a successful response, an error comes from the library's decoding and is ignored.
+	// If the server sent a successful response, err can only come from the S3 library's decoding of the XML. That error
+	// is ignored, because this function decodes the XML itself.
 	hasSuccessfulResponse := trace.serverError == nil && trace.lastBody != nil
 	if err != nil && !hasSuccessfulResponse {
 		return err

@@ -44,8 +44,9 @@ func callRecordFromContext(ctx context.Context) *s3CallRecord {
 	return &s3CallRecord{}
 }
 
-// beginRequest records the start of a request. It returns an error if the request repeats the previous, successful
-// one. That happens when a server keeps returning the same continuation marker, so that a listing would never end.
+// beginRequest records the start of a request. It returns an error if the request is identical to the previous request,
+// and the previous request succeeded. That happens when a server keeps pointing to the same next page of a listing, so
+// that the listing would never end.
 func (t *s3CallRecord) beginRequest(req *http.Request) error {
 	previousRequest := t.lastRequest
 	t.lastRequest = req.Method + " " + req.URL.String()
