@@ -74,7 +74,7 @@ func (s directorySnapshot) latestCSNs(server *serverState) csnVector {
 }
 
 // newestCSNsAtFirstRead returns, for each server ID, the newest change sequence number that any server had when the
-// probe first read it. Every server must have received these changes by the time that the probe last reads it.
+// probe first read it. A healthy server has received all of these changes by the end of the probe.
 func (s directorySnapshot) newestCSNsAtFirstRead() csnVector {
 	var csns []string
 	for _, server := range s.Members {
@@ -96,7 +96,8 @@ type csnGap struct {
 	sources []*serverState
 }
 
-// findGaps returns the changes in target that the server still lacked when it was last read, sorted by server ID.
+// findGaps returns the changes that the server still lacked when the probe last read it, sorted by server ID. The
+// argument target holds, for each master, the change sequence number that the server should have reached.
 func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csnGap {
 	first := s.parseCSNs(server.First.CSNs)
 	last := s.latestCSNs(server)
@@ -120,9 +121,9 @@ func (s directorySnapshot) findGaps(server *serverState, target csnVector) []csn
 
 func (g csnGap) isStuck() bool { return !g.isShrinking }
 
-// existsOnlyOnWriter reports whether the missing changes exist only on the server that made them.
-// Such changes date from that server's setup, or were never replicated.
-// If only one server has the changes and its server IDs are unknown, that server is assumed to have made them.
+// existsOnlyOnWriter reports whether the lagging server has no change at all from one master, and only that master has
+// those changes. Such changes date from the master's setup, or were never replicated. If the only server with the
+// changes has an unknown server ID, it is assumed to be the master that made them.
 func (g csnGap) existsOnlyOnWriter() bool {
 	if g.lastCSN != "" || len(g.sources) != 1 {
 		return false
@@ -164,9 +165,10 @@ func (s *serverState) hasNeverSynced() bool {
 	return s.User == rootDN && s.hasReadableCSNs() && len(s.Last.CSNs) == 0
 }
 
-// isInSyncreplRefresh reports whether the server is comparing all of its entries with a provider's, and fetching those
-// that differ.
-// During such a refresh the server's CSNs stay the same, while the replication link's last-contact time advances.
+// isInSyncreplRefresh reports whether the server is in a refresh. In a refresh, a server compares all of its entries
+// with those of the server that it replicates from, and fetches the entries that differ. The sign of a refresh is that
+// the server's change sequence numbers stay the same, while the time of the last contact between the two servers
+// advances.
 func (s *serverState) isInSyncreplRefresh() bool {
 	return slices.ContainsFunc(s.Last.Links, func(link replicationLink) bool {
 		changedSinceFirstReading := !slices.Contains(s.First.Links, link)

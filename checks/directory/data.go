@@ -26,7 +26,7 @@ func (s directorySnapshot) masters() []*serverState {
 	return xslices.Filter(s.Members, (*serverState).isMaster)
 }
 
-// otherMasters returns the masters except server. These are the providers that server may replicate from.
+// otherMasters returns all LDAP masters except the given server. The given server may replicate from any of them.
 func (s directorySnapshot) otherMasters(server *serverState) []*serverState {
 	return xslices.Filter(s.masters(), func(master *serverState) bool { return master != server })
 }
@@ -65,7 +65,8 @@ type serverState struct {
 	// StoresRootEntry records whether the database stores an entry with the empty DN, which holds only the CSNs.
 	// It is nil if that is unknown.
 	StoresRootEntry *bool `json:"root,omitempty"`
-	// GlueEntries holds the DNs of placeholder entries, which stand in for parent entries that the server lacks.
+	// GlueEntries holds the DNs of the server's glue entries. OpenLDAP creates an empty glue entry in place of a parent
+	// entry that it lacks.
 	GlueEntries []string `json:"glue,omitempty"`
 	// StartTime is the LDAP timestamp of the server's start, or empty if that is unknown.
 	StartTime string `json:"started,omitempty"`
@@ -104,8 +105,9 @@ func (s ldapServer) certificateFault(certificate *peer.Certificate, at time.Time
 	return fault
 }
 
-// entryCount returns the number of real entries on the server, without placeholders and the root entry.
-// If isExact is false, the count is unknown or may include the root entry.
+// entryCount returns the number of LDAP entries on the server. It leaves out the root entry (the one with the empty DN)
+// and glue entries, which OpenLDAP creates in place of missing parent entries. If isExact is false, the count is
+// unknown or may include the root entry.
 func (s *serverState) entryCount() (count int64, isExact bool) {
 	if s.Last == nil || s.Last.Entries == nil {
 		return 0, false
@@ -163,8 +165,8 @@ type databaseUsage struct {
 	ReadOnly bool  `json:"read_only,omitempty"`
 }
 
-// A replicationLink is a server's connection to one of its providers, as cn=monitor reports it.
-// Its times are LDAP timestamps.
+// A replicationLink is a server's connection to a server that it replicates from (a provider), as cn=monitor reports
+// it. The time fields are LDAP timestamps.
 type replicationLink struct {
 	Provider  string `json:"provider"`
 	Connected bool   `json:"connected"`

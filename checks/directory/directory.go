@@ -42,7 +42,7 @@ var allChecks = []*checks.Check{
 	replicationToolsCheck, canaryCheck, failureToleranceCheck,
 }
 
-// directoryTarget is the target of findings about all LDAP servers together.
+// directoryTarget is the name that a finding shows in place of a node name if it is about all LDAP servers together.
 const directoryTarget = "directory"
 
 const (
@@ -110,7 +110,8 @@ func newDatabaseUsageSetting(key string, defaultPercent float64, consequence str
 var (
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
-	// serverComponents limits a check to the LDAP servers, because only they know the login for cn=config and cn=monitor.
+	// serverComponents lists the components that make a node an LDAP server. Some checks run only on such nodes,
+	// because no other node knows the login for cn=config and cn=monitor.
 	serverComponents = []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}
 	// clientComponents lists the LDAP servers and the mailstores.
 	// Their nodes run the checks that also work with anonymous LDAP access.

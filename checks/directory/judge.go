@@ -77,10 +77,8 @@ func unknownWithoutInventory(check *checks.Check, basis checks.Basis, target str
 	return cluster.UnknownWithoutInventory(check, basis, target, "a directory server")
 }
 
-// skipAsOnlyServerOfKind returns the finding for a check that does not apply because the server is the only one of its
-// kind.
-// The argument description names that kind in the message.
-// Without an inventory there may be other servers, so the check is unknown.
+// skipAsOnlyServerOfKind returns a skipped finding with the message "the platform has only one <description>". Without
+// an inventory the platform may have more servers than are known, so the finding is unknown instead of skipped.
 func (d directoryState) skipAsOnlyServerOfKind(
 	check *checks.Check, server *serverState, description string,
 ) checks.Finding {
@@ -94,8 +92,9 @@ func (d directoryState) skipForSingleServer(check *checks.Check, server *serverS
 	return d.skipAsOnlyServerOfKind(check, server, "directory server: nothing is replicated")
 }
 
-// unknownForServer returns the finding for a check whose data could not be read from the server.
-// Its reason is the server's connection error or, without one, the first non-empty error in the argument reasons.
+// unknownForServer returns the finding for a check whose data could not be read from the server. If the connection to
+// the server failed, the finding quotes that error. Otherwise it quotes the first non-empty error in the argument
+// reasons.
 func (d directoryState) unknownForServer(
 	check *checks.Check, server *serverState, reasons ...checks.ProbeError,
 ) checks.Finding {

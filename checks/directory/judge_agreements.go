@@ -76,9 +76,9 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	return syncAgreementsCheck.Pass(d, node, "%s replicates from %s", node, formatNodes(providers))
 }
 
-// reportUnexpectedAgreements returns a warning about agreements whose provider is not another master of the platform.
-// If the replication link to a server outside the platform is down, it returns a failure instead, which is reported as
-// the cause of the broken link.
+// reportUnexpectedAgreements returns a warning that the server is configured to replicate from servers that are not
+// other masters of the platform. If a replication connection to a server outside the platform is down, the finding is a
+// failure instead. The report then shows this failure as the cause of the broken connection.
 func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpected []syncAgreement) checks.Finding {
 	var providers []string
 	commands := []string{showAgreementsCommand}

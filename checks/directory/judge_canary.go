@@ -26,8 +26,8 @@ func judgeCanary(scope checks.Scope, result canaryResult) []checks.Finding {
 	}
 
 	return xslices.Map(writes, func(write canaryWrite) checks.Finding {
-		// The check is skipped if no other server is known.
-		// Without an inventory there may be others, so a skipped finding is changed to unknown.
+		// judgeCanaryWrite skips the check if there is no other LDAP server to which the test entry could replicate.
+		// Without an inventory such servers may exist undetected, so a skipped finding is changed to unknown.
 		finding := judgeCanaryWrite(result, write)
 		if finding.Status == checks.Skip && scope.Topology.Inventory == nil {
 			return unknownWithoutInventory(canaryCheck, result, write.Node)

@@ -63,8 +63,8 @@ func (d directoryState) futureCSNs(servers []*serverState) csnVector {
 	return future
 }
 
-// reportFutureCSNs returns the failure for CSNs that are later than now. The remedy gives each affected master a new
-// server ID, under which its next changes replicate again.
+// reportFutureCSNs returns the failure for changes whose change sequence numbers are dated in the future. The remedy
+// gives each affected master a new server ID, so that the master's next changes replicate again.
 func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverState, now time.Time) checks.Finding {
 	var ids []string
 	var evidence checks.TextLines

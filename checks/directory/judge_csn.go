@@ -12,8 +12,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeCSN checks that a server has received every change that any server had when the probe began.
-// The argument target holds those changes.
+// judgeCSN checks that a server has received every change that any server had when the probe began. The argument target
+// holds the newest of those changes for each master.
 func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.Finding {
 	node := server.Name
 	if server.isResponding() != cluster.Yes || !server.hasReadableCSNs() {
@@ -88,7 +88,8 @@ func (d directoryState) willCatchUpOnReconnect(server *serverState, gaps []csnGa
 	})
 }
 
-// providerCanFillCSNGap reports whether the link's provider has some of the missing changes.
+// providerCanFillCSNGap reports whether the server at the other end of a replication link (the provider) has some of
+// the changes that the lagging server lacks.
 func (d directoryState) providerCanFillCSNGap(link replicationLink, gap csnGap) bool {
 	return slices.Contains(gap.sources, d.serverAtURL(link.Provider))
 }

@@ -10,9 +10,9 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeEntryCounts checks that all servers hold the same number of entries, and that none has placeholder (glue)
-// entries.
-// The counts are comparable only if the servers have the same CSNs and received no change while they were counted.
+// judgeEntryCounts checks that all LDAP servers hold the same number of entries. It also checks that no server has glue
+// entries, which OpenLDAP creates in place of missing parent entries. The counts are comparable only if the servers
+// have the same change sequence numbers, and received no change during the count.
 func (d directoryState) judgeEntryCounts() checks.Finding {
 	var counted, uncounted []*serverState
 	for _, server := range d.Members {
@@ -96,8 +96,9 @@ func highestEntryCount(servers []*serverState) int64 {
 	return slices.Max(xslices.Map(servers, (*serverState).approximateEntryCount))
 }
 
-// restoreEntriesRemedy returns the commands that give the incomplete servers the entries that the others hold.
-// If only replicas are incomplete, the masters keep running. Otherwise every server is reloaded.
+// restoreEntriesRemedy returns the commands that copy the missing LDAP entries to the incomplete servers. If all
+// incomplete servers are replicas, the commands reload only their databases, and the masters keep running. If a master
+// is incomplete, the commands reload the database of every responding server.
 func (d directoryState) restoreEntriesRemedy(incomplete []*serverState) checks.Remedy {
 	servers := d.respondingServers()
 

@@ -90,10 +90,9 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	return finding.Want("connected, Persist")
 }
 
-// hasOwnChangesButNoneFrom reports whether the consumer holds changes that it made itself, but none from the provider.
-// slapd refuses to start replicating (LDAP result 53) if the consumer has a replication state and the provider has
-// none.
-// One write on the provider resolves that.
+// hasOwnChangesButNoneFrom reports whether an LDAP server (the consumer) holds changes of its own, but none from the
+// server that it should replicate from (the provider). slapd refuses to start replicating (LDAP result 53) if the
+// consumer has a replication state and the provider has none. One write on the provider resolves that.
 func (d directoryState) hasOwnChangesButNoneFrom(consumer, provider *serverState) bool {
 	gaps := d.findGaps(consumer, d.newestCSNsAtFirstRead())
 	return len(consumer.Last.CSNs) > 0 && slices.ContainsFunc(gaps, func(gap csnGap) bool {
@@ -101,9 +100,9 @@ func (d directoryState) hasOwnChangesButNoneFrom(consumer, provider *serverState
 	})
 }
 
-// isAwaitingReconnect reports whether a replication link is down only because its provider restarted: the last
-// connection attempt was before the provider's start, and the next is due soon.
-// A pending attempt alone is not enough, because a link with a wrong password also keeps retrying.
+// isAwaitingReconnect reports whether a replication link is down only because the server at its other end restarted.
+// That is the case if the last attempt to connect was before the restart, and the next attempt is due soon. An upcoming
+// attempt alone proves nothing, because a link with a wrong password also keeps retrying.
 func (d directoryState) isAwaitingReconnect(consumer *serverState, link replicationLink) bool {
 	provider := d.serverAtURL(link.Provider)
 	if link.Connected || provider == nil {
@@ -129,8 +128,8 @@ func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
 	// A lack of space is a possible cause, because a provider with a full access log closes replication connections.
 	causes := []checks.FindingRef{reachableCheck.Ref(provider.Name), databaseSpaceCheck.Ref(provider.Name)}
 
-	// Either end can be the cause. A server without any change sequence number (CSN) has no changes to offer, which
-	// breaks its replication links in both directions.
+	// The server at either end of the broken replication link can be the cause. A server without any change sequence
+	// number (CSN) has no changes to offer, which breaks its replication links in both directions.
 	for _, server := range []*serverState{consumer, provider} {
 		if server.hasNeverSynced() {
 			causes = append(causes, csnCheck.Ref(server.Name))

@@ -42,7 +42,8 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 }
 
 // mostImportantAccount returns the most important service account whose password is stored under one of the given
-// configuration keys. If no account matches, it returns a placeholder with a generic description of the impact.
+// configuration keys. If no account matches, it returns a generic account, which describes the effect of a wrong
+// password in general terms.
 func mostImportantAccount(passwordKeys []string) serviceAccount {
 	for _, account := range serviceAccounts {
 		if slices.Contains(passwordKeys, account.passwordKey) {
@@ -52,8 +53,8 @@ func mostImportantAccount(passwordKeys []string) serviceAccount {
 	return serviceAccount{impact: "its services cannot log in"}
 }
 
-// setPasswordsRemedy returns the steps that set the passwords in a node's local configuration.
-// The prompting command comes last, because it would read any line pasted after it as a password.
+// setPasswordsRemedy returns the steps that set the passwords in a node's local configuration. The command that prompts
+// for a password comes last. If the user pasted more commands after it, the prompt would read them as the password.
 func setPasswordsRemedy(passwordKeys ...string) checks.Remedy {
 	keys := strings.Join(passwordKeys, " ")
 	return checks.Advise("the master on which they were last changed shows the right ones: su - zextras -c 'zmlocalconfig -s "+keys+"'").Then(

@@ -43,7 +43,8 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	return d.judgeLDAPSPort(server)
 }
 
-// reportCertificateFault returns a failure for a certificate outside its validity period, and otherwise a warning.
+// reportCertificateFault returns the finding for a faulty certificate. A certificate that has expired or is not yet
+// valid is a failure. Any other fault is a warning.
 func (d directoryState) reportCertificateFault(
 	node string, certificate *peer.Certificate, fault peer.CertificateFault,
 ) checks.Finding {
@@ -64,8 +65,9 @@ func (d directoryState) reportCertificateFault(
 		WithEvidence("issuer", "%s", certificate.Issuer)
 }
 
-// judgeLDAPSPort returns the finding for a server that works on port 389. Carbonio uses port 636 only if ldap_url names
-// it, so a closed port passes. A listener on that port that does not speak TLS causes a warning.
+// judgeLDAPSPort returns the finding on port 636 (LDAPS) of a server whose port 389 works. Carbonio uses port 636 only
+// if the setting ldap_url names it, so the check passes if port 636 is closed. If something listens on port 636 but
+// does not speak TLS, the finding is a warning.
 func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 	node := server.Name
 	pass := reachableCheck.Pass(d, node, "%s responds on port 389 and offers StartTLS", node)

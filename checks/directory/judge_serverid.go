@@ -49,8 +49,9 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	return serverIDCheck.Pass(d, node, "%s has server ID %s, and no other master has it", node, formatServerID(id))
 }
 
-// reportDuplicateServerID returns the failure for a master that has the same server ID as another master.
-// The master that comes first in the inventory keeps the ID, so that the two findings have one cause and one remedy.
+// reportDuplicateServerID returns the failure for a master that has the same server ID as another master. Each of the
+// two masters gets such a failure. Both failures have the same cause and the same remedy, in which the master that
+// comes first in the inventory keeps the ID.
 func (d directoryState) reportDuplicateServerID(server, other *serverState, id string) checks.Finding {
 	finding := serverIDCheck.Fail(d, server.Name,
 		"%s and %s have the same server ID: each loses changes of the other", server.Name, other.Name).
@@ -66,16 +67,16 @@ func (d directoryState) reportDuplicateServerID(server, other *serverState, id s
 }
 
 // newServerIDAndMergeRemedy returns the commands that give a master a new ID and then merge the data of all servers.
-// The merge is needed even if the entry counts agree, because each server may have missed equally many entries.
-// It also restarts the servers, whose links would otherwise keep using the old ID.
+// The merge is needed even if the entry counts agree, because each server may have missed equally many entries. The
+// merge also restarts the servers, whose replication links would otherwise keep using the old ID.
 func (d directoryState) newServerIDAndMergeRemedy(master *serverState) checks.Remedy {
 	servers := d.respondingServers()
 	return exportEntriesRemedy(servers).Then(d.newServerIDRemedy(master), d.mergeEntriesRemedy(servers, servers))
 }
 
-// newServerIDRemedy returns the command that gives a master an ID that no known master or CSN uses.
-// The search starts at the master's position in the server list and advances by the number of servers, so two masters
-// are never given the same ID.
+// newServerIDRemedy returns the command that gives a master a new server ID. No known master or change sequence number
+// uses that ID. Each master picks from its own series of IDs, so two masters never get the same one. The series starts
+// at the master's position in the server list, and advances by the number of servers.
 func (d directoryState) newServerIDRemedy(master *serverState) checks.Remedy {
 	usedIDs := slices.Collect(maps.Keys(d.newestCSNsAtFirstRead()))
 	for _, server := range d.Members {

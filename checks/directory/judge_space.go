@@ -35,12 +35,13 @@ func (u databaseUsage) usedPercent() float64 {
 	return 100 * (1 - float64(u.availablePages())/float64(u.Max))
 }
 
-// isFullerThan reports whether a smaller fraction of this database is available than of the other.
+// isFullerThan reports whether this database has a smaller share of its space left than the other database.
 func (u databaseUsage) isFullerThan(other databaseUsage) bool {
 	return u.availablePages()*other.Max < other.availablePages()*u.Max
 }
 
-// isDatabaseFull reports whether the database has no room for another change, or has reached the limit for a failure.
+// isDatabaseFull reports whether the database has no room for another change, or has reached the configured usage at
+// which the space check fails.
 func (d directoryState) isDatabaseFull(database databaseUsage) bool {
 	if database.Max <= 0 {
 		return false

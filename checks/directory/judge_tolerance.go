@@ -8,8 +8,9 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judgeFailureTolerance checks that the directory can lose one more server, and also returns the cluster summaries on
-// which the verdict is based. Reads need one working server, and writes need one working master.
+// judgeFailureTolerance checks that the LDAP directory can lose one more server. Reads need one working server, and
+// writes need one working master. It also returns the clusters on which the verdict is based, which list the servers
+// that work for reads and for writes.
 func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluster) {
 	readers := cluster.Poll(d.Members, d.canServeReads)
 	writers := cluster.Poll(d.masters(), d.canAcceptWrites)
@@ -38,9 +39,10 @@ func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluste
 	return cluster.CausedByMembers(finding, csnCheck, readers.No), clusters
 }
 
-// readAndWriteClusters returns a summary of the servers that can serve reads and, if they differ, one of those that can
-// accept writes. Failure tolerance is computed from these summaries.
-// It returns nil without an inventory, because the known servers may be only a part of the directory.
+// readAndWriteClusters returns up to two clusters, from which failure tolerance is computed. The cluster "directory"
+// lists the servers that can serve reads. The cluster "directory writes" lists the masters that can accept writes, and
+// is left out if it would list the same servers. Without an inventory the result is nil, because the known servers may
+// be only a part of the directory.
 func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult[*serverState]) []checks.Cluster {
 	if !d.hasInventory {
 		return nil
@@ -65,7 +67,8 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 	return clusters
 }
 
-// describeAvailability returns how many servers respond and why the others cannot take over, with a remedy for each.
+// describeAvailability returns a text that says how many LDAP servers respond, and why each unusable server cannot take
+// over. It also returns the remedies for the unusable servers.
 func (d directoryState) describeAvailability(readers cluster.PollResult[*serverState]) (checks.Text, checks.Remedy) {
 	responding := cluster.Poll(d.Members, (*serverState).isResponding)
 	respondingMasters := xslices.Filter(responding.Yes, (*serverState).isMaster)
@@ -91,7 +94,8 @@ func (d directoryState) describeAvailability(readers cluster.PollResult[*serverS
 }
 
 // judgeSpareServers returns the verdict on how many servers are left for reads and for writes. Without an inventory,
-// the check passes if two masters work. If fewer work, servers that were not probed might still provide a spare.
+// the check passes if two masters work. With fewer working masters and no inventory, a spare server may still exist
+// that was not probed.
 func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*serverState]) checks.Finding {
 	masterCount := len(d.masters())
 	hasSpareReader := readers.AtLeast(2)
@@ -132,8 +136,8 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 		"%d of %d servers can be lost; changes need one of %d masters", spare, len(d.Members), len(writers.Yes))
 }
 
-// markOutageIfNoneServes returns the failure marked as an outage, unless one of the servers can serve reads.
-// The servers may have been observed from other nodes.
+// markOutageIfNoneServes marks the finding as an outage if none of the given LDAP servers can serve reads. Otherwise it
+// returns the finding unchanged. The servers' states may come from any probing node.
 func (d directoryState) markOutageIfNoneServes(finding checks.Finding, servers []*serverState) checks.Finding {
 	if len(cluster.Poll(servers, d.canServeReads).Yes) > 0 {
 		return finding
@@ -141,9 +145,9 @@ func (d directoryState) markOutageIfNoneServes(finding checks.Finding, servers [
 	return finding.AsOutage()
 }
 
-// isCutOffFromReplication reports whether the server is known to hold none of the others' data, or to replicate from
-// none of them.
-// Such a server is no spare, even if it responds.
+// isCutOffFromReplication reports whether the server is known to take no part in replication. Either it has never
+// finished copying the other servers' data, or it is configured to replicate from none of them. Such a server cannot
+// replace a lost one, even if it responds.
 func (d directoryState) isCutOffFromReplication(server *serverState) bool {
 	known := d.stateWithReadableConfig(server)
 	switch {
@@ -189,8 +193,10 @@ func (d directoryState) canAcceptWrites(master *serverState) cluster.Tristate {
 	return d.canServeReads(master)
 }
 
-// explainUnusableServer returns the failure of another check that explains why a responding server cannot take over.
-// That check is judged again here, because it may not apply to the probing node, or may not have been selected.
+// explainUnusableServer returns a failure that explains why a responding LDAP server cannot take over, and whether
+// there is such a failure. It judges four other checks itself: write access, database space, replication agreements and
+// missing changes. Their regular findings may not exist, because the user may not have selected those checks, or they
+// may not apply to the probing node.
 func (d directoryState) explainUnusableServer(server *serverState) (checks.Finding, bool) {
 	isUnusable := d.canServeReads(server) == cluster.No || server.isMaster() && d.canAcceptWrites(server) == cluster.No
 	if !isUnusable {

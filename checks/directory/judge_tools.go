@@ -12,7 +12,7 @@ import (
 
 type replicationToolsResult = checks.ProbeResult[checks.NoParams, replicationToolsData]
 
-// The findings about Carbonio's replication tools have the tool's name as their target.
+// A finding about one of Carbonio's replication tools shows the tool's name in place of a node name.
 const (
 	replchkTarget = "zmreplchk"
 	mmrToolTarget = "zmldapmmrtool"
@@ -82,8 +82,9 @@ func judgeReplchk(result replicationToolsResult, data replicationToolsData, expe
 	return judgeReplchkCodes(result, data, expected).Got("%s", evidence)
 }
 
-// judgeReplchkCodes returns the verdict on the status codes that zmreplchk printed.
-// "Out of sync" is not a failure if the CSNs agree after all, or if the server advanced since the first run.
+// judgeReplchkCodes returns the verdict on the status codes that zmreplchk printed. "Out of sync" is not a failure if
+// zmreplchk printed the same change sequence numbers for all servers. Nor is it a failure if zmreplchk was run several
+// times, and the server received changes between the runs.
 func judgeReplchkCodes(
 	result replicationToolsResult, data replicationToolsData, expected directorySnapshot,
 ) checks.Finding {
@@ -121,8 +122,9 @@ func judgeReplchkCodes(
 	return replicationToolsCheck.Pass(result, replchkTarget, "zmreplchk reports every server in sync")
 }
 
-// statusText returns the status as zmreplchk printed it. For a server that is out of sync, the status is its lag, which
-// is marked as a varying value (checks.Amount) because it changes in each run.
+// statusText returns the server's status as zmreplchk printed it. For a server that is out of sync, zmreplchk prints
+// the lag as the status. The lag differs in each run, so it is wrapped in checks.Amount, the type for values that vary
+// between runs.
 func (s replchkStatus) statusText() checks.Text {
 	if s.isOutOfSync() {
 		return checks.Textf("%s", checks.Amount(s.Status))

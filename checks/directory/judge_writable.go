@@ -9,11 +9,12 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeWritable checks that a master is not set to read-only.
+// judgeWritable checks that an LDAP master is not set to read-only.
 //
-// It reads the configuration instead of trying a write, which only --canary does. A write in every run would fill the
-// change log, and must not happen on some servers. If the probing node has no LDAP login, a responding master is
-// assumed to accept writes, unless another probing node found it read-only.
+// It reads the configuration and does not try a write, because a write in every run would fill the change log, and some
+// servers must not be written to. Only the option --canary writes. A probing node without an LDAP login cannot read the
+// configuration. It assumes that a responding master accepts writes, unless another probing node found that master
+// read-only.
 func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 	node := server.Name
 	if server.Replica {
@@ -58,7 +59,7 @@ func (d directoryState) allowWritesCommands(server *serverState) string {
 	var changes []string
 	configIsLocked := false
 	for _, restriction := range server.Config.WriteRestrictions {
-		// The attribute and the DN end up in a shell command, so only known forms are used.
+		// The attribute and the DN end up in a shell command, so only expected attribute names and DNs are accepted.
 		if restriction.Attribute != "olcReadOnly" && restriction.Attribute != "olcRestrict" {
 			continue
 		}

@@ -19,8 +19,9 @@ const (
 	// maxConvergenceWait is how long the probe keeps reading servers that differ.
 	// A change replicates in well under a second, and a large one in a few seconds.
 	maxConvergenceWait = 3 * time.Second
-	// maxStalledConvergenceWait replaces maxConvergenceWait while a lagging server has not advanced at all.
-	// A server that is busy with a bulk load may pause for a second or two.
+	// maxStalledConvergenceWait is how long the probe keeps reading the LDAP servers while a lagging server has
+	// received none of its missing changes. It is longer than maxConvergenceWait, because a server that is busy with a
+	// bulk load may pause for a second or two.
 	maxStalledConvergenceWait = 6 * time.Second
 	// rereadInterval is the pause between two readings of the servers.
 	rereadInterval = 200 * time.Millisecond
@@ -30,9 +31,10 @@ const (
 func observeServers(
 	ctx context.Context, host checks.Host, target checks.Target[serversParams],
 ) (directorySnapshot, error) {
-	// Connecting may take this fraction of the probe's time, all of which an unresponsive server uses up.
-	// The wait is long enough for the runner to retry the probe if the probing node was overloaded.
-	// It is short enough to leave time for the other servers to finish replicating.
+	// Connecting to the LDAP servers may take this fraction of the probe's time limit. One unresponsive server makes
+	// the probe wait that long. The fraction must be large, so that the runner retries the probe if the probing node
+	// was overloaded during the wait. The fraction must also leave time for the responding servers to finish
+	// replicating.
 	connectFraction := 0.45
 	if target.Ask.HasLocalLogin && target.Ask.Login.User == "" {
 		connectFraction = 0.5 // Connecting needs more time if zmlocalconfig must first be run to read the password.
@@ -51,7 +53,7 @@ func observeServers(
 	probes.Wait()
 	pool.rereadUntilConverged(ctx)
 
-	// After an interrupt, the readings cannot be trusted.
+	// If the user interrupted the run, the data that was read from the LDAP servers cannot be trusted.
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return directorySnapshot{}, ctx.Err()
 	}
@@ -165,8 +167,9 @@ func (p *sessionPool) probeLDAPS(server *serverState) {
 	server.LDAPS.setConnectionResult(session.classifyConnectionError(err))
 }
 
-// rereadUntilConverged reads the servers again while they differ, for up to maxConvergenceWait.
-// While a lagging server has not advanced at all, it continues for up to maxStalledConvergenceWait.
+// rereadUntilConverged reads the LDAP servers again and again until replication has caught up, for up to
+// maxConvergenceWait. While a lagging server has received none of its missing changes, the longer limit
+// maxStalledConvergenceWait applies.
 func (p *sessionPool) rereadUntilConverged(ctx context.Context) {
 	// Stop before the probe's deadline, so that there is time to return the readings.
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.95)
@@ -191,9 +194,9 @@ func (p *sessionPool) rereadUntilConverged(ctx context.Context) {
 	}
 }
 
-// hasConverged reports whether replication has caught up, so that the servers need not be read again.
-// That requires that every server has all changes, that every link to a responding server is up, and that all servers
-// hold the same number of entries.
+// hasConverged reports whether replication has caught up, so that the servers need not be read again. Every server must
+// have all changes. Every replication link to a responding server must be up. All servers must hold the same number of
+// entries.
 func (s directorySnapshot) hasConverged() bool {
 	target := s.newestCSNsAtFirstRead()
 	mayStillComeUp := func(link replicationLink) bool {
@@ -213,8 +216,9 @@ func (s directorySnapshot) hasConverged() bool {
 	return len(entryCounts) == 0 || slices.Max(entryCounts) == slices.Min(entryCounts)
 }
 
-// hasStalledServer reports whether replication has stalled on some server. Such a server is connected to all of its
-// providers and lacks changes of one master, but has received none of them since it was first read.
+// hasStalledServer reports whether replication has stalled on some LDAP server. A stalled server lacks changes of a
+// master, and has received none of those changes since the probe first read the server. All of its replication links
+// are nevertheless connected.
 func (s directorySnapshot) hasStalledServer() bool {
 	target := s.newestCSNsAtFirstRead()
 	return slices.ContainsFunc(s.Members, func(server *serverState) bool {

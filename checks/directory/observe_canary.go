@@ -56,8 +56,9 @@ type canaryArrival struct {
 	ReceivedOthers bool `json:"moved,omitempty"`
 }
 
-// observeCanary writes a test entry on every master at once, and waits for each to arrive on the other servers.
-// It always tries to delete the entries. For that, its sessions outlive ctx by the probe's grace period.
+// observeCanary writes a test entry on every master at once, and waits for each to arrive on the other servers. It
+// always tries to delete the entries, even after a timeout or an interrupt. The LDAP sessions therefore stay open for a
+// few seconds after ctx ends.
 func observeCanary(ctx context.Context, host checks.Host, target checks.Target[serversParams]) ([]canaryWrite, error) {
 	deadline, _ := ctx.Deadline()
 	sessionCtx, cancelSessions := checks.CleanupContext(ctx, time.Until(deadline)+canaryCleanupGrace-time.Second)

@@ -20,7 +20,8 @@ type serviceAccount struct {
 	// passwordKey is the name of the setting that holds the account's password in Carbonio's local configuration.
 	passwordKey string
 	dn          string
-	// usedBy lists the components that log in with the account. Other nodes may have any value for its password.
+	// usedBy lists the components that log in with the account. On a node without these components, a wrong password
+	// for the account does no harm.
 	usedBy []platform.Component
 	// impact describes the effect of a wrong password, as the end of a message.
 	impact string

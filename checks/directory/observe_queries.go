@@ -119,9 +119,9 @@ func parsePageCount(entry *ldap.Entry, attribute string) int64 {
 	return max(count, 0)
 }
 
-// subtractCanaryEntries removes the entries that --canary wrote from the entry count.
-// A server that catches up from two masters at once may apply the addition of such a test entry after its deletion, and
-// so keep the entry. That is no loss of data.
+// subtractCanaryEntries subtracts the test entries that the option --canary wrote from the server's entry count. A test
+// entry can stay behind on a server that catches up from two masters at once, because the server may receive the
+// deletion before the addition. The server's count then differs from the others', although no data was lost.
 func (r *replicationReading) subtractCanaryEntries(session *ldapSession) {
 	canaries, _ := session.search(canaryParentDN, ldap.ScopeSingleLevel, "(cn="+canaryNamePrefix+"*)", "cn")
 
@@ -129,8 +129,8 @@ func (r *replicationReading) subtractCanaryEntries(session *ldapSession) {
 	*r.Entries -= int64(len(canaries))
 }
 
-// readStartTime reads when the server was started, which needs a login.
-// Without that time, a broken link to the server is never attributed to a restart.
+// readStartTime reads when the server was started, which needs a login. The start time shows whether a replication link
+// to the server is down only because of a restart. If the time is unknown, no restart is assumed.
 func (s *serverState) readStartTime() {
 	if s.User == "" {
 		return
@@ -142,8 +142,9 @@ func (s *serverState) readStartTime() {
 	}
 }
 
-// readGlueEntries reads the placeholder entries, and whether the root entry is stored. Both are part of the server's
-// entry count, where they could hide the loss of a real entry.
+// readGlueEntries reads the server's glue entries, which OpenLDAP creates in place of missing parent entries. It also
+// reads whether the database stores a root entry (the one with the empty DN). The server counts both kinds as entries,
+// so they could hide the loss of an ordinary entry.
 func (s *serverState) readGlueEntries() {
 	if s.User == "" {
 		return

@@ -47,8 +47,8 @@ func (d directoryState) slapdServiceCommand(server *serverState, action string) 
 	return "systemctl " + action + " carbonio-openldap"
 }
 
-// unresponsiveServerRemedy returns the remedy for a server that does not respond. It restarts only a server that hangs.
-// A server that the probe did not reach may be working for all other nodes.
+// unresponsiveServerRemedy returns the remedy for a server that does not respond. The remedy includes a restart only if
+// the server hangs. If the probe did not even reach the server's host, the server may be working for all other nodes.
 func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Remedy {
 	contact := server.LDAP.Contact
 	if contact.State == peer.AcceptsButSilent {
@@ -73,28 +73,30 @@ const (
 	// exportEntriesAgainCommand exports the entries again, to include the changes made since the first export.
 	exportEntriesAgainCommand = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + ldifMergeDir + "/now'"
 
-	// mergeExportsCommand prints each entry of several LDIF exports once. It prefers the copy that was changed last, and
-	// a real entry to a placeholder. It keeps the order of first appearance, in which parents precede their children,
-	// as slapadd requires.
+	// mergeExportsCommand merges several LDIF exports, and prints each LDAP entry once. Of several copies of an entry,
+	// it prints the one that was changed last. It prints a glue entry (OpenLDAP's stand-in for a missing parent) only
+	// if there is no other copy. It keeps the order of the exports, because slapadd requires that parents precede their
+	// children.
 	mergeExportsCommand = `perl -00 -ne 's/\n //g; ($dn) = /(.*)/; $csn = /^objectClass: glue$/m ? "" : /^entryCSN: (.*)/m && $1;
   unless ($entry{$dn}) { push @order, $dn; warn "adding $dn\n" if $ARGV ne "now/ldap.bak" }
   $entry{$dn} = [$csn, $_] if not $entry{$dn} or $csn gt $entry{$dn}[0];
   END { print $entry{$_}[1] for @order }'`
 )
 
-// exportEntriesRemedy returns the commands that export each server's entries. It must precede all other repair steps,
-// because a server that compares its entries with a provider's deletes those that the provider lacks.
+// exportEntriesRemedy returns the commands that export each server's LDAP entries. The export must precede all other
+// repair steps, because a repair can delete entries. When a server resynchronizes with another server, it deletes every
+// entry that the other server lacks.
 func exportEntriesRemedy(servers []*serverState) checks.Remedy {
 	return cluster.RunOnEach(servers,
 		"install -d -o zextras -g zextras -m 700 "+ldifMergeDir+" && su - zextras -c '/opt/zextras/libexec/zmslapcat "+ldifMergeDir+"'")
 }
 
-// mergeEntriesRemedy returns the commands that reload each of the servers in toReload with the entries of all exported
-// servers.
-// The servers are reloaded one at a time, so that the directory stays available.
+// mergeEntriesRemedy returns the commands that merge the LDIF exports of several servers, and load the result into each
+// server in toReload.
 //
-// All exports are merged, because even the server with the most entries may lack some.
-// An entry that was deleted on only one server comes back, so the commands print every entry that they add.
+// The servers are reloaded one at a time, so that the directory stays available. All exports are merged, because even
+// the server with the most entries may lack some. The merge brings back an entry that was deleted on only one server,
+// so the commands print every added entry for review.
 func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) checks.Remedy {
 	var remedy checks.Remedy
 	for _, server := range toReload {

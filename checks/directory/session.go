@@ -59,8 +59,9 @@ func (c *readLimitedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// An ldapSession is a connection to one LDAP server. It relies on the socket's deadline, because the library's timeouts
-// do not cover the TLS handshake, and double the wait for everything else.
+// An ldapSession is a connection to one LDAP server. It limits waits with the socket's deadline, and not with the
+// timeouts of the LDAP library. Those timeouts do not cover the TLS handshake, and make every other request wait twice
+// as long as configured.
 type ldapSession struct {
 	// deadlineCtx is the context whose deadline currently limits the wait for responses.
 	deadlineCtx context.Context
@@ -97,7 +98,8 @@ func (s *ldapSession) close() {
 	}
 }
 
-// underlyingError returns the read error that broke the connection. If there is none, or err is nil, it returns err.
+// underlyingError returns the socket's first read error in place of err, because that read error is what broke the
+// connection. It returns err unchanged if err is nil or no read has failed.
 func (s *ldapSession) underlyingError(err error) error {
 	if readErr := s.socket.firstReadError.Load(); err != nil && readErr != nil {
 		return *readErr

@@ -86,8 +86,8 @@ func (s *serverState) hasMonitorData() bool {
 	return s.isResponding() == cluster.Yes && s.User != "" && !isProbeErrorSet(s.Last.MonitorError)
 }
 
-// reasonForMissingData returns the server's connection error or, without one, the first non-empty error among the
-// candidates.
+// reasonForMissingData returns the server's connection error if the connection failed. Otherwise it returns the first
+// non-empty error among the candidates.
 func (s *serverState) reasonForMissingData(candidates ...checks.ProbeError) checks.ProbeError {
 	return cmp.Or(s.connectionError(), cmp.Or(candidates...), nothingReadError)
 }
@@ -108,9 +108,9 @@ func (d directoryState) hasAgreementWith(consumer, provider *serverState) bool {
 	})
 }
 
-// stateWithReadableConfig returns the server's state as observed from a probing node that could read the server's
-// configuration.
-// It returns the argument unchanged if that already has the configuration, or if no node could read it.
+// stateWithReadableConfig returns a state of the given LDAP server that includes the server's configuration. If the
+// given state lacks the configuration, the state that another probing node recorded is used. If no node could read the
+// configuration, the given state is returned unchanged.
 func (d directoryState) stateWithReadableConfig(server *serverState) *serverState {
 	if server.Config != nil {
 		return server

@@ -67,7 +67,8 @@ func isInstalledLocally(scope checks.Scope, components ...platform.Component) bo
 	return scope.Self().Phase == checks.Health && scope.Node(scope.Self().Node).Has(components...)
 }
 
-// serversTargets returns a single target that covers all LDAP servers, or nothing if none is known.
+// serversTargets lists what the main LDAP probe examines: a single item that holds all LDAP servers. The list is empty
+// if no LDAP server is known.
 func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversParams], error) {
 	params := serversParams{
 		Servers:       listLDAPServers(scope.Topology),
@@ -80,7 +81,8 @@ func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversP
 	return []checks.Target[serversParams]{{Name: directoryTarget, Ask: params}}, nil
 }
 
-// canaryTargets returns a single target that covers all LDAP servers if --canary is given, and nothing otherwise.
+// canaryTargets lists what the probe that writes test entries examines: a single item that holds all LDAP servers. The
+// list is empty unless the option --canary is given.
 func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[serversParams], error) {
 	if !canarySetting.Value(scope) {
 		return nil, nil
@@ -88,7 +90,8 @@ func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[server
 	return serversTargets(scope, host)
 }
 
-// replicationToolsTargets returns the local node if it is an installed LDAP master.
+// replicationToolsTargets lists the nodes on which the probe runs Carbonio's replication tools. That is the local node
+// if an LDAP master is installed on it, and no node otherwise.
 func replicationToolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	if !isInstalledLocally(scope, platform.ComponentDirectory) {
 		return nil, nil
@@ -98,7 +101,8 @@ func replicationToolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target
 	return []checks.Target[checks.NoParams]{{Name: node, Node: node}}, nil
 }
 
-// passwordTargets returns the local node, with the masters on which its passwords can be tried.
+// passwordTargets lists what the password probe examines: a single item for the local node. The item names the LDAP
+// masters on which the node's passwords can be tried.
 func passwordTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[passwordParams], error) {
 	node := scope.Node(scope.Self().Node)
 	params := passwordParams{

@@ -114,8 +114,9 @@ func (b brokerData) listsTopic(name string) bool {
 	return found
 }
 
-// advertisedEndpoint returns the broker's own entry in its list of live brokers, or nil if there is none.
-// It matches by the broker's ID if that is known, otherwise by the inventory's ID, and otherwise by host name.
+// advertisedEndpoint returns the broker's own entry in its list of live brokers, or nil if there is none. It searches
+// for the ID that the broker reported. If that ID is unknown, it searches for the ID in the inventory, and as a last
+// resort for the host name.
 func (b brokerData) advertisedEndpoint(target checks.Target[brokerParams]) *brokerEndpoint {
 	i := slices.IndexFunc(b.LiveBrokers, func(endpoint brokerEndpoint) bool {
 		switch {

@@ -35,8 +35,8 @@ func (c clusterState) judgeEachBroker() []checks.Finding {
 	for _, broker := range c.Members {
 		finding := c.judgeBroker(broker)
 		if c.mode != modeKRaft {
-			// The ZooKeeper server on the broker's node is a possible cause, because the broker is configured to use no
-			// other.
+			// The ZooKeeper server on the broker's node is a possible cause, because the broker connects only to that
+			// ZooKeeper server.
 			finding = finding.CausedBy(checks.ZooKeeperRef(broker.Node()))
 		}
 		findings = append(findings, finding, c.judgeAdvertisedAddress(broker))

@@ -73,10 +73,12 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 	return c.judgeResolvedAddresses(broker, endpoint)
 }
 
-// judgeResolvedAddresses compares the addresses of the advertised name with the address at which the broker responded.
+// judgeResolvedAddresses checks that the host name that a broker advertises resolves to the IP address at which the
+// broker responded.
 //
-// The advertised address is never dialled. It may be a second address of the same node, which is only a warning.
-// Followers fetch from the advertised address, so a follower that stays in sync proves that the address works.
+// The probe never connects to the advertised name. An unexpected advertised address may be a second address of the same
+// node, which is only a warning. Other brokers replicate through the advertised address, so a follower that stays in
+// sync proves that the address works.
 func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint brokerEndpoint) checks.Finding {
 	node := broker.Node()
 	resolved := strings.Join(broker.ResolvedAddresses, ", ")
@@ -128,8 +130,9 @@ func (c clusterState) resolvesToLoopback(broker brokerState) bool {
 	})
 }
 
-// resolvesElsewhere reports whether the advertised name resolves only to addresses other than the probed one.
-// On the broker's own node, a loopback address also counts as the broker's.
+// resolvesElsewhere reports whether the broker's advertised name resolves only to addresses other than the one that the
+// probe connected to. If the probe ran on the broker's own node, a loopback address also counts as the broker's
+// address.
 func (b brokerState) resolvesElsewhere() bool {
 	probed, err := netip.ParseAddrPort(b.Target.Address)
 	if err != nil || len(b.ResolvedAddresses) == 0 {
@@ -147,8 +150,9 @@ func showNameResolutionRemedy(node string) checks.Remedy {
 	return checks.RunHere("getent ahosts " + node + "   # must show the address of the broker").Repeatable()
 }
 
-// wrongEndpointFailures returns, by node, the failures of the brokers that advertise a wrong address to every client.
-// Other brokers cannot fetch from such a broker, so their replicas of the partitions that it leads fall out of sync.
+// wrongEndpointFailures returns a failure for each broker that advertises a wrong address to every client, keyed by
+// node. Other brokers cannot fetch from such a broker. In every partition that this broker leads, the followers
+// therefore fall out of sync.
 func (c clusterState) wrongEndpointFailures() map[string]checks.Finding {
 	failures := map[string]checks.Finding{}
 	for _, broker := range c.responding {

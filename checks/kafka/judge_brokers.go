@@ -47,8 +47,8 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 			Got("%s", id).
 			WithRemedy(cluster.RunOnEach(append(duplicates, broker), command).Repeatable())
 
-		// Several brokers use the same ID. If the inventory gives that ID to this broker, the others are at fault,
-		// unless the inventory gives it to them too.
+		// Several brokers use the same ID. If the inventory assigns the ID to this broker, blame the other brokers that
+		// use it. Do not blame a broker to which the inventory also assigns the ID.
 		culprits := xslices.Filter(duplicates, func(b brokerState) bool { return wantID != "" && b.Target.Ask.ID != id })
 		return cluster.CausedByMembers(finding, brokersCheck, culprits)
 	}

@@ -69,8 +69,9 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 	return c.addPartitionCauses(finding, unhealthy)
 }
 
-// addOutOfSyncBrokers returns the finding with the brokers whose replicas of the partitions are out of sync, and a
-// remedy for each. If a partition's leader advertises a wrong address, that leader is named instead of its followers.
+// addOutOfSyncBrokers adds to the finding the brokers that hold out-of-sync replicas of the unhealthy partitions, and a
+// remedy for each broker. If a partition's leader advertises a wrong address, its followers cannot fetch from it, so
+// the finding names the leader instead of the followers.
 func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []partitionState) checks.Finding {
 	wrongEndpoints := c.wrongEndpointFailures()
 
@@ -122,8 +123,8 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 
 		outOfSync := partition.outOfSyncNodes()
 		lost := xslices.Filter(outOfSync, func(node string) bool { return slices.Contains(lostNodes, node) })
-		// If a replica on a running broker lags while another replica is in sync, the brokers that are down do not
-		// explain it.
+		// A replica on a running broker should keep up as long as some live replica is in sync. If it lags anyway, the
+		// brokers that are down are not the whole cause of this partition's problem.
 		liveReplicaLags := len(lost) < len(outOfSync) && len(partition.liveISR) > 0
 		if len(lost) == 0 || liveReplicaLags {
 			return finding

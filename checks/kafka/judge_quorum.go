@@ -151,9 +151,9 @@ func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks
 	return remedy.Repeatable()
 }
 
-// judgeQuorumWithoutKRaft returns the quorum finding when no broker is known to use KRaft.
-// ZooKeeper on a new release is only a warning.
-// Kafka is not installed as a package, so an upgrade of Carbonio leaves the old, working Kafka in place.
+// judgeQuorumWithoutKRaft returns the quorum finding when no broker is known to use KRaft. If Kafka still uses
+// ZooKeeper on a Carbonio release that should use KRaft, the finding is only a warning. Kafka is not installed as a
+// package, so an upgrade of Carbonio leaves the old, working Kafka in place.
 func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	if modes, _ := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) == 0 {
 		return quorumCheck.Unknown(c, clusterTarget,

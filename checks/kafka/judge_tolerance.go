@@ -11,8 +11,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// kafkaServiceName is the name under which failure tolerance is reported for the brokers and for all topics that need
-// only one in-sync replica.
+// kafkaServiceName is the name under which the report shows how many brokers Kafka can lose. That figure also covers
+// every topic that needs only one in-sync replica.
 const kafkaServiceName = "Kafka"
 
 // dependentServiceName returns the name of the service that stops if the partition cannot be written.
@@ -26,9 +26,9 @@ func (p partitionState) dependentServiceName() string {
 	return kafkaServiceName
 }
 
-// toToleranceClusters returns Kafka in the form from which failure tolerance is computed.
-// The first cluster is Kafka itself.
-// The others are the services that require more than one in-sync replica.
+// toToleranceClusters describes Kafka as a list of [checks.Cluster] values, from which the number of brokers that may
+// fail is computed. The first value is Kafka itself. Each further value is a service, such as Kafka's transactions,
+// whose topics require more than one in-sync replica.
 func (c clusterState) toToleranceClusters() []checks.Cluster {
 	base := c.brokerToleranceCluster()
 	partitions := c.partitions
@@ -58,8 +58,9 @@ func (c clusterState) toToleranceClusters() []checks.Cluster {
 		service := &services[i]
 		service.Least = max(service.Least, partition.minISR)
 
-		// Record each distinct set of in-sync replicas once, as the broker reported it.
-		// Brokers that are down stay in the set, because the service records separately which brokers work.
+		// Partitions often have the same set of in-sync replicas, so record each distinct set only once. Keep the set
+		// as Kafka reported it, including brokers that are down. The field service.Able already says which brokers
+		// work.
 		isKnownSet := slices.ContainsFunc(service.Together, func(set []string) bool {
 			return slices.Equal(set, partition.reportedISR)
 		})
@@ -70,8 +71,8 @@ func (c clusterState) toToleranceClusters() []checks.Cluster {
 	return services
 }
 
-// brokerToleranceCluster returns the failure-tolerance summary of the brokers alone, without the replica requirements
-// of any partition.
+// brokerToleranceCluster describes the brokers as a [checks.Cluster], from which the number of brokers that may fail is
+// computed. It ignores how many in-sync replicas the partitions require.
 func (c clusterState) brokerToleranceCluster() checks.Cluster {
 	working := cluster.Poll(c.Members, c.isWorking)
 	extraNodes, workingExtraNodes := c.nodesOutsideInventory()
@@ -104,8 +105,8 @@ func (c clusterState) brokerToleranceCluster() checks.Cluster {
 	return base
 }
 
-// nodesOutsideInventory returns the brokers and voters that the cluster has but the inventory lacks,
-// and the subset of them that works.
+// nodesOutsideInventory returns the brokers and KRaft voters that are in the Kafka cluster but not in the inventory.
+// The second result lists those of them that work.
 func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
 	voters := c.voterNodes()
 

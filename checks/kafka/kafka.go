@@ -34,7 +34,7 @@ var allChecks = []*checks.Check{
 }
 
 const (
-	// clusterTarget is the target of findings about the Kafka cluster as a whole.
+	// clusterTarget is the name that a finding shows in place of a node name if it is about the whole Kafka cluster.
 	clusterTarget = "kafka"
 
 	brokerPort           = 9092

@@ -17,11 +17,12 @@ import (
 	"carbonio-check/platform"
 )
 
-// maxMetadataEntries limits the brokers, topics, partitions, replicas or voters that are kept from one response.
-// A response of the maximum size can hold over ten times as many. Carbonio has a few hundred.
+// maxMetadataEntries limits the brokers, topics, partitions, replicas or voters that are kept from one response. The
+// limit on a response's size in bytes is not enough, because it allows over ten times as many. A real Carbonio platform
+// has a few hundred.
 const maxMetadataEntries = 100_000
 
-// brokerTargets returns the Kafka brokers of the platform.
+// brokerTargets lists what the Kafka probe examines: one item for each broker of the platform.
 func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerParams], error) {
 	var idByNode map[string]string
 	if scope.Topology.Inventory != nil {
@@ -97,8 +98,8 @@ func diagnoseFailedMetadataRequest(
 }
 
 // fetchMetadataUntilInSync repeats fetchMetadata until the broker lists itself and all live replicas have caught up.
-// Replicas are out of sync for about two seconds after a restart. The wait may use most of the time, because the
-// remaining requests take only milliseconds.
+// Replicas are out of sync for about two seconds after a restart. The repetitions may use most of the probe's time
+// limit, because the probe's later requests take only milliseconds.
 func fetchMetadataUntilInSync(
 	ctx context.Context, client *brokerClient, target checks.Target[brokerParams],
 ) (brokerData, error) {
@@ -215,8 +216,9 @@ func toProbeError(err error) *checks.ProbeError {
 // configsByResource maps a broker ID or a topic name to its configuration keys and values.
 type configsByResource map[string]map[string]string
 
-// requestBrokerConfig requests the configuration of every ID that this broker may have. A broker rejects requests
-// for other IDs, and so reveals its own. The returned function reads the response into b.
+// requestBrokerConfig requests the broker's configuration. The request must name the broker's ID, which is not known
+// yet, so it names every ID that the broker may have. The broker rejects all IDs but its own, which reveals that ID.
+// The returned function reads the response into b.
 func (b *brokerData) requestBrokerConfig(client *brokerClient, inventoryID string) (receive func()) {
 	ids := xslices.Map(b.LiveBrokers, func(endpoint brokerEndpoint) string { return strconv.Itoa(int(endpoint.ID)) })
 	if inventoryID != "" && !slices.Contains(ids, inventoryID) {
@@ -325,10 +327,11 @@ func requestConfigs(
 	}
 }
 
-// requestLogDirs requests the contents of the broker's log directories. The returned function reads them into b.
+// requestLogDirs requests the contents of the broker's log directories.
 //
-// An authorizer silently omits topics from the metadata, but the broker lists its log directories in full
-// (see Kafka's KafkaApis.handleDescribeLogDirsRequest). Comparing the two proves whether any topic is hidden.
+// The returned function reads them into b. An authorizer silently omits topics from the metadata, but the broker lists
+// its log directories in full (see Kafka's KafkaApis.handleDescribeLogDirsRequest). Comparing the log directories with
+// the metadata shows whether any topic is hidden.
 func (b *brokerData) requestLogDirs(client *brokerClient) (receive func()) {
 	// A request that names no topics returns all of them.
 	response := kmsg.NewPtrDescribeLogDirsResponse()
@@ -363,11 +366,11 @@ func (b *brokerData) requestLogDirs(client *brokerClient) (receive func()) {
 	}
 }
 
-// requestQuorum requests the state of the KRaft quorum. The returned function reads the response into b.
+// requestQuorum requests the state of the KRaft quorum, and returns a function that reads the response into b.
 //
-// The broker forwards the request to the active controller, and blocks while there is none. This request must
-// therefore be the last one. It gets half of the remaining time, in which a controller can be elected, hear from the
-// voters and respond.
+// Send no other request after this one: the broker forwards it to the active controller, and answers nothing further
+// while there is no controller. The returned function waits for up to half of the probe's remaining time. That wait
+// leaves room for an election, and for the new controller to hear from the voters.
 func (b *brokerData) requestQuorum(client *brokerClient) (receive func(context.Context)) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{

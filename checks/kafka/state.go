@@ -128,8 +128,8 @@ func splitByClusterID(brokers []brokerState) (majority, foreign []brokerState) {
 	return majority, foreign
 }
 
-// mapIDsToNodes returns the node name for each broker ID. A broker's own report of its ID takes precedence over the
-// inventory, and the inventory over the host name that the cluster advertises.
+// mapIDsToNodes returns the node name for each broker ID. The best source is the ID that a broker reports for itself.
+// The next best is the ID in the inventory. The last resort is the host name that the cluster advertises for the ID.
 func (c clusterState) mapIDsToNodes() map[int32]string {
 	nodeByID := map[int32]string{}
 	claims := map[int32]int{}
@@ -147,7 +147,7 @@ func (c clusterState) mapIDsToNodes() map[int32]string {
 		}
 	}
 
-	// If two brokers claim one ID, the ID stays with the broker that the cluster advertises.
+	// If two brokers claim the same ID, map the ID to the broker whose address the cluster advertises for it.
 	for _, broker := range c.responding {
 		if claims[broker.ID] == 1 {
 			nodeByID[broker.ID] = broker.Node()
@@ -171,9 +171,9 @@ func (c clusterState) sortedNodeNames(ids []int32) []string {
 	return names
 }
 
-// Proof returns the provenance (which probes ran, where and when) for findings about the whole cluster.
-// The responding brokers are enough for a verdict, so it prefers those that were fully observed, then any that
-// responded, and then all brokers.
+// Proof returns the provenance (which probes ran, where and when) for findings about the whole cluster. A verdict does
+// not need every broker, so the provenance covers only the responding brokers whose probe completed. If there are none,
+// it covers all responding brokers. If no broker responded, it covers all brokers.
 func (c clusterState) Proof() checks.Provenance {
 	if complete := xslices.Filter(c.responding, brokerState.isFullyObserved); len(complete) > 0 {
 		return checks.Combine(complete...)
@@ -193,8 +193,8 @@ func (c clusterState) isInOtherCluster(broker brokerState) bool {
 
 // isAlive reports whether the broker responds and the other brokers list it as alive.
 //
-// A broker that is unreachable from this node may still work. It counts as dead only if the controllers respond
-// and the other brokers do not list it.
+// A broker whose host the probing node cannot reach may still work. Such a broker counts as dead only if the KRaft
+// controllers respond and no other broker lists it.
 func (c clusterState) isAlive(broker brokerState) cluster.Tristate {
 	// A broker that requires TLS or a login may work for clients that provide them.
 	if len(broker.RequiredSecurity) > 0 {
@@ -248,9 +248,9 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 	return alive
 }
 
-// isElecting reports whether no controller responds although a majority may be available.
-// After a controller is lost, the brokers either elect another or keep querying the lost one.
-// They keep querying for most of a minute if the lost controller hangs.
+// isElecting reports whether the brokers may be about to switch to a new KRaft controller. That is the case if a broker
+// is down and no controller responds, but most brokers do respond. The switch can be slow: if the old controller hangs,
+// the brokers keep querying it for most of a minute.
 func (c clusterState) isElecting() bool {
 	hasMajority := 2*len(c.responding) > len(c.Members)
 	return c.quorum == nil && c.controllerUnreachable && hasMajority && len(c.lost) > 0
@@ -294,9 +294,9 @@ func (c clusterState) hasStaleMetadata() bool {
 
 // listsAllTopics reports whether the topic list is known to be complete.
 //
-// A broker that has an authorizer, or denies access to its configuration or quorum, may silently omit topics.
-// The list is complete if at least one broker has no such restriction, or if every broker lists all the partitions that
-// it stores.
+// A broker that has an authorizer, or denies access to its configuration or quorum, may silently omit topics. The list
+// is complete if at least one broker is free of these restrictions. The list is also complete if every broker's
+// metadata includes all the partitions in that broker's log directories.
 func (c clusterState) listsAllTopics() bool {
 	isDenied := func(err *checks.ProbeError) bool { return err != nil && err.Code == checks.CodePermissionDenied }
 	accessible := xslices.Filter(c.responding, func(b brokerState) bool {

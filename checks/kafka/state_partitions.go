@@ -93,9 +93,9 @@ func (c clusterState) collectPartitions() []partitionState {
 	})
 }
 
-// upToDateBrokers returns the responding brokers whose metadata lists every live broker.
-// A broker that omits one responded before that broker rejoined, so its partition state is stale.
-// If all of them are stale, it returns them all.
+// upToDateBrokers returns the responding brokers whose metadata lists every live broker. If broker A does not list the
+// live broker B, then A responded before B rejoined, and A's information on partitions is outdated. If no broker is up
+// to date, the function returns all responding brokers.
 func (c clusterState) upToDateBrokers() []brokerState {
 	live := cluster.Poll(c.responding, c.isAlive).Yes
 

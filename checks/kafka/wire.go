@@ -35,8 +35,10 @@ type brokerClient struct {
 // and spend minutes on billions of tags. Each response is therefore validated against its layout before it is decoded.
 type responseFormat struct {
 	version int16
-	// layout has one character for each field. A digit is a fixed number of bytes, s is a string, and [] encloses the
-	// element of an array. In Kafka's flexible versions, S is a string, {} is an array and t is a list of tags.
+	// layout describes the fields of the response, with one character for each field. A digit is a field of that many
+	// bytes, "s" is a string, and "[" and "]" enclose the fields of an array element. Newer ("flexible") versions of
+	// Kafka's protocol use other encodings: "S" is a string, "{" and "}" enclose an array element, and "t" is a list of
+	// tagged fields.
 	layout string
 }
 
@@ -65,8 +67,8 @@ func newUnsupportedError(key kmsg.Key) unusableResponseError {
 	return unusableResponseError("it supports no version of " + key.Name() + " that carbonio-check knows")
 }
 
-// newBrokerClient negotiates protocol versions with the broker and returns a client for conn.
-// The caller must close conn, which is also how it enforces a deadline.
+// newBrokerClient negotiates protocol versions with the broker and returns a client for conn. The caller must close
+// conn. The client has no timeout of its own, so the caller also closes conn when the deadline passes.
 func newBrokerClient(conn net.Conn) (*brokerClient, error) {
 	// Every broker supports version 0 of ApiVersions (KIP-511).
 	apiVersionsKey := int16(kmsg.ApiVersions)
@@ -180,8 +182,9 @@ func (f responseFormat) decode(message []byte, response kmsg.Response) error {
 	return response.ReadFrom(body)
 }
 
-// skipFields advances the reader over the fields of layout, up to the first unmatched closing bracket.
-// It returns the layout after that bracket. A negative length in the message stands for null.
+// skipFields advances the reader over the message fields that the string layout describes, one character for each
+// field. It stops at the first unmatched closing bracket in the layout, and returns the rest of the layout. A negative
+// length in the message stands for null.
 func skipFields(reader *kbin.Reader, layout string) (rest string) {
 	for layout != "" {
 		field := layout[0]
@@ -215,6 +218,7 @@ func skipArray(reader *kbin.Reader, count int32, elementLayout string) (rest str
 	for ; count > 0 && reader.Ok(); count-- {
 		skipFields(reader, elementLayout)
 	}
-	// A pass with an empty reader finds the end of the element's layout, even if the array has no elements.
+	// The caller needs the part of the layout string that follows this array. Walking over the element's layout with an
+	// empty reader finds that part, even if the array has no elements.
 	return skipFields(&kbin.Reader{}, elementLayout)
 }

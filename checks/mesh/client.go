@@ -25,8 +25,9 @@ const (
 	// Older Consul servers report "no leader" after 7.2 seconds.
 	// Newer ones back off, and usually take longer than this timeout (getWaitTime in Consul's agent/consul/rpc.go).
 	requestTimeout = 9 * time.Second
-	// maxRequestAttempts limits the attempts at one request, and allows one for each of three Consul servers. An agent
-	// that has forwarded a request to a dead server returns an error, and uses the next server for the next request.
+	// maxRequestAttempts limits how often one request is sent. Three times is enough to try each of three Consul
+	// servers. An agent that has forwarded a request to a dead server returns an error, and forwards the next request
+	// to another server.
 	maxRequestAttempts = 3
 
 	leaderAPIPath       = "/v1/status/leader"
@@ -125,9 +126,9 @@ func (c consulClient) getACLFilteredList(ctx context.Context, path string, into 
 	return err
 }
 
-// isHealthFilteredForAdmin reports whether Consul hides some health checks from the administration token.
-// In that case the list that getACLFilteredList returned may be incomplete, because an agent that has no token of its
-// own omits entries silently.
+// isHealthFilteredForAdmin reports whether Consul hides some health checks from the administration token. In that case
+// getACLFilteredList has repeated its request with the agent's own token. The resulting list may be incomplete, because
+// an agent that has no token omits health checks without saying so.
 func (c consulClient) isHealthFilteredForAdmin(ctx context.Context) bool {
 	return c.token != "" && errors.Is(c.getAsAdmin(ctx, healthChecksAPIPath, new([]healthCheck)), errFilteredByACL)
 }

@@ -37,8 +37,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return findings, clusters
 }
 
-// judgeMesh returns the findings of every check that relies on this node's agent.
-// The argument witnesses holds the mesh as reported by each node that is still connected to it.
+// judgeMesh returns the findings of every check that relies on this node's agent. The argument witnesses holds one view
+// of the mesh from each node whose agent is still connected to the mesh.
 func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []checks.Finding {
 	agentFinding, unusableReason := s.judgeAgent()
 	if unusableReason != "" {

@@ -90,10 +90,12 @@ func (s meshState) seesOnlyItself() bool {
 	return len(alive) == 1
 }
 
-// isCutOff reports whether this node's agent is separated from the mesh, so that its report on other nodes is worthless.
+// isCutOff reports whether this node's Consul agent is separated from the mesh, so that its report on other nodes is
+// worthless.
 //
-// To such an agent a working mesh looks dead, and restarting the servers that it cannot reach would break the quorum
-// of the others. The agent is therefore blamed, unless the servers themselves report that they have no leader.
+// To such an agent a working mesh looks dead. A remedy that believed the agent would restart healthy servers, and so
+// break their quorum. An agent that reaches no server is therefore taken to be cut off, unless the servers themselves
+// report that they have no leader.
 func (s meshState) isCutOff() bool {
 	isMajority := func(servers []serverName) bool { return 2*len(servers) > len(s.servers) }
 

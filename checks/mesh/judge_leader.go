@@ -43,8 +43,8 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 
 		otherMesh := nodesWithPeers(witnesses, other.Peers.Value)
 		if len(nodesWithPeers(witnesses, s.Peers.Value)) > len(otherMesh) {
-			// The mesh is split.
-			// This node is in the larger part, and only the nodes of the smaller part report the split.
+			// The mesh has split into parts with different leaders. This node is in the larger part, and only the nodes
+			// of the smaller part report the split.
 			continue
 		}
 		return leaderCheck.Fail(s, wholeMeshTargetName,

@@ -12,8 +12,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// minFlappingFailures is the number of failures within an hour from which a Consul member counts as flapping.
-// A single restart cannot explain that many.
+// minFlappingFailures is how often a Consul member must fail within an hour to count as flapping (going down and up
+// repeatedly). A single restart cannot explain that many failures.
 const minFlappingFailures = 2
 
 // judgeMembers returns a finding for each node of the topology, and a warning for each Consul member that is stale or
@@ -33,8 +33,8 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 		isReplaced := isKnown && member.Status == memberStatusFailed &&
 			s.preferredMemberOfNode(s.nodeOfMember(member.Name)).Status == memberStatusAlive
 
-		// A member that belongs to no inventory node is reported, unless it has left the mesh.
-		// Consul forgets such a member within three days.
+		// A member that belongs to no inventory node is reported, unless it has left the mesh. A member that has left
+		// needs no action, because Consul forgets it within three days.
 		isForeign := !isKnown && s.hasInventory() && member.Status != memberStatusLeft
 
 		switch {
@@ -204,8 +204,9 @@ func (s meshState) describeWrongAddress(node platform.Node, member gossipMember)
 	return ""
 }
 
-// hasUnexpectedAddress reports whether a Consul member's address differs from the node's address in the inventory. It
-// returns false unless most members do have their node's address, because the mesh may simply run on another network.
+// hasUnexpectedAddress reports whether a Consul member's address differs from the node's address in the inventory. A
+// difference counts only if most members do use their inventory address. Otherwise the whole mesh may simply run on
+// another network, and the result is false.
 func (s meshState) hasUnexpectedAddress(node platform.Node, member gossipMember) bool {
 	isComparable := member.Name != "" && node.Address.IsValid() && !node.Address.IsLoopback()
 	mostMatch := 2*s.matchingAddressCount > len(s.membersByNode)

@@ -39,8 +39,8 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			WithRemedy(s.remedyWithAdminToken(listPeersAndMembersCommand).Repeatable())
 
 	case len(foreign) > 0 && !s.Members.succeeded():
-		// The result is unknown, because only Consul's member list could show whether these unrecognized peers are
-		// inventory nodes with a second address.
+		// These Raft peers have addresses that are not in the inventory, but they may be inventory nodes with a second
+		// address. Only Consul's member list could tell, and it is not available, so the result is unknown.
 		return raftPeersCheck.Unknown(s, wholeMeshTargetName,
 			"could not check which nodes have the addresses %s: %s", joinServerNames(foreign), s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage)).

@@ -51,8 +51,8 @@ func (s meshState) judgeServices() []checks.Finding {
 	findings = append(findings, s.judgeMissingSidecars()...)
 
 	// An empty service list may mean that Consul silently hid everything, as it does for a request without any token
-	// (maskResultsFilteredByACLs in its agent/consul/rpc.go).
-	// Only a report from autopilot proves that the probe had a valid token.
+	// (maskResultsFilteredByACLs in its agent/consul/rpc.go). Reading Consul's autopilot report requires a valid token,
+	// so the empty list is trusted only if the probe could read that report.
 	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
 		hidden := serviceHealthCheck.Unknown(s, wholeMeshTargetName,
 			"the agent shows no check of any service: it may not be allowed to read them").

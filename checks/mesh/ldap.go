@@ -21,8 +21,9 @@ var consulDaemonModePattern = regexp.MustCompile(`(?m)^ExecStart=\S*/service-dis
 
 const removeServerFromLDAPCommand = "su - zextras -c 'zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover' && systemctl start service-discover"
 
-// ldapTargets returns the local node, marked as a Consul server or a client agent according to its systemd unit. The
-// inventory is not trusted for this. If it omitted a real server, the remedy would take that server out of the mesh.
+// ldapTargets lists what the LDAP probe examines: a single item for the local node. The item records whether the node's
+// systemd unit starts a Consul server or a client agent. The inventory is not trusted for this, because it may omit a
+// real server. The check would then advise a change that takes that server out of the mesh.
 func ldapTargets(scope checks.Scope, host checks.Host) ([]checks.Target[consulDaemonMode], error) {
 	self := scope.Self().Node
 

@@ -39,7 +39,7 @@ type agentParams struct {
 	Server bool `json:"server,omitempty"`
 }
 
-// agentTargets returns the local agent as the only target.
+// agentTargets lists what the agent probe examines: a single item for the local Consul agent.
 func agentTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[agentParams], error) {
 	self := scope.Self().Node
 	return []checks.Target[agentParams]{{
@@ -125,7 +125,8 @@ func fetchLeader(ctx context.Context, client consulClient) (apiReply[string], er
 		return leader, err
 	}
 
-	// The agent serves "/" by itself, so this request tells a hung agent from hung servers.
+	// The agent answers a request for "/" without contacting a Consul server. This request therefore shows whether the
+	// agent itself hangs, or only the servers do.
 	rootCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
 	defer cancel()
 	if _, err = client.Get(rootCtx, "http://"+agentAddress+"/", nil); isHang(err) {

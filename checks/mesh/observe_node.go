@@ -14,8 +14,8 @@ import (
 
 type targetWithoutParams = checks.Target[checks.NoParams]
 
-// singleTargetFunc returns a function that lists a probe's only target, which has the given name and is on the local
-// node.
+// singleTargetFunc returns a function that lists what a probe examines. The list always has a single item, which has
+// the given name and is on the local node.
 func singleTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWithoutParams, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
 		return []targetWithoutParams{{Name: name, Node: scope.Self().Node}}, nil
@@ -49,7 +49,8 @@ func observeMemberFailures(ctx context.Context, host checks.Host, _ targetWithou
 	return failures, nil
 }
 
-// observePendingSetups returns the names of the shell scripts in the target directory, which need not exist.
+// observePendingSetups returns the names of the shell scripts in the directory of pending setups. A missing directory
+// is no error.
 func observePendingSetups(_ context.Context, host checks.Host, target targetWithoutParams) ([]string, error) {
 	entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(target.Name, "/"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -41,8 +41,8 @@ type meshState struct {
 	unhealthy []serverName
 }
 
-// allAgentsSummary combines the reports of all agents.
-// An agent that sees no other member contributes only to the field idleServers.
+// allAgentsSummary combines the reports of all agents. The report of an agent that sees no other member is used only to
+// record that a server is down or has no leader.
 type allAgentsSummary struct {
 	someNodeSeesLeader     bool
 	someServerSeesNoLeader bool
@@ -174,8 +174,8 @@ func (s *meshState) classifyServers(health *autopilotHealth) {
 	}
 }
 
-// findServers returns the mesh servers from the first source that is available: the inventory, Consul's member list, or
-// the topology's assumption.
+// findServers returns the mesh servers that the inventory lists. Without an inventory, it returns the servers in
+// Consul's member list. If that list is unavailable too, it returns the nodes that are assumed to be mesh servers.
 func (s meshState) findServers() []serverName {
 	var servers []serverName
 	if s.hasInventory() || len(s.Members.Value) == 0 {

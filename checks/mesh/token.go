@@ -30,8 +30,8 @@ type tokenSource struct {
 	From string `json:"from,omitempty"`
 	// Err is the reason why no token was found.
 	Err checks.ProbeError `json:"unseen,omitzero"`
-	// OnlyOnServers is set if no token was available because none is configured and only mesh servers store one, which
-	// this node is not.
+	// OnlyOnServers is set if no token is configured and this node is not a mesh server. Only mesh servers store the
+	// token.
 	OnlyOnServers bool `json:"elsewhere,omitempty"`
 }
 

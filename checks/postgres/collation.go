@@ -32,8 +32,9 @@ type collationMismatch struct {
 	Actual   string `json:"actual"`
 }
 
-// queryCollations returns the databases with a collation mismatch. It is separate from serverStateQuery, because
-// older versions lack the SQL function that it uses, and because that function fails if a locale is missing.
+// queryCollations returns the databases with a collation mismatch. Its query is not part of serverStateQuery, because
+// it can fail: the SQL function pg_database_collation_actual_version does not exist in older PostgreSQL versions, and
+// returns an error if a locale is missing.
 func queryCollations(ctx context.Context, conn *pgconn.PgConn) *collationData {
 	results, err := conn.Exec(ctx, collationMismatchQuery).ReadAll()
 	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxResponseListLength || !hasColumnCount(results[0], 3)) {

@@ -15,8 +15,8 @@ import (
 // maxResponseBytes limits the data read from Patroni, HAProxy or PostgreSQL. Real responses have a few kilobytes.
 const maxResponseBytes = 1 << 20
 
-// An httpClient queries one HTTP server. It also tracks how far its connections got, which a request's error alone
-// does not show.
+// An httpClient queries one HTTP server. It also records whether the server accepted a connection and whether it sent
+// any data, because the error of a failed request does not show that.
 type httpClient struct {
 	*peer.HTTPClient
 	*progressRecordingDialer
@@ -41,8 +41,8 @@ func (c httpClient) getExpectingStatusOK(ctx context.Context, path string) (peer
 	return response, err
 }
 
-// fetchJSON requests the path, and returns the decoded body and the response header.
-// Its errors name only the path, because the probe's target already has the address.
+// fetchJSON requests the path, and returns the decoded body and the response header. Its errors name the path but not
+// the server's address, because the probe's result already records the address.
 func fetchJSON[T any](ctx context.Context, client httpClient, path string) (T, http.Header, error) {
 	response, err := client.getExpectingStatusOK(ctx, path)
 
@@ -61,8 +61,9 @@ func fetchJSON[T any](ctx context.Context, client httpClient, path string) (T, h
 	return value, response.Header, nil
 }
 
-// classifyFailure returns how the connection of a failed request ended. The client must have sent no other request.
-// If the server sent an unusable response, it returns requestErr instead.
+// classifyFailure returns how the connection of a failed request ended, for example with a refusal or a timeout. If the
+// server did respond, but with unusable data, it returns requestErr instead. The failed request must be the only one
+// that this client has sent.
 func (c httpClient) classifyFailure(ctx context.Context, requestErr error) (peer.Contact, error) {
 	if !c.accepted.Load() {
 		return peer.ClassifyDialError(ctx, requestErr)

@@ -44,8 +44,9 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	}
 
 	for result := range haproxyProbe.Results(observations) {
-		// Look up the cluster as the HAProxy node observed it. The state is empty if that node did not probe Patroni,
-		// so the scope that the HAProxy check needs is set explicitly.
+		// Look up the database cluster as the node that runs HAProxy observed it. If that node did not probe Patroni,
+		// the lookup returns an empty state. The HAProxy check needs the state's scope field even then, so that field
+		// is set below.
 		state := states[result.Vantage]
 		state.scope = scope
 		for _, port := range expectedHAProxyPorts(scope, result.Target.Name) {
@@ -99,9 +100,9 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	return append(findings, c.judgeFailureTolerance(clusters[0], readiness)), clusters
 }
 
-// judgeWithoutCluster returns the findings for a platform with fewer than two known database nodes.
-// If Patroni is installed on the probing node, there is a cluster whose members are unknown, so the checks are unknown
-// and not skipped.
+// judgeWithoutCluster returns the findings for a platform with fewer than two known database nodes. Normally the checks
+// of the Patroni cluster are then skipped. If Patroni is installed on the probing node, a cluster does exist but its
+// members are not known, so the findings are unknown instead.
 func judgeWithoutCluster(scope checks.Scope, vantage string, observations checks.Observations) []checks.Finding {
 	hasPatroni := isPatroniInstalled(vantage, observations)
 	unobserved := checks.Unobserved(vantage)
@@ -147,8 +148,9 @@ func isPatroniInstalled(node string, observations checks.Observations) bool {
 	return false
 }
 
-// Unknown returns an unknown finding about the whole cluster, caused by the members that returned no status.
-// It has the name of [checks.Check.Unknown] because the tests of message style find messages by method name.
+// Unknown returns an unknown finding about the whole database cluster. Its causes are the findings on the members that
+// returned no status. The method must have the same name as [checks.Check.Unknown], because the tests that check the
+// wording of messages look for calls by that name.
 func (c clusterState) Unknown(check *checks.Check, format string, args ...any) checks.Finding {
 	finding := check.Unknown(c.provenance, clusterTarget, format, args...)
 	return cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))

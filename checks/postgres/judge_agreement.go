@@ -135,7 +135,8 @@ func duplicateNames(sortedNames []string) []string {
 }
 
 // judgeDCSAccess checks that a member can reach Patroni's distributed configuration store (DCS), and that some member
-// holds the leader lock there. A free lock in a healthy DCS is reported as a consequence of the missing leader.
+// holds the leader lock there. If the DCS works but no member holds the lock, the finding names the missing leader as
+// its cause.
 func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	node := member.Node()
 	if member.lacksStatus() {

@@ -79,7 +79,8 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 }
 
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold
-// the lock. If the leaders hold different databases, the lock does not show which is right, so a person must decide.
+// the lock. If the leaders hold different databases, the lock does not show which database is the right one, so the
+// administrator must decide.
 func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	finding := leaderCheck.Fail(c.provenance, clusterTarget,
 		"%s accept writes at the same time: their databases diverge", formatNodes(leaders)).

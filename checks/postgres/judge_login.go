@@ -70,8 +70,9 @@ func (c clusterState) judgeFailedLogin(result loginResult, data sqlSessionData) 
 	return finding
 }
 
-// findingAfterFailedLogin returns the finding for a check that needs a session, after the login failed.
-// If the login was skipped or deliberately not sent, the check is skipped, so that the reason is reported only once.
+// findingAfterFailedLogin returns the finding for a check that needs a PostgreSQL session, after the login failed. The
+// finding is normally unknown. If the login was skipped or deliberately not sent, the finding is a skip, so that the
+// report does not repeat the reason for every such check.
 func findingAfterFailedLogin(check *checks.Check, result loginResult, login checks.Finding) checks.Finding {
 	node := result.Target.Node
 

@@ -54,8 +54,8 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
-	// Compare the replica's last probed WAL position with the leader's first probed one.
-	// Writes that happen between the requests then do not count as lag.
+	// The probe may read a member's WAL position more than once. Compare the replica's last reading with the leader's
+	// first reading, so that writes between the probe's requests do not count as lag.
 	lag := max(0, leader.Status.WAL.Written-replica.latestStatus().WAL.Replayed)
 	finding := c.judgeStreaming(replica, leader, lag)
 	if leader.Status.WAL.Written != 0 {

@@ -92,9 +92,9 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 		WithRemedy(restartRemedy.Then(switchoverRemedy), cluster.NodeNames(members)...)
 }
 
-// describePendingRestarts returns a line and a remedy for each member with a scheduled or pending restart.
-// Each command runs on the member itself. Carbonio's members advertise a loopback address, so patronictl always
-// restarts the local node, whichever member it names.
+// describePendingRestarts returns a line and a remedy for each member with a scheduled or pending restart. Each restart
+// command must be run on the member that it restarts. Carbonio's members advertise a loopback address, so patronictl
+// always restarts the local node, even if the command names another member.
 func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.Remedy) {
 	var lines checks.TextLines
 	var remedy checks.Remedy

@@ -103,8 +103,8 @@ func (c clusterState) describeRecentFailovers(history []failoverEvent) checks.Te
 	return lines
 }
 
-// formatFailoverCount returns the number of recent failovers. It adds "or more" if recent failovers fill the whole
-// recorded history, because the probe records only a limited number.
+// formatFailoverCount returns the number of recent failovers. The probe records only a limited number of failovers. If
+// that limit was reached and all recorded failovers are recent, the text ends in "or more".
 func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
 	dated := xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() })
 	if len(history) >= maxRecordedFailovers && recentCount == len(dated) {
@@ -113,12 +113,13 @@ func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount
 	return checks.Amount(strconv.Itoa(recentCount))
 }
 
-// memberWithForkedTimeline returns the member that, according to the failover history, began the leader's current
-// timeline. It returns false if that member is the leader itself.
+// memberWithForkedTimeline looks for a member other than the leader that, according to the failover history, began the
+// leader's current timeline.
 //
-// Every promotion begins a new timeline, so a different member means that two members chose the same timeline number,
-// each while the other was away. Patroni then neither rewinds the replica nor corrects the history
-// (update_cluster_history in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
+// It returns that member and true if there is one. Every promotion begins a new timeline, so the history should name
+// the leader. Another name means that two members were each promoted while the other was away, and chose the same
+// timeline number. Patroni then neither rewinds the replica nor corrects the history (update_cluster_history in
+// https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
 func (c clusterState) memberWithForkedTimeline() (clusterMember, bool) {
 	leader, _ := c.soleLeader()
 	status := leader.latestStatus()

@@ -10,7 +10,8 @@ import (
 // A failoverReadiness records whether a replica could take over as the leader now.
 type failoverReadiness struct {
 	canTakeOver cluster.Tristate
-	// reason explains why the member cannot or may not take over. It is empty if the member can.
+	// reason explains why the member cannot take over as the leader, or why that is uncertain. It is empty if the
+	// member can take over.
 	reason checks.Text
 	remedy checks.Remedy
 }
@@ -97,8 +98,9 @@ func (c clusterState) assessReplicaFreshness(
 }
 
 // assessUnreachableReplica returns whether a replica could take over although its Patroni returned no status. It relies
-// on the leader's report. If the replica streams and the probe could not connect to it, only the network path from the
-// probing node may be broken. If the probe did reach the host, the replica's Patroni hangs.
+// on what the leader reports about the replica. If the replica streams but the probe could not reach its host, the
+// fault may lie only in the network path from the probing node. If the probe reached the host and got no response, the
+// replica's Patroni hangs.
 func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) failoverReadiness {
 	isStreaming := c.replicationState(replica) == stateStreaming
 	lag := leader.findListedMember(replica.Target).Lag
@@ -135,9 +137,9 @@ func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 
 // exceedsFailoverLag reports whether the replica is too far behind for Patroni to promote it.
 //
-// Patroni measures the lag from the position that the leader last wrote to the DCS.
-// A busy leader also writes between the probe's requests, which is not real lag.
-// The lag must therefore exceed the limit both by the probed positions and by Patroni's own figure.
+// Two measures of the lag must both exceed the limit. The first is the difference between the WAL positions that the
+// probe read. It can be too high, because a busy leader keeps writing between the probe's requests. The second is
+// Patroni's own figure, measured from the position that the leader last stored in Consul.
 func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
 	limit := c.numericPatroniSetting("maximum_lag_on_failover")
 	wal := replica.latestStatus().WAL
@@ -149,8 +151,8 @@ func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
 	return listedLag == unknownLag || int64(listedLag) > limit
 }
 
-// toToleranceClusters returns PostgreSQL in the form from which failure tolerance is computed.
-// The argument available groups the members by whether they lead or can take over.
+// toToleranceClusters describes the PostgreSQL nodes as a [checks.Cluster], from which the number of nodes that may
+// fail is computed. The argument available says which members are the leader or could become the leader.
 func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMember]) []checks.Cluster {
 	service := checks.Cluster{
 		Check:   failureToleranceCheck,
@@ -190,9 +192,10 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 
 // survivesConsulLoss reports whether Patroni's failsafe mode keeps the leader working without Consul.
 //
-// For that the leader must reach the API of every other member, which Carbonio's loopback addresses prevent. No member
-// may be a Consul server either, because the failure that stops Consul could then also remove that member
-// (check_failsafe_topology in https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py).
+// In failsafe mode the leader must reach the API of every other member. That is impossible if the members advertise a
+// loopback address, as in Carbonio's setup. In addition, no member may run on a Consul server, because losing that node
+// could stop both Consul and the member. The source is check_failsafe_topology in
+// https://github.com/patroni/patroni/blob/v4.1.5/patroni/ha.py.
 func (c clusterState) survivesConsulLoss() bool {
 	if c.isFailsafeActive() {
 		return true

@@ -65,8 +65,9 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 		return finding
 	}
 
-	// Compare with the version of the leader or, without a leader, of most members.
-	// If that version is too old for Carbonio, the members that run it fail instead of this one.
+	// Compare this member's PostgreSQL version with the leader's. Without a leader, use the version that most members
+	// run. If the version used for comparison is too old for Carbonio, a difference is not this member's fault: the
+	// check fails for the members with the old version instead.
 	reference := c.leaderOrMajorityStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
 	if majorDiffers && !isTooOldForRelease(reference, c.scope.Vantage(node).Release) {

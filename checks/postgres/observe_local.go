@@ -45,8 +45,9 @@ type haproxyServer struct {
 	CheckStatus string `json:"check,omitempty"`
 }
 
-// isTransitioning reports whether the server's status is about to change. "UP 1/3" goes down after the next failed
-// health checks, and "DOWN 1/2" comes up after the next good ones (https://docs.haproxy.org/2.8/management.html#9.1).
+// isTransitioning reports whether the server's status is about to change. A server with the status "UP 1/3" goes down
+// if its next health checks fail. A server with the status "DOWN 1/2" comes up if they pass
+// (https://docs.haproxy.org/2.8/management.html#9.1).
 func (s haproxyServer) isTransitioning() bool { return strings.Contains(s.Status, "/") }
 
 var localhostAddresses = []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}

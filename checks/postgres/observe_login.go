@@ -19,10 +19,11 @@ import (
 	"carbonio-check/platform"
 )
 
-// loginParams holds the PostgreSQL login, and the transports over which it may be sent.
+// loginParams holds the PostgreSQL login, and the kinds of connection (Unix socket, TLS or plain TCP) over which it may
+// be sent.
 type loginParams struct {
 	platform.Login
-	// Socket is the path of PostgreSQL's Unix socket. It is set only if the target is the local node.
+	// Socket is the path of PostgreSQL's Unix socket. It is set only if the probed server runs on the local node.
 	Socket string `json:"socket,omitempty"`
 	// Unverified is set if the administrator allows the login without a verified certificate.
 	Unverified bool `json:"unverified,omitempty"`
@@ -85,9 +86,10 @@ type replicationSlot struct {
 
 // serverStateQuery reads the server's state, its databases and its replication slots in one round trip.
 //
-// It ignores a default_transaction_read_only that applies only to the probe's own user or database. It reads
-// wal_status through JSON, because older versions lack that column. It also counts sessions by database and user,
-// because the backend_type of other users' sessions is null without the role pg_read_all_stats.
+// It ignores the setting default_transaction_read_only if that applies only to the probe's own user or database. It
+// reads the column wal_status through JSON, because older PostgreSQL versions lack that column. It counts client
+// sessions by the column backend_type, which is null for other users' sessions unless the probe has the role
+// pg_read_all_stats. If the column is null, any session with a database and a user counts.
 const serverStateQuery = `SELECT current_setting('server_version_num'), pg_is_in_recovery(),
  coalesce((SELECT setting FROM pg_settings WHERE name = 'default_transaction_read_only' AND source NOT IN ('user', 'database', 'database user')), 'off'),
  current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL));
@@ -147,8 +149,9 @@ type loginTransport struct {
 	tlsConfig *tls.Config
 }
 
-// allowedTransports returns the transports over which the login may be sent, safest first. The server must prove its
-// identity unless the administrator waives that, because md5 and even SCRAM reveal enough to guess passwords offline.
+// allowedTransports returns the kinds of connection (Unix socket, TLS or plain TCP) over which the login may be sent,
+// safest first. A false server could use an md5 or even a SCRAM login to guess the password offline. The server must
+// therefore prove its identity, unless the administrator has waived that.
 func allowedTransports(host checks.Host, target checks.Target[loginParams]) []loginTransport {
 	var transports []loginTransport
 	if target.Ask.Socket != "" {

@@ -74,8 +74,9 @@ func (d patroniData) latestStatus() memberStatus {
 	return *cmp.Or(d.LaterStatus, d.Status, &memberStatus{})
 }
 
-// findListedMember returns the target node's entry in the member list that this Patroni returned, or an empty entry if
-// there is none. It matches by name, because the playbook names members after the inventory, and otherwise by address.
+// findListedMember looks up the given node in the member list that this Patroni returned. It returns the zero value if
+// the node is not listed. It first searches by node name, because Carbonio's Ansible playbook names each member after
+// its node. It then searches by address.
 func (d patroniData) findListedMember(target parameterlessTarget) listedMember {
 	if d.Cluster == nil {
 		return listedMember{}
@@ -107,8 +108,9 @@ func (d patroniData) isElecting(self parameterlessTarget) bool {
 	return listing.Name != "" && listing.isLeader() != status.isRunningLeader()
 }
 
-// seemsToLag reports whether replication looks unhealthy in the member's first status. For a replica that means too
-// much lag. For a leader it means a running replica without a connection, which is normal just after the replica joins.
+// seemsToLag reports whether replication looks unhealthy in the member's first status. A replica looks unhealthy if it
+// lags too much. A leader looks unhealthy if a running replica is not connected to it, although that is normal just
+// after the replica joins.
 func (d patroniData) seemsToLag(self parameterlessTarget) bool {
 	status := d.Status
 	if status.State != stateRunning {
@@ -255,12 +257,13 @@ func (c httpClient) fetchConfig(ctx context.Context) map[string]json.RawMessage 
 	return config
 }
 
-// pingPostgresIfPatroniSilent reports whether PostgreSQL responds on a node whose Patroni does not. Such a PostgreSQL
-// may still accept writes. It sends an SSLRequest, the only message that needs no login
-// (https://www.postgresql.org/docs/16/protocol-flow.html#PROTOCOL-FLOW-SSL).
+// pingPostgresIfPatroniSilent tests whether PostgreSQL responds on a node whose Patroni does not, because such a
+// PostgreSQL may still accept writes.
 //
-// It first waits up to half of the remaining time for Patroni's status.
-// If the channel gotStatus reports that the status arrived, it does not connect and returns the zero value.
+// The function first waits for Patroni, for up to half of the remaining time. If the channel gotStatus reports that
+// Patroni responded, the function returns the zero value without connecting. Otherwise it sends PostgreSQL an
+// SSLRequest, the only message that needs no login
+// (https://www.postgresql.org/docs/16/protocol-flow.html#PROTOCOL-FLOW-SSL).
 func pingPostgresIfPatroniSilent(
 	ctx context.Context, gotStatus <-chan bool, network checks.Network, patroniAddress string,
 ) peer.Contact {

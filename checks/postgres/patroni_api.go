@@ -168,8 +168,9 @@ type failoverTags struct {
 	Priority   json.RawMessage `json:"failover_priority,omitempty"`
 }
 
-// forbidsPromotion reports whether the tags exclude the member from a failover. A failover_priority of 0 excludes it
-// too, unless nofailover is also set (https://github.com/patroni/patroni/blob/v4.0.4/patroni/tags.py).
+// forbidsPromotion reports whether the tags exclude the member from a failover. The tag nofailover decides if it is
+// present. Otherwise a failover_priority of 0 excludes the member
+// (https://github.com/patroni/patroni/blob/v4.0.4/patroni/tags.py).
 func (t failoverTags) forbidsPromotion() bool {
 	if value := string(t.NoFailover); value != "" {
 		return value != "false" && value != "null"

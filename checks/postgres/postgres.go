@@ -38,7 +38,7 @@ var allChecks = []*checks.Check{
 	databaseOwnersCheck, collationCheck, versionCheck, failureToleranceCheck,
 }
 
-// clusterTarget is the target of findings about the database cluster as a whole.
+// clusterTarget is the name that a finding shows in place of a node name if it is about the whole database cluster.
 const clusterTarget = "postgres"
 
 // Carbonio's HA setup uses these ports.

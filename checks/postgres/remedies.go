@@ -21,8 +21,9 @@ const (
 	// reinitCommandPrefix, followed by a member name, deletes that replica's database and copies the leader's.
 	reinitCommandPrefix = patronictlPrefix + "reinit carbonio-psql-cluster "
 
-	// moveLeaderCommand hands the leader role to a replica. patronictl switchover cannot do that in Carbonio, where
-	// all members advertise a loopback address, so the leader queries itself when it checks the replica's health.
+	// moveLeaderCommand hands the leader role to a replica by stopping Patroni on the leader. The command patronictl
+	// switchover does not work in Carbonio, because all members advertise a loopback address. When the leader tries to
+	// check the replica's health before the switchover, it reaches only itself.
 	moveLeaderCommand = "systemctl stop patroni   # a replica takes over at once; patronictl switchover does not work with connect_address 127.0.0.1\n" +
 		"sleep 15; systemctl start patroni"
 )
@@ -31,8 +32,9 @@ func showJournalRemedy(node string) checks.Remedy {
 	return checks.RunOn(node, showJournalCommand).Repeatable()
 }
 
-// rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The reinit command is only
-// advice, so that it is not pasted with the rest. The fault that stops streaming may also make the new copy fail.
+// rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort, patronictl
+// reinit, deletes the replica's data and copies the leader's. That copy may fail for the same reason as the replication
+// did. The remedy therefore prints reinit as advice, so that it is not pasted with the other commands.
 func rejoinReplicaRemedy(node string) checks.Remedy {
 	return checks.RunOn(node, showJournalCommand+"\n"+showWALDiskCommand).Repeatable().Then(
 		checks.Advise("only if the disk has room and the leader accepts its login (pg_hba.conf), as a last resort that deletes its copy first:"),
@@ -65,9 +67,9 @@ runuser -u postgres -- /usr/lib/postgresql/%d/bin/pg_ctl stop -m fast -D /var/li
 		"copy that directory before Patroni is started there again: it discards what only this node has written"))
 }
 
-// recopyForkedReplicaRemedy returns the remedy for a replica that began the same timeline as its leader.
-// It also deletes the failover history in Consul. That history would keep naming the replica after a reinit,
-// because Patroni rewrites it only if it is missing.
+// recopyForkedReplicaRemedy returns the remedy for a replica that began the same timeline as its leader. The remedy
+// copies the leader's data to the replica, and deletes the failover history in Consul. Patroni rewrites the history
+// only if it is missing, so the old history would keep naming the replica as the origin of the timeline.
 func recopyForkedReplicaRemedy(node string) checks.Remedy {
 	return checks.RunOn(node, `config=/etc/patroni/config.yml   # RHEL: patroni.yml
 runuser -u postgres -- pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)" &&   # keeps the rows that only this node has; needs room for all databases
@@ -76,8 +78,9 @@ CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' $config | tr -d '"') consul 
 		Then(checks.Advise("if it has been copied anew since that failover, the first and the last line are enough"))
 }
 
-// addHAProxyServersRemedy returns the commands that add the playbook's server line for each missing database node to
-// haproxy.cfg, below the line of anchor. It returns nil if Patroni lists no address for one of the nodes.
+// addHAProxyServersRemedy returns the commands that add a "server" line to haproxy.cfg for each missing database node.
+// The lines have the same form as in Carbonio's Ansible playbook. The argument anchor is an existing server, below
+// whose line they are inserted. The result is nil if Patroni lists no address for a missing node.
 func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor haproxyBackendNode) checks.Remedy {
 	const configPath = "/etc/haproxy/haproxy.cfg"
 	leader, _ := c.soleLeader()

@@ -56,8 +56,9 @@ func (m clusterMember) isPostgresDown() bool {
 	return m.hasStatus() && status.State != stateRunning && status.State != stateStreaming && !status.isInTransition()
 }
 
-// timeSinceDCSContact returns how long before its response the member last reached the DCS, and whether that is known.
-// Both times come from the member's own clock, so clock skew does not matter.
+// timeSinceDCSContact returns how long the member had been without contact to Consul, Patroni's distributed
+// configuration store (DCS), when it responded to the probe. It also returns whether that is known. The member's own
+// clock gives both the time of the contact and the time of the response, so clock skew does not matter.
 func (m clusterMember) timeSinceDCSContact() (time.Duration, bool) {
 	if m.lacksStatus() || m.Status.DCSLastSeen <= 0 || m.Date.IsZero() {
 		return 0, false
@@ -162,8 +163,9 @@ func (c clusterState) isMissingFromMemberLists(member clusterMember) bool {
 
 // isLeader reports whether the member is a leader, according to its Patroni or its PostgreSQL.
 //
-// A member may still accept writes when its Patroni does not respond, or got no response from PostgreSQL. A member is
-// ruled out as a leader only if its PostgreSQL is in recovery, refuses connections, or streams from another member.
+// A member may still accept writes even if its Patroni does not respond, or if its Patroni cannot query PostgreSQL. A
+// member is ruled out as a leader only if its PostgreSQL is in recovery, refuses connections, or streams from another
+// member.
 func (c clusterState) isLeader(member clusterMember) cluster.Tristate {
 	status := member.latestStatus()
 	if status.isRunningLeader() || member.hasSQLData() && !member.sql.InRecovery {
@@ -212,8 +214,8 @@ func (c clusterState) lockHolder() (clusterMember, bool) {
 	return holders[0], true
 }
 
-// leaderOrMajorityStatus returns the status with which each member is compared, to find members of another cluster.
-// That is the leader's status or, without one, the status that most members agree with.
+// leaderOrMajorityStatus returns the leader's status. If there is no leader, it returns the status that most members
+// agree with. Callers compare each member with this status, to find members that belong to another cluster.
 func (c clusterState) leaderOrMajorityStatus() memberStatus {
 	if leader, _ := c.soleLeader(); leader.hasStatus() {
 		return *leader.Status
@@ -252,8 +254,9 @@ func (c clusterState) isStrictlySynchronous() bool {
 
 // areCommitsBlocked reports whether every commit waits for a synchronous standby that does not exist.
 //
-// The leader's own replication state takes precedence over the DCS. Until Patroni has chosen a standby, any streaming
-// replica can confirm commits. The DCS also keeps listing a lost standby for a while.
+// It trusts the leader's own list of replication connections over the member list in Consul, which can mislead in two
+// ways. Consul lists no standby until Patroni has chosen one, although any streaming replica can confirm commits until
+// then. Consul also keeps listing a lost standby for a while.
 func (c clusterState) areCommitsBlocked() bool {
 	leader, ok := c.soleLeader()
 	if !ok || !c.isStrictlySynchronous() {
@@ -324,8 +327,9 @@ func (c clusterState) hasLostDCS(member clusterMember) bool {
 		(status.FailsafeActive || sinceContact > c.lockTTL() || status.Unlocked && member.Cluster == nil)
 }
 
-// staleLockHolder returns the node that the member lists as the lock holder, if that node is in fact a running replica.
-// Otherwise it returns "". Such outdated data can come from a Consul that has lost its quorum but still responds.
+// staleLockHolder detects that a member has outdated information on who holds the leader lock. If the member names a
+// lock holder that is in fact a running replica, it returns that replica's node. Otherwise it returns "". Outdated
+// information can come from a Consul that has lost its quorum but still responds.
 func (c clusterState) staleLockHolder(member clusterMember) string {
 	if member.Cluster == nil {
 		return ""

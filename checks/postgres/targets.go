@@ -14,7 +14,7 @@ import (
 // postgresSocketPath is the Unix socket on which PostgreSQL accepts local logins, on both Ubuntu and RHEL.
 const postgresSocketPath = "/var/run/postgresql/.s.PGSQL.5432"
 
-// A parameterlessTarget is the target of a probe that has no parameters.
+// A parameterlessTarget names the thing that a probe examines, such as a node, for a probe that has no parameters.
 type parameterlessTarget = checks.Target[checks.NoParams]
 
 // isPatroniCluster reports whether the platform runs Patroni. The playbook installs Patroni if the inventory has at
@@ -23,7 +23,8 @@ func isPatroniCluster(scope checks.Scope) bool {
 	return len(scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
 }
 
-// patroniTargets returns the Patroni API of every database node, or nothing if there is no cluster.
+// patroniTargets lists what the Patroni probe examines: the address of Patroni's API on every database node. The list
+// is empty if the platform has no Patroni cluster.
 func patroniTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	if !isPatroniCluster(scope) {
 		return nil, nil
@@ -34,7 +35,8 @@ func patroniTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, e
 	}), nil
 }
 
-// loginTargets returns the PostgreSQL port of every database node, or nothing if no login is configured.
+// loginTargets lists what the login probe examines: the PostgreSQL server on every database node. The list is empty if
+// no login is configured.
 func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginParams], error) {
 	login := loginSetting.Value(scope)
 	if login.User == "" || host.Secret == nil {
@@ -64,7 +66,8 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	return targets, nil
 }
 
-// systemdUnitTargets returns the local node if it is a database node that may be part of a Patroni cluster.
+// systemdUnitTargets lists the nodes whose systemd units the probe reads. That is the local node if it is a database
+// node that may be part of a Patroni cluster, and no node otherwise.
 func systemdUnitTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	node := scope.Node(scope.Self().Node)
 	mayBeClustered := isPatroniCluster(scope) || scope.Topology.Inventory == nil
@@ -74,7 +77,8 @@ func systemdUnitTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarge
 	return []parameterlessTarget{{Name: node.Name, Node: node.Name}}, nil
 }
 
-// haproxyTargets returns the local node if it should run HAProxy.
+// haproxyTargets lists the nodes whose HAProxy the probe examines. That is the local node if it should run HAProxy, and
+// no node otherwise.
 func haproxyTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	if len(expectedHAProxyPorts(scope, scope.Self().Node)) == 0 {
 		return nil, nil

@@ -13,8 +13,9 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 
-	// These maps record, for each probing node, whether mailbox replication is switched off and whether that is
-	// unknown. Without an inventory, only Carbonio's list of Kafka brokers shows whether replication is intended.
+	// replicationOff records, for each probing node, whether mailbox replication is switched off. intentUnknown records
+	// whether the node cannot tell if the platform is meant to replicate. Without an inventory, the only sign of that
+	// intent is the list of Kafka brokers in Carbonio's configuration.
 	replicationOff := map[string]bool{}
 	intentUnknown := map[string]bool{}
 	for result := range brokersProbe.Results(observations) {

@@ -104,9 +104,9 @@ func formatAge(age time.Duration) checks.Amount {
 	return checks.Amount(fmt.Sprintf("%d minutes", int(age.Minutes())))
 }
 
-// judgeHabeatLock returns a finding and true if a lock file is stale, or might be. habeat removes its lock files as
-// soon as the watched mailstore responds again.
-// A stale lock file makes habeat mistake the next outage for a promotion in progress.
+// judgeHabeatLock returns a finding and true if a lock file is stale, or might be. The failover tool habeat removes its
+// lock files as soon as the watched mailstore responds again. A stale lock file makes habeat mistake the next outage
+// for a promotion in progress.
 func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (checks.Finding, bool) {
 	age := result.At.Sub(lock.Since)
 	if habeat.AnswersPing == nil {
@@ -194,8 +194,9 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 		WithRemedy(checks.RunHere(command), watched, fullName, configPath)
 }
 
-// judgeMailstoreMissingInConsul returns the failure for a mailstore that is running but is not listed as alive in the
-// Consul reply that the failover tool habeat gets. One lost ping would then trigger a promotion.
+// judgeMailstoreMissingInConsul returns the failure for a running mailstore that Consul does not list as alive when the
+// failover tool habeat asks. habeat asks Consul after a lost ping, so a single lost ping would make it promote the
+// replicas of that mailstore's accounts.
 func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) checks.Finding {
 	reply := checks.Textf("%d members without %s", habeat.Member.Listed, habeat.Watched)
 	if habeat.Member.Status != 0 {

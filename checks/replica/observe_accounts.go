@@ -211,9 +211,9 @@ func (p accountsParams) classifyAccount(mailstore string, status accountStatus, 
 	return account
 }
 
-// classifyReplica returns the problem of one replica, or "" if it has none.
-// The argument earlier holds the replicas that Carbonio lists before this one for the same account.
-// The order of the cases matters, because each problem can cause the ones after it.
+// classifyReplica returns the problem of one replica, or "" if it has none. The argument earlier holds the replicas
+// that Carbonio lists before this one for the same account. The function tests for causes before their symptoms, so the
+// order of its cases matters.
 func (p accountsParams) classifyReplica(
 	account accountStatus, replica replicaStatus, earlier []replicaStatus,
 ) replicaProblem {
@@ -290,10 +290,10 @@ func compareWorstFirst(a, b problemAccount) int {
 // accountIDPattern matches a UUID. Only such an ID is copied from Carbonio's output to a command line.
 var accountIDPattern = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
-// detectCatchingUp queries a sample of the stalled or unavailable replicas again, to see whether they are advancing.
-// Unavailable replicas are included because a new replica is unavailable until it is complete.
-// No pause is needed before the query, because the command itself takes seconds.
-// If all sampled replicas with one problem have advanced, every account with that problem counts as catching up.
+// detectCatchingUp finds out whether the replicas that seem stalled or unavailable are in fact catching up. A new
+// replica, for example, is unavailable until it is complete. The function queries a sample of these replicas a second
+// time. It needs no pause before that, because Carbonio's command itself takes seconds. If all sampled stalled replicas
+// have advanced, all stalled replicas count as catching up. The same rule applies to the unavailable replicas.
 func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, subcommand string) error {
 	stuckByID := map[string]problemAccount{}
 	var ids []string
@@ -331,8 +331,8 @@ func (d *accountsData) detectCatchingUp(ctx context.Context, host checks.Host, s
 	return nil
 }
 
-// hasReplicaAdvanced reports whether the replica that has the problem has made progress, according to a later status of
-// the account.
+// hasReplicaAdvanced reports whether the account's faulty replica has received data since it was first queried. The
+// argument later is the account's status from a second query.
 func (a problemAccount) hasReplicaAdvanced(later accountStatus) bool {
 	return slices.ContainsFunc(later.Replicas, func(replica replicaStatus) bool {
 		return replica.Destination == a.Destination && replica.position() != a.position

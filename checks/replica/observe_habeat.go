@@ -150,8 +150,8 @@ func readHabeatConfig(host checks.Host, path string) (habeatConfig, error) {
 	return config, nil
 }
 
-// findHabeatLocks returns those of habeat's three configured lock files that exist.
-// For two of them, habeat appends its configured role to the file name.
+// findHabeatLocks returns those of habeat's three configured lock files that exist. habeat appends the value of its
+// role setting, such as "appserver", to the names of two of these files.
 func findHabeatLocks(host checks.Host, config habeatConfig) ([]habeatLock, error) {
 	roleSuffix := "-" + config.value("local", "role")
 	paths := []string{
@@ -181,8 +181,9 @@ func findHabeatLocks(host checks.Host, config habeatConfig) ([]habeatLock, error
 // habeatLogLinePattern matches a line that habeat.py logs. Its timestamp is in local time, without a time zone.
 var habeatLogLinePattern = regexp.MustCompile(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),\d+ (.*)$`)
 
-// findLastHabeatRun returns the time of the last STOP line in habeat's log. The log has no time zone, so the time is
-// computed relative to the last line, which was written at the file's modification time.
+// findLastHabeatRun returns when habeat last finished a run, which is the time of the last STOP line in its log. The
+// log's timestamps have no time zone, so only differences between them are usable. The log's last line was written at
+// the file's modification time. The function subtracts from that time the gap between the STOP line and the last line.
 func findLastHabeatRun(host checks.Host) (time.Time, error) {
 	tail, modified, err := readLogTail(host, habeatLogPath)
 	if err != nil {
@@ -227,7 +228,7 @@ func readLogTail(host checks.Host, path string) (string, time.Time, error) {
 
 // queryMailstoreConsulStatus looks up the watched mailstore in Consul's member list, exactly as habeat does after a
 // lost ping (modules/provider/consul.py). habeat treats a mailstore that is not listed as lost. habeat never sends the
-// Consul token from its configuration file, so a placeholder there is not a fault by itself.
+// Consul token from its configuration file, so a sample token in that file is not a fault by itself.
 func queryMailstoreConsulStatus(
 	ctx context.Context, host checks.Host, agentAddress, watched string,
 ) mailstoreConsulStatus {

@@ -82,10 +82,11 @@ func classifyNeededClusters(clusters []checks.Cluster, vantage string) (working,
 	return working, stopped, unknown
 }
 
-// promotionPrerequisites returns the findings that a promotion depends on: those on the licence, the object storage,
-// the accounts and the replication service, all from the node that probed the accounts.
-// It omits the replication service of the mailstore that would be lost.
-// The services of other mailstores need no finding here, because their replicas are unavailable if they are down.
+// promotionPrerequisites returns the findings that decide whether the replicas of a lost mailstore could be promoted.
+// These are the findings on the licence, the object storage, the accounts and the replication service. It takes them
+// all from the node that probed the accounts. It omits the finding on the replication service of the lost mailstore
+// itself. The replication service of any other mailstore needs no finding: if that service is down, the finding on the
+// accounts already shows its replicas as unavailable.
 func promotionPrerequisites(accounts checks.Finding, findings []checks.Finding) []checks.Finding {
 	return xslices.Filter(findings, func(finding checks.Finding) bool {
 		isSurvivingService := finding.Check == replicationServiceCheck && finding.Target != accounts.Target

@@ -20,8 +20,9 @@ func platformMayReplicate(scope checks.Scope) bool {
 		len(topology.NodesWith(platform.ComponentMailstore)) > 1 && len(topology.NodesWith(platform.ComponentKafka)) > 0
 }
 
-// platformWideTargetFunc returns a function that lists a probe's only target, for something that all mailstores share,
-// such as the licence.
+// platformWideTargetFunc returns a function that lists what a probe examines, for something that all mailstores share,
+// such as the licence. The list has a single item with the given name. It is empty if the platform cannot replicate
+// mailboxes.
 func platformWideTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWithoutParams, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
 		if !platformMayReplicate(scope) {
@@ -44,7 +45,8 @@ type replicationServiceParams struct {
 	Command string `json:"command"`
 }
 
-// replicationServiceTargets returns the local node as the only target if the platform may replicate mailboxes.
+// replicationServiceTargets lists the nodes whose replication service the probe examines. That is the local node if the
+// platform may replicate mailboxes, and no node otherwise.
 func replicationServiceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[replicationServiceParams], error) {
 	if !platformMayReplicate(scope) {
 		return nil, nil
@@ -65,11 +67,11 @@ type accountsParams struct {
 	Mailstores []string `json:"mailstores,omitempty"`
 }
 
-// accountTargets returns the mailstore whose accounts are probed: the local one, or the one named by the flag --of,
-// which may be down.
+// accountTargets lists what the accounts probe examines: a single item for one mailstore.
 //
-// Each mailstore probes only its own accounts. Carbonio's command getAccountStatus could list those of the whole
-// platform, but every mailstore would then start a JVM that loads all accounts.
+// By default each mailstore probes only its own accounts. The flag --of names another mailstore instead, which may be
+// down. Carbonio's command getAccountStatus could list those of the whole platform, but every mailstore would then
+// start a JVM that loads all accounts.
 func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accountsParams], error) {
 	if !platformMayReplicate(scope) {
 		return nil, nil
@@ -106,8 +108,9 @@ func matchesNodeName(name, node string) bool {
 	return strings.EqualFold(name, node) || strings.EqualFold(name, shortName)
 }
 
-// habeatTargets returns habeat's configuration file, if there is one. It tries habeat's default path first, and then
-// the path in the Carbonio manual.
+// habeatTargets lists what the probe of the failover tool habeat examines: a single item with the path of habeat's
+// configuration file. It tries habeat's default path first, and then the path in the Carbonio manual. The list is empty
+// if neither file exists.
 func habeatTargets(_ checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	for _, path := range []string{"/etc/habeat/habeat.yml", "/etc/hamon/habeat.yml"} {
 		if exists, err := host.Exists(path); err != nil || exists {
@@ -117,7 +120,8 @@ func habeatTargets(_ checks.Scope, host checks.Host) ([]targetWithoutParams, err
 	return nil, nil
 }
 
-// activateScriptTargets returns the script activateReplica, if it is installed.
+// activateScriptTargets lists what the probe of Carbonio's script activateReplica examines: a single item with the
+// script's path. The list is empty if the script is not installed.
 func activateScriptTargets(_ checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	if exists, err := host.Exists(activateScriptPath); !exists {
 		return nil, err

@@ -11,11 +11,12 @@ import (
 	"carbonio-check/platform"
 )
 
-// platformTarget is the target of findings about the platform as a whole.
+// platformTarget is the name that a finding shows in place of a node name if it is about the whole platform.
 const platformTarget = "platform"
 
-// maxClusterMembers is far above the size of any real cluster. Simulating the loss of each member would take too
-// long for the thousands of members that an observation file can name.
+// maxClusterMembers limits the size of a cluster whose failures are simulated. It is far above the size of any real
+// cluster. Simulating the loss of each member would take too long for the thousands of members that an observation file
+// can name.
 const maxClusterMembers = 200
 
 // A platformState holds the clustered services of the platform and the findings of their modules.
@@ -26,7 +27,8 @@ type platformState struct {
 	reportedClusters []checks.Cluster
 	// moduleFindings holds the findings of the other modules in this run.
 	moduleFindings []checks.Finding
-	// alreadyStopped lists the services that are stopped even if every cluster member that could not be checked works.
+	// alreadyStopped lists the services that have certainly stopped. They would be down even if all of the cluster
+	// members that could not be checked were working.
 	alreadyStopped nodeLossImpact
 	provenance     checks.Provenance
 }
@@ -81,9 +83,9 @@ func soleProbingNode(clusters []checks.Cluster) string {
 	return ""
 }
 
-// placeholdersForMissingClusters returns a stand-in cluster for each service whose module reported no cluster, and whose
-// failure-tolerance check failed or is unknown.
-// Every node that may run the service becomes a member whose state is unknown.
+// placeholdersForMissingClusters makes up a cluster for each service whose checks reported none. It does so only if the
+// service's own failure-tolerance check failed or is unknown. The members of a made-up cluster are all nodes that may
+// run the service, each with an unknown state.
 func placeholdersForMissingClusters(
 	scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster,
 ) []checks.Cluster {
@@ -168,9 +170,10 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 
 // reportStoppedServices returns the finding that services have stopped.
 //
-// The module that checks a stopped service describes the problem better.
-// This finding therefore names that module's failures as its causes, and is only a warning if that module only warns.
-// A service that stops because of a dependency is reported nowhere else, so that case is marked as an outage.
+// Each service has its own module of checks, which describes the problem better, so this finding names that module's
+// failures as its causes. If that module reports only warnings, this finding is a warning too. A service can also stop
+// because another service that it needs has stopped. No module reports that case, so this finding is then marked as an
+// outage.
 func (p platformState) reportStoppedServices() checks.Finding {
 	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "stopped: %s", p.alreadyStopped)
 
@@ -201,11 +204,12 @@ func (p platformState) reportStoppedServices() checks.Finding {
 	return finding
 }
 
-// judgeNodeLoss checks that losing the node would stop no more services now than on a fully healthy platform.
+// judgeNodeLoss checks which services would stop if the node were lost now.
 //
-// A service that stops with the node even on a healthy platform does so by design, which is reported as a pass.
-// Carbonio's Kafka transactions are an example: they require both of their two replicas. If a cluster on the node
-// was not fully checked, the result is unknown, unless the loss is certain to stop another service.
+// It warns if the loss is certain to stop a service that would survive the same loss on a fully healthy platform.
+// Otherwise the result is unknown if a cluster on the node was not fully checked. A service that would stop even on a
+// healthy platform stops by design, and does not prevent a pass. For example, Carbonio's Kafka transactions always
+// require both of their two replicas.
 func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	certain := p.services.withUncheckedMembersWorking().impactOfLosing(node).excluding(p.alreadyStopped)
 	byDesign := p.services.withAllMembersWorking().impactOfLosing(node)

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeRestartOrder returns a finding that lists the restart rounds and the services that stop during each.
-// It skips the check unless every cluster is known to be healthy.
+// judgeRestartOrder returns a finding that lists groups of nodes to restart one group after another, and the services
+// that stop while each group is down. It skips the check unless every cluster is known to be healthy.
 func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Finding {
 	if topology.Inventory == nil {
 		return restartOrderCheck.Skip(p.provenance, platformTarget,
@@ -55,9 +55,9 @@ func (s serviceSet) planRestartRounds(nodes []platform.Node) [][]platform.Node {
 	return rounds
 }
 
-// canRestartTogether reports whether the nodes in round can be down at the same time.
-// Losing them together must not stop more services than losing each of them separately.
-// Every component that runs on several nodes must also keep at least one node.
+// canRestartTogether reports whether the given group of nodes (the argument round) can be down at the same time. Losing
+// them together must not stop more services than losing each of them separately. Every component that runs on several
+// nodes must also keep at least one node.
 func (s serviceSet) canRestartTogether(allNodes, round []platform.Node) bool {
 	for _, info := range platform.Components {
 		holders := xslices.Filter(round, func(node platform.Node) bool { return node.Has(info.Component) })

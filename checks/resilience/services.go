@@ -92,8 +92,9 @@ func (s serviceSet) withUncheckedMembersWorking() serviceSet {
 
 // withAllMembersWorking returns a copy of the services as they were designed, with every member working.
 //
-// A replica set that is smaller than the service's largest one has lost replicas. Its original members are unknown, so
-// it is left out. A set with a single replica is left out too, because no design keeps only one copy.
+// A service may list sets of nodes that hold copies of the same data, such as the replicas of a Kafka partition. The
+// copy keeps only the sets of full size, which is the size of the service's largest set and at least two. A smaller set
+// has lost replicas, and its original members are unknown.
 func (s serviceSet) withAllMembersWorking() serviceSet {
 	healthy := slices.Clone(s)
 	for i, service := range healthy {
@@ -173,7 +174,8 @@ func (s serviceSet) describeTolerances() checks.TextLines {
 		uncertain[service.Service] = len(service.Unseen) > 0
 	}
 
-	// One pass for each service is enough to follow the longest possible chain of dependencies.
+	// A service may need a second service, which needs a third, and so on. Each pass follows such a chain one service
+	// further, so as many passes as there are services always reach the end.
 	for range s {
 		for _, service := range s {
 			name := service.Service
@@ -192,7 +194,7 @@ func (s serviceSet) describeTolerances() checks.TextLines {
 }
 
 // describeTolerance returns the report line for a service. spare is the number of further nodes that the service can
-// lose. uncertain is set if a member of the service, or of one of its dependencies, could not be checked.
+// lose. uncertain is set if a member of the service, or of another service that it needs, could not be checked.
 func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks.Text {
 	name := service.Service
 	dependencies := strings.Join(service.Rests, ", ")

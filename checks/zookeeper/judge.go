@@ -170,7 +170,8 @@ func (e ensembleState) judgeLeader() checks.Finding {
 		return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 	}
 
-	// Followers without a visible leader follow a server outside the inventory, or lost their leader a moment ago.
+	// Some servers report that they are followers, but no probed server is the leader. Either their leader is not in
+	// the inventory, or they lost it a moment ago.
 	if followers := e.working.Yes; len(followers) > 0 {
 		finding := serverModeCheck.Fail(e, ensembleTarget,
 			"no server of the inventory is the leader, and %d follow one", len(followers)).
@@ -240,9 +241,9 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 		Got("%s", zxidList)
 }
 
-// describeZxidDivergence returns a description and true if a server is ahead of its leader or too far behind it.
-// An older epoch alone is no problem. Until a new leader commits a transaction, its followers keep the zxid from the
-// previous leader, or zero.
+// describeZxidDivergence returns a description and true if a server is ahead of its leader or too far behind it. It
+// compares their last transaction IDs (zxids). A zxid from an earlier leader's term (epoch) alone is no problem. Until
+// a new leader commits a transaction, its followers report their old zxid or zero.
 func describeZxidDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	switch {
 	case member.zxidEpoch() > leader.zxidEpoch():
@@ -290,8 +291,8 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 			Want("%d brokers", len(idByNode)).
 			WithRemedy(restartRemedy("carbonio-kafka.service", missingNodes...))
 		for _, node := range missingNodes {
-			// A Kafka broker can be missing because it is down or because its ZooKeeper is.
-			// It registers through the ZooKeeper server on its own node.
+			// A Kafka broker registers through the ZooKeeper server on its own node. A missing broker may therefore
+			// mean that either the broker or that ZooKeeper server is down.
 			finding = finding.CausedBy(checks.KafkaBrokerRef(node), serverModeCheck.Ref(node))
 		}
 		return finding

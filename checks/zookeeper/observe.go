@@ -61,7 +61,8 @@ func (s serverData) zxidCounter() uint64 { return s.Zxid & 0xffffffff }
 // hasConnectionProblem reports whether the connection to the server failed or returned no usable reply.
 func (s serverData) hasConnectionProblem() bool { return s.Contact != peer.Contact{} }
 
-// serverTargets returns the servers of the ensemble. It returns none for releases that no longer use ZooKeeper.
+// serverTargets lists what the ZooKeeper probe examines: one item for each ZooKeeper server. The list is empty for
+// Carbonio releases that no longer use ZooKeeper.
 func serverTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	if !scope.Self().Release.Before(platform.Release25_9) {
 		return nil, nil
@@ -96,8 +97,8 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 	admin := newAdminClient(host.Network, address.Addr())
 	defer admin.http.Close()
 
-	// Only the leader lists brokers and voters, but the leader is not known yet.
-	// Querying every server right away is faster than a second round trip.
+	// Only the leader lists the Kafka brokers and the voters, and it is not yet known whether this server is the
+	// leader. Request both lists right away, because that is faster than waiting to learn the server's role.
 	listCtx, cancelLists := context.WithCancel(ctx)
 	defer cancelLists()
 	var (

@@ -27,8 +27,9 @@ func newEnsembleMember(result serverResult) ensembleMember {
 // Node returns the name of the node that the server runs on.
 func (m ensembleMember) Node() string { return m.Target.Node }
 
-// isWorking reports whether the server is part of a working ensemble. The client port is meant for local use,
-// so the result is unknown if a probe from another node did not reach the host.
+// isWorking reports whether the server is part of a working ensemble. The result is unknown if the probe ran on another
+// node and could not reach the server's host. That proves no fault, because ZooKeeper's client port is meant only for
+// local use.
 func (m ensembleMember) isWorking() cluster.Tristate {
 	switch {
 	case !m.Proof().IsComplete():
@@ -54,8 +55,9 @@ type ensembleState struct {
 }
 
 // buildEnsembleStates returns one state for each node that ran the probe. A server may have been probed both remotely
-// and from its own node. The local result is used, with its origin, if the remote result is inconclusive or the local
-// one shows a working server.
+// and from its own node. The result from the server's own node replaces the remote result in two cases: the remote
+// result is inconclusive, or the server's own node found the server working. The state records which node the result
+// came from.
 func buildEnsembleStates(scope checks.Scope, observations checks.Observations) []ensembleState {
 	localResults := map[string]ensembleMember{}
 	for result := range serverProbe.Results(observations) {
@@ -140,8 +142,8 @@ func (e ensembleState) isPlatformHost(host string) bool {
 	})
 }
 
-// toToleranceCluster returns the ensemble in the form from which failure tolerance is computed.
-// A voter that is missing from the inventory counts as a member whose state is unknown.
+// toToleranceCluster describes the ZooKeeper ensemble as a [checks.Cluster], from which the number of servers that may
+// fail is computed. A voter that is missing from the inventory counts as a member whose state is unknown.
 func (e ensembleState) toToleranceCluster() checks.Cluster {
 	nonObservers := xslices.Filter(e.Members, func(m ensembleMember) bool { return m.Mode != modeObserver })
 	votes := cmp.Or(len(e.voterHosts()), len(nonObservers))

@@ -21,7 +21,7 @@ var Module = &checks.Module{
 
 var allChecks = []*checks.Check{serverModeCheck, transactionLagCheck, registeredBrokersCheck, failureToleranceCheck}
 
-// ensembleTarget is the target of findings about the ensemble as a whole.
+// ensembleTarget is the name that a finding shows in place of a node name if it is about the whole ensemble.
 const ensembleTarget = "zookeeper"
 
 // A ZooKeeper server listens on these ports, according to zoo.cfg in Carbonio's HA setup.
@@ -40,7 +40,8 @@ var (
 	serverProbeList = []checks.AnyProbe{serverProbe}
 	healthPhaseOnly = []checks.Phase{checks.Health}
 
-	// serverComponents limits the checks to ZooKeeper nodes, because the client port is not meant for other nodes.
+	// serverComponents lists the components whose nodes run the ZooKeeper checks. Only ZooKeeper nodes do, because the
+	// client port is not meant for other nodes.
 	serverComponents = []platform.Component{platform.ComponentZooKeeper}
 )
 
