@@ -13,7 +13,7 @@ import (
 	"carbonio-check/checks"
 )
 
-// An fileAccessDenial is a file or directory whose permissions keep the user zextras from reading a file.
+// A fileAccessDenial is a file or directory whose permissions keep the user zextras from reading a file.
 type fileAccessDenial struct {
 	// File is the file that zextras cannot read.
 	File string `json:"file"`

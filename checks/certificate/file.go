@@ -135,9 +135,9 @@ func (f *pemFile) keepFirstCertificate() {
 	}
 }
 
-// parseCertificates returns the certificates that a service would send from this file. sentBefore is the number of
-// certificates that the service sends first, from other files.
-// It returns nil if any block is damaged, because a service then rejects the file.
+// parseCertificates returns the certificates that a service would send from this file. It returns nil if any PEM block
+// is damaged, because a service then rejects the file. The argument is the number of certificates from other files that
+// the service sends before those of this file.
 func (f *pemFile) parseCertificates(sentBefore int) []*x509.Certificate {
 	var certs []*x509.Certificate
 	for _, block := range f.blocks {
@@ -208,7 +208,8 @@ func (f *pemFile) parsePublicKey() crypto.PublicKey {
 		}
 	}
 
-	// Trailing data after an unparsable key means that one of its lines was duplicated.
+	// The key could not be parsed. If extra bytes follow its ASN.1 value, a base64 line of the key was duplicated, so
+	// report the file as damaged.
 	if len(block.firstDERValue()) < len(block.der) {
 		f.markDamaged(pemDamageLocation{Damage: damageIncomplete, Line: block.line})
 	} else {

@@ -29,8 +29,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgePort(scope, result, filesByNode[result.Vantage])...)
 	}
 
-	// Give each node a finding from the checks on the key, the chain and the names.
-	// These checks apply only to some certificates, so add a skip where one has produced no finding.
+	// The key, chain and host name checks apply only to some certificates. If one of these checks produced no finding
+	// for a node that has certificate files, add a "skipped" finding for that node.
 	for _, vantage := range scope.Vantages {
 		node := vantage.Node
 		for _, check := range []*checks.Check{keyCheck, chainCheck, hostnamesCheck} {
@@ -220,8 +220,8 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 		WithRemedy(checks.RunHere(createCSRCommand(publicName, publicName)), publicName)
 }
 
-// judgeStrength fails on the first weak key or signature in the chain. A root's signature is never verified by
-// clients, so it does not count.
+// judgeStrength returns a failure for the first weak key or signature in the certificate chain. It ignores the
+// signature of a root certificate, because clients never verify that signature.
 func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 	certFile := result.Target.Name
 	commonName := data.Leaf.Common

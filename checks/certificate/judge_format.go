@@ -170,8 +170,9 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 
 	if file.Flaw != (text.EncodingProblem{}) {
 		finding = pemCheck.Fail(basis, file.name, "OpenSSL cannot use %s: it has %s", file.name, file.Flaw.String())
-		// Use the command that replaces the odd character, unless that character is a dash. An editor turns several
-		// hyphens into one dash, so replacing the dash with one hyphen would not repair the line.
+		// Prefer the command that replaces the invisible or look-alike character, unless that character is a
+		// typographic dash. An editor makes such a dash out of several hyphens, and the command would put back only one
+		// hyphen.
 		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" {
 			repair = cmp.Or(file.Flaw.FixCommand(file.name), repair)
 		}
@@ -211,8 +212,8 @@ func extractPKCS12Commands(archive observedFile, allFiles []observedFile) (comma
 		}
 	}
 
-	// If the same archive is configured as more than one of certificate, key and chain, the converted file must keep
-	// the key and all certificates.
+	// Choose what to extract from the PKCS #12 archive. If the same archive serves, for example, as both the
+	// certificate file and the key file, the converted file must keep the key and all certificates.
 	kind, options := archive.expected, archive.pkcs12Options
 	hasOtherRole := func(file observedFile) bool {
 		return file.name == archive.name && file.pkcs12Options != archive.pkcs12Options

@@ -56,8 +56,8 @@ type certFilesData struct {
 	NoCarbonioCA bool `json:"no_ca,omitempty"`
 }
 
-// A leafCertificate describes a server's certificate.
-// Its embedded validity period is the time in which every certificate from the server's up to the root is valid.
+// A leafCertificate describes a server's certificate. The validity period in the embedded peer.Certificate covers the
+// whole chain: it is the time during which the server's certificate and all its issuers are valid.
 type leafCertificate struct {
 	peer.Certificate
 	// NotAfter is the expiry time of the server's certificate alone.
@@ -125,8 +125,9 @@ func observeFiles(ctx context.Context, host checks.Host, target certFilesTarget)
 		certFile.keepFirstCertificate()
 	}
 
-	// Parse the file with Go's lenient PEM parser too. The service mesh (Consul) reads its certificates that way, and
-	// the result lets the key be matched against every certificate in the file.
+	// Parse the file with Go's lenient PEM parser too, for two reasons. The service mesh (Consul) reads its
+	// certificates with that parser. And the private key is later compared with every certificate that the parser finds
+	// in the file.
 	lenient, _ := peer.ParseCertificates(certFile.content)
 	sent := lenient
 	if params.Use != purposeMesh || len(lenient) == 0 {
@@ -151,8 +152,8 @@ func observeFiles(ctx context.Context, host checks.Host, target certFilesTarget)
 		data.NoCarbonioCA = carbonioRoots == 0
 	}
 
-	// If the issuer or the key's certificate seems to be missing, the likely cause is a damaged PEM block that OpenSSL
-	// skipped.
+	// The file may seem to lack the issuer's certificate, or the certificate that matches the private key. If OpenSSL
+	// skipped a damaged PEM block, report that block as the likely cause.
 	lacksIssuer := untrusted && params.Use != purposeToBeDeployed && params.Use != purposeMesh
 	lacksKeyOwner := data.KeyFormat == formatPEM && data.KeyOwner == 0
 	if lacksIssuer || lacksKeyOwner {

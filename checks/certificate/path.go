@@ -85,8 +85,9 @@ type crossSignedCertificate struct {
 	Base64Tail string `json:"tail"`
 }
 
-// findNeedlessCrossSign returns the first cross-signed certificate that OpenSSL follows although the authorities
-// include a matching root. It returns nil if there is none.
+// findNeedlessCrossSign returns the first cross-signed CA certificate in the path that is not needed. It is not needed
+// if the given CA certificates also include a self-signed root version of the same CA. The result is nil if there is no
+// such certificate.
 func (p certPath) findNeedlessCrossSign(authorities []*x509.Certificate) *crossSignedCertificate {
 	const tailLength = 24
 

@@ -56,8 +56,8 @@ var (
 // Go's encoding/pem cannot be used, because it accepts blank lines and silently skips damaged blocks.
 type pemLines []string
 
-// parsePEMBlocks returns the blocks in the content, and the fault of the first block that is so damaged that OpenSSL
-// skips it as ordinary text.
+// parsePEMBlocks returns the PEM blocks in the content. OpenSSL skips a badly damaged block as if it were ordinary
+// text. The second result tells where and how the first such block is damaged.
 func parsePEMBlocks(content string) (blocks []pemBlock, skipped pemDamageLocation) {
 	lines := pemLines(strings.Split(strings.TrimSuffix(content, "\n"), "\n"))
 

@@ -105,9 +105,9 @@ func listFilesBySuffix(host checks.Host, dir, suffix string) []string {
 	return paths
 }
 
-// tlsPortsByComponent lists the ports on which each component presents a certificate.
-// Port 7071 is probed on behalf of all ports that use the mailbox's keystore.
-// The proxy's ports 5222 and 8636, which nginx only forwards, are covered by its other ports.
+// tlsPortsByComponent lists the ports on which each component presents a certificate. The mailbox uses one keystore for
+// all its ports, so only port 7071 is listed. The proxy's ports 5222 and 8636 are left out: nginx only forwards them,
+// and the proxy's certificate is already checked on its other ports.
 var tlsPortsByComponent = []struct {
 	use        certPurpose
 	components []platform.Component

@@ -94,8 +94,9 @@ type timeServiceConfig struct {
 	Denied bool `json:"denied,omitempty"`
 }
 
-// readFile returns the content of a configuration file, or "" if it cannot be read, and records any problem in c.
-// The argument significant is a function that must return the part of the content that the time service acts on.
+// readFile returns the content of a configuration file, or "" if it cannot be read, and records any problem in c. The
+// function passed as the last argument must reduce a file's content to the part that the time service acts on. It is
+// used to test whether an invisible character changes the file's meaning.
 func (c *timeServiceConfig) readFile(host checks.Host, file string, significant func(string) any) string {
 	content, err := host.ReadFile(file)
 	c.Denied = c.Denied || errors.Is(err, fs.ErrPermission)
@@ -167,9 +168,9 @@ func readActiveConfig(host checks.Host, running []string) timeServiceConfig {
 	return fallback
 }
 
-// candidateTimeServices returns the time services that may be in use. These are the running ones or, if none is
-// running, those that systemd starts at boot. If there are none of either, it returns all supported services. This
-// order keeps the leftover files of a removed service from being used.
+// candidateTimeServices returns the time services that may be in use. It returns the running services if there are any,
+// or else the services that systemd starts at boot, or else all supported services. Preferring running and enabled
+// services keeps the leftover configuration of a removed service from being read.
 func candidateTimeServices(host checks.Host, running []string) []timeService {
 	// The PTP service phc2sys does not count as a running time service here, because it reads no NTP configuration
 	// file.

@@ -231,9 +231,9 @@ func (p *chronyParser) recordMissingDevices() {
 	}
 }
 
-// validateWithChronyd lets "chronyd -p" decide whether the configuration is valid, overriding this package's own
-// parser. The option exists since chrony 4.0. It changes nothing if chronyd is not installed, or if the current user
-// cannot read the whole configuration.
+// validateWithChronyd lets "chronyd -p" (chrony 4.0 and later) decide whether the configuration is valid. The verdict
+// of chronyd overrides that of this package's own parser. The method leaves c unchanged if chronyd is not installed, or
+// if the current user cannot read the whole configuration.
 func (c *timeServiceConfig) validateWithChronyd(ctx context.Context, host checks.Host) {
 	if c.Service != "chronyd" || c.Denied {
 		return

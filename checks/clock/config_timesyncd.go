@@ -16,8 +16,9 @@ import (
 func readTimesyncdConfig(host checks.Host) timeServiceConfig {
 	const networkdStatePath = "run/systemd/netif/state"
 
-	// These are the timesyncd.conf keys that name time servers, in order of precedence. The commented-out key shows
-	// systemd's compiled-in default. Each key gets its own list of servers.
+	// These are the timesyncd.conf keys that name time servers, in order of precedence. "#FallbackNTP" is a
+	// commented-out line in the packaged file, which shows the servers that are compiled into systemd. The servers of
+	// each key are collected separately.
 	keys := []string{"NTP", "FallbackNTP", "#FallbackNTP"}
 	serverLists := make([]timeServiceConfig, len(keys))
 

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// allNodesTargetName is the target of a finding that compares the nodes with each other.
+// allNodesTargetName is shown in place of a node name in a finding that compares the nodes with each other.
 const allNodesTargetName = "all nodes"
 
 // judge judges each node's clock, and then compares the nodes.

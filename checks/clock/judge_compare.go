@@ -82,9 +82,9 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// compareClocks compares the nodes' clocks with each other. Nodes that share no time server cannot be compared. It
-// warns if nodes that cannot be compared with the rest rely on a single time server, because that server's errors would
-// go unnoticed.
+// compareClocks compares the nodes' clocks with each other. Two groups of nodes that share no time server cannot be
+// compared. In that case it warns if no node of some group has more than one trusted time server, because a wrong time
+// on such a server would go unnoticed.
 func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 	spreadFindings := l.judgeSpreadBetweenNodes(nodes)
 	groups := groupByTimeSource(nodes)

@@ -91,9 +91,9 @@ func (l offsetLimits) hasAccurateClock(node nodeClock) bool {
 	return len(node.trusted) > 0 && node.trusted[0].Best.Offset.Abs() <= l.warn
 }
 
-// reliesOnUnconfirmedServer reports whether the node relies on a single time server whose time no other node confirms.
-// Another node confirms it if that node's clock or other time servers show the same time.
-// The result is false if no other node has a trustworthy time server to compare with.
+// reliesOnUnconfirmedServer reports whether the node has only one trusted time server, and no other node confirms that
+// server's time. A second node confirms the time if its own clock, or another of its time servers, agrees with that
+// server. The result is false if no other node has a trusted time server, because no confirmation is then possible.
 func (l offsetLimits) reliesOnUnconfirmedServer(node nodeClock, nodes []nodeClock) bool {
 	witnesses := xslices.Filter(nodes, func(other nodeClock) bool {
 		return other.name != node.name && len(other.trusted) > 0
@@ -113,9 +113,9 @@ func (l offsetLimits) reliesOnUnconfirmedServer(node nodeClock, nodes []nodeCloc
 	return !slices.ContainsFunc(witnesses, confirms)
 }
 
-// withCrossCheckRemedy rewrites an offset finding that rests on a single unconfirmed time server.
-// Either the clock or the server may be wrong, and stepping a correct clock would break it.
-// The remedy therefore consults a second source before it sets anything.
+// withCrossCheckRemedy rewrites a finding about a clock that differs from its only time server. Either the clock or the
+// server may be wrong, and setting a correct clock from a wrong server would do harm. So the new remedy first compares
+// the clock with a second time source.
 func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeClock, nodes []nodeClock) checks.Finding {
 	server := node.trusted[0]
 	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong",

@@ -29,7 +29,8 @@ func judgeTimeSources(node nodeClock) []checks.Finding {
 	case configApplies && config.hasErrors():
 		return []checks.Finding{node.judgeConfigErrors()}
 	case hasMachineData && (node.usesHostClock() || len(config.Servers) == 0):
-		// The node does not use the queried time servers, so their problems are not reported.
+		// The node uses its container host's clock, or has no time server configured. So the problems of the individual
+		// servers that were queried do not affect it, and are not reported.
 		return []checks.Finding{summary}
 	case len(reasons) > 0 && len(reasons) == len(node.servers):
 		summary = summary.Got("%s", reasons).Want("at least one response")
@@ -177,8 +178,8 @@ func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 		config.FlawedFile)
 }
 
-// judgeUnverifiedConfigLine returns an unknown finding for a configuration line that may be invalid.
-// It is used instead of a pass if chronyd could not be run to validate the line.
+// judgeUnverifiedConfigLine returns a finding with the status unknown for a line of chrony.conf that may be invalid.
+// The finding replaces a pass if chronyd could not be run to validate the line.
 func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 	_, file := n.serviceUnitAndFile()
 	command := "chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file"

@@ -20,7 +20,7 @@ type dnsAnswer struct {
 	Values []string `json:"values,omitempty"`
 	// OmittedValues counts the reply's records that were left out of Values because of the limit maxValuesPerAnswer.
 	OmittedValues int `json:"more,omitempty"`
-	// Aliases holds the targets of the CNAME records that led to the values, in order.
+	// Aliases holds, in order, the names that the CNAME records in the reply point to.
 	Aliases []string      `json:"aliases,omitempty"`
 	Took    time.Duration `json:"-"`
 	// Truncated is set if the reply did not fit into a UDP packet, so that the query was repeated over TCP.

@@ -57,7 +57,7 @@ var senderIPsSetting = &checks.Setting[[]string]{
 	},
 }
 
-// exampleDomain is the placeholder for the mail domain in the remedy texts of the checks.
+// exampleDomain stands for the real mail domain in the remedy texts of the checks.
 const exampleDomain = "example.com"
 
 var resolversCheck = &checks.Check{

@@ -228,7 +228,8 @@ func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 	return judgeDKIMRecord(result, domain, data)
 }
 
-// judgeDKIMRecord judges the key's TXT record from the first conclusive answer, in the order of the servers' addresses.
+// judgeDKIMRecord judges the TXT record that publishes the DKIM key. It goes through the name servers, sorted by
+// address, and uses the first answer that holds records or states that there are none.
 func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Finding {
 	name := checks.TruncateErrorDetail(data.recordName())
 	showRecord := checks.RunHere(fmt.Sprintf(

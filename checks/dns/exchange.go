@@ -23,10 +23,11 @@ const (
 	// burstInterval is the longest wait between two bursts of queries.
 	// A resolver on the same network has replied by then.
 	burstInterval = 20 * time.Millisecond
-	// maxQueryRounds is the maximum number of times that an unanswered query is sent.
-	// It is high enough to survive the loss of a query and then the loss of its follow-up query.
+	// maxQueryRounds is the maximum number of times that an unanswered query is sent. It is high enough for two losses
+	// in a row, such as a lost MX query and then a lost query for the address of the mail exchanger.
 	maxQueryRounds = 4
-	// firstRetryDelay is the longest wait before the first retry. The limit doubles with every round.
+	// firstRetryDelay is the longest wait before an unanswered query is first sent again. The longest wait doubles for
+	// each further retry.
 	firstRetryDelay = time.Second
 	// maxTCPConnections limits the connections that are open to one server at the same time.
 	maxTCPConnections = 4
@@ -35,9 +36,10 @@ const (
 // malformedReplyOutcome is the outcome of a query to which the server sent something other than a DNS reply.
 var malformedReplyOutcome = peer.Contact{State: peer.WrongProtocol, Words: "DNS server"}
 
-// A serverExchange sends many questions to one server concurrently over one UDP socket. It lasts for one call of
-// queryServer, and only that call's goroutine touches its state, apart from the fields under mu. A query that is
-// repeated over TCP is first removed from pending, and then belongs to the goroutine of its connection.
+// A serverExchange sends many questions to one DNS server concurrently over one UDP socket. It lasts for one call of
+// queryServer. Only the goroutine of that call uses the struct's fields, except for the fields that the mutex mu
+// guards. A query that is repeated over TCP is first removed from the map of pending queries. From then on, the
+// goroutine of the TCP connection owns that query.
 type serverExchange struct {
 	ctx       context.Context
 	network   checks.Network
@@ -62,9 +64,10 @@ type serverExchange struct {
 	tcpRunning int
 }
 
-// queryServer sends the questions to a server, and sends the follow-up questions of each answer as it arrives.
-// It returns shortly before ctx ends, with an answer for every question in the order of sending.
-// An answer without a reply states the reason, unless the returned error does.
+// queryServer sends the questions to a DNS server. When an answer arrives, it also sends any questions that the
+// function followUps derives from that answer. It returns shortly before ctx ends, with one dnsAnswer per question, in
+// the order of sending. If the server did not reply to a question, either that dnsAnswer or the returned error gives
+// the reason.
 func queryServer(
 	ctx context.Context, network checks.Network, server string, questions []dnsQuestion, followUps followUpFunc,
 ) ([]dnsAnswer, error) {
@@ -104,7 +107,7 @@ func (x *serverExchange) markUnanswered(contact peer.Contact) {
 	}
 
 	for _, query := range x.pending {
-		// A query that was first sent in the last round had too little time, so its timeout is not the server's fault.
+		// A query that was sent only once had too little time for a reply, so its timeout is not the server's fault.
 		sentTooLate := contact.State == peer.NoResponse && query.sendCount < 2
 		if query.Contact.State != peer.WrongProtocol && !sentTooLate {
 			query.Contact = contact
@@ -112,8 +115,9 @@ func (x *serverExchange) markUnanswered(contact peer.Contact) {
 	}
 }
 
-// run sends the pending queries in up to maxQueryRounds rounds. Only the first round uses EDNS, because some
-// firewalls drop such packets. A follow-up query is retried in the rounds that remain.
+// run sends the pending queries, and resends the unanswered ones, in up to maxQueryRounds rounds. Retries are sent
+// without EDNS, because some firewalls drop EDNS packets. A query that is added along the way is retried only in the
+// remaining rounds.
 func (x *serverExchange) run() (err error) {
 	if x.conn, err = x.network.Dial(x.ctx, "udp", x.server); err != nil {
 		return err
@@ -173,7 +177,7 @@ func (x *serverExchange) runRound(deadline time.Time) error {
 		unsent = unsent[len(burst):]
 
 		for _, query := range burst {
-			if !isPending(query) { // A late reply to an earlier attempt has answered the query.
+			if !isPending(query) { // A reply to an earlier copy of this query has arrived in the meantime.
 				continue
 			}
 			if err := x.send(query); err != nil {

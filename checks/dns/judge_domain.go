@@ -42,8 +42,7 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 	return findings
 }
 
-// substituteDomainInRemedy returns a copy of a remedy in which the placeholder example.com is replaced by the given
-// domain.
+// substituteDomainInRemedy returns a copy of a remedy in which "example.com" is replaced by the given domain.
 func substituteDomainInRemedy(remedy checks.Remedy, domain string) checks.Remedy {
 	adapted := remedy.Repeatable()
 	for i, step := range adapted {
@@ -53,8 +52,9 @@ func substituteDomainInRemedy(remedy checks.Remedy, domain string) checks.Remedy
 	return adapted
 }
 
-// unanimousAnswer returns the answer on which all resolvers with a conclusive reply agree.
-// If there is no such answer, or it is incomplete, it instead returns a finding for the given check and target.
+// unanimousAnswer returns the DNS answer on which the resolvers agree. Resolvers whose lookup failed are ignored. If no
+// resolver answered, the resolvers disagree, or the answer has more records than were stored, it instead returns a
+// finding of the given check that says so.
 func (v probingNode) unanimousAnswer(
 	check *checks.Check, target, recordType, name string,
 ) (dnsAnswer, checks.Provenance, *checks.Finding) {
@@ -113,8 +113,9 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 		Got("%s", records)
 }
 
-// judgeExchanger judges one target of the domain's MX records. A private address passes, because carbonio-bootstrap
-// expects the exchanger to be a platform node, and the public DNS may return a different address.
+// judgeExchanger judges one mail exchanger that the domain's MX records name. An exchanger with a private address
+// passes for two reasons: the setup program carbonio-bootstrap expects the exchanger to be a platform node, and the
+// public DNS may return a different address.
 func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) checks.Finding {
 	answer, basis, noAnswer := v.unanimousAnswer(mxCheck, domain, "A", name)
 	switch {
@@ -202,8 +203,9 @@ type mailPolicyRecordKind struct {
 	label string
 	// versionPattern matches the version tag with which a record of this kind begins.
 	versionPattern *regexp.Regexp
-	// evaluate validates a domain's record. It returns the record's problem, or else a name that the record refers to
-	// and that could not be looked up. Both results are empty if the record is valid.
+	// evaluate validates a domain's SPF or DMARC record. The first result describes a mistake in the record. If no
+	// mistake was found, the second result is any name in the record whose lookup failed. Both results are empty if the
+	// record is valid.
 	evaluate func(v probingNode, domain, record string) (problem checks.Text, unresolved string)
 }
 

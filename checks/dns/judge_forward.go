@@ -87,9 +87,9 @@ func (v probingNode) judgeWrongReplies(
 	return finding
 }
 
-// configuredAddress returns the address that an administrator wrote down for the node, or "" if there is none.
-// An address that came from DNS cannot confirm DNS.
-// An address from /etc/hosts is ignored if it is on none of the node's interfaces.
+// configuredAddress returns the node's address from the inventory (ansible_host) or from /etc/hosts, or "" if there is
+// none. It never returns an address that came from DNS, because the result is used to verify DNS. It also ignores an
+// address from /etc/hosts that is on none of the node's interfaces.
 func (v probingNode) configuredAddress(node platform.Node) string {
 	if !node.Address.IsValid() {
 		return ""
@@ -116,9 +116,9 @@ func (v probingNode) interfacesContradictAddress(node platform.Node) bool {
 	return len(actual) > 0 && !slices.Contains(actual, node.Address.String())
 }
 
-// aRecordProblem returns the problem with a resolver's reply for a node's A record, or "" if there is none.
-// The reply may hold the configured address or any actual address of the node's interfaces, because the configured
-// address may be on a management network.
+// aRecordProblem returns the problem with a resolver's reply for a node's A record, or "" if there is none. A correct
+// reply holds either the node's configured address or an address of one of the node's interfaces. Both are accepted
+// because the configured address may be on a management network.
 func (r resolverReply) aRecordProblem(configured string, actual []string) string {
 	switch {
 	case r.timedOut():

@@ -19,8 +19,8 @@ type nodeRecordsJudge struct {
 	gaps     []*missingZoneRecords
 }
 
-// An expectedRecord is the lower-case name and the address that a node should have in DNS.
-// The address is empty if it is not known or would be wrong in a record.
+// An expectedRecord is the lower-case name and the address that a node should have in DNS. The address is empty if it
+// is not known, or if it must not go into a DNS record, as with a loopback address.
 type expectedRecord struct{ name, address string }
 
 func newNodeRecordsJudge(tally *checks.Tally, vantages []probingNode) *nodeRecordsJudge {
@@ -78,7 +78,8 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 	}
 
 	for _, byReason := range []missingRecordsByReason{missingA, missingPTR} {
-		// The map order does not matter, because at most one reason can apply to a majority of the nodes.
+		// The random map order does not matter. The call acts only on a failure reason that most nodes share, and there
+		// can be only one such reason.
 		for reason, missing := range byReason {
 			j.groupIfMostNodesLackRecord(v, findings, reason, missing)
 		}
@@ -101,15 +102,15 @@ func (v probingNode) allResolversReturn(question dnsQuestion, value string) bool
 	return fromDNS
 }
 
-// A missingRecord links a node that lacks a record to the finding that reports it.
+// A missingRecord identifies a node that lacks a DNS record, and the finding that reports the missing record.
 type missingRecord struct{ nodeIndex, findingIndex int }
 
 // missingRecordsByReason groups missing records by how the lookup failed, such as "REFUSED".
 // The key is "" if the resolvers state that there is no record.
 type missingRecordsByReason map[string][]missingRecord
 
-// addIfMissing files the record under the reason why its lookup failed.
-// It does so only if no reply has a value and all replies give the same reason.
+// addIfMissing adds the DNS record to the map, under the reason why its lookup failed. It does so only if no resolver
+// returned a value and all resolvers gave the same reason.
 func (m missingRecordsByReason) addIfMissing(replies []resolverReply, record missingRecord) {
 	if len(replies) == 0 {
 		return
@@ -135,7 +136,8 @@ type missingZoneRecords struct {
 	hasFailure bool
 }
 
-// findingTarget returns the target name of the finding that summarizes the missing records.
+// findingTarget returns the name under which the missing records are reported together, such as "nodes at 10.0.0.2
+// (REFUSED)".
 func (g *missingZoneRecords) findingTarget() string {
 	if g.failureReason != "" {
 		return "nodes at " + g.servers + " (" + g.failureReason + ")"
@@ -171,8 +173,9 @@ func (j *nodeRecordsJudge) groupIfMostNodesLackRecord(
 	}
 }
 
-// findOrAddZoneGap returns the previously recorded gap that has the same check and target as the given gap.
-// If there is none, it records and returns the given gap.
+// findOrAddZoneGap records a gap, which is a set of node records that certain resolvers lack. If a gap with the same
+// check, resolvers and failure reason is already recorded, it returns that earlier gap. Otherwise it stores and returns
+// the given gap.
 func (j *nodeRecordsJudge) findOrAddZoneGap(gap *missingZoneRecords) *missingZoneRecords {
 	for _, known := range j.gaps {
 		if known.check == gap.check && known.findingTarget() == gap.findingTarget() {

@@ -157,8 +157,9 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 		WithRemedy(remedy.Repeatable())
 }
 
-// resolverIdentityKey returns a key that is equal on all nodes that use the same resolver. A loopback address is a
-// different server on each node, unless it is systemd-resolved forwarding to the same upstream servers.
+// resolverIdentityKey returns a key that is equal on all nodes that use the same resolver. A resolver on a loopback
+// address gets a different key on each node. The exception is systemd-resolved, which gets the same key on all nodes
+// where it forwards to the same upstream servers.
 func (v probingNode) resolverIdentityKey(resolver resolverState) string {
 	server := resolver.Target.Name
 	switch {
@@ -191,8 +192,9 @@ func typicalLatencies(vantages []probingNode) map[string]time.Duration {
 	return medians
 }
 
-// judgeAnyResolverResponds judges whether the node can look up names at all. Other checks cite this finding as a cause.
-// If no resolver responds, the findings about the individual resolvers are in turn its causes.
+// judgeAnyResolverResponds judges whether the node can look up names at all. Other checks cite the returned finding as
+// a cause of their own problems. If no resolver responds, the returned finding cites the failure of each resolver as a
+// cause.
 func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 	resolvers := v.effectiveResolvers()
 	poll := cluster.Poll(resolvers, func(r resolverState) cluster.Tristate { return r.responds })

@@ -21,8 +21,9 @@ func (v probingNode) allowedPTRNames() []string {
 	return names
 }
 
-// judgeExchangerPTRs judges the PTR records of the public addresses of the mail exchangers inside the mail domain.
-// It skips the exchangers of an outside provider, and those that are nodes, which judgeNodePTR covers.
+// judgeExchangerPTRs judges the PTR records for the public addresses of the mail exchangers. It skips an exchanger
+// whose name is outside the mail domain, as with an outside provider. It also skips an exchanger that is a platform
+// node, because judgeNodePTR covers the nodes.
 func (v probingNode) judgeExchangerPTRs() []checks.Finding {
 	var findings []checks.Finding
 	for _, name := range v.exchangerNames() {

@@ -18,7 +18,8 @@ const hostsPath = "/etc/hosts"
 // IPv6 addresses are left out, because the nodes' AAAA records are not queried either.
 type hostsFileAddressMap map[string][]string
 
-// hostsFileTargets returns /etc/hosts as the only target, with the names of all nodes as the probe's parameters.
+// hostsFileTargets returns a single probe target, the file /etc/hosts. The target carries the names of all nodes, which
+// the probe looks up in the file.
 func hostsFileTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]string], error) {
 	names := xslices.Map(scope.Topology.Nodes, func(node platform.Node) string { return node.Name })
 	return []checks.Target[[]string]{{Name: hostsPath, Ask: names}}, nil

@@ -24,8 +24,8 @@ func (q dnsQuestion) isQualified() bool { return q.Type != "PTR" && strings.Cont
 // packageRepositoryHostname is the name of Carbonio's package repository, which every node must be able to resolve.
 const packageRepositoryHostname = "repo.zextras.io"
 
-// initialQuestions returns the questions that are sent to every resolver.
-// At least one of them is for a name with a domain, which no healthy resolver refuses.
+// initialQuestions returns the questions that are sent to every resolver. At least one question asks for a name that
+// includes a domain, because a healthy resolver never refuses such a question.
 func initialQuestions(topology platform.Topology) []dnsQuestion {
 	var questions []dnsQuestion
 	for _, node := range topology.Nodes {

@@ -62,8 +62,8 @@ func isSystemdResolvedStub(server string) bool {
 	return server == "127.0.0.53" || server == "127.0.0.54"
 }
 
-// serversBehindStub returns up to maxNameservers servers that answer from DNS.
-// The stub of systemd-resolved is replaced by its upstream servers, if those are known.
+// serversBehindStub returns up to maxNameservers of the node's name servers. In place of systemd-resolved's local
+// listener (the stub), it returns the servers to which systemd-resolved forwards, if they are known.
 func (c resolvConf) serversBehindStub() []string {
 	servers := xslices.Filter(c.Servers, func(server string) bool {
 		return len(c.Upstream) == 0 || !isSystemdResolvedStub(server)
@@ -107,8 +107,9 @@ func listInterfaceAddresses(host checks.Host) []string {
 	return addresses
 }
 
-// readResolvConf returns the node's resolver configuration. It includes the upstream servers of systemd-resolved,
-// whose stub answers from /etc/hosts too and would otherwise hide them.
+// readResolvConf returns the node's resolver configuration, including the servers to which systemd-resolved forwards.
+// Those servers must be queried directly, because systemd-resolved also answers from /etc/hosts and so can hide what
+// DNS really returns.
 func readResolvConf(host checks.Host) (resolvConf, error) {
 	content, err := host.ReadFile(resolvConfPath)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -137,17 +138,18 @@ func readResolvConf(host checks.Host) (resolvConf, error) {
 // reads the nameserver lines, or the zero value if there is none.
 func findResolvConfEncodingProblem(content string) text.EncodingProblem {
 	flaw, _ := text.FindMisreading(content, func(content string) any {
-		// Parse each variant of the file, to see whether an invisible character changes its servers or its number of
-		// invalid lines.
-		// That number matters because a line with such a character before "nameserver" is not even counted as invalid.
+		// Compare the servers and the number of invalid lines, to see whether an invisible character changes how the
+		// file is parsed. The number matters because the parser does not even count a line as invalid if such a
+		// character stands before "nameserver".
 		conf := parseResolvConf(content)
 		return []any{conf.Servers, len(conf.BadLines)}
 	})
 	return flaw
 }
 
-// findExtraAddressesOnLine returns the extra addresses after the first one on a nameserver line, as far as they would
-// fit within the C library's limit of three servers. The argument used lists the servers that it already queries.
+// findExtraAddressesOnLine returns the addresses that follow the first address on a nameserver line. The C library
+// ignores them. The argument used lists the servers that the C library does query. The result is cut so that both lists
+// together stay within the library's limit of three servers.
 func findExtraAddressesOnLine(content string, used []string) []string {
 	var trailing []string
 	for line := range strings.Lines(content) {

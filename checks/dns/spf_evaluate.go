@@ -12,9 +12,9 @@ import (
 // spfRejectAllPattern matches the term "-all" or "~all" in an SPF record.
 var spfRejectAllPattern = regexp.MustCompile(`(?i) [-~]all( |$)`)
 
-// An spfEvaluation follows an SPF record as a receiver does for a message that matches no mechanism, because only
-// then does a receiver make every lookup. A term with a macro other than %{d} depends on the sender, so it is counted
-// but not looked up.
+// An spfEvaluation walks through an SPF record as a mail receiver does. It assumes a message that matches no mechanism,
+// because only then does a receiver make every DNS lookup. A term with a macro other than %{d} depends on the sender,
+// so the lookup for that term is counted but not made.
 type spfEvaluation struct {
 	vantage     probingNode
 	lookups     int
@@ -133,8 +133,8 @@ func (e *spfEvaluation) evaluateInclude(term spfTerm, target string, texts []str
 		before := e.allowAnyoneTerm
 		e.evaluateRecord(target, records[0])
 
-		// Only an include with the qualifier "+" lets the senders that pass the included SPF record pass the outer
-		// record.
+		// The included record may allow every sender. That carries over to the including record only if the include
+		// term has the qualifier "+".
 		if term.qualifier != "+" {
 			e.allowAnyoneTerm = before
 		}

@@ -30,7 +30,7 @@ type resolverState struct {
 	localNames namesResolvedWithoutDNS
 }
 
-// An answerIndex holds the answers of one server. Nodes that got identical answers share one.
+// An answerIndex holds the answers of one DNS server. Nodes that got identical answers share the same answerIndex.
 type answerIndex struct {
 	answers []dnsAnswer
 	// conclusiveCount is the number of conclusive answers. If it is 0, the checks of DNS records ignore this server.
@@ -50,7 +50,8 @@ func newAnswerIndex(data resolverData) *answerIndex {
 	return index
 }
 
-// namesResolvedWithoutDNS are the names and addresses that a server on a node can resolve without DNS.
+// namesResolvedWithoutDNS holds the names and addresses that a node's local resolver, such as systemd-resolved, can
+// answer without asking DNS.
 type namesResolvedWithoutDNS struct {
 	inHostsFile map[string]bool
 	// ofLocalNode holds the lower-case host name and the addresses of the node that ran the probe.
@@ -116,8 +117,9 @@ func (r resolverState) Node() string { return r.Target.Name }
 // probeCompleted reports whether the probe ran to its end. Only then is a missing reply the server's fault.
 func (r resolverState) probeCompleted() bool { return r.ProbeError() == checks.ProbeError{} }
 
-// answeredWithoutDNS reports whether a server on the node itself answered from /etc/hosts or from the node's own name.
-// Before version 248 systemd-resolved did not mark such answers, so they are also recognized by their name.
+// answeredWithoutDNS reports whether a resolver on the node itself took the answer from /etc/hosts or from the node's
+// host name. Before version 248, systemd-resolved did not mark such answers. So for systemd-resolved, an A or PTR
+// answer also counts if the queried name or address is one that the node knows locally.
 func (r resolverState) answeredWithoutDNS(answer dnsAnswer) bool {
 	server := r.Target.Name
 	if answer.IsLocal && isLoopbackAddress(server) {
@@ -210,8 +212,8 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 	return finding
 }
 
-// withNoUpstreamCause returns the finding, linked to the finding about resolv.conf as a possible cause if
-// systemd-resolved has no upstream server.
+// withNoUpstreamCause returns the given finding. If systemd-resolved has no server to forward to, it first adds the
+// finding about resolv.conf as a possible cause.
 func (v probingNode) withNoUpstreamCause(finding checks.Finding) checks.Finding {
 	if !v.conf.NoUpstream {
 		return finding

@@ -10,12 +10,13 @@ import (
 	"carbonio-check/platform/text"
 )
 
-// commentWithBareCRPattern matches a comment that swallows the next entry, because a carriage return alone does not end
-// a line.
+// commentWithBareCRPattern matches a comment followed by a lone carriage return and the start of an IP address. A
+// carriage return alone does not end a line, so the system reads that address as part of the comment.
 var commentWithBareCRPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
 
-// findFileEncodingProblem returns an encoding problem that hides lines from the system and that would be lost when the
-// comments are stripped. It returns the zero value if there is none.
+// findFileEncodingProblem returns an encoding problem that hides lines of /etc/hosts from the system, or the zero value
+// if there is none. It looks only for the problems that can no longer be seen once the file's comments are stripped: a
+// wrong file encoding, and a lone carriage return in a comment.
 func findFileEncodingProblem(content string) text.EncodingProblem {
 	if flaw, _ := text.FindWrongEncodingOrBOM(content); flaw.Encoding != "" {
 		return flaw

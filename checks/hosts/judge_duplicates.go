@@ -60,8 +60,8 @@ func (f nodeHostsFile) shortNameAlwaysHasFQDN(shortName string) bool {
 	})
 }
 
-// judgeSharedAddresses returns a failure for each address that belongs to several nodes, and a warning for each
-// node address to which an earlier line gives another name.
+// judgeSharedAddresses returns a failure for each address that /etc/hosts gives to several nodes. It returns a warning
+// if a node's address first appears on an earlier line with a different name.
 func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 	nodesByAddress := map[netip.Addr][]string{}
 	lastNodeLine := map[netip.Addr]platform.HostsLine{}
@@ -85,8 +85,8 @@ func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 		firstLine := f.firstLineByAddress[address]
 
 		if len(nodes) > 1 {
-			// Link each node's finding of the check hosts.nodes as a possible cause, because it may show whose line is
-			// wrong.
+			// Cite the findings of the check hosts.nodes for these nodes as possible causes. They may show which node
+			// has the wrong address.
 			causes := xslices.Map(nodes, nodeEntriesCheck.Ref)
 			findings = append(findings, duplicatesCheck.Fail(f, address.String(),
 				"%s is the address of %d nodes: %s", address, len(nodes), formatList(nodes)).

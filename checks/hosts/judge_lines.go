@@ -39,8 +39,9 @@ var syntaxProblemMessages = map[string]string{
 	platform.HostsProblemBadName:    "one of the names is not a valid host name and cannot be looked up",
 }
 
-// judgeMalformedLine returns a failure if the line hides a node or was clearly meant to name a machine.
-// Any other malformed line may be a note that lacks its "#", so it is only a warning.
+// judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant
+// to name a machine, as when the name comes before the address. Any other malformed line may be a comment that lacks
+// its "#", so it gets only a warning.
 func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Finding {
 	if finding, flawed := f.judgeInvisibleCharacter(line); flawed {
 		return finding

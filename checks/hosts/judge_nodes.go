@@ -14,8 +14,9 @@ import (
 const guessedAddressNote = "guessed from ansible_host: do not use it if it is on a management network"
 
 // judgeNodes judges whether one /etc/hosts resolves every node correctly, and returns the findings. On a large
-// platform, it adds passes directly to tally instead. The argument addressless holds a summary finding for each node
-// that has no address anywhere, and unlisted holds the nodes that are missing from at least one file.
+// platform, passes are not returned but added directly to tally. The argument addressless maps each node without any
+// known address to the finding that reports this for all files. The argument unlisted holds the nodes that are missing
+// from the /etc/hosts of at least one node.
 func (f nodeHostsFile) judgeNodes(
 	tally *checks.Tally, addressless map[string]checks.Finding, unlisted []platform.Node,
 ) []checks.Finding {
@@ -39,8 +40,8 @@ func (f nodeHostsFile) judgeNodes(
 			finding = finding.InGroup(missingGroup)
 		}
 
-		// On a large platform, add each pass to the tally of findings now.
-		// After MaxListedFindings passes the tally only counts further ones, which saves building their findings.
+		// On a large platform, add each pass to the tally of findings at once. When the tally holds MaxListedFindings
+		// passes, it only counts further passes, so the loop need not build a finding for them.
 		if finding.Status == checks.Pass && len(f.scope.Topology.Nodes) > checks.MaxListedFindings {
 			tally.Add(finding)
 			continue
@@ -96,9 +97,10 @@ func (f nodeHostsFile) ownHostnameCauseFor(node platform.Node) []checks.FindingR
 	return []checks.FindingRef{ownHostnameCheck.Ref(node.Name)}
 }
 
-// judgeNodeLine judges the IPv4 line that resolves node. The addresses of the node's interfaces take precedence over
-// the inventory, whose ansible_host may be on a management network. An expected address that was itself read from an
-// /etc/hosts cannot confirm the line.
+// judgeNodeLine judges the IPv4 line of /etc/hosts that resolves the given node. It compares the line with the
+// addresses of the node's interfaces. Only if those are unknown does it use ansible_host from the inventory, which may
+// be on a management network. An address that was itself read from an /etc/hosts file is never taken as proof that the
+// line is right.
 func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine, actual []netip.Addr) checks.Finding {
 	address := line.Address
 	inInventory := node.AddressFrom == "ansible_host"
@@ -183,8 +185,8 @@ func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Findi
 	return finding.AsGroup(), true
 }
 
-// judgeAddresslessNodes returns a summary finding, keyed by node name, for each node that is in the inventory but has
-// no address there or in any /etc/hosts. Such a node has probably been removed from the platform.
+// judgeAddresslessNodes returns one finding, keyed by node name, for each inventory node whose address is neither in
+// the inventory nor in any /etc/hosts. Such a node has probably been removed from the platform.
 func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map[string]checks.Finding {
 	findings := map[string]checks.Finding{}
 	if len(fleet.files) < 2 {

@@ -118,8 +118,8 @@ func (f nodeHostsFile) looksCloned() bool {
 		!slices.ContainsFunc(f.scope.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == other })
 }
 
-// judgeClonedMachine returns the failure for a machine with one node's name and another node's address.
-// The remedy does not edit /etc/hosts, because a line for this address would give two nodes the same one.
+// judgeClonedMachine returns the failure for a machine with one node's name and another node's address. The remedy does
+// not edit /etc/hosts, because a line with the machine's current address would give two nodes the same address.
 func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Finding {
 	other := f.otherNodeWithThisAddress()
 	remedy := checks.Advise(fmt.Sprintf(

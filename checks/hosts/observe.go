@@ -36,9 +36,9 @@ func observeHostsFile(
 	return hostsFileData{Text: stripComments(content), Flaw: findFileEncodingProblem(content)}, err
 }
 
-// stripComments returns a hosts file without its comments, because people note passwords in them. Line numbers do not
-// change. Just enough of each comment remains for the search for localhost in Carbonio's installation playbook to give
-// the same result.
+// stripComments returns a hosts file without its comments, because people note passwords in comments. Line numbers do
+// not change. Carbonio's installation playbook searches the file for the word localhost, even in a trailing comment.
+// Where removing a comment would change the result of that search, "#" or "# localhost" is left in its place.
 func stripComments(content string) string {
 	lines := strings.Split(content, "\n")
 	for i, line := range lines {

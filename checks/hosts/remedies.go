@@ -13,8 +13,9 @@ import (
 
 var localhostAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// expectedAddress returns the address that the platform uses for node, or the zero address if it is not known.
-// The result guessed is set if the address comes only from ansible_host, which may be on a management network.
+// expectedAddress returns the address that the platform uses for the given node, or the zero address if it is not
+// known. The second result is true if the address is only a guess from ansible_host in the inventory, which may be on a
+// management network.
 func (f nodeHostsFile) expectedAddress(node platform.Node) (address netip.Addr, guessed bool) {
 	actual := f.interfaceAddresses[strings.ToLower(node.Name)]
 	actualIPv4 := xslices.Filter(actual, netip.Addr.Is4)
@@ -25,8 +26,8 @@ func (f nodeHostsFile) expectedAddress(node platform.Node) (address netip.Addr, 
 		return private[0], false
 	}
 
-	// The node's address from the topology is not trusted if it is a loopback address, because that was read from the
-	// faulty /etc/hosts itself.
+	// Take the node's address from the topology, unless it is a loopback address. A loopback address there was read
+	// from the faulty /etc/hosts itself.
 	stated := node.Address
 	if stated.IsLoopback() {
 		stated = netip.Addr{}
@@ -158,8 +159,9 @@ func (f nodeHostsFile) keepOneLineRemedy(name string) checks.Remedy {
 	return remedy
 }
 
-// dropIPv6Remedy returns a remedy that comments out an IPv6 line, and adds an IPv4 line for a node that has none.
-// If name is not a node, only a person can know whether the line is still needed.
+// dropIPv6Remedy returns a remedy that comments out an IPv6 line of /etc/hosts. If the given name is a node without an
+// IPv4 line, the remedy also adds such a line. If the name is not a node, the remedy is marked as manual, because only
+// a person can know whether the IPv6 line is still needed.
 func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Remedy {
 	if !f.isNodeName(name) {
 		return markRemedyManual(commentOutRemedy(line))
@@ -175,8 +177,8 @@ func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) chec
 	return f.manualRemedyIfAddressGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
 }
 
-// renameMachineRemedy returns a remedy that changes the host name to that of the node to which the host's address
-// belongs.
+// renameMachineRemedy returns a remedy that changes this machine's host name. If the machine has the address of another
+// node, the new name is that node's name. Otherwise the remedy is only advice.
 func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
 	if name := f.otherNodeWithThisAddress(); name != "" {
 		return checks.RunHere("hostnamectl set-hostname " + name)
@@ -184,9 +186,9 @@ func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
 	return checks.Advise("give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
 }
 
-// addOwnHostnameRemedy returns a remedy that sets the host name, removes the node's names from the loopback lines, and
-// gives the node one line. It never removes a name without adding a line, because a node that cannot resolve its own
-// name at all is worse off.
+// addOwnHostnameRemedy returns a remedy that sets the host name, removes the node's names from the loopback lines of
+// /etc/hosts, and gives the node one line. The remedy never leaves the node without a line, because a name that does
+// not resolve at all is worse than a name on a loopback address.
 func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 	node := f.owningNode()
 	isListed := slices.ContainsFunc(f.lookup(node.Name), isNonLoopbackIPv4Line)

@@ -117,8 +117,8 @@ func readCloudInitConfig(host checks.Host) (bootRewriteConfig, error) {
 	return bootRewriteConfig{}, nil
 }
 
-// readCloudInitTemplate returns a rewriter with the hosts template for this operating system family.
-// The template stays empty if none is found.
+// readCloudInitTemplate returns a bootRewriteConfig with the template from which cloud-init generates /etc/hosts on
+// this operating system family. The template fields stay empty if no template is found.
 func readCloudInitTemplate(host checks.Host) (bootRewriteConfig, error) {
 	families := []struct{ name, releasePath string }{
 		{"debian", "/etc/debian_version"},

@@ -49,8 +49,8 @@ func manualEditRemedy(line platform.HostsLine) checks.Remedy {
 	return checks.Advise("correct this line of " + hostsPath + " in an editor: " + lineTextWithoutComment(line))
 }
 
-// sedRemedy returns a remedy that runs script, which was built from the text of line, on /etc/hosts.
-// If that text is not safe inside a command, it returns advice for a manual edit.
+// sedRemedy returns a remedy that runs the given sed script on /etc/hosts. The script must have been built from the
+// given line. If that line's text is not safe inside a shell command, the remedy is advice to edit the line by hand.
 func sedRemedy(line platform.HostsLine, script string) checks.Remedy {
 	if !isLineSafeForShell(lineTextWithoutComment(line)) {
 		return manualEditRemedy(line)
@@ -58,8 +58,8 @@ func sedRemedy(line platform.HostsLine, script string) checks.Remedy {
 	return editFileRemedy(hostsPath, "sed -i -E '"+script+"' "+hostsPath)
 }
 
-// sedRegexpForLine returns a regular expression that matches line up to its comment.
-// The first capture group matches the start of the comment.
+// sedRegexpForLine returns a regular expression that finds the given line in /etc/hosts. The match ends at the "#" of a
+// trailing comment, or at the end of the line. The first capture group holds any trailing white space and the "#".
 func sedRegexpForLine(line platform.HostsLine) string {
 	return `^\s*` + strings.ReplaceAll(regexp.QuoteMeta(lineTextWithoutComment(line)), " ", `\s+`) + `(\s*(#|$))`
 }
@@ -75,8 +75,9 @@ func commentOutRemedy(line platform.HostsLine) checks.Remedy {
 	return sedRemedy(line, "s/"+sedRegexpForLine(line)+"/# &/")
 }
 
-// removeNamesScript returns a sed script that removes names from every line that has the same address as the given
-// line, and deletes a line that has no name left. The script still applies after another edit has removed other names.
+// removeNamesScript returns a sed script that removes the given names from /etc/hosts. The script edits every line that
+// has the same address as the given line, and deletes a line that has no name left. It finds lines by address alone, so
+// it still works after another edit has changed their names.
 func removeNamesScript(line platform.HostsLine, names ...string) string {
 	address, _, _ := strings.Cut(lineTextWithoutComment(line), " ")
 

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/checks"
 )
 
-// judgeBackends judges whether the load balancer uses all working backends of one service, and only those. results
-// holds the result of each probing node for that target.
+// judgeBackends judges whether the load balancer uses all working backends of one service, and no others. The argument
+// target names the service, as in "mail.example.com:443". There is one result per probing node.
 func judgeBackends(target string, results []backendsResult) checks.Finding {
 	var complete []backendsResult
 	var data backendsData
@@ -125,9 +125,10 @@ func (d backendsData) classifyBackends() backendsByState {
 	return names
 }
 
-// describeMixedCertificates returns the certificate problems if only some backends have a valid certificate for the
-// given name, so that users get an error only some of the time.
-// It returns "" if all certificates are invalid, because the load balancer is then not involved.
+// describeMixedCertificates describes the invalid certificates if some backends have a valid certificate for the given
+// name and others do not. Users then get a certificate error only on some connections. It returns "" if all
+// certificates are valid. It also returns "" if all are invalid, because that problem has nothing to do with load
+// balancing.
 func (d backendsData) describeMixedCertificates(now time.Time, name string) string {
 	var problems []string
 	anyValid := false

@@ -57,7 +57,8 @@ type backendStatus struct {
 // isDown reports whether the backend fails to respond even without the load balancer.
 func (b backendStatus) isDown() bool { return b.Direct.State != peer.Open }
 
-// backendsTargets returns one TLS service of the proxies and one of the MTAs, which is enough to tell backends apart.
+// backendsTargets returns the services to probe: HTTPS on the proxies (port 443) and SMTPS on the MTAs (port 465). One
+// TLS service per component is enough to find out which backends the load balancer uses.
 func backendsTargets(scope checks.Scope, _ checks.Host) ([]serviceTarget, error) {
 	return serviceTargets(scope, 443, 465), nil
 }
@@ -126,8 +127,9 @@ func (s *backendDiscovery) addBackend(ctx context.Context, backend backendNode, 
 	return nil
 }
 
-// findReachedBackends connects to the public address with the tickets of the backends that were not yet reached. If a
-// backend is down, the probe uses all its attempts, to see whether the load balancer still sends connections there.
+// findReachedBackends connects to the public address repeatedly. Each connection offers the TLS session ticket of a
+// backend that was not yet reached; a resumed session shows that this backend answered. If a backend is down, the
+// connections continue up to their limit, to see whether the load balancer still sends some to that backend.
 func (s *backendDiscovery) findReachedBackends(ctx context.Context, publicAddress string) error {
 	data := &s.data
 	for data.Attempts < maxConnectionsPerBackend*len(s.tickets) && data.Failures < maxFailedConnections {
@@ -164,8 +166,8 @@ func (s *backendDiscovery) findReachedBackends(ctx context.Context, publicAddres
 }
 
 // nextBackendToFind returns the index of the backend whose TLS session ticket is offered next, or false if all were
-// reached.
-// Each ticket is offered twice in a row, because a round robin might otherwise always lead to the other backend.
+// reached. Each ticket is offered twice in a row. If the tickets alternated, a round-robin load balancer with two
+// backends could send every ticket to the wrong backend.
 func (d backendsData) nextBackendToFind() (int, bool) {
 	var unreached []int
 	for i, backend := range d.Backends {

@@ -142,11 +142,10 @@ func showListenerRemedy(node string, port int) checks.Remedy {
 	return checks.RunOn(node, fmt.Sprintf("ss -ltnp 'sport = :%d'", port)).Repeatable()
 }
 
-// judgeProxyProtocol judges whether the load balancer sends a PROXY header to the backends of a public name.
-//
-// nginx and Postfix read that header as the client's first command. So the proof is a server that replies before it
-// was sent anything, or replies once too often. A closed TLS connection alone is no proof, because a load balancer that
-// considers every backend down closes the connection too.
+// judgeProxyProtocol judges whether the load balancer sends a PROXY header to the backends of a public name. nginx and
+// Postfix mistake that header for the client's first command, and reply to it. So the header is proven if a server
+// replies before the probe has sent anything, or sends one reply too many. A closed TLS connection alone is no proof,
+// because a load balancer also closes connections when it considers every backend down.
 func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 	var clean, withHeader, unobserved []serviceResult
 	var portsWithHeader []string

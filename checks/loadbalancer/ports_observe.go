@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// maxConnectAttempts is how often a service is tried through its public name. A busy server drops some connections,
-	// and one of two backends may be dead, which the check loadbalancer.backends reports.
+	// maxConnectAttempts limits the connections that are made to test one service through its public name. One failure
+	// proves little: a busy server drops some connections, and one of two backends may be dead. The check
+	// loadbalancer.backends reports a dead backend.
 	maxConnectAttempts = 3
 	connectRetryDelay  = 300 * time.Millisecond
 	// unsolicitedReplyTimeout is how long the probe waits for a server's reply to a PROXY header.
@@ -79,8 +80,9 @@ func (s publicService) observe(ctx context.Context, host checks.Host, target ser
 	return data, nil
 }
 
-// tryWithRetries tries the service at address, and repeats that while the host responds but the dialogue fails.
-// It leaves part of the time of ctx for the direct connections.
+// tryWithRetries tests the service at the given address. It tries again if the host is reachable but the service does
+// not respond correctly. It uses only part of the time until the deadline of ctx, so that the caller can still connect
+// to the backends directly.
 func (s publicService) tryWithRetries(
 	ctx context.Context, network checks.Network, address, name string,
 ) (serviceData, error) {

@@ -154,8 +154,8 @@ func hasChats(scope checks.Scope) bool {
 	return len(scope.Topology.NodesWith(platform.ComponentChats)) > 0
 }
 
-// serviceTargets returns a target for each service on one of the ports whose public name is known.
-// The port of Chats is left out on a platform without Chats.
+// serviceTargets returns a probe target for each public service that uses one of the given ports. It leaves out a
+// service whose public host name is not known, and the Chats service on a platform without Chats.
 func serviceTargets(scope checks.Scope, ports ...int) []serviceTarget {
 	var targets []serviceTarget
 	for _, service := range publicServices {

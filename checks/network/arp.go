@@ -18,8 +18,8 @@ type arpTable struct {
 	Entries checks.NodeList `json:"others,omitempty"`
 }
 
-// arpTargets returns this node, with the addresses of all nodes as its parameters.
-// It returns no target for a single server, or if the host has no ARP table to read.
+// arpTargets returns a single probe target: this node, together with the addresses of all nodes to look up in its ARP
+// table. It returns nothing if the platform has only one node, or if the host has no ARP table to read.
 func arpTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]netip.Addr], error) {
 	if _, hasTable := host.Network.(checks.NeighbourTable); !hasTable || len(scope.Topology.Nodes) < 2 {
 		return nil, nil
@@ -45,12 +45,11 @@ func observeARPTable(_ context.Context, host checks.Host, target checks.Target[[
 	return arpTable{LocalMACs: localMACs, Entries: checks.NodeList(strings.Join(entries, ", "))}, nil
 }
 
-// markDuplicateAddressLinks detects duplicate IP addresses.
-// It marks each link whose packets reach an impostor, which is another machine with the destination node's IP address.
-//
-// A foreign MAC address alone proves nothing, because clouds and bridges substitute their own. So a link is marked only
-// if a third node has learned the destination's real MAC address, or if traffic in the opposite direction fails. A
-// duplicate address is therefore found only while some node actually reaches the other machine.
+// markDuplicateAddressLinks detects duplicate IP addresses. It marks the link from node A to node B if A's packets
+// reach another machine that uses B's IP address. It is not enough that A has learned a wrong MAC address for B,
+// because clouds and bridges substitute their own MAC addresses. The link is therefore marked only if a third node has
+// learned B's real MAC address, or if traffic from B to A fails. A duplicate address goes unnoticed while no node's
+// packets reach the other machine.
 func (d *networkDiagnosis) markDuplicateAddressLinks(observations checks.Observations) {
 	foreignMACs, hasConfirmedMAC := d.compareARPTables(observations)
 	for pair, link := range d.links.allLinks() {
@@ -65,9 +64,9 @@ func (d *networkDiagnosis) markDuplicateAddressLinks(observations checks.Observa
 	}
 }
 
-// compareARPTables compares the MAC address that each node has learned for another node with that node's real MAC
-// address.
-// It returns the mismatches by pair of nodes, and for each node whether anyone has learned its real MAC address.
+// compareARPTables compares the MAC addresses in each node's ARP table with the real MAC addresses of the other nodes.
+// The first result maps a pair of nodes to the wrong MAC address that the source has learned for the destination. The
+// second result tells, for each node, whether any ARP table holds that node's real MAC address.
 func (d *networkDiagnosis) compareARPTables(
 	observations checks.Observations,
 ) (foreignMACs map[trafficEdge]string, hasConfirmedMAC []bool) {

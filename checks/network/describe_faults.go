@@ -45,8 +45,8 @@ func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge
 	return d.describeBlockedNode(node, edges)
 }
 
-// checkForFailedTraffic returns the check under which a fault is reported. That is the check network.ping if it was
-// selected and the fault affects more than ports, and the check network.port otherwise.
+// checkForFailedTraffic returns the check under which a network fault is reported. It returns network.ping if the user
+// selected that check and the fault is not limited to particular ports. Otherwise it returns network.port.
 func (d *networkDiagnosis) checkForFailedTraffic(edges []trafficEdge) *checks.Check {
 	if d.pingSelected && (combinedTraffic(edges)&^allPortTraffic != 0 || d.passedTraffic(edges) == 0) {
 		return pingCheck
@@ -80,7 +80,7 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	check := d.checkForFailedTraffic(edges)
 	showNetwork := checks.RunOn(node.Name, showNetworkCommand).Repeatable()
 
-	// A node that ran probes itself is running, so it is cut off and not switched off.
+	// If the unreachable node sent probes of its own, it must be running. Report it as cut off, not as switched off.
 	var finding checks.Finding
 	if slices.Contains(sourceNodes(edges), node.index) {
 		finding = check.Fail(inferredFromAllNodes, node.Name,
@@ -230,8 +230,9 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 		"connections between %s and %s fail both ways%s", node.Name, others, suffix)
 }
 
-// firewallFindingTarget returns the target of the finding about a node's firewall.
-// If the firewall blocks a single port and does so for all nodes, the target is that port.
+// firewallFindingTarget returns the name under which a problem with a node's firewall is reported. If the firewall
+// blocks a single port, and blocks it for all nodes, the name identifies that port. Otherwise the name identifies the
+// node's firewall.
 func (d *networkDiagnosis) firewallFindingTarget(node *indexedNode, edges []trafficEdge) string {
 	blocked := combinedTraffic(edges)
 	ports := blocked.ports()
@@ -291,8 +292,8 @@ func (d *networkDiagnosis) blockerOf(edge trafficEdge) packetBlocker {
 	return d.links.linkAt(edge).blocker
 }
 
-// formatOtherNodes returns the first few names of the given nodes, for a message about a node that cannot communicate
-// with them. It returns "the other nodes" if the list holds every node but one.
+// formatOtherNodes returns the names of the first few given nodes, for a message such as "A cannot reach B, C". If
+// several nodes are given and they are all of the platform's nodes but one, it returns "the other nodes" instead.
 func (d *networkDiagnosis) formatOtherNodes(indexes []int) string {
 	if len(indexes) > 1 && len(indexes) == len(d.nodes)-1 {
 		return "the other nodes"

@@ -76,8 +76,8 @@ func diagnose(index *platformIndex, observations checks.Observations) *networkDi
 	return d
 }
 
-// addFault records a fault as the root cause of the given failed traffic. Occasional lost pings are attributed to a
-// faulty node only if its fault is packet loss, because otherwise they are a coincidence.
+// addFault records a fault as the root cause of the given failed traffic. If the fault is at one node but is not packet
+// loss, occasional lost pings are left out of that traffic, because they are a coincidence.
 func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 	cause := &rootCause{fault: fault}
 	if fault.kind == faultAtNode {
@@ -99,11 +99,11 @@ func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 func (d *networkDiagnosis) looksLikePacketLoss(node int, edges []trafficEdge) bool {
 	lossy := xslices.Filter(edges, func(edge trafficEdge) bool { return edge.traffic.overlaps(trafficAllPingsAnswered) })
 
-	// Require the node to be on a third of all lossy links.
-	// If the whole network loses packets, some lossy links share a node by chance.
+	// At least a third of all links that lose packets must start or end at this node. A smaller share can be chance if
+	// the whole network loses packets.
 	hasMuchOfTheLoss := 3*len(lossy) >= d.lossyLinkCount
-	// Require half of the node's failed links to show lost pings.
-	// Packet loss makes a port look closed now and then, but not on most links.
+	// At least half of the node's failed links must show lost pings. Packet loss can also make a port look closed, but
+	// only on a few links.
 	isMostlyLoss := 2*len(lossy) >= len(edges)
 	return len(nodesAtOtherEnd(node, lossy)) > 1 && hasMuchOfTheLoss && isMostlyLoss
 }
@@ -156,8 +156,8 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 	return largePacketLinks
 }
 
-// mergeLink adds probe results to the link between two nodes. Results with failures are ignored if the destination was
-// probed at an address other than the one that the platform uses for it, because that is not a network fault.
+// mergeLink adds probe results to the link between two nodes. It ignores results with failures if the probe did not use
+// the destination's address in the platform. A failure at some other address is not a network fault.
 func (d *networkDiagnosis) mergeLink(from, to *indexedNode, triedAddress string, evidence linkState) {
 	if evidence.failed == 0 || !to.Address.IsValid() || triedAddress == to.Address.String() {
 		d.links[from.index][to.index].merge(evidence)
@@ -191,22 +191,24 @@ func (d *networkDiagnosis) findCause(finding checks.Finding, pair trafficEdge, t
 		return candidates[i].cause
 	}
 
-	// If other traffic between the two nodes has failed, its root cause also explains a finding with the status
-	// unknown, and any problem on a link that lets nothing through. An MTU problem does not count as such a cause.
+	// Fall back to the root cause of other failed traffic between the same two nodes, unless that cause is an MTU
+	// problem. The fallback applies if the finding has the status unknown, or if nothing gets through from the source
+	// to the destination.
 	hasOtherFailure := len(candidates) > 0 && candidates[0].cause.finding.Check != mtuCheck
 	if hasOtherFailure && (finding.Status == checks.Unknown || d.links.linkAt(pair).isDead()) {
 		return candidates[max(0, indexExplaining(allPortTraffic))].cause
 	}
 
-	// Packet loss also explains slow pings, because all pings wait a second behind a lost ARP request.
+	// Packet loss also explains slow pings. If an ARP request is lost, all pings wait a second until the request is
+	// repeated.
 	if finding.Check == pingCheck && finding.Status == checks.Warn {
 		return cmp.Or(d.lossCauseByNode[pair.to], d.lossCauseByNode[pair.from])
 	}
 	return nil
 }
 
-// groupIsolationUnderCause takes the finding that a node reaches no other node, and returns it attached to the root
-// cause that explains most of that node's failed links.
+// groupIsolationUnderCause takes a finding which says that a node reaches no other node. It returns that finding,
+// grouped under the root cause that explains the largest number of the node's failed links.
 func (d *networkDiagnosis) groupIsolationUnderCause(finding checks.Finding, from *indexedNode) checks.Finding {
 	linkCounts := map[*rootCause]int{}
 	highestCount := 0

@@ -8,7 +8,7 @@ import (
 	"carbonio-check/internal/english"
 )
 
-// These are two values of checks.Path.Stop, which gives the reason why a trace ended before its target.
+// These are two values of checks.Path.Stop, which gives the reason why a traceroute ended before its destination.
 const (
 	traceStopNoReply = "no reply"
 	traceStopLoop    = "loop"
@@ -17,7 +17,7 @@ const (
 // unknownConnectionStateFormat is the message for a recorded connection state that this version never writes.
 const unknownConnectionStateFormat = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
 
-// describePathEnd returns where and why a trace ended before its target.
+// describePathEnd returns where and why a traceroute ended before it reached its destination.
 func describePathEnd(path checks.Path) checks.Text {
 	reason := ""
 	if path.Stop != "" && path.Stop != traceStopNoReply {

@@ -21,7 +21,7 @@ type interfacesData struct {
 	LookupError string `json:"unresolved,omitempty"`
 }
 
-// interfacesTargets returns the probing node itself as the only target, under the name that the topology has for it.
+// interfacesTargets returns a single probe target: the node that runs the probe, under its name in the topology.
 func interfacesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	self := scope.Node(scope.Self().Node)
 	return []checks.Target[checks.NoParams]{{Name: self.Name, Node: self.Name}}, nil
@@ -60,8 +60,9 @@ func (d interfacesData) hasAddress(address netip.Addr) bool {
 	return d.interfaceWith(address).Name != ""
 }
 
-// resolvedLocalAddress returns an address of the node's name that is on one of its interfaces, or the zero address.
-// If there are several and preferred is among them, it returns preferred.
+// resolvedLocalAddress returns an address to which the node's name resolves and which is on one of the node's
+// interfaces. If several addresses qualify, the one passed as an argument is preferred. If none qualifies, it returns
+// the zero address.
 func (d interfacesData) resolvedLocalAddress(preferred netip.Addr) netip.Addr {
 	var found netip.Addr
 	for _, address := range d.Resolved {

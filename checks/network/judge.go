@@ -38,8 +38,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	return append(findings, diagnosis.rootCauseFindings()...), nil
 }
 
-// addIsolationCauses links each ping finding whose source or destination reaches no other node to the finding about
-// that isolation, as a possible cause. It modifies findings in place.
+// addIsolationCauses modifies the ping findings in place. If the source or the destination of a ping reaches no other
+// node at all, the finding about that isolated node is added as a possible cause.
 func addIsolationCauses(findings []checks.Finding, isolated map[string]bool) {
 	for i, finding := range findings {
 		if finding.Check != pingCheck || finding.Vantage == finding.Target {
@@ -141,8 +141,8 @@ type lifeSigns struct {
 	answeredPingOrTrace bool
 	// respondingPort is the first port that responded, or the zero value if none did.
 	respondingPort transportPort
-	// silentPorts is the number of ports that were tried, if the node responded to nothing and every attempt was
-	// conclusive. Otherwise it is 0.
+	// silentPorts is the number of the node's ports that were tried without any response. It is 0 if the node responded
+	// to anything, or if a probe error or a firewall's rejection leaves open whether the node is running.
 	silentPorts int
 	basis       checks.Provenance
 }

@@ -18,8 +18,8 @@ type listenerLog struct {
 	ports map[transportPort]bool
 	// clients maps a port to the sorted addresses that reached it.
 	clients map[transportPort][]netip.Addr
-	// unheardNodes names the nodes that got a reply from this node although its listener never saw their address, which
-	// suggests address translation. The list is filled while the ports are judged.
+	// unheardNodes names the nodes that got a reply from this node, although this node's listener never saw their
+	// addresses. That suggests address translation. The list is filled while the ports are judged.
 	unheardNodes []string
 }
 
@@ -55,8 +55,9 @@ func (l *listenerLog) heardFrom(port transportPort, client netip.Addr) bool {
 	return found
 }
 
-// wasAnsweredByOtherHost reports whether the reply that client got cannot have come from the listener, even allowing
-// for address translation. That is so if the reply was a refusal, or if nobody at all reached the port.
+// wasAnsweredByOtherHost reports whether the client's reply must have come from a machine other than the listening
+// node. The listener must not have seen the client's address. Address translation could explain that alone, so the
+// reply must also be a refusal, or the listener must have seen no client at all on that port.
 func (l *listenerLog) wasAnsweredByOtherHost(result portResult, client netip.Addr) bool {
 	return !l.heardFrom(result.transportPort, client) &&
 		(result.State == peer.Refused || len(l.clients[result.transportPort]) == 0)

@@ -99,7 +99,8 @@ func (v *probingNode) judgePeer(p *measuredPeer) {
 	pingCounted := p.answersPromptly() && v.tally.CountPasses(pingCheck, p.Proof(), 1,
 		checks.Measurement{Metric: packetLossMetric}, checks.Measurement{Metric: rttMetric, Value: p.Ping.Min.Seconds()})
 	if !pingCounted {
-		// The ping finding covers ping traffic. If no ping could be sent, it is based on the ports and covers them too.
+		// Name the kinds of traffic that the ping finding is about. If no ping could be sent, the finding is based on
+		// the connections to the node's ports, so it is about that traffic too.
 		traffic := trafficAnyPingAnswered | trafficAllPingsAnswered | allPortTraffic.onlyIf(!p.wasPinged())
 		address := v.nodeNamed(p.name).formatAddressWithSource(p.Target.Address)
 		report(p.withPingMetrics(p.judgePing()).WithEvidence("address", "%s", address), traffic)

@@ -27,9 +27,9 @@ type probedPort struct {
 	nodeIsAlive  bool
 }
 
-// judgePorts adds a finding to the report for every port that the probing node must reach on one node.
-// The list of required ports is computed anew, so it may differ from the list that the probe used.
-// A port that was tried is judged even if the probe ended before it had tried all ports.
+// judgePorts adds a finding to the report for every port that the probing node must reach on one other node. It works
+// out the required ports again, so they may differ from the ports that the probe tried. If the probe ended early, the
+// ports that it did try are still judged.
 func (v *probingNode) judgePorts(result portsProbeResult) {
 	to := v.nodeNamed(result.Target.Node)
 	results := v.portResultsFor(result)
@@ -231,8 +231,9 @@ func (p probedPort) withFirewallRemedy(finding checks.Finding) checks.Finding {
 	return finding.Want("open, or refused while nothing listens").WithRemedy(p.openFirewallRemedy())
 }
 
-// judgeSilentUDP judges a UDP port that does not respond. A listening service need not answer an empty datagram, but
-// for a closed port the kernel sends "port unreachable". So silence proves a firewall only if nothing listens yet.
+// judgeSilentUDP judges a UDP port that did not respond to an empty datagram. A listening service may ignore such a
+// datagram, whereas the kernel answers for a closed port with "port unreachable". So silence proves that a firewall
+// drops packets only if no service can be listening on the port yet.
 func (p probedPort) judgeSilentUDP() checks.Finding {
 	purpose := p.spec.Purpose
 	switch {

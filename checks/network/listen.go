@@ -44,8 +44,9 @@ type listenerData struct {
 	Clients map[netip.Addr]portsByProtocol `json:"from,omitempty"`
 }
 
-// listenerTargets returns this node with the ports that any other node must reach on it, if listening was requested.
-// An installed node gets no ports, because a stopped service would look healthy and could not start.
+// listenerTargets returns a single probe target if listening was requested: this node, with the ports that other nodes
+// must reach on it. The list of ports is empty if Carbonio is already installed here. A test listener on the port of a
+// stopped service would make the service look healthy, and would keep it from starting.
 func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listenerParams], error) {
 	markerPath, _ := ListenFile.Value(scope)
 	if markerPath == "" {

@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// A packetBlocker is the place that is known to block packets, from an ICMP error or from the sender's kernel.
-// The values grow with nearness to the sender.
+// A packetBlocker is the place that is known to block packets, such as a router or a firewall. The evidence is an ICMP
+// error or an error from the sender's kernel. A higher value means a place nearer to the sender.
 type packetBlocker uint8
 
 const (
@@ -23,8 +23,9 @@ const (
 // isOnSender reports whether the sending node's own firewall or routing table blocks the packets.
 func (b packetBlocker) isOnSender() bool { return b >= blockerSenderFirewall }
 
-// blocker returns the place, such as a firewall or a router, that blocked this attempt to connect from one address to
-// another. "Host unreachable" from the sender itself is not a block, because it only means that ARP got no reply.
+// blocker returns the place, such as a firewall or a router, that blocked the connection between the two given
+// addresses. A "host unreachable" error from the sending machine itself does not count as a block, because it only
+// means that ARP got no reply.
 func (o portOutcome) blocker(from, to netip.Addr) packetBlocker {
 	switch {
 	case o.Words == checks.StopReasonLocalFirewall:
@@ -77,8 +78,8 @@ func (l *linkState) merge(other linkState) {
 	l.repliesLost = l.repliesLost || other.repliesLost
 }
 
-// ignoreAmbiguousUDPRefusals stops counting UDP as passed if TCP failed and nothing but UDP got a reply.
-// "Port unreachable" then comes from a rejecting firewall and not from a closed port.
+// ignoreAmbiguousUDPRefusals stops counting the link's UDP traffic as passed if TCP failed and only UDP got a reply. In
+// that case the UDP reply, "port unreachable", came from a rejecting firewall and not from a closed port.
 func (l *linkState) ignoreAmbiguousUDPRefusals() {
 	onlyUDPPassed := l.passed != 0 && !l.passed.overlaps(trafficAnyPingAnswered|allTCPTraffic)
 	if onlyUDPPassed && l.failed.overlaps(allTCPTraffic) {
@@ -87,8 +88,8 @@ func (l *linkState) ignoreAmbiguousUDPRefusals() {
 	}
 }
 
-// linkFromPings returns the link state that follows from the pings and the trace, and from the ports that were tried
-// because the node answered neither.
+// linkFromPings returns the state of the link between two nodes according to the pings and the traceroute. If the
+// destination answered neither, the probe also tried its ports, and those results are included.
 func linkFromPings(data pingTraceMTUData, from, to *indexedNode) linkState {
 	link := linkFromPorts(newPortResults(data.Ports), from, to)
 	switch {
@@ -130,8 +131,8 @@ func linkFromPorts(results portResults, from, to *indexedNode) linkState {
 			link.repliesLost = true
 
 		case result.State == peer.NoResponse && result.protocol == protocolUDP:
-			// A UDP service need not reply. Silence is a failure only if a reply was certain: from our own test
-			// listener, or from the kernel because the port must be closed.
+			// A UDP service need not reply, so silence is a failure only in two cases. Either our own test listener was
+			// on the port, or the port must be closed and the kernel should have sent "port unreachable".
 			mustBeClosed := !result.tcpTwinIsOpen && from.vantage.Phase != checks.Health
 			link.failed |= bit.onlyIf(listened || result.SilentAfterRetries && mustBeClosed)
 

@@ -23,8 +23,8 @@ type pingTraceMTUParams struct {
 	MTU int `json:"mtu,omitempty"`
 	// Trace requests a trace of the path even if the node responds to ping.
 	Trace bool `json:"trace,omitempty"`
-	// Ports are TCP ports to try if the node responds to nothing else.
-	// The list is empty if the separate probe of the ports tries them anyway.
+	// Ports are TCP ports to try if the node answers neither ping nor traceroute. The list is empty if the port probe,
+	// which runs separately, tries these ports anyway.
 	Ports portsByProtocol `json:"ports,omitempty"`
 }
 
@@ -87,8 +87,9 @@ func (d pingTraceMTUData) answeredTrace() bool { return d.Path != nil && d.Path.
 
 func (d pingTraceMTUData) answeredPingOrTrace() bool { return d.answeredPing() || d.answeredTrace() }
 
-// observePingTraceMTU makes the requested measurements of a node concurrently, in the first half of the time.
-// If the node does not respond, the second half goes to its path and its ports, which may show the reason.
+// observePingTraceMTU makes the requested measurements of a node (ping, traceroute, path MTU) concurrently. They get
+// the first half of the time until the deadline of ctx. If the node does not respond, the second half is used to trace
+// the route and try the node's ports, which may show the reason.
 func observePingTraceMTU(
 	ctx context.Context, host checks.Host, target checks.Target[pingTraceMTUParams],
 ) (pingTraceMTUData, error) {

@@ -40,7 +40,8 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portsByProt
 
 	var targets []checks.Target[portsByProtocol]
 	for _, edge := range scope.Topology.EdgesFrom(scope.Node(self.Node), self.Release) {
-		// The required connections are ordered by destination node, so a new node name starts a new target.
+		// The loop visits the connections in the order of their destination nodes. Add one probe target per
+		// destination, whenever the node name changes.
 		if len(targets) == 0 || targets[len(targets)-1].Node != edge.To.Name {
 			targets = append(targets, checks.Target[portsByProtocol]{
 				Name:    edge.To.Name,
@@ -112,8 +113,8 @@ func observePorts(
 	}
 	workers.Wait()
 
-	// If no port replied, the probe waits for its deadline before it returns.
-	// The runner would take an earlier return as a sign that the destination is alive.
+	// If no port replied, wait for the deadline before returning. The probe runner treats a probe that returns before
+	// its deadline as a sign that the destination node is alive.
 	_, hasDeadline := ctx.Deadline()
 	if hasDeadline && probeCtx.Err() != nil && !slices.ContainsFunc(outcomes, portOutcome.ReachedHost) {
 		<-ctx.Done()

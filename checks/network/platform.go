@@ -34,8 +34,8 @@ type indexedNode struct {
 	vantage checks.Vantage
 	// listener records who connected to the node's test listener (fleet --listen). It is nil if the node ran none.
 	listener *listenerLog
-	// managementAddress is the node's address on a management network: its ansible_host, if the node resolves its own
-	// name to a different one of its addresses.
+	// managementAddress is the node's address on a management network, if it has one. The node's ansible_host counts as
+	// such an address if the node's name resolves to a different address of the same machine.
 	managementAddress string
 }
 
@@ -74,7 +74,8 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 	return p
 }
 
-// nodeNamed returns the node with that name. For an unknown name it returns a placeholder, and never nil.
+// nodeNamed returns the node with that name, and never nil. For an unknown name it returns a new indexedNode that has
+// only the name and the index unknownNodeIndex.
 func (p *platformIndex) nodeNamed(name string) *indexedNode {
 	if info := p.nodesByName[name]; info != nil {
 		return info
@@ -88,9 +89,9 @@ func (p *platformIndex) nodeNamedIgnoringCase(vantage string) *indexedNode {
 	return p.nodeNamed(p.scope.Node(vantage).Name)
 }
 
-// detectManagementAddress sets n.managementAddress if the node has its ansible_host on one interface but resolves its
-// own name to another. If the node's address was only a guess, the resolved address replaces it. The argument listed is
-// the node as the inventory alone describes it.
+// detectManagementAddress detects a node whose ansible_host is on one of its interfaces while its name resolves to
+// another of its addresses. It then stores the ansible_host in n.managementAddress. If n.Address was only a guess, it
+// replaces n.Address with the resolved address. The first argument describes the node according to the inventory alone.
 func (n *indexedNode) detectManagementAddress(listed platform.Node, interfaces interfacesData) {
 	if !listed.HasGuessedAddress() || !interfaces.hasAddress(listed.Address) {
 		return

@@ -14,8 +14,8 @@ type portResult struct {
 	*portOutcome
 	// trafficBit is the port's bit in a trafficSet.
 	trafficBit trafficSet
-	// refusalIsAmbiguous is set if a UDP port was refused while a firewall rejects the TCP port with the same number
-	// with the same ICMP error, "port unreachable". The refusal may then come from the firewall too.
+	// refusalIsAmbiguous is set if a UDP port's "port unreachable" error may come from a firewall rather than from a
+	// closed port. That is so if a firewall sends the same error for the TCP port with the same number.
 	refusalIsAmbiguous bool
 	// tcpTwinIsOpen is set if the TCP port with the same number is open.
 	tcpTwinIsOpen bool

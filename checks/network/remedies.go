@@ -86,8 +86,9 @@ func (d *networkDiagnosis) unblockRemedy(edges []trafficEdge) checks.Remedy {
 	return remedy.Then(d.openFirewallsRemedy(byTargetFirewall))
 }
 
-// inspectPathRemedy returns the remedy for a fault in the network equipment and not on a node. The text endpoints names
-// both sides in the advice. The remedy traces the path between the example pair of nodes.
+// inspectPathRemedy returns the remedy for a fault in the network equipment between nodes. The remedy advises looking
+// at what is between the endpoints, which the first argument names as text. It also traces the route between the two
+// nodes in the second argument.
 func (d *networkDiagnosis) inspectPathRemedy(endpoints string, example trafficEdge) checks.Remedy {
 	remedy := checks.Advise("look at what is between " + endpoints + ": a switch, a VLAN, a router or its firewall")
 	if address := nodeAddress(d.nodes[example.to].Node); checks.IsShellSafe(address) {
@@ -96,8 +97,8 @@ func (d *networkDiagnosis) inspectPathRemedy(endpoints string, example trafficEd
 	return remedy
 }
 
-// deadLinkRemedy returns the remedy for two nodes between which not even replies get through.
-// That points to a rule which blocks the other node, and not to a port that has yet to be opened.
+// deadLinkRemedy returns the remedy for two nodes between which no packets get through, not even replies. The likely
+// cause is a firewall rule that blocks a whole node, so the remedy does not try to open ports.
 func (d *networkDiagnosis) deadLinkRemedy(edge trafficEdge) checks.Remedy {
 	from, to := d.nodes[edge.from], d.nodes[edge.to]
 	_, blockerIsKnown := d.links.blockingNode(edge)
@@ -149,8 +150,8 @@ func (d *networkDiagnosis) runOnEachRemedy(nodes []int, commands string) checks.
 	return checks.Advise("on each of " + d.formatNodes(safeToName, len(safeToName))).Then(checks.Run(commands))
 }
 
-// maxRangesPerFirewallRule limits the ports and port ranges in one firewall command.
-// A ufw rule takes 15 ports, and the one range, which is that of the Consul sidecars, counts as two.
+// maxRangesPerFirewallRule limits the number of ports and port ranges in one firewall command. A ufw rule takes at most
+// 15 ports, and counts a range as two. Only one range is ever needed (for the Consul sidecars), so 14 items always fit.
 const maxRangesPerFirewallRule = 14
 
 // firewallCommands returns the firewalld or ufw commands that let the blocked traffic in from the source addresses.

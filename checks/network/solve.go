@@ -35,11 +35,11 @@ type faultAssignment struct {
 	unexplained []trafficEdge
 }
 
-// findExplainingFaults returns a small set of faults that explains all failed traffic in the matrix.
-//
-// It first takes the faults that can be read directly from the matrix: duplicate addresses, nodes that are down, and a
-// partition. It explains the rest by a vertex cover, which is a set of nodes that touches every failed link. That step
-// is tried with and without a platform-wide fault, and the result with the fewest faults wins.
+// findExplainingFaults returns a small set of faults that explains all failed traffic in the matrix. It first takes the
+// obvious faults: duplicate addresses, nodes that are down, and a network partition. It blames the remaining failures
+// on a small set of nodes that includes one end of every failed link (a vertex cover). It searches for that set both
+// with and without assuming that some traffic is blocked between all nodes, and keeps the result with the fewest
+// faults.
 func (m linkMatrix) findExplainingFaults() faultAssignment {
 	base := faultAssignment{faults: map[networkFault][]trafficEdge{}, unexplained: m.failedEdges()}
 	if len(base.unexplained) == 0 {
@@ -96,9 +96,9 @@ func (a *faultAssignment) blameFaultyEndpoints(kind faultKind, isFaulty []bool) 
 	})
 }
 
-// blameDuplicateAddresses finds the nodes whose IP address another machine also uses, and attributes their failed
-// traffic to that fault. ARP tables change during a run, so this covers all traffic to and from such a node, except
-// traffic that the node at the other end is known to block.
+// blameDuplicateAddresses finds each node whose IP address another machine also uses. It blames the duplicate address
+// for all failed traffic to and from that node, because ARP tables change during a run and any packet may have reached
+// the wrong machine. The exception is traffic that the node at the other end is known to block.
 func (a *faultAssignment) blameDuplicateAddresses(m linkMatrix) {
 	hasImpostor := make([]bool, len(m))
 	for edge, link := range m.allLinks() {
@@ -201,9 +201,9 @@ func (e trafficEdge) crossesPartition(groups []int) bool {
 	return groups[e.from] != groups[e.to] && groups[e.from] != 0 && groups[e.to] != 0
 }
 
-// platformWideBlockCandidates returns the sets of traffic that a platform-wide fault might block, smallest first. The
-// first set is empty. The second holds the traffic that never gets through and fails towards several nodes. The third
-// holds all traffic that never gets through.
+// platformWideBlockCandidates returns up to three guesses at which kinds of traffic are blocked between all nodes. The
+// first guess is none. The second is the traffic that passes on no link and fails towards several nodes. The third is
+// all traffic that passes on no link, even if it fails towards only one node.
 func (m linkMatrix) platformWideBlockCandidates(unexplained []trafficEdge) []trafficSet {
 	passesNowhere := combinedTraffic(unexplained) &^ trafficAllPingsAnswered
 	for _, link := range m.allLinks() {
@@ -222,9 +222,10 @@ func (m linkMatrix) platformWideBlockCandidates(unexplained []trafficEdge) []tra
 	return slices.Compact([]trafficSet{0, widespread, passesNowhere.onlyIf(widespread != 0)})
 }
 
-// blameVertexCoverNodes picks a small set of nodes that touches every failed link (a vertex cover), and attributes all
-// remaining failed traffic to them. If both ends of a link are in the set, it blames the node that is known to block
-// the traffic, or else the node for which that traffic always fails.
+// blameVertexCoverNodes picks a small set of nodes that includes one end of every failed link (a vertex cover). It
+// blames those nodes for all failed traffic that is still unexplained. If both ends of a link are in the set, it
+// prefers the end that is known to block the traffic. Failing that, it prefers the end at which this kind of traffic
+// never gets through.
 func (a *faultAssignment) blameVertexCoverNodes(m linkMatrix) {
 	isFaulty := m.greedyVertexCover(a.unexplained)
 	passesTo := make([]trafficSet, len(m))
@@ -258,9 +259,9 @@ type vertexCoverCandidate struct {
 	incomingEdges int
 }
 
-// compareFaultLikelihood orders nodes by how likely they are to be at fault.
-// The number of a node's failed links counts most.
-// In a tie, a node that is known to block traffic is more likely, and then a destination is more likely than a source.
+// compareFaultLikelihood returns a positive number if node a is more likely to be at fault than node b. The node with
+// more failed links is more likely. In a tie, it is the node that is known to block more links, and then the node that
+// is the destination of more failed links.
 func compareFaultLikelihood(a, b vertexCoverCandidate) int {
 	return cmp.Or(a.edges-b.edges, a.blockedEdges-b.blockedEdges, a.incomingEdges-b.incomingEdges)
 }

@@ -85,8 +85,8 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 		"%s, not 0 to 3: %s", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
 }
 
-// summaryLine returns the most informative line of the output.
-// After a usage message it prefers standard error, where a plugin names the wrong option.
+// summaryLine returns the most informative line of a plugin's output. If the plugin printed a usage message or nothing
+// on standard output, it prefers standard error, which is where a plugin names a wrong option.
 func (o commandData) summaryLine() string {
 	switch {
 	case o.Binary:
@@ -155,9 +155,9 @@ func parseRemedy(text string) checks.Remedy {
 	return remedy
 }
 
-// judgeCommandsNotRun returns findings for the configured commands that a node did not run.
-// A node without any command gets a skipped finding.
-// Otherwise every report would list the check as "not configured", although site commands are optional.
+// judgeCommandsNotRun returns findings for the configured commands that a node did not run. If no command is configured
+// for the node, it returns one "skipped" finding. Without that finding, reports would list this optional check as "not
+// configured".
 func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.Finding) []checks.Finding {
 	node := scope.Node(vantage)
 	basis := checks.Unobserved(vantage)

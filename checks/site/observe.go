@@ -31,8 +31,9 @@ type commandData struct {
 	Stderr string `json:"stderr,omitempty"`
 }
 
-// commandTargets returns a probe target for each configured command that applies to this node. The field Target.Node
-// stays empty, so that hanging commands do not count against the limit of concurrent probes per node.
+// commandTargets returns a probe target for each configured command that applies to this node. It leaves the field
+// Target.Node empty on purpose. Only a limited number of probes may run against one node at a time, and hanging
+// commands must not use up that limit.
 func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandParams], error) {
 	var targets []checks.Target[commandParams]
 	for _, entry := range siteCommandsSetting.Value(scope) {
@@ -93,9 +94,9 @@ func parsePluginOutput(output string) commandData {
 // performanceDataPattern matches leading items of the form 'label'=value[unit];[warn];[crit];[min];[max].
 var performanceDataPattern = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
 
-// toRedactedLine returns a part of a command's output as one line, without anything that has the syntax of a secret.
-// It redacts before it truncates, because the runner's later redaction cannot recognise a URL's login that was cut
-// before its @.
+// toRedactedLine returns a part of a command's output as one line, with anything that looks like a secret redacted. It
+// redacts first and truncates afterwards. If a URL such as "https://user:password@host" were cut before the "@", no
+// later redaction could recognise the password.
 func toRedactedLine(output string) string { return toSingleLine(platform.Redact(output)) }
 
 // toSingleLine returns text as one line of valid UTF-8, truncated if it is too long.

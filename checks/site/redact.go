@@ -110,8 +110,8 @@ func passwordsInNamedValue(arg, next, output string) []string {
 		value = next
 	}
 
-	// If a plugin's output names an option, the plugin has rejected it.
-	// The option may then be a misspelled password option.
+	// If the plugin's output quotes the option's name, assume that the plugin rejected the option. It may be a
+	// misspelled password option, so its value may be a password.
 	isRejected := strings.HasPrefix(name, "--") && name != "--" && strings.Contains(output, name)
 	isOrdinaryValue := nonPasswordValuePattern.MatchString(value) || thresholdPattern.MatchString(value)
 

@@ -209,8 +209,9 @@ func (s videoServer) serversSharingPublicAddress(
 	return names, position
 }
 
-// overlapsPorts reports whether the configured range is certain to overlap the ports from first to last.
-// If the configured range is unknown, an overlap is certain only if first to last covers all forwarded ports.
+// overlapsPorts reports whether the UDP port range in janus.jcfg is certain to overlap the given range. If the range in
+// janus.jcfg is unknown, it returns true only if the given range is the whole range that the Carbonio manual says to
+// forward to the video servers.
 func (c janusConfig) overlapsPorts(first, last int) bool {
 	from, to, known := parsePortRange(valueOrEmpty(c.PortRange))
 	if !known {
@@ -244,9 +245,9 @@ func parsePortRange(text string) (first, last int, ok bool) {
 	return first, last, first > 0 && last <= 65535
 }
 
-// setConfigValueCommand returns the shell commands that set a key in janus.jcfg and restart Janus.
-// They replace the key's current line, because libconfig rejects a key that is set twice.
-// If the key is not set, they replace its first commented example.
+// setConfigValueCommand returns the shell commands that set a key in janus.jcfg and restart Janus. The commands replace
+// the key's current line, because the file's parser (libconfig) rejects a key that is set twice. If the key is not set,
+// they replace the first commented-out line for that key.
 func setConfigValueCommand(key string, current *string, value string) string {
 	edit := `sed -i 's/^[ \t]*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`
 	if current == nil {
