@@ -102,8 +102,9 @@ func (d servicesData) isStopped(service string) bool {
 	return running != nil && !*running
 }
 
-// judgeSmartScan returns a finding on the age of the last SmartScan. If Carbonio does not report the time, it uses
-// the time of the configuration archive that every SmartScan writes.
+// judgeSmartScan returns a finding on how long ago the backup's periodic scan, SmartScan, last ran. If Carbonio does
+// not report that time, the function uses the time of the newest configuration archive, because every SmartScan writes
+// such an archive.
 func judgeSmartScan(
 	scope checks.Scope, result checks.LocalResult[smartScanData], destination destinationResult,
 ) checks.Finding {

@@ -221,8 +221,8 @@ func observeBuckets(ctx context.Context, host checks.Host, _ targetWithoutParams
 	return buckets, nil
 }
 
-// isBucketInUse reports whether a "usage in …" field of Carbonio's bucket list names anything that uses the bucket.
-// Otherwise Carbonio writes "unused".
+// isBucketInUse reports whether a bucket is in use, according to a field "usage in …" of Carbonio's bucket list. The
+// field names the things that use the bucket. If there are none, the field is empty or says "unused".
 func isBucketInUse(usage json.RawMessage) bool {
 	switch strings.Trim(string(usage), `" `) {
 	case "", "unused", "null", "[]", "{}":

@@ -114,8 +114,8 @@ func parseManifest(content string) (version string, dependencies map[string]stri
 	return checks.TruncateErrorDetail(manifest.Info.Version), dependencies
 }
 
-// validatesInventory reports whether c is a Carbonio collection whose playbooks validate the inventory's values, which
-// depends on its release.
+// validatesInventory reports whether c is a Carbonio collection whose playbooks validate the values in the inventory.
+// Only the collections of newer Carbonio releases do that.
 func (c collection) validatesInventory() bool {
 	release, err := platform.ParseRelease(c.Version)
 	return isCarbonioCollection(c.Name) && err == nil && release.Requires(platform.GateLowerCaseNames)

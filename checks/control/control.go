@@ -35,8 +35,8 @@ var (
 		Targets: controllerTargets,
 		Observe: observeController,
 	}
-	// The timeout of loginProbe covers ssh's own connection timeout, plus 10 seconds: cloud-init restricts root's key
-	// with a forced command that sleeps that long.
+	// loginProbe tests the SSH login to a node. Its timeout allows for ssh's own connection timeout plus 10 seconds.
+	// The extra time is for nodes where cloud-init blocks logins as root with a command that sleeps for 10 seconds.
 	loginProbe = &checks.Probe[loginParams, loginOutcome]{
 		Kind:    "login",
 		Timeout: 25 * time.Second,
@@ -50,7 +50,8 @@ var (
 		Timeout: 25 * time.Second,
 		Targets: inventoryTargets,
 		Observe: observeAnsibleInventory,
-		// Every result is conclusive, because the probe has data only if ansible-inventory ran to completion.
+		// An overloaded machine cannot distort this probe's data, because the probe returns data only if
+		// ansible-inventory ran to completion.
 		Certain: checks.AlwaysConclusive[ansibleInventory],
 	}
 )

@@ -35,8 +35,8 @@ type controllerData struct {
 	// Collections lists Carbonio's collections and their dependencies in Ansible's search order.
 	// If two have the same name, Ansible uses the first.
 	Collections []collection `json:"collections,omitempty"`
-	// NoPersonalCollections is set if the user is not root and has no collections besides the system-wide ones.
-	// Another user, with other SSH keys, may then be the one who runs the playbooks.
+	// NoPersonalCollections is set if the current user is not root and has only the system-wide Ansible collections. In
+	// that case the playbooks may be run by a different user, who has different SSH keys.
 	NoPersonalCollections bool `json:"foreign,omitempty"`
 	// OtherUsers lists the users with Carbonio collections in their home directory, if the current user has none.
 	OtherUsers []string `json:"others,omitempty"`
@@ -89,7 +89,7 @@ func observeController(
 }
 
 // inspectControllerFiles returns the part of controllerData that can be read from files, and Ansible's configuration.
-// It runs no command, so it is fast enough to call while listing targets.
+// It runs no command, so other probes can cheaply call it to decide whether they apply to this machine.
 func inspectControllerFiles(host checks.Host, params controllerParams) (controllerData, ansibleConfig) {
 	user, home := currentUser(host)
 	config := effectiveAnsibleConfig(host, params.InventoryDir, home)

@@ -37,7 +37,8 @@ var comparedInventoryGroups = func() []string {
 	return append(groups, "all")
 }()
 
-// inventoryTargets returns one target with all inventory files, or none if this machine is not a control node.
+// inventoryTargets returns what the inventory probe examines: one item that lists all inventory files. It returns nil
+// if this machine is not an Ansible control node.
 func inventoryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]string], error) {
 	inventory := scope.Topology.Inventory
 	if inventory == nil {
@@ -59,8 +60,9 @@ func inventoryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]s
 	return []checks.Target[[]string]{{Name: inventory.File, Ask: files}}, nil
 }
 
-// inventoryGraphCommand holds the arguments to env that list the inventory's groups and hosts, but no variables. The
-// environment variables among them keep Ansible from executing the inventory as a script, and from creating ~/.ansible
+// inventoryGraphCommand holds the arguments for env(1) that run ansible-inventory. The command prints the inventory's
+// groups and hosts, but not the inventory's variables.
+// The leading NAME=value arguments keep Ansible from executing the inventory as a script, and from creating ~/.ansible
 // or a log.
 var inventoryGraphCommand = []string{
 	"LC_ALL=C.UTF-8",

@@ -57,8 +57,8 @@ func (m controllerResult) judgeCollections() []checks.Finding {
 func (m controllerResult) requiredCollections() []string {
 	isRunning := slices.ContainsFunc(m.scope.Vantages, func(v checks.Vantage) bool { return v.Phase == checks.Health })
 
-	// A control node outside the platform may have the upgrade collection but not the installer.
-	// The platform was then installed by hand.
+	// Assume that the platform was installed by hand if this control node has the upgrade collection but not the
+	// installer collection, and is not itself a node of the platform.
 	_, isPlatformNode := m.scope.Topology.Node(m.Vantage)
 	installedByHand := !isPlatformNode && m.hasCollection(upgradeCollectionName) &&
 		!m.hasCollection(installerCollectionName)

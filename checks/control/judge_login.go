@@ -10,9 +10,10 @@ import (
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]
 
-// judgeLogin judges the SSH login to one node.
-// A problem that locks out every client is always a failure, and refers to the network finding that may be its cause.
-// A problem with this user's keys is reported through keyVerdict, as a warning or a failure.
+// judgeLogin returns the finding on the SSH login to one node.
+// A problem that locks out every client is always a failure. Such a failure refers to the network finding that may be
+// its cause.
+// For a problem with this user's keys, the function keyVerdict creates the finding, as a warning or as a failure.
 func judgeLogin(result loginResult, keyVerdict verdictFunc) checks.Finding {
 	node := result.Target.Name
 	params := result.Target.Ask
@@ -74,8 +75,9 @@ const sshServerStatusCommand = "systemctl status ssh sshd; journalctl -u ssh -u 
 // allowRootKeyLoginCommand removes the forced command that cloud-init adds to root's key to prevent logins as root.
 const allowRootKeyLoginCommand = `sed -i 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`
 
-// tryEachSSHKeyRemedy returns a remedy that offers the user's keys one at a time, to find the one that a node accepts.
-// It bypasses ~/.ssh/config, because ssh offers every IdentityFile in addition to the key given with -i (ssh_config(5)).
+// tryEachSSHKeyRemedy returns a remedy that tries the user's SSH keys one at a time, to find a key that a node accepts.
+// The remedy's ssh command ignores ~/.ssh/config. Otherwise ssh would offer every IdentityFile from that file in
+// addition to the key being tried (ssh_config(5)).
 func tryEachSSHKeyRemedy(params loginParams) checks.Remedy {
 	tryKey := fmt.Sprintf(`ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true`,
 		cmp.Or(params.Port, 22), params.User, params.Host)

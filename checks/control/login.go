@@ -89,8 +89,8 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	return targets, nil
 }
 
-// withFleetVisit returns the params updated with how Ansible logged in to the node during "carbonio-check fleet", and
-// whether it succeeded.
+// withFleetVisit returns p updated with the result of Ansible's own login to the node during "carbonio-check fleet". It
+// adds the Ansible options that the probe cannot reproduce, and sets KnownState if running ssh would be pointless.
 func (p loginParams) withFleetVisit(visit Visit) loginParams {
 	for _, option := range slices.Concat(visit.Options, visit.Withheld) {
 		if flag, _, _ := strings.Cut(option, "="); slices.Contains(unsupportedAnsibleFlags, flag) {

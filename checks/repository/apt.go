@@ -105,12 +105,12 @@ func (o entryOptions) architectures() []string {
 	})
 }
 
-// detectOptionConflict sets the entry's problem if it contradicts an earlier entry for the same archive, and records
-// its own options in optionsByArchive. An archive is a URL, without its scheme and login, together with a suite.
-//
-// It follows debSLTypeDebian::CreateItemInternal in
+// detectOptionConflict sets e.Problem if the entry's options contradict an earlier entry for the same archive. An
+// archive is a URL, without its scheme and login, together with a suite.
+// optionsByArchive holds the options of the earlier entries, and the method adds this entry's options to that map.
+// apt 2.0 to 2.8 accept an entry without a signing key followed by an entry with a key, but reject the opposite order.
+// The method follows debSLTypeDebian::CreateItemInternal in
 // https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/deb/debmetaindex.cc.
-// apt 2.0 to 2.8 accept an entry without a key that is followed by one with a key, but reject the opposite order.
 func (e *repoEntry) detectOptionConflict(optionsByArchive map[string]entryOptions) {
 	// firstEntryKey is not an option of apt.
 	// Under this key, an archive's options hold the file and line of its first entry.
@@ -145,8 +145,10 @@ func (e *repoEntry) detectOptionConflict(optionsByArchive map[string]entryOption
 	}
 }
 
-// mergeArchiveOptions copies into the earlier entry's options those that apt lets a later entry set for the first time.
-// It returns the name of the first option in which the two entries conflict, or "".
+// mergeArchiveOptions compares the options of two apt entries for the same URL and suite. It returns the name of the
+// first option in which the entries conflict, or "".
+// apt lets the later entry add a few options that the earlier entry lacks, such as signed-by. Such an option is no
+// conflict, and is copied into the map earlier.
 func mergeArchiveOptions(earlier, later entryOptions) (conflictingOption string) {
 	for _, name := range slices.Sorted(maps.Keys(later)) {
 		if earlier[name] == later[name] {
@@ -249,7 +251,7 @@ func normalizeSignedBy(signedBy string) string {
 // isFingerprint reports whether a value of signed-by is a fingerprint, which names a key in apt's system-wide keyring.
 func isFingerprint(key string) bool { return keyFingerprintPattern.MatchString(strings.ToUpper(key)) }
 
-// embeddedKeyMarker is the placeholder in repoEntry.Keys for a signing key whose text is embedded in a .sources file.
+// embeddedKeyMarker is stored in repoEntry.Keys instead of a path if a .sources file contains the signing key itself.
 const embeddedKeyMarker = "in the file itself"
 
 // splitSignedBy returns the paths and fingerprints in a value of signed-by, or embeddedKeyMarker for an embedded key.

@@ -48,8 +48,10 @@ func dropCommentLines(content string) (uncommented string, lineNumbers []int) {
 	return kept.String(), lineNumbers
 }
 
-// scanStanza returns the fields up to the first blank line, by their lower-case names, and the text that follows.
-// It follows apt's pkgTagSection::Scan. ok is false if a line has no colon and no field comes after that line.
+// scanStanza parses one stanza of a .sources file, which ends at the first blank line. It returns the stanza's fields,
+// keyed by their lower-case names, and the text after the stanza.
+// ok is false if a line should begin a field but the remaining text has no colon.
+// The function follows apt's pkgTagSection::Scan.
 func scanStanza(content string) (fields map[string]string, rest string, ok bool) {
 	fields = map[string]string{}
 

@@ -151,7 +151,8 @@ func (s *wordScanner) scanOptions(options entryOptions) (entryProblem, string) {
 			return problemUnclosedOptions, ""
 		}
 
-		// If the last option touches the closing bracket, the scanner backs up to that bracket.
+		// If the closing bracket is attached to the last option, as in "[arch=amd64]", the scanner has read the bracket
+		// as a part of the word. Remove the bracket from the word, and move the scanner back to the bracket.
 		if strings.HasSuffix(word, "]") {
 			word = word[:len(word)-1]
 			for s.pos == len(s.line) || s.line[s.pos] != ']' {
@@ -168,7 +169,8 @@ func (s *wordScanner) scanOptions(options entryOptions) (entryProblem, string) {
 	return "", ""
 }
 
-// diagnoseBadOption returns the most likely reason why word, among the options, is not of the form name=value.
+// diagnoseBadOption is called for a word in an apt entry's "[options]" that is not of the form name=value. It returns
+// the most likely mistake, such as a missing closing bracket.
 func (s *wordScanner) diagnoseBadOption(word string, earlier entryOptions) (entryProblem, string) {
 	if !strings.Contains(s.line, "]") {
 		return problemUnclosedOptions, ""

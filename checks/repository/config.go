@@ -44,8 +44,10 @@ const (
 	// It fetches nothing, writes nothing and needs no privileges.
 	AptListsCommand = "exec apt-get update --print-uris 2>&1"
 
-	// AptPinsCommand makes apt read its pins, which "apt-get update" does not do. It hides all packages from apt, so it
-	// is fast and writes no cache. It also clears the default release, which would not be found without packages.
+	// AptPinsCommand makes apt read its pins (package priorities), which "apt-get update" does not do.
+	// The command hides all packages from apt, so it is fast and writes no cache.
+	// The command also clears the setting APT::Default-Release, because apt would not find that release without
+	// packages.
 	AptPinsCommand = "exec apt-cache policy -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::Etc::sourcelist=/dev/null " +
 		"-o Dir::Etc::sourceparts=/dev/null -o Dir::State::status=/dev/null -o APT::Default-Release= 2>&1"
 
@@ -64,17 +66,19 @@ var (
 			`Cannot allocate memory|Too many open files|Resource temporarily unavailable`)
 )
 
-// mayHaveAptConfig reports whether a configuration file of apt exists, or its .d directory may hold any files.
+// mayHaveAptConfig reports whether the given configuration file of apt exists, or the directory FILE.d holds any files.
+// It also returns true if that directory cannot be listed.
 func mayHaveAptConfig(host checks.Host, file string) bool {
 	parts, listErr := listDir(host, file+".d")
 
-	// The error is ignored, because the same error also prevents listing the .d directory.
+	// The error is ignored. The same error also makes the listing of the .d directory fail, so the result is true.
 	exists, _ := host.Exists(file)
 	return exists || len(parts) > 0 || listErr != nil
 }
 
-// runApt runs an apt command and returns its output and its distinct error messages.
-// It returns an error only if apt did not get as far as validating its files.
+// runApt runs an apt command and returns apt's output and its distinct error messages.
+// A mistake in apt's files appears in messages, not in err. err is set only if apt could not validate the files at all,
+// for example for lack of privileges.
 func (r *managerConfigReport) runApt(
 	ctx context.Context, host checks.Host, command string,
 ) (output string, messages []string, err error) {

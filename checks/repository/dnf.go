@@ -41,7 +41,8 @@ type iniParser struct {
 	indexByID map[string]int
 	// current is the index of the section that receives the next option.
 	current int
-	// optionName and optionLines hold the option that an indented line would continue.
+	// optionName and optionLines hold the name and the value of the option that is being parsed. If the next line is
+	// indented, that line is added to the value.
 	optionName  string
 	optionLines []string
 }
@@ -109,7 +110,8 @@ func (p *iniParser) endOption() {
 	p.optionName, p.optionLines = "", nil
 }
 
-// parseSectionHeader returns the name in a line "[name]". Like dnf, it overlooks one character after the bracket.
+// parseSectionHeader returns the name in a line "[name]". Like dnf, it accepts one stray character after the closing
+// bracket, as in "[name]x".
 func parseSectionHeader(header string) (string, entryProblem) {
 	id, rest, isClosed := strings.Cut(header[1:], "]")
 	trailing := strings.TrimLeft(rest[:max(len(rest)-1, 0)], " \t\r")

@@ -86,9 +86,9 @@ func sedCommand(file, format string, args ...any) string {
 	return formatSafeCommand("[ ! -e %s ] || sed -i %s %[1]s", file, shellSafeText(sedArguments))
 }
 
-// commentOutCommand returns a command that turns the given line of the file into a comment.
-// A redacted word matches any text, so the result is "" if too little of the entry is left to distinguish it from other
-// lines.
+// commentOutCommand returns a command that turns the line raw of the file into a comment.
+// raw may contain redacted words, and the command matches any text in their place. The function returns "" if so much
+// of an entry is redacted that the command could match other lines too.
 func commentOutCommand(file, raw string) string {
 	isEntry := isListEntry(raw)
 	hasOmissions := strings.Contains(raw, omissionMark) && len(raw) < maxQuoteBytes
@@ -162,7 +162,7 @@ func disableFileCommand(file string) string {
 }
 
 // removeEncodingFlawCommand returns a command that removes an invisible character or an encoding problem from a file.
-// It treats every line, because no line needs such a character.
+// The command edits all lines of the file, which is safe because no line needs such a character.
 func removeEncodingFlawCommand(file string, flaw text.EncodingProblem) string {
 	command := flaw.FixCommand(file)
 	if command == "" {
@@ -197,7 +197,8 @@ func (s packageSystem) manualRemedy(command string) checks.Remedy {
 	return s.withPackageListRefresh(checks.RunHere(command))
 }
 
-// automaticRemedy returns a remedy that a playbook may apply, because its change to the files needs no decision.
+// automaticRemedy returns a remedy that runs command, and marks the remedy as safe for an Ansible playbook to apply. It
+// is meant for a change to the given files that needs no decision by a person.
 func (s packageSystem) automaticRemedy(command string, files ...string) checks.Remedy {
 	if !checks.IsShellSafe(files...) {
 		return s.manualRemedy(command)
@@ -206,7 +207,8 @@ func (s packageSystem) automaticRemedy(command string, files ...string) checks.R
 }
 
 // withPackageListRefresh returns the remedy followed by a refresh of the package lists, or nil for an empty remedy.
-// A playbook does not run the refresh, because it fails as long as any other source list is wrong.
+// The refresh is not marked for automatic use in a playbook, because the refresh fails as long as any other source list
+// is wrong.
 func (s packageSystem) withPackageListRefresh(remedy checks.Remedy) checks.Remedy {
 	if remedy == nil {
 		return nil

@@ -96,7 +96,8 @@ func (f sourceFile) markFlawedEntries(entries []repoEntry) {
 }
 
 var (
-	// quoteOrCommentPattern matches the parts of a configuration file in which any character may be intended.
+	// quoteOrCommentPattern matches the quoted strings and the comments in a configuration file. An unusual character
+	// may be intentional there.
 	quoteOrCommentPattern = regexp.MustCompile(`"[^"\n]*"|(#|//|(?m:^;)|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
 	nonNewlinePattern     = regexp.MustCompile(`[^\n]`)
 )

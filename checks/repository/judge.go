@@ -9,8 +9,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// judge returns the findings on each node, followed by those that compare the nodes.
-// Its second result, the cluster summaries, is always nil.
+// judge returns the findings on each node, followed by the findings that compare the nodes. Its second result is always
+// nil, because this package examines no clustered service.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var nodes []nodeSources

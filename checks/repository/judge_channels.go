@@ -51,8 +51,9 @@ func (n nodeSources) channelsInUse() []string {
 	return xslices.SortedUnique(channels)
 }
 
-// mixedChannelsVerdict returns the method, Warn or Fail, that reports a mixture of the given release channels.
-// It is Warn if a URL names no channel, because that repository may be a mirror of another.
+// mixedChannelsVerdict returns the check's Warn or Fail method, for reporting that several release channels are in use.
+// It returns Warn if a repository's URL names no channel, because that repository may be a mirror of a channel that is
+// in use anyway.
 func mixedChannelsVerdict(channels []string) func(b checks.Basis, target, format string, args ...any) checks.Finding {
 	if slices.Contains(channels, channelUnnamed) {
 		return mixedChannelsCheck.Warn

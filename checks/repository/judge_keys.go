@@ -15,8 +15,8 @@ import (
 func (n nodeSources) judgeKeys() []checks.Finding {
 	var findings []checks.Finding
 
-	// isJudged prevents duplicate findings, by key path or entry location.
-	// It starts with the empty path, so that keys which are not local files are skipped.
+	// isJudged holds the key paths and the entry locations that already have a finding, to prevent duplicates. A key
+	// that is not a local file has the path "". That path is in the map from the start, so such keys are skipped.
 	isJudged := map[string]bool{"": true}
 
 	for _, entry := range slices.Concat(n.carbonioEntries, n.postgresEntries) {
@@ -212,7 +212,7 @@ func redownloadKeyCommand(keyPath string, entry repoEntry) string {
 // A keyFileFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
 type keyFileFault struct {
 	message, got, want string
-	// remedy is nil if the fault is fixed by downloading the key again.
+	// remedy repairs the key file. It is nil if the right repair is to download the key again.
 	remedy checks.Remedy
 }
 

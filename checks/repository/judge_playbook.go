@@ -13,11 +13,10 @@ import (
 )
 
 // addPlaybookURLFailures returns the given findings, plus a failure wherever Carbonio's next Ansible playbook would
-// stop.
-//
-// Newer playbooks require exactly one repository URL on all nodes, which is stricter than one channel.
-// Such a failure replaces a milder finding of the check "repository.mixed".
-// An existing failure stays, because it describes the same fault.
+// stop. Newer playbooks require exactly one repository URL on all nodes. Using the same release channel is not enough
+// for them.
+// If the check "repository.mixed" already has a finding for the same node, the new failure replaces that finding. But
+// if that finding is a failure itself, it is kept, because it describes the same fault.
 func addPlaybookURLFailures(scope checks.Scope, nodes []nodeSources, findings []checks.Finding) []checks.Finding {
 	for _, failure := range predictPlaybookFailures(scope, nodes, findings) {
 		i := slices.IndexFunc(findings, func(finding checks.Finding) bool {
@@ -81,8 +80,9 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 	return failures
 }
 
-// dnfOutputMentionsZextras reports whether "zextras" is in the ID or file name of a Carbonio repository.
-// dnf prints both, so the installer then considers the repository configured and does not fall back to its default.
+// dnfOutputMentionsZextras reports whether the node uses dnf and has a Carbonio repository with "zextras" in its ID or
+// file name. The installer finds that word in dnf's output. The installer then considers the repository configured, and
+// does not use its default URL.
 func (n nodeSources) dnfOutputMentionsZextras() bool {
 	return !n.usesApt && slices.ContainsFunc(n.carbonioEntries, func(entry repoEntry) bool {
 		return mentionsZextras(entry.ID + entry.File)
@@ -127,7 +127,8 @@ func (n nodeSources) urlsRecognisedByPlaybook() []string {
 
 	var urls []string
 	for _, entry := range n.carbonioEntries {
-		// dnf prints all URLs of a repository on one line, so the playbook counts them all if any one matches.
+		// The playbook searches dnf's output for lines with "zextras". dnf prints all URLs of a repository on one line,
+		// so the playbook finds all of the URLs if any one contains that word.
 		if !n.usesApt && len(entry.URIs) > 1 && slices.ContainsFunc(entry.URIs, mentionsZextras) {
 			return entry.URIs
 		}

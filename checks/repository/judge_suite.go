@@ -55,8 +55,8 @@ func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 			remedyOrFallback(n.automaticRemedy(command, entry.File), n.manualRemedy(n.reconfigureCommand(entry))))
 	}
 
-	// The suggested command changes the suite in every stanza of the file that has the same suites, so it is offered
-	// only for a file that is named after Carbonio.
+	// The suggested command replaces every "Suites:" line that has this value, even in another vendor's entry. So the
+	// command is offered only for a file that is named after Carbonio.
 	if isNamedAfterCarbonio(entry.File) {
 		suitesPattern := shellSafeText(strings.ReplaceAll(sedLiteral(truncateQuotedText(suites)), " ", `\s\+`))
 		command := sedCommand(entry.File, "'s|^Suites:\\s*%s\\s*$|Suites: %s|I'", suitesPattern, n.osRelease)

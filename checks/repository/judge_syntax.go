@@ -136,8 +136,8 @@ func (n nodeSources) findFileProblem(file sourceFile) (rejectedSourceList, bool)
 	return rejectedSourceList{Path: file.Path, Code: problemEncodingFlaw, Flaw: file.Flaw}, hasFlaw
 }
 
-// rejectionForEntry returns why the package manager rejects a faulty entry: as the probe recorded it, or else as our
-// parser found it.
+// rejectionForEntry returns the reason why the package manager rejects a faulty repository entry. It prefers the reason
+// that the probe recorded on the node. If there is none, it returns the problem that this package's parser found.
 func (n nodeSources) rejectionForEntry(entry repoEntry) rejectedSourceList {
 	for _, rejected := range n.Rejected {
 		if rejected.Path == entry.File && rejected.coversLine(entry.Line) {
@@ -232,8 +232,8 @@ func (n nodeSources) isCarbonioFile(path string) bool {
 	return slices.ContainsFunc(n.carbonioFiles, func(file parsedFile) bool { return file.Path == path })
 }
 
-// removeRejectedCommand returns commands that disable the rejected line or file.
-// If that would leave the node without a Carbonio entry, the commands also write the manual's entry.
+// removeRejectedCommand returns commands that disable the line or file that the package manager rejects. If that would
+// leave the node without Carbonio's repository, the commands also add the repository as the Carbonio manual describes.
 func (n nodeSources) removeRejectedCommand(rejected rejectedSourceList) string {
 	file := rejected.Path
 	isConflict := rejected.Code == problemConflictingOptions
@@ -318,8 +318,8 @@ func repairAptListLine(raw string) string {
 		}
 	}
 
-	// Parse the repaired line to see whether apt would accept it.
-	// For a single entry, conflict detection only validates the option signed-by.
+	// Parse the repaired line to see whether apt would accept it. The call of detectOptionConflict has no other entry
+	// to compare with, and serves only to validate the option signed-by.
 	repaired := parseAptListLine(line)
 	repaired.detectOptionConflict(map[string]entryOptions{})
 	if repaired.Problem != "" || line == raw {

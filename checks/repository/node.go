@@ -99,7 +99,8 @@ func (n nodeSources) isFullyObserved() bool {
 	return n.Proof().IsComplete() && n.node.OS.ID != "" && n.incompleteReason == ""
 }
 
-// reconcileWithApt returns the parsed entries, with their problems corrected by the results of the probe and of apt.
+// reconcileWithApt returns the repository entries with their Problem fields corrected. The errors that the probe
+// recorded on the node, and apt's own output, override the result of this package's parser.
 func (n nodeSources) reconcileWithApt(entries []repoEntry) []repoEntry {
 	for i := range entries {
 		entry := &entries[i]
@@ -114,7 +115,8 @@ func (n nodeSources) reconcileWithApt(entries []repoEntry) []repoEntry {
 			continue
 		}
 
-		// apt accepted this file, so a problem that our parser found is syntax that only apt knows.
+		// apt accepted this file. If our parser found a problem anyway, the entry uses syntax that apt understands and
+		// our parser does not.
 		if entry.Problem != "" {
 			entry.Problem = problemSyntaxOnlyAptKnows
 		} else if len(n.Rejected) == 0 && entry.providesCarbonioOrPostgres() && !n.Apt.fetchesEntry(*entry) {
@@ -137,8 +139,8 @@ func (n nodeSources) rejectionForFile(file string) (rejectedSourceList, bool) {
 // file.
 func (r rejectedSourceList) coversLine(line int) bool { return r.Line == line || r.Line == 0 }
 
-// fetchesEntry reports whether apt would fetch at least one package index of the entry.
-// One is enough, because apt skips the architectures and components that it knows the archive lacks.
+// fetchesEntry reports whether apt would fetch at least one package index for the repository entry. One index is
+// enough, because apt skips an architecture or a component if it knows that the repository lacks it.
 func (r aptReport) fetchesEntry(entry repoEntry) bool {
 	components := entry.Components[:min(len(entry.Components), maxRecordedIndexURLs)]
 	if len(components) == 0 {

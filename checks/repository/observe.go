@@ -94,8 +94,9 @@ func observeSources(ctx context.Context, host checks.Host, _ checks.Target[check
 	return data, nil
 }
 
-// readFiles records the files that concern Carbonio or PostgreSQL. It returns all readable source lists of apt with
-// their full content, because an error in any of them stops apt. That content is never recorded.
+// readFiles adds the source files that concern Carbonio or PostgreSQL to d.Files.
+// It returns all readable source lists of apt, whichever vendor they are for, because an error in any list stops apt.
+// The returned lists are not redacted, and their content is never stored in the observations.
 func (d *sourcesData) readFiles(host checks.Host, paths []string) (aptLists []sourceFile, err error) {
 	totalBytes := 0
 	for _, filePath := range paths {
@@ -180,8 +181,10 @@ var (
 	carbonioOrPGDGPattern = regexp.MustCompile(`(?i)zextras|postgresql\.org|-pgdg`)
 )
 
-// readSourceFile returns a file in the form in which it is recorded, and its full content. isRelevant reports whether
-// the file concerns Carbonio or PostgreSQL, by its name or content, or may do so because it could not be read.
+// readSourceFile reads one source file of apt or dnf. file is the redacted form, which may be stored. content is the
+// full text.
+// isRelevant reports whether the file's name or content refers to Carbonio or PostgreSQL. isRelevant may also be true
+// for a file that could not be read, because that file's content is unknown.
 func readSourceFile(host checks.Host, filePath string) (file sourceFile, content string, isRelevant bool) {
 	file = sourceFile{Path: filePath}
 	hasRelevantName := isNamedAfterCarbonio(filePath) || isNamedAfterPGDG(filePath)

@@ -62,8 +62,8 @@ const (
 	managerQueryTimeFraction = 0.6
 )
 
-// queryPackageManagers records the problems of the source files, as far as possible from apt and dnf themselves.
-// Their answers take precedence over the results of our parsers.
+// queryPackageManagers records the problems of the source files. It parses apt's source lists, and also asks apt and
+// dnf themselves. The answers of apt and dnf take precedence over the results of our parsers.
 func (d *sourcesData) queryPackageManagers(ctx context.Context, host checks.Host, aptLists []sourceFile) {
 	ctx, cancel := checks.WithTimeFraction(ctx, managerQueryTimeFraction)
 	defer cancel()
@@ -108,8 +108,9 @@ func findSyntaxErrors(entries []repoEntry) []rejectedSourceList {
 	return rejected
 }
 
-// newRejectedList returns the record of an entry's problem, without the secrets that are recognisable by
-// their syntax. For an entry of a file that is not redacted yet, redactRejections must follow.
+// newRejectedList returns a record of the entry's problem. It removes only the secrets that are recognisable by their
+// syntax, such as a login in a URL. If the entry comes from an unredacted file, the caller must therefore pass the
+// result to redactRejections.
 func newRejectedList(entry repoEntry) rejectedSourceList {
 	return rejectedSourceList{
 		Path:          entry.File,
@@ -121,9 +122,9 @@ func newRejectedList(entry repoEntry) rejectedSourceList {
 	}
 }
 
-// withEncodingFlaw returns the rejection with the file's invisible character or wrong encoding as its cause, unless
-// that is in another one-line entry.
-// Text in a wrong encoding is dropped, because secrets in it cannot be recognised.
+// withEncodingFlaw returns r with flaw, the file's invisible character or wrong encoding, as the cause of the
+// rejection. In a .list file, a flaw on another line than the rejected one is not taken as the cause.
+// If the encoding is wrong, the quoted text is removed from r, because secrets cannot be recognised in such text.
 func (r rejectedSourceList) withEncodingFlaw(flaw text.EncodingProblem) rejectedSourceList {
 	if flaw.Line == 0 || flaw.Line == r.Line || strings.HasSuffix(r.Path, ".sources") {
 		r.Flaw = flaw
@@ -183,7 +184,8 @@ func parseCarbonioAndPGDGIndexes(output string, entries []repoEntry) []string {
 		})
 
 		if isURI && isIndex && isRelevant && len(indexes) < maxRecordedIndexURLs {
-			// apt escapes an @ that it takes for a part of the path, but that @ may end a login.
+			// apt prints an @ as %40 if it considers the @ a part of the path. That @ may really be the end of
+			// "user:password@", so restore it before the URL is redacted.
 			index := strings.ReplaceAll(dir, "%40", "@") + "/Packages"
 			indexes = append(indexes, platform.Redact(index))
 		}

@@ -27,7 +27,8 @@ var (
 	// aptOptionModifierPattern matches the end of an option's name that adds to its default, or removes from it.
 	aptOptionModifierPattern = regexp.MustCompile(`(?:[+-]|-add|-remove)$`)
 
-	// linePartPattern matches the text between the characters that an editor or apt may take for the end of a line.
+	// linePartPattern matches a run of text without a carriage return or a NUL byte. An editor or apt may treat those
+	// two characters as the end of a line.
 	linePartPattern = regexp.MustCompile(`[^\r\x00]+`)
 
 	// listEntryPattern matches the start of a one-line entry.
@@ -47,7 +48,8 @@ func stripSecrets(file, content string) string {
 // A sourceRedactor redacts the lines of one source file, in order.
 type sourceRedactor struct {
 	file string
-	// keepsContinuation is set if an indented line would continue a value that the judges need.
+	// keepsContinuation is set if the judges may need the next line, should that line be indented. An indented line
+	// continues the value of the previous setting.
 	keepsContinuation bool
 }
 
@@ -100,8 +102,8 @@ func redactListOption(option string) string {
 	case isAptOption(name):
 		return option
 	case hasValue && platform.IsSecretName(name):
-		// The option's name is omitted too. With the name in place, platform.Redact would later insert a marker in
-		// square brackets, which would end apt's list of options.
+		// Omit the option's name as well as its value. If the name stayed, platform.Redact would later replace the
+		// value with a marker in square brackets. The marker's "]" would then look like the end of apt's "[options]".
 		return omissionMark + "=" + omissionMark
 	}
 	return omitUnknownWords(option)
@@ -162,8 +164,9 @@ func (r *sourceRedactor) redactRepoLine(line string) string {
 	return omitUnknownWords(name) + "=" + platform.RedactionMarker
 }
 
-// redactSectionHeader returns a line "[name]" without the text after it.
-// A single character stays, because dnf overlooks it but would not overlook the longer omissionMark.
+// redactSectionHeader returns a line "[name]" with any unknown words after the closing bracket replaced by "…". A
+// single character after the bracket is kept. dnf accepts one stray byte there, but "…" is three bytes long and would
+// be a syntax error.
 func redactSectionHeader(line string) string {
 	header, rest, isClosed := strings.Cut(line, "]")
 
@@ -214,7 +217,8 @@ var (
 	// dnfValueErrorPattern captures the value in a message of dnf about an option, such as proxy.
 	dnfValueErrorPattern = regexp.MustCompile(`configuration (?:value|option): [^=]*=(.*?)(?: in /|$)`)
 
-	// misreadLoginPattern captures a word's text up to its last @. apt drops the colon from a login that it misreads.
+	// misreadLoginPattern captures the text of a word up to its last @, which may be a user name and a password. The
+	// pattern requires no colon, because apt drops the colon when it prints a login that it has misread.
 	misreadLoginPattern = regexp.MustCompile(`(?:^|\s)'?(?:[\w+]+://)?(\S+)(?:@|%40)`)
 )
 

@@ -42,7 +42,8 @@ var (
 	vendorNamePattern = regexp.MustCompile(`(?i)repo\.zextras\.io|` + carbonioOrPGDGPattern.String())
 )
 
-// omitUnknownWords returns text with only its known words, locations, delimiters and white space.
+// omitUnknownWords returns s with every word that might be a secret replaced by "…". It keeps the words in
+// recordableWords, URLs, paths, delimiters and white space.
 func omitUnknownWords(s string) string {
 	var kept strings.Builder
 	followsSecretName := false
@@ -72,7 +73,8 @@ func omitUnknownWords(s string) string {
 	return kept.String()
 }
 
-// omitAllButVendorName returns omissionMark in place of s, but keeps a name such as "zextras" in it.
+// omitAllButVendorName replaces s with "…", but keeps a vendor's name in s. For example, "myzextras1" becomes
+// "…zextras…".
 func omitAllButVendorName(s string) string {
 	switch owner := vendorNamePattern.FindString(s); owner {
 	case "":
@@ -89,7 +91,8 @@ func normalizeWord(word string) string {
 	return strings.ToLower(text.TrimBlanks(text.ReplaceOddCharacters(word)))
 }
 
-// keepFirstWord returns a value with its first word, and with only the known words and locations after that.
+// keepFirstWord returns value with its first word unchanged. In the rest of value, it replaces any word that might be a
+// secret with "…".
 func keepFirstWord(value string) string {
 	first := wordPattern.FindStringIndex(value)
 	if first == nil {
@@ -98,8 +101,8 @@ func keepFirstWord(value string) string {
 	return value[:first[1]] + omitUnknownWords(value[first[1]:])
 }
 
-// omitTrailingComment returns a list of words without the unknown ones after a comment sign or a word such as
-// "password".
+// omitTrailingComment redacts the end of value, from a comment sign or from a word such as "password" onwards. In that
+// part, it replaces any word that might be a secret with "…".
 func omitTrailingComment(value string) string {
 	for _, bounds := range wordPattern.FindAllStringIndex(value, -1) {
 		start, end := bounds[0], bounds[1]
@@ -118,7 +121,8 @@ func omitTrailingComment(value string) string {
 // mistypedSchemeRegexp matches "https://" without its colon or its second slash.
 const mistypedSchemeRegexp = `[htps]{3,6}(?::/|;?/+)`
 
-// passwordStartRegexp matches "user:" after a scheme, and the start of a password that cannot be a port or a variable.
+// passwordStartRegexp matches the start of "user:password" in a URL. The text after the colon must not look like a port
+// number or a variable, so "host:8080/" does not match.
 const passwordStartRegexp = `[^\s/:@\[]*:\d*[^\d\s/@"',;>)?$]`
 
 var (

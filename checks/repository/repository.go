@@ -33,7 +33,7 @@ var sourcesProbe = &checks.LocalProbe[sourcesData]{Kind: "sources", Targets: sou
 
 var allProbes = []checks.AnyProbe{sourcesProbe}
 
-// sourcesTargets returns the only target, which is this node's package manager configuration.
+// sourcesTargets returns what the probe examines. That is always one item, this node's package manager configuration.
 func sourcesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
 	return []checks.Target[checks.NoParams]{{Name: "package sources", Node: scope.Self().Node}}, nil
 }

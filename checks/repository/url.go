@@ -66,7 +66,7 @@ type urlProblem struct {
 	reason string
 	// corrected is the URL that was probably intended, or "" if that cannot be guessed.
 	corrected string
-	// isFatal is set if the URL breaks the entry even when the entry also has a good URL.
+	// isFatal is set if this URL makes the whole repository unusable, even if the repository also lists a good URL.
 	isFatal bool
 }
 
@@ -101,8 +101,8 @@ func (n nodeSources) diagnoseURL(entry repoEntry, url string) urlProblem {
 	return problem
 }
 
-// correctZextrasPath returns the manual's URL if url names a channel on repo.zextras.io but a wrong directory in it.
-// It returns "" for any other URL, and for an apt entry that gives an exact path instead of a suite.
+// correctZextrasPath returns the right URL if url names a release channel on repo.zextras.io but a wrong directory in
+// that channel. It returns "" for any other URL, and for an apt entry that gives an exact path instead of a suite.
 func (n nodeSources) correctZextrasPath(entry repoEntry, url string) string {
 	match := zextrasChannelPathPattern.FindStringSubmatch(path.Clean(stripSchemeAndLogin(url)))
 	if match == nil {

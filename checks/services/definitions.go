@@ -152,8 +152,8 @@ func (n hclNesting) isServiceBlock() bool {
 	return len(blocks) == 1 && (blocks[0] == "service" || blocks[0] == "services")
 }
 
-// pathInService returns the path of the open HCL blocks inside a service's top-level block, such as "check" or
-// "connect". It returns "" directly inside a top-level block, and "outside" if no block is open.
+// pathInService returns the names of the open HCL blocks, joined by dots, without the outermost block. For example, it
+// returns "check" inside "service { check {", and "" inside "service {". It returns "outside" if no block is open.
 func (n hclNesting) pathInService() string {
 	blocks := n.blockNames()
 	if len(blocks) == 0 {

@@ -17,7 +17,7 @@ const (
 	maxSettingsInMessage  = 3
 	maxSettingsInEvidence = 20
 
-	// hiddenValuePlaceholder stands in messages for a setting's value that cannot be displayed.
+	// hiddenValuePlaceholder is printed in messages instead of a setting's value if that value cannot be displayed.
 	hiddenValuePlaceholder = "one value"
 )
 
@@ -152,8 +152,8 @@ func (r redundantComponent) judgeSettingDifferences(
 		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers), nodes...)
 }
 
-// reconfigureRemedy returns commands that show how the node outlier differs from the node reference, and then fix the
-// configuration on nodesToFix.
+// reconfigureRemedy returns commands that fix the component's configuration on each of nodesToFix. If the component has
+// a command for comparing two nodes, the remedy first runs it for the nodes named by reference and outlier.
 func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
 	var remedy checks.Remedy
 	for i, node := range nodesToFix {
@@ -193,9 +193,9 @@ func findSettingDifferences(results []configurationResult) []settingDifference {
 
 	var differences []settingDifference
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		// Group the nodes twice: by the hash of the exact value, and by the hash with the node's own name masked.
-		// A value that names each node itself matches only when masked, and a list of all nodes matches only unmasked.
-		// The grouping with fewer distinct values is used.
+		// Group the nodes twice, and use the grouping that has fewer groups. The first grouping compares the exact
+		// values, which suits a setting such as a list of all nodes. The second grouping masks each node's own name,
+		// which suits a setting that contains the local host name.
 		groups := groupNodesByValue(results, name, func(s settingDigest) string { return s.Digest })
 		neutral := groupNodesByValue(results, name, func(s settingDigest) string { return cmp.Or(s.Neutral, s.Digest) })
 		if len(neutral) < len(groups) {
@@ -250,8 +250,9 @@ func (d settingDifference) formatMajorityValue() string {
 	return d.name + ": " + value
 }
 
-// formatValue returns the setting's i-th distinct value for a message. It returns a placeholder if the value is hidden
-// or would print the same as another value, as happens if nodes differ only in how often they set it.
+// formatValue returns the setting's i-th distinct value for a message. It returns the words "one value" or "another
+// value" instead if the value may not be displayed. It also returns those words if two distinct values would print
+// alike, which happens if nodes differ only in how often they repeat a setting.
 func (d settingDifference) formatValue(i int) string {
 	value := d.groups[i].value
 	lookalikes := xslices.Filter(d.groups, func(group nodesWithValue) bool { return group.value == value })

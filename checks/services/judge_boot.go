@@ -71,12 +71,14 @@ func enableUnitsRemedy(node string, units []string) checks.Remedy {
 		Automatable("systemctl is-enabled " + strings.Join(units, " "))
 }
 
-// startsAtBoot reports whether systemd starts the unit at boot. "systemctl is-enabled" cannot tell, because Carbonio's
-// targets pull their services in through links in the packages, and systemd calls such a service disabled.
-// This method therefore follows WantedBy and RequiredBy up to a target of the operating system.
+// startsAtBoot reports whether systemd starts the unit at boot. It follows WantedBy and RequiredBy from the unit up to
+// a systemd target of the operating system, such as multi-user.target.
+// "systemctl is-enabled" cannot answer this question. Carbonio's packages link their services to Carbonio's systemd
+// targets, and systemd calls such a service "disabled" although it starts at boot.
 func (d unitsData) startsAtBoot(name string) bool { return d.leadsToSystemTarget(name, len(d.Units)) }
 
-// leadsToSystemTarget reports whether a chain of at most maxSteps unmasked units leads from name to a system target.
+// leadsToSystemTarget reports whether a systemd target of the operating system, such as multi-user.target, pulls in the
+// named unit. The target may do so through a chain of at most maxSteps Carbonio units, none of which is masked.
 func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
 	unit, isCarbonioUnit := d.findUnit(name)
 	if !isCarbonioUnit {
@@ -93,9 +95,10 @@ func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
 	})
 }
 
-// findUnitToEnable returns the unit to enable so that the named unit starts at boot: the topmost Carbonio unit that
-// wants it, or else the unit itself.
-// The search stops at a systemd target of the mail services, because zmcontrol tests whether those targets are enabled.
+// findUnitToEnable returns the systemd unit that must be enabled so that the named unit starts at boot.
+// It climbs from the named unit to a Carbonio unit that wants it, and so on, and returns the last unit that it reaches.
+// It never climbs above a systemd target of the mail services, because zmcontrol tests whether those targets are
+// enabled.
 func (d unitsData) findUnitToEnable(name string) string {
 	// Take at most one step for each unit, because systemd units may want each other in a cycle.
 	for range d.Units {

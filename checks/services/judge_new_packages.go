@@ -38,9 +38,9 @@ func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []che
 	return findings
 }
 
-// nodesLackingPackage returns the probe results of the nodes on which the required package should be installed but is
-// not. If the platform needs only one copy, it returns only the first such node. In that case it returns nothing unless
-// every node that might have the package was probed.
+// nodesLackingPackage returns the probe results of the nodes that should have the required package but lack it.
+// Some packages are needed on only one node of the platform. For such a package the function returns at most one
+// result, and only if the probes show that every node that might have the package lacks it.
 func nodesLackingPackage(scope checks.Scope, results []packagesResult, required platform.AddedPackage) []packagesResult {
 	isDeployed := func(component platform.Component) bool { return len(scope.Topology.NodesWith(component)) > 0 }
 	i := slices.IndexFunc(required.On, isDeployed)

@@ -133,8 +133,8 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		return packagesCheck.Pass(basis, allNodesTargetName, "each package of Carbonio has the same version on all nodes")
 	}
 
-	// Use as the example the package whose most common version is on the most nodes, because that package shows best
-	// which nodes deviate.
+	// Choose one package as the example for the message. Take the package on whose version the most nodes agree,
+	// because that package shows best which nodes deviate.
 	example := slices.MaxFunc(mixed, func(a, b packageVersions) int {
 		return cmp.Compare(len(a.versions[0].nodes), len(b.versions[0].nodes))
 	})

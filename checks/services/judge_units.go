@@ -40,8 +40,8 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		findings = append(findings, finding)
 	}
 
-	// Add an overall finding if no service has a problem, or if a probe was incomplete.
-	// In the second case the check's Pass method returns an unknown finding that gives the reason.
+	// Add a finding for the whole node if no service has a problem, or if a probe was incomplete. After an incomplete
+	// probe, Pass does not return a pass. It returns a finding with the status "unknown" and the reason.
 	if len(findings) == 0 || !n.provenance().IsComplete() {
 		findings = append(findings, unitsCheck.Pass(n.provenance(), n.Node,
 			"everything of Carbonio that %s needs is running: %d units", n.Node, len(running)))
@@ -49,8 +49,9 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	return findings
 }
 
-// servicesInNodeWideStop returns the services that are reported with one common cause, because either all services of
-// the node or all of its essential mail services are down. Otherwise it returns nil.
+// servicesInNodeWideStop returns the stopped services that should be reported together instead of one by one. That
+// applies if all services of the node are down, or if all of its essential mail services are down. In any other case it
+// returns nil.
 func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []serviceStatus {
 	if !n.provenance().IsComplete() {
 		return nil
@@ -88,8 +89,8 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		WithRemedy(checks.RunHere(command))
 }
 
-// blockingServiceRefs returns references to the findings on the services that may keep the waiting unit from starting,
-// because they are in a restart loop.
+// blockingServiceRefs finds the services that are in a restart loop and may therefore keep the waiting service from
+// starting. It returns references to the findings on those services.
 func (n *nodeServices) blockingServiceRefs(waiting serviceStatus) []checks.FindingRef {
 	if waiting.problem != problemWaiting {
 		return nil
@@ -166,9 +167,10 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 var clusteredUnitPattern = regexp.MustCompile(
 	`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|memcached|^carbonio\.target`)
 
-// startViaUnitRemedy returns the systemctl command that starts the service through the given unit, which is either the
-// service's own unit or a unit that wants it.
-// The remedy is marked as safe to automate unless one of the two units matches clusteredUnitPattern.
+// startViaUnitRemedy returns a remedy that starts the service by running systemctl on the given unit. That unit is the
+// service's own unit, or a unit that pulls the service in.
+// The remedy is marked as safe to automate, unless the given unit or the service's own unit matches
+// clusteredUnitPattern.
 func (s serviceStatus) startViaUnitRemedy(verb, unit string) checks.Remedy {
 	if !checks.IsShellSafe(unit) {
 		return nil

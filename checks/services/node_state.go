@@ -23,8 +23,8 @@ const (
 	runStateDown                                // The service should run, but does not.
 )
 
-// These phrases describe in messages why a service does not run.
-// The judge also compares them to choose the remedy and the root cause.
+// These phrases describe in messages why a service does not run. The judge also uses them as codes: a service's phrase
+// decides which remedy and which root cause are reported.
 const (
 	problemMasked      = "is masked"
 	problemRestartLoop = "keeps failing"
@@ -139,9 +139,9 @@ func newNodeServices(scope checks.Scope, units checks.LocalResult[unitsData], zm
 	return node
 }
 
-// mergeZmcontrolServices adds the services that zmcontrol lists.
-// If systemd lists a service too, systemd's status is kept unless zmcontrol reports the service as down.
-// For the Consul agent systemd's status is always kept, because it has more details.
+// mergeZmcontrolServices adds the services that zmcontrol lists to the node's services.
+// If systemd lists a service too, zmcontrol's status replaces systemd's only if zmcontrol reports the service as down.
+// The Consul agent always keeps the status from systemd, because systemd gives more details.
 func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, isBooting bool) {
 	for _, entry := range listed {
 		service := n.statusFromZmcontrol(entry)
@@ -182,7 +182,8 @@ func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus
 	}
 }
 
-// provenance returns a record of the probe results on which a finding about all of the node's services rests.
+// provenance returns a record of where the data on this node's services came from: the probe of the systemd units and,
+// if it ran, the probe of zmcontrol.
 func (n *nodeServices) provenance() checks.Provenance {
 	if n.zmcontrol == nil {
 		return n.units.Proof()
@@ -280,9 +281,10 @@ func isInRestartLoop(unit systemd.UnitDetails) bool {
 	return unit.Restarts >= restartLoopThreshold && (isStarting || isDying || startedRecently)
 }
 
-// formatRestartHistory returns the end of the message for a unit in a restart loop: how often and when it restarted.
-// Both are formatted as one [checks.Amount], so that the finding's fingerprint (its identity across runs) does not
-// depend on whether the time was known.
+// formatRestartHistory returns the end of the message for a unit in a restart loop: how often the unit restarted and,
+// if known, when.
+// The count and the time form one [checks.Amount], which is ignored when findings of two runs are compared. So the
+// finding counts as the same whether or not the time was known.
 func formatRestartHistory(unit systemd.UnitDetails) checks.Text {
 	history := fmt.Sprintf("%d times", unit.Restarts)
 	if unit.For > 0 {

@@ -30,8 +30,8 @@ var disablingAttributesByPort = map[int][]string{
 // disabledPorts maps each port that is closed on purpose to the LDAP setting that closes it.
 type disabledPorts map[int]string
 
-// disabledPortsTargets returns the local node as the probe's target, with the ports that a setting in LDAP can disable.
-// It returns no target if the node has no such port.
+// disabledPortsTargets returns what the probe examines: the local node, with those of its ports that a setting in LDAP
+// can disable. It returns nil if the node has no such port.
 func disabledPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]int], error) {
 	node := scope.Node(scope.Self().Node)
 
@@ -48,8 +48,8 @@ func disabledPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]
 	return []checks.Target[[]int]{{Name: node.Name, Node: node.Name, Ask: optionalPorts}}, nil
 }
 
-// observeDisabledPorts returns the target's ports that are closed because LDAP disables them. It queries LDAP only if
-// a port is closed, because Carbonio's command starts a JVM.
+// observeDisabledPorts returns those ports in target.Ask that are closed because a setting in LDAP disables them. It
+// queries LDAP only if a port is closed, because the query runs a Carbonio command that starts a JVM.
 func observeDisabledPorts(ctx context.Context, host checks.Host, target checks.Target[[]int]) (disabledPorts, error) {
 	// If the listeners cannot be read, every port counts as closed and is looked up in LDAP.
 	listeners, _ := host.Machine.Listeners(ctx)

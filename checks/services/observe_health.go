@@ -19,9 +19,11 @@ const (
 	maxHealthDependencies = 50
 )
 
-// These are the health paths of Carbonio's Auth module. Consul requests authLivePath, which passes as soon as the port
-// is open. Only authReadyPath queries the database (_helpers.tpl in carbonio-dockerization-tools). The probe recognizes
-// the Auth module by authLivePath, because its Consul service name is in a closed-source package.
+// These are the URL paths at which Carbonio's Auth module reports its health.
+// Consul requests authLivePath, which succeeds as soon as the port is open. Only authReadyPath queries the database
+// (_helpers.tpl in carbonio-dockerization-tools).
+// The probe recognizes the Auth module by the path authLivePath in its Consul health check. The probe cannot use the
+// module's Consul service name, because that name is defined in a closed-source package.
 const (
 	authLivePath  = "/zx/auth/health/live"
 	authReadyPath = "/zx/auth/health/ready"
@@ -59,7 +61,8 @@ type healthReply struct {
 	peer.Contact
 	Status       int                 `json:"status,omitempty"`
 	Dependencies []serviceDependency `json:"dependencies,omitempty"`
-	// ErrorText is the start of the body of an error response that lists no dependencies.
+	// ErrorText is the start of the response body if the HTTP status is an error. It stays empty if the body is a
+	// health report that lists the services or databases on which this service depends.
 	ErrorText string `json:"said,omitempty"`
 	// NoDetails is set if this Carbonio release lacks the health path that lists dependencies, so the probe requested
 	// the URL of Consul's health check instead.
@@ -113,7 +116,8 @@ func findDetailedHealthPath(service, consulPath string) string {
 // observeHealth requests a service's health and returns the reply. It uses the path that lists the service's
 // dependencies or, if there is no such path, the URL of Consul's health check.
 func observeHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
-	// Give up before the probe's deadline, so that a hung service is reported as hung and not as a timeout.
+	// End the request before the probe's own deadline. The report then says that the service hangs, and not merely that
+	// the probe timed out.
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 

@@ -81,8 +81,9 @@ func observeMeshRegistration(
 		return data, nil
 	}
 
-	// An empty service list has two possible causes: nothing is registered, or the agent has no token and Consul
-	// silently hides everything. Read the catalog of the whole mesh, which looks empty only in the second case.
+	// The agent's list of services is empty. Either nothing is registered on this node, or the agent has no token and
+	// Consul silently hides all services. To tell the cases apart, read Consul's catalog of the services on all nodes.
+	// That catalog looks empty only if the token is missing.
 	var catalog map[string][]string
 	_, err = queryMeshAgent(ctx, client, "/v1/catalog/services", &catalog)
 	delete(catalog, "consul") // Ignore the service "consul", because it is visible even without a token.

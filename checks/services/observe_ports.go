@@ -103,8 +103,8 @@ var protocolsByPort = map[int]portProtocol{
 	memcachedPort: {Name: "memcached", Request: "version\r\n", ReplyPrefix: "VERSION"},
 }
 
-// protocolsByMeshService maps a Consul service to the protocol that the probe speaks to it.
-// It lists the services whose own Consul health check only tests that a port is open.
+// protocolsByMeshService maps the name of a Consul service to the protocol, such as AMQP, in which the probe expects
+// that service to reply. These services need the extra test, because Consul only tests that their port is open.
 var protocolsByMeshService = map[string]portProtocol{
 	"carbonio-message-broker":          amqpProtocol,
 	"carbonio-message-dispatcher-xmpp": xmppProtocol,
@@ -139,8 +139,9 @@ func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[port
 	return targets, nil
 }
 
-// portTargets returns the ports of the local node's components that are in protocolsByPort.
-// A port that listens only on loopback is probed there, and any other port at the address that other nodes use.
+// portTargets returns the ports to probe on the local node: those that its components listen on and that
+// protocolsByPort knows. A port that listens only on loopback is probed at the loopback address. Any other port is
+// probed at the address that other nodes use.
 func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtocol], error) {
 	self := scope.Self()
 	node := scope.Node(self.Node)

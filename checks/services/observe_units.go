@@ -23,7 +23,8 @@ var unitFileDirs = []string{"etc/systemd/system", "usr/lib/systemd/system", "lib
 // unitsData is the state of Carbonio's systemd units on one node.
 type unitsData struct {
 	Units []systemd.UnitDetails `json:"units"`
-	// MeshServices names the Consul services that the node's packages define. Their units must run.
+	// MeshServices names the Consul services that the node's packages define. The systemd unit of each of these
+	// services must be running.
 	MeshServices []string `json:"meshed,omitempty"`
 	// Init records whether Carbonio's init script exists and is linked into a runlevel.
 	// It is empty if zmcontrol is not installed, and in observations from before carbonio-check 0.3.0.

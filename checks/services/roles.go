@@ -18,7 +18,7 @@ const (
 // redundantComponent is a component whose nodes take over from each other, and so should be configured alike.
 type redundantComponent struct {
 	component platform.Component
-	// pluralName names the role's nodes in messages, as in "MTAs".
+	// pluralName is the word for the component's nodes in messages, such as "MTAs".
 	pluralName string
 	// configPath is the main configuration file, which may include others.
 	configPath   string

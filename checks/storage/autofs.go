@@ -16,8 +16,8 @@ type autofsMap struct {
 	options []string
 }
 
-// findAutofsEntry returns the autofs entry for a mount point and the path of its map, or nil if there is none.
-// It reads only maps that are files, so it finds nothing in a map that a program or LDAP provides.
+// findAutofsEntry returns the autofs entry for a mount point, and the path of the map file that holds the entry. entry
+// is nil if there is none. Only maps that are files are searched, not maps that a program or LDAP provides.
 func findAutofsEntry(host checks.Host, point string) (entry *mountEntry, mapPath string) {
 	for _, m := range readAutofsMaps(host) {
 		isDirect := m.dir == "/-"

@@ -51,7 +51,8 @@ func readBootConfig(host checks.Host, mounts []activeMount) bootConfig {
 	entries := parseFstab(content, func(point string) string { return resolveLinks(host, point) })
 	config.fstab = xslices.Filter(entries, func(e mountEntry) bool { return !ignoresDevices || !e.namesDevice() })
 
-	// A mount that the boot starts also pulls in the mounts of the directories above it.
+	// Record the paths that the boot needs for the lines in fstab. Before systemd mounts a directory, it also mounts
+	// the file systems of that directory's parents.
 	for _, entry := range config.fstab {
 		if entry.isAutomount() {
 			config.started.paths = append(config.started.paths, path.Dir(entry.point))
@@ -69,8 +70,8 @@ func isFstabDisabled(host checks.Host) bool {
 	return slices.Contains(parameters, "fstab=no") || slices.Contains(parameters, "fstab=0")
 }
 
-// predictMount returns how the next boot treats the given mount point, compared with the mount that holds that
-// directory now.
+// predictMount returns what the next boot will mount at the given mount point. The argument current is the mount that
+// holds that directory now. The result also identifies the current mount's device, so that a judge can compare the two.
 func (c bootConfig) predictMount(current activeMount, point string) nextBootMount {
 	boot := nextBootMount{
 		ReadErr:    c.fstabErr,
@@ -151,8 +152,8 @@ func (c bootConfig) candidateMountPoints() []string {
 	return xslices.SortedUnique(points)
 }
 
-// applyMountUnit sets boot.Unit and boot.Entry, or boot.Fault, if a unit file or a drop-in overrides fstab for the
-// given mount point.
+// applyMountUnit looks for a systemd unit file or drop-in that overrides fstab for the given mount point. If it finds
+// one, it sets boot.Unit, and also sets boot.Entry or, if systemd would refuse the unit, boot.Fault.
 func (c bootConfig) applyMountUnit(boot *nextBootMount, point string) {
 	name := pathToUnitName(point, ".mount")
 
@@ -208,8 +209,8 @@ func (c bootConfig) applyMountUnit(boot *nextBootMount, point string) {
 	}
 }
 
-// setEnabledAndAutomount sets boot.Enabled if the next boot mounts a file system at the given mount point, and
-// boot.Automount if the boot sets up an automount there.
+// setEnabledAndAutomount sets two fields of the argument boot. Enabled becomes true if the next boot mounts a file
+// system at the given path. Automount becomes true if that path is mounted on the first access.
 func (c bootConfig) setEnabledAndAutomount(boot *nextBootMount, point string) {
 	name := pathToUnitName(point, ".automount")
 	isFstabAutomount := boot.Fstab != nil && boot.Fstab.isAutomount()

@@ -83,8 +83,8 @@ func (d bootDependencies) startsAnyUnit(units []string) bool {
 	return slices.ContainsFunc(units, func(unit string) bool { return d.units[unit] })
 }
 
-// startsMount reports whether the boot mounts the given mount point, either directly or because a started unit needs
-// a path below it.
+// startsMount reports whether the next boot mounts a file system at the given path. The boot does so if it starts that
+// path's mount unit, or if another started unit needs the path or a path below it.
 func (d bootDependencies) startsMount(point string) bool {
 	if d.units[pathToUnitName(point, ".mount")] {
 		return true

@@ -10,12 +10,10 @@ import (
 	"carbonio-check/checks"
 )
 
-// identifyDevices returns the canonical names of two devices: the one that the entry configures, and the one that is
-// mounted now.
-// A name is empty if it is not known.
-//
-// diskMissing reports whether entry names a disk that udev does not know. diskMissing is false on a machine without
-// udev, such as a container or an image.
+// identifyDevices returns the canonical names of two devices. atBoot is the device that the mount entry configures, and
+// now is the device that is currently mounted. A name is empty if it is not known.
+// diskMissing reports whether the entry names a disk that udev does not know. On a machine without udev, such as a
+// container or an image, it is true only if the entry's device name is invalid.
 func (c bootConfig) identifyDevices(entry mountEntry, current activeMount) (atBoot, now string, diskMissing bool) {
 	source := devicePathForSpec(entry.Spec)
 

@@ -152,8 +152,8 @@ func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding 
 			WithRemedy(checks.RunHere("cat /proc/mdstat     # how long it takes").Repeatable())
 	}
 
-	// The number of missing disks is passed as a string, because the comparison with the previous run ignores numeric
-	// arguments, and the loss of another disk must count as a change.
+	// Format the number of missing disks as a string. When findings of two runs are compared, numeric arguments of a
+	// message are ignored. With a string, the loss of another disk counts as a change.
 	missing := strconv.Itoa(array.Missing)
 	command := "mdadm --detail /dev/" + name + "     # then replace the disk: mdadm /dev/" + name + " --add /dev/sdX1"
 	return diskErrorsCheck.Fail(basis, name, "the array %s lacks %s of its %d disks", name, missing, array.Disks).

@@ -41,8 +41,9 @@ func monitoredDirectories(node platform.Node) []string {
 	return paths
 }
 
-// filesystemTargets returns the file systems that hold a watched path or are mounted below /opt, each only once.
-// Each is probed separately, so that a hanging network mount does not affect the results for the others.
+// filesystemTargets returns the file systems to probe, each only once: those that hold one of the node's
+// monitoredDirectories, and those that are mounted below /opt.
+// Each file system is probed separately, so that a hanging network mount does not affect the results for the others.
 func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[filesystemParams], error) {
 	mounts, err := readMounts(host)
 	if err != nil {

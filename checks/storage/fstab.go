@@ -141,8 +141,9 @@ func (e mountEntry) unitsThatStartMount() []string {
 	return units
 }
 
-// restrictiveOptions returns those of "ro", "noexec" and "nosuid" that the entry's options put in effect.
-// The options user, users, group and owner imply some of them, and a later option overrides an earlier one (mount(8)).
+// restrictiveOptions returns which of the restrictions "ro", "noexec" and "nosuid" the entry's mount options put in
+// effect. The options "user" and "users" imply noexec and nosuid, and "group" and "owner" imply nosuid. A later option
+// overrides an earlier one (mount(8)).
 func (e mountEntry) restrictiveOptions() []string {
 	inEffect := map[string]bool{}
 	for _, option := range e.Options {

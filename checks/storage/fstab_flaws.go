@@ -39,8 +39,8 @@ func findFstabEncodingFlaws(fstab string) map[string]text.EncodingProblem {
 	return flaws
 }
 
-// parseLineWithoutPasswords returns the parts of a line in fstab in which an unusual character is a mistake.
-// It leaves out the values that may be passwords, because those may contain any character.
+// parseLineWithoutPasswords parses a line of fstab and redacts the values that may be passwords. The result serves to
+// detect unusual characters that are mistakes. A password is left out because it may contain any character.
 func parseLineWithoutPasswords(line string) any {
 	entries := parseUnredactedFstab(line, path.Clean)
 	for i, entry := range entries {

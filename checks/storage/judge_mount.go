@@ -58,7 +58,8 @@ func judgeLayout(
 
 func (l mountLayout) optVolume() mountedVolume { return mountedVolume{l.OptMount, l.OptBoot} }
 
-// zextrasVolume returns the volume that holds /opt/zextras, for a node where that is not the volume of /opt.
+// zextrasVolume returns the volume that holds /opt/zextras. It is meant for nodes on which /opt/zextras and /opt are on
+// different mounts.
 func (l mountLayout) zextrasVolume() mountedVolume {
 	for _, volume := range l.DataVolumes {
 		if volume.Mount.Point == l.ZextrasMount.Point {
@@ -133,8 +134,8 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 	parent, boot := l.OptMount, l.OptBoot
 	isSymlink := l.OptPath != optDir
 
-	// Describe the intended mount on /opt, so that a broken configuration is reported for /opt and not for the parent
-	// mount.
+	// Nothing is mounted on /opt, so optVolume describes the parent mount, usually "/". Change its mount point to /opt,
+	// so that a finding on a broken configuration names /opt.
 	intended := l.optVolume()
 	intended.Mount.Point = optDir
 

@@ -90,7 +90,8 @@ const (
 	unitFaultNoDevice unitFault = "what"
 )
 
-// effectiveEntry returns the entry that takes precedence. It returns nil if there is none, or if it is not known.
+// effectiveEntry returns the configuration that the next boot uses for the mount: that of the unit file or autofs map
+// if there is one, or else the line in fstab. It returns nil if the configuration is absent or not known.
 func (b nextBootMount) effectiveEntry() *mountEntry {
 	if b.Unit != "" || b.AutofsMap != "" {
 		return b.Entry

@@ -15,10 +15,10 @@ const (
 	bytesPerSector = 512
 )
 
-// findSpareLVMSpace returns the name of a device's logical volume and the unallocated space on the disks below it.
-// It returns zero values if the device is no ordinary logical volume or has too little spare space.
-//
-// It reads /sys, because vgs(8) needs root. Therefore it misses the group's disks that this volume does not use yet.
+// findSpareLVMSpace returns the name of a device's LVM logical volume, and the unallocated space on the disks that hold
+// that volume. It returns zero values if the device is no ordinary logical volume or has too little spare space.
+// The function reads /sys, because vgs(8) needs root. As a result, it misses any disk of the volume group that this
+// volume does not use yet.
 func findSpareLVMSpace(host checks.Host, device string) (volume string, spareBytes uint64) {
 	deviceDir := "sys/dev/block/" + device
 	if !isLVMDevice(host, deviceDir) {

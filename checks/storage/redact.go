@@ -42,7 +42,8 @@ func (e mountEntry) withoutCredentials() mountEntry {
 	return e
 }
 
-// mayHaveCredentials reports whether the entry's type takes credentials, or its options name one in spite of the type.
+// mayHaveCredentials reports whether the mount entry may contain a credential. That is so if its file system type is
+// not known to be free of credentials, or if its options set a password or a user name.
 func (e mountEntry) mayHaveCredentials() bool {
 	return !slices.Contains(credentialFreeFSTypes, e.Type) || namesCredential(strings.Join(e.Options, ","))
 }
@@ -65,8 +66,10 @@ func redactMisplacedOptions(field string) string {
 	return strings.Join(redactConfiguredOptions(optionSeparatorPattern.Split(field, -1)), ",")
 }
 
-// redactConfiguredOptions returns options that a person wrote, without their values and without any text that may be
-// the rest of a value. A comma in a password turns the rest of that password into further options.
+// redactConfiguredOptions returns the mount options from a configuration file with their values redacted, except for
+// values that the judges need.
+// It also redacts an unknown option that follows a value, because that option may be the rest of a password. For
+// example, the password in "password=ab,cd" is split at the comma, so "cd" looks like an option.
 func redactConfiguredOptions(options []string) []string {
 	redacted := slices.Clone(options)
 	followsValue := false

@@ -37,8 +37,8 @@ func (v mountedVolume) preferredFstabSource() string {
 // hasStableFstabSource reports whether preferredFstabSource is certain to name the same file system after a reboot.
 func (v mountedVolume) hasStableFstabSource() bool { return v.isBindMount() || v.Boot.UUID != "" }
 
-// isBindMount reports whether the volume is configured as a bind mount.
-// If it has no configuration, the current mount decides.
+// isBindMount reports whether the volume is configured as a bind mount. For a volume without a configuration, it
+// reports whether the current mount looks like a bind mount.
 func (v mountedVolume) isBindMount() bool {
 	if entry := v.Boot.effectiveEntry(); entry != nil {
 		return entry.isBind()

@@ -45,7 +45,8 @@ const (
 	maxFilesystems = 32
 )
 
-// judge returns the findings of every storage check. Its second result, the cluster summaries, is always nil.
+// judge returns the findings of every storage check. Its second result is always nil, because this package examines no
+// clustered service.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 

@@ -111,7 +111,8 @@ func unitNameToPath(name string) string {
 // It lists each unit directory once, so that a lookup need not try to open the file in each of the six directories.
 type unitFileIndex struct {
 	host checks.Host
-	// namesByDir holds the sorted file names in each unit directory. A directory that cannot be listed has no key.
+	// namesByDir maps each directory of systemd units to its sorted file names. A directory that cannot be listed is
+	// absent from the map.
 	namesByDir map[string][]string
 }
 

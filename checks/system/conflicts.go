@@ -40,8 +40,8 @@ type conflictingProgram struct {
 	packages []string
 	// processes holds the program's process names, as the kernel reports them.
 	processes []string
-	// listener is the name of the process that holds the program's ports.
-	// It is set only if that process is not among the program's other process names.
+	// listener is the name of the process that listens on the program's ports. It is empty if the field processes
+	// already contains that name.
 	listener string
 }
 

@@ -96,8 +96,8 @@ func observeInstallation(ctx context.Context, host checks.Host) (installationDat
 		return data, nil
 	}
 
-	// Look for a configured server name instead, because a node that was restored from a backup may have no
-	// installation history.
+	// The installation history shows no completed stage. The node may still be set up, because a node that was restored
+	// from a backup may have no history. So check whether a server name is configured.
 	serverName, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
 	data.HasServerName = serverName != ""
 	if errors.Is(err, fs.ErrNotExist) {
@@ -106,9 +106,9 @@ func observeInstallation(ctx context.Context, host checks.Host) (installationDat
 	return data, err
 }
 
-// lastBootstrapStage returns the last completed stage in the installation history, whose lines look like "1766000000:
-// CONFIGURED configSetupLdap". It reads the history as carbonio-bootstrap does. Once a run has finished, later runs do
-// not change the result.
+// lastBootstrapStage returns the last stage that carbonio-bootstrap completed, according to the installation history.
+// The history has lines such as "1766000000: CONFIGURED configSetupLdap".
+// Like carbonio-bootstrap itself, the function ignores all lines after the stage "END", which marks a finished run.
 func lastBootstrapStage(history string) string {
 	stage := ""
 	for line := range strings.Lines(history) {

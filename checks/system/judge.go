@@ -10,8 +10,8 @@ type judgeInput struct {
 	observations checks.Observations
 }
 
-// A nodeResult is a probe's result on one node, together with the context that a judge needs.
-// Its promoted field Vantage holds the name of that node.
+// A nodeResult is a probe's result on one node, together with the context that a judge needs. The node's name is in the
+// field Vantage of the embedded LocalResult.
 type nodeResult[Data any] struct {
 	checks.LocalResult[Data]
 	scope checks.Scope

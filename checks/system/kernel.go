@@ -73,8 +73,8 @@ func judgeSysctlConsistency(input judgeInput) []checks.Finding {
 			continue
 		}
 
-		// Nodes are compared if they have the same components.
-		// A node with unknown components is keyed by its own name, so it is compared with no other node.
+		// role is the key by which the nodes are grouped for comparison. It is the list of the node's components. If
+		// the components are unknown, the key is the node's name, so that the node is compared with no other node.
 		role := result.Vantage
 		if components := input.scope.Node(result.Vantage).Components; len(components) > 0 {
 			role = fmt.Sprint(components)

@@ -169,9 +169,10 @@ func (d localeData) filesWithPath(path string) []localeFile {
 	return xslices.Filter(d.Files, func(file localeFile) bool { return file.Path == path })
 }
 
-// systemLocaleFiles returns the file that sets the system locale: /etc/locale.conf on RHEL and /etc/default/locale
-// elsewhere, or whichever of the two exists. It returns both if their variables differ and the next boot will replace
-// /etc/default/locale with a link to /etc/locale.conf.
+// systemLocaleFiles returns the files that set the system locale. That is normally one file: /etc/locale.conf on RHEL,
+// and /etc/default/locale elsewhere. If that file is missing, the other one is returned.
+// Both files are returned if their variables differ and the next boot will replace /etc/default/locale with a link to
+// /etc/locale.conf.
 func (d localeData) systemLocaleFiles(os checks.OS) []localeFile {
 	ubuntu, rhel := d.filesWithPath(ubuntuLocalePath), d.filesWithPath(rhelLocalePath)
 

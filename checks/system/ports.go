@@ -55,8 +55,8 @@ func judgeOccupiedPorts(result nodeResult[[]checks.Listener]) []checks.Finding {
 			CausedBy(port.conflictingProgramRefs()...))
 	}
 
-	// Add an overall finding if no port is occupied, or if the socket list is incomplete. In the second case the
-	// check's Pass method returns an unknown finding, which stands for the ports that could not be checked.
+	// Add a finding for the whole node if no port is occupied, or if the socket list is incomplete. For an incomplete
+	// list, Pass returns a finding with the status "unknown", because some ports could not be checked.
 	if len(findings) == 0 || !result.Proof().IsComplete() {
 		findings = append(findings,
 			occupiedPortsCheck.Pass(result, result.Vantage, "every port that the node's components need is free"))
@@ -72,8 +72,9 @@ func componentNameForPort(port platform.Port) string {
 	return port.Component.Title()
 }
 
-// selfProcessName is this program's process name. The program holds ports only during a run, for "fleet --listen" or
-// to query a server over UDP, so they do not count as occupied.
+// selfProcessName is the process name of carbonio-check itself. A port that this process holds does not count as
+// occupied, because the port is free again after the run. carbonio-check opens ports for "fleet --listen" and to query
+// a server over UDP.
 const selfProcessName = "carbonio-check"
 
 // findOccupiedPorts returns the required ports that the listeners block, ordered by number. It sorts listeners in place.
@@ -157,7 +158,8 @@ func (p occupiedPort) describeProcessAndRemedy(os checks.OS) (checks.Text, check
 
 	listUnits := listSockets + ` | grep -oP '"` + regexp.QuoteMeta(listener.Process) + `",pid=\K\d+' | xargs -r ps -o unit=`
 	if listener.Process == "postgres" {
-		// On Ubuntu, postgresql@16-main cannot be disabled. The remedy disables postgresql.service, which starts it.
+		// Turn a unit name such as postgresql@16-main into postgresql. On Ubuntu, postgresql@16-main cannot be
+		// disabled, so the remedy disables postgresql.service, which starts that unit.
 		listUnits += " | sed 's/@.*//'"
 	}
 	return holder, preinstallOnlyRemedy(os, listUnits+disableUnitsPipeSuffix)

@@ -8,8 +8,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// carbonioReleaseCheck checks the installed Carbonio release, which [checks.Scope] already holds.
-// It lists the operating system probe only as proof that the node was examined.
+// carbonioReleaseCheck checks the installed Carbonio release. It needs no probe of its own, because [checks.Scope]
+// already holds each node's release. The check uses the operating system probe only as proof that a node was examined.
 var carbonioReleaseCheck = &checks.Check{
 	ID:    "system.release",
 	Title: "All nodes run the same Carbonio release, and carbonio-check knows it",
@@ -64,8 +64,8 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 		return nil
 	}
 
-	// Report the warning under the operating system check unless Carbonio is installed on some node, because the
-	// release check applies only to installed nodes.
+	// Choose the check that reports the warning. The release check applies only to nodes with Carbonio installed. If
+	// there is no such node, the operating system check reports the warning instead.
 	check := osCheck
 	if slices.ContainsFunc(input.scope.Vantages, isCarbonioInstalled) {
 		check = carbonioReleaseCheck

@@ -57,7 +57,8 @@ var catalogue = []*checks.Check{
 	rhelRepositoriesCheck,
 }
 
-// judge returns the findings of every check in the catalogue. It returns no cluster states.
+// judge returns the findings of every check in this package. Its second result is always nil, because this package
+// examines no clustered service.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	input := judgeInput{scope, observations}
 

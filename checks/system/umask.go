@@ -124,8 +124,8 @@ func findLastUmask(content string, pattern *regexp.Regexp) (bits uint64, ok bool
 	return bits, true
 }
 
-// bashStartupScripts returns the scripts that bash reads when sshd starts it to run a command.
-// In that case only RHEL's /etc/bashrc also reads /etc/profile.d.
+// bashStartupScripts returns the scripts that bash reads when sshd starts bash to run a command. The scripts in
+// /etc/profile.d are included only on RHEL, where /etc/bashrc reads them.
 func bashStartupScripts(host checks.Host) ([]string, error) {
 	hasRHELBashrc, err := host.Exists("/etc/bashrc")
 	if !hasRHELBashrc {

@@ -11,9 +11,10 @@ import (
 	"carbonio-check/platform"
 )
 
-// autoUpdatesCheck warns about automatic updates that would disturb Carbonio. That includes Ubuntu 24.04's default,
-// which restarts every service that uses an updated library. The default deserves a warning because all nodes restart
-// their services within the same hour, and one line in needrestart's configuration prevents it.
+// autoUpdatesCheck warns about automatic updates that would disturb Carbonio.
+// It warns even about Ubuntu 24.04's default configuration, which restarts every service that uses an updated library.
+// With that default, all nodes restart their services within the same hour. One line in needrestart's configuration
+// prevents these restarts.
 var autoUpdatesCheck = &checks.Check{
 	ID:    "system.updates",
 	Title: "No node upgrades Carbonio, or restarts it, by itself",

@@ -47,7 +47,8 @@ func observeUnattendedUpgrades(ctx context.Context, host checks.Host) (autoUpdat
 		return data, nil
 	}
 
-	// Check for held packages last, and only if a hold would change the result, because dpkg's package list is long.
+	// Automatic updates skip carbonio-core if that package is on hold ("apt-mark hold"). This test comes last and runs
+	// only when needed, because it reads dpkg's long package list.
 	heldOrIncomplete, err := packages.HeldOrIncomplete(host)
 	isCoreHeld := slices.ContainsFunc(heldOrIncomplete, func(p packages.Package) bool {
 		return p.Name == carbonioCorePackage && p.Want == "hold"
@@ -68,11 +69,10 @@ var (
 	needrestartExclusionPattern = regexp.MustCompile(`(?m)^[^#\n]*\boverride_rc\b[^#\n]*carbonio`)
 )
 
-// findNeedrestartSetting returns the setting that makes needrestart restart Carbonio's services after apt has updated
-// one of their libraries. It returns "" if needrestart leaves them alone.
-//
-// Ubuntu 24.04 calls needrestart with "-m u", which restarts services unless the configuration sets a restart mode or
-// a user interface.
+// findNeedrestartSetting returns the setting that makes the tool needrestart restart Carbonio's services after apt has
+// updated a library that they use. It returns "" if needrestart does not restart those services.
+// Ubuntu 24.04 calls needrestart with "-m u". With that option, needrestart restarts services unless its configuration
+// sets a restart mode or a user interface.
 func findNeedrestartSetting(host checks.Host, config aptConfig) (string, error) {
 	hooks := config["dpkg::post-invoke"]
 	i := slices.IndexFunc(hooks, func(hook string) bool { return strings.Contains(hook, "needrestart") })

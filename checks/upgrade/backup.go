@@ -20,8 +20,9 @@ const (
 	ldapDatabasePath = "opt/zextras/data/ldap/mdb/db/data.mdb"
 )
 
-// estimateBackupSize returns the number of bytes that the playbook copies to /bck. That is the configuration and, on an
-// LDAP server, two copies of the dump. A dump is no larger than the database.
+// estimateBackupSize returns the number of bytes that the upgrade playbook saves in /bck. The playbook saves Carbonio's
+// configuration and, on an LDAP server, two copies of an LDAP dump. The size of the LDAP database serves as an upper
+// limit for the size of one dump.
 func estimateBackupSize(host checks.Host) (uint64, error) {
 	configDirs := []string{"opt/zextras/conf", "opt/zextras/common/conf", "etc/zextras", "etc/carbonio"}
 

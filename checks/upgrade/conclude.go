@@ -18,7 +18,8 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 		return nil
 	}
 
-	// The check resilience.tolerance has a finding for each node, on the services that would stop without that node.
+	// The check resilience.tolerance has one finding for each node. That finding says which services would stop if the
+	// node were down.
 	nodeLosses := findingsOfChecks(findings, checks.ResilienceToleranceID)
 
 	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.ClusterTransitionCheckIDs...))
@@ -39,8 +40,8 @@ func findingsWithStatus(findings []checks.Finding, status checks.Status) []check
 }
 
 // judgeClustersSettled returns one finding on whether all clusters are in a steady state, or nil if no cluster was
-// checked. Its argument holds the findings about temporary states, such as a replica that is catching up. A warning
-// among them is reason enough to postpone the upgrade.
+// checked. The argument transient holds other checks' findings on temporary states, such as a replica that is catching
+// up. Even a warning in transient makes the result a failure, so that the upgrade is postponed.
 func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	const target = "clusters"
 	basis := checks.Inferred("")
@@ -87,8 +88,9 @@ func distinctMessages(findings []checks.Finding) checks.TextLines {
 }
 
 // judgeNodeRestart returns the finding on whether a node can be restarted now.
-// The argument loss is the finding on which services would stop without that node.
-// If a restart is unsafe, the failures in the argument earlier are named as possible causes.
+// The argument loss is the finding that says which services would stop if that node were down.
+// The argument earlier holds findings that were made before. If the restart is unsafe, the failures among those
+// findings are named as possible causes.
 func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
 	basis, node := checks.Inferred(loss.Vantage), loss.Target
 
@@ -117,8 +119,9 @@ type ansibleUpgradePlay struct {
 	allAtOnce bool
 }
 
-// ansibleUpgradePlays lists the plays in the order of the vendor's playbook. It restarts some groups, such as all
-// proxies or all MTAs, at the same time, regardless of what the manual says about redundancy.
+// ansibleUpgradePlays lists the plays of Carbonio's upgrade playbook, in the order in which they run. The playbook
+// restarts all nodes of some groups at the same time, such as all proxies or all MTAs. It does so although the Carbonio
+// manual describes those nodes as redundant.
 var ansibleUpgradePlays = []ansibleUpgradePlay{
 	{
 		components: []platform.Component{

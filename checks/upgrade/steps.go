@@ -63,8 +63,9 @@ func oldestInstalledRelease(scope checks.Scope, results []softwareResult) platfo
 	return oldest
 }
 
-// manualStepApplies reports whether the platform has the component and the edition that a manual step concerns.
-// If no mailstore was observed, the edition is unknown, and a step for the commercial edition applies.
+// manualStepApplies reports whether an upgrade step that must be done by hand is needed on this platform. A step may be
+// limited to platforms with a certain component, or to the commercial edition. If no mailstore was observed, the
+// edition is unknown and is assumed to be commercial.
 func manualStepApplies(step platform.UpgradeStep, scope checks.Scope, results []softwareResult) bool {
 	lacksAdvanced := cluster.Poll(results, func(result softwareResult) cluster.Tristate {
 		data, hasData := result.Data()

@@ -55,7 +55,8 @@ const (
 	maxListedItems = 50
 )
 
-// judge returns the findings of every check that has a probe. It returns no cluster states.
+// judge returns the findings of every upgrade check that has a probe. Its second result is always nil, because this
+// package reports no state of a clustered service.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	software := slices.Collect(softwareProbe.Results(observations))
 	findings := slices.Concat(judgeUpgradePath(scope, software), judgeManualSteps(scope, software))
