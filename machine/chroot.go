@@ -128,7 +128,8 @@ func (c chrootFS) readIfLink(name string) (target string, isLink bool, err error
 	return target, true, unwrapPathError(err)
 }
 
-// unwrapPathError returns err without its path, which is a partly resolved one and not the one that the caller gave.
+// unwrapPathError returns the cause inside an *fs.PathError, or err itself for any other error. The path in the
+// PathError is dropped because its links are partly resolved, so the caller would not recognise the path.
 func unwrapPathError(err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return pathErr.Err

@@ -18,12 +18,13 @@ import (
 // expiredDeadline is a time in the past. Setting it as a read deadline wakes up a blocked read.
 var expiredDeadline = time.Unix(1, 0)
 
-// Connect tries the TCP ports of one machine, all at once, and closes each connection that is accepted.
-// It returns one error for each port, as [Net.Dial] would.
+// Connect tries the given TCP ports of one machine, all at once, and closes each connection that is accepted. It
+// returns one error for each port, as [Net.Dial] would.
 //
-// A large platform has thousands of ports. With a dial for each, 5,000 ports take 2.6 times as long as with nmap,
-// because Go's poller must register every socket, and the error queue needs a second descriptor. Connect uses one
-// goroutine for each machine and half of the system calls, and takes half of that time.
+// Connect exists for speed, because a large platform has thousands of ports. Calling Dial for each of 5,000 ports takes
+// 2.6 times as long as nmap does: Go's poller must register every socket, and reading a socket's ICMP errors needs a
+// second descriptor. Connect uses one goroutine for each machine. It needs half as many system calls as Dial, and half
+// as much time.
 func (n Net) Connect(ctx context.Context, address netip.Addr, ports []int) []error {
 	started := time.Now()
 	errs := n.connectAll(ctx, address, ports)
@@ -57,7 +58,8 @@ func (n Net) connectAll(ctx context.Context, address netip.Addr, ports []int) []
 	for i, port := range ports {
 		batch.errs[i] = batch.startAttempt(i, address, port)
 
-		// If the process is out of descriptors, wait for another attempt to end and release its socket.
+		// If the process has run out of file descriptors, wait until another connection attempt has closed its socket.
+		// Then try this port again.
 		for checks.IsResourceExhausted(batch.errs[i]) && len(batch.pending) > 0 {
 			batch.waitForAny(ctx)
 			batch.errs[i] = batch.startAttempt(i, address, port)
@@ -117,8 +119,8 @@ func (b *connectBatch) close() {
 	b.epollFile.Close()
 }
 
-// startAttempt sends the first packet of the connection with the given index.
-// It returns an error if the attempt has failed at once.
+// startAttempt begins a TCP connection to the port without waiting for the reply. The result will later be stored in
+// b.errs[index]. startAttempt returns an error if the connection fails immediately.
 func (b *connectBatch) startAttempt(index int, address netip.Addr, port int) error {
 	family, sockaddr := toSockaddr(address, port)
 	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)

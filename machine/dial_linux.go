@@ -15,8 +15,9 @@ import (
 	"carbonio-check/machine/path"
 )
 
-// dialTCP connects over TCP. A closed port and a firewall's REJECT give the same errno, so after a failure
-// dialTCP reads the socket's error queue, which names the sender of the ICMP message.
+// dialTCP connects over TCP, and can tell a closed port from a firewall's REJECT, although both give the same errno.
+// After a failure, dialTCP reads the socket's error queue. If a firewall rejected the connection with an ICMP message,
+// the queue holds the firewall's address.
 func dialTCP(ctx context.Context, dialer net.Dialer, network, address string) (net.Conn, error) {
 	queueFD := -1
 	dialer.Control = func(_, _ string, raw syscall.RawConn) error {
@@ -32,8 +33,8 @@ func dialTCP(ctx context.Context, dialer net.Dialer, network, address string) (n
 		return nil, withICMPSender(err, queueFD, netip.Addr{})
 	}
 
-	// With IP_RECVERR, any ICMP error would end the established connection.
-	// Switching the option off cannot fail, because switching it on has succeeded.
+	// Switch IP_RECVERR off again, because with that option any ICMP error would end the established connection. The
+	// call cannot fail, because switching the option on has succeeded.
 	_ = unix.SetsockoptInt(queueFD, unix.IPPROTO_IP, unix.IP_RECVERR, 0)
 	return conn, nil
 }
@@ -58,8 +59,9 @@ func openErrorQueue(fd int) int {
 	return duplicate
 }
 
-// withICMPSender wraps err in a *checks.RejectedError if the socket's error queue holds an ICMP message.
-// It returns err unchanged for "port unreachable" from udpTarget itself, which only means that the UDP port is closed.
+// withICMPSender adds the sender of an ICMP message to err, by wrapping err in a *checks.RejectedError. It returns err
+// unchanged if the socket's error queue holds no ICMP message. It also does so if udpTarget itself sent "port
+// unreachable", because that message only means that the UDP port is closed.
 func withICMPSender(err error, fd int, udpTarget netip.Addr) error {
 	message, readErr := path.ReadICMPError(fd)
 	if readErr != nil || !message.From.IsValid() {

@@ -2,14 +2,14 @@ package machine
 
 import "golang.org/x/sys/unix"
 
-// killGroupWhenParentExits makes the kernel kill a process group when this process ends, even by SIGKILL.
-// The function that it returns kills the group at once, and must be called exactly once.
+// killGroupWhenParentExits makes the kernel kill a process group when this process ends, even by SIGKILL. The returned
+// function kills the group at once, and must be called exactly once.
 //
-// The parent-death signal is not enough, because a program's own children do not inherit it (prctl(2)). The lifeline
-// is a pipe of which this process holds both ends. When one end is closed, the kernel signals the owner of the other
-// end (O_ASYNC, F_SETOWN and F_SETSIG in fcntl(2)). Both ends are set up alike, because either may be closed first.
+// Linux's parent-death signal is not enough, because it reaches only the direct child (prctl(2)). Instead, this process
+// holds both ends of a pipe, which the kernel closes when the process ends. Each end is set up to send SIGKILL to the
+// group as soon as the other end is closed (O_ASYNC, F_SETOWN and F_SETSIG in fcntl(2)).
 //
-// Errors are ignored, because the program is already running and still has its deadline and parent-death signal.
+// Errors are ignored, because the child is already running, and its deadline and parent-death signal still apply.
 func killGroupWhenParentExits(groupID int) (killGroup func()) {
 	var ends [2]int
 	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {

@@ -12,9 +12,9 @@ import (
 // Supported reports whether [Local] can probe a machine with this operating system.
 const Supported = true
 
-// Local returns the host for this machine. If root is not "/", the host reads the files of the system that is
-// mounted there, and runs no commands.
-// connectTimeout limits how long a peer may take to accept a connection. Zero leaves the limit to each probe.
+// Local returns the checks.Host through which probes access this machine. If root is not "/", the Host reads the files
+// of the system that is mounted at root, and runs no commands. connectTimeout limits how long a peer may take to accept
+// a connection. If connectTimeout is zero, only the timeout of each probe applies.
 func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 	network := Net{Patience: connectTimeout}
 

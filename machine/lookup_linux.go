@@ -110,8 +110,8 @@ func (c *resendingDNSConn) Read(response []byte) (int, error) {
 			return 0, err
 		}
 		if c.ctx.Err() != nil {
-			// The context has ended. Return now, because the new read deadline may have replaced the expired one that
-			// was meant to interrupt this read.
+			// The context has ended, so do not start to read. An ending context interrupts reads by setting a read
+			// deadline in the past, but this loop may just have overwritten that deadline.
 			return 0, os.ErrDeadlineExceeded
 		}
 
@@ -132,8 +132,9 @@ func (c *resendingDNSConn) Read(response []byte) (int, error) {
 	}
 }
 
-// queryOtherServer sends the query to another name server, and returns the length of its response, or 0 if there is
-// none. A negative response is ignored, because the first server may be slow and the only one that has the zone.
+// queryOtherServer repeats a DNS query to a second name server while the first server has not responded yet. It returns
+// the length of the response, or 0 if there is none. A negative response, such as "no such name", also yields 0,
+// because the slow first server may be the only one that knows the name.
 func (c *resendingDNSConn) queryOtherServer(server string, response []byte) int {
 	ctx, cancel := context.WithTimeout(c.ctx, dnsResendInterval)
 	defer cancel()

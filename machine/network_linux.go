@@ -81,8 +81,9 @@ func (Net) PathMTU(ctx context.Context, address netip.Addr, limit int) (checks.M
 	started := time.Now()
 	mtu, err := path.DiscoverMTU(ctx, address, limit)
 
-	// The target may drop UDP silently, or have reached its rate limit for ICMP errors, which looks like a black
-	// hole. Echo replies are not limited, so a ping of the full size can still prove that the path is good.
+	// The MTU search relies on ICMP errors with which the remote machine answers UDP packets. Those errors are missing
+	// if the machine drops UDP silently or has reached its rate limit for ICMP errors. Ping replies have no such limit,
+	// so a reply to a ping of the full size still proves that large packets arrive.
 	isInconclusive := errors.Is(err, path.ErrNoReply) || mtu.BlackHole
 	if isInconclusive && isLargePingAnswered(ctx, address, limit) {
 		mtu, err = checks.MTU{Bytes: limit}, nil

@@ -17,8 +17,8 @@ const maxStderrLineBytes = 300
 
 var errOutputTooLarge = errors.New("output too large")
 
-// An outputPipe carries a program's output to an io.Writer. It replaces the pipe of os/exec, which is closed when
-// WaitDelay expires, and so loses the output that a busy machine has not read by then.
+// An outputPipe carries a program's output to an io.Writer. The pipe that os/exec provides is not used, because os/exec
+// closes its pipe when Cmd.WaitDelay expires. On a busy machine, output that is still unread would be lost.
 type outputPipe struct {
 	reader, writer *os.File
 	// copied receives the result of the copy once it has ended.

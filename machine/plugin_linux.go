@@ -20,9 +20,9 @@ import (
 // directories that nobody has examined. It ends with the directories in which Ubuntu and RHEL install Nagios plugins.
 var pluginSearchPath = slices.Concat(systemBinDirs, []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"})
 
-// newPluginCommand is the [checks.Host.Plugin] of this machine. The command that it returns runs a site's own program
-// as the named user. It refuses a program that an untrusted user could have changed. The trusted users are root, the
-// current user, the named user and those in trustedUIDs.
+// newPluginCommand returns a command that runs a plugin, which is a program that the administrator has configured, as
+// the named user. It implements [checks.Host.Plugin]. The command refuses a program that an untrusted user could have
+// changed. The trusted users are root, the current user, the named user and the users in trustedUIDs.
 func newPluginCommand(username string, trustedUIDs ...string) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
 		account, err := lookupPluginUser(username)
@@ -86,9 +86,9 @@ func pluginEnvironment(account *user.User, pluginName string) (runEnvironment, e
 	}, nil
 }
 
-// findPlugin returns the path of the first file with the given name in searchPath. Unlike [findExecutable], it
-// accepts a file that this process may not execute: the plugin's user may be allowed to, and a script that lacks
-// chmod +x should not be reported as missing.
+// findPlugin returns the path of the first file with the given name in searchPath. Unlike [findExecutable], it accepts
+// a file that this process may not execute. The plugin may run as another user who has that permission. Also, a script
+// that only lacks chmod +x should not be reported as missing.
 func findPlugin(name string, searchPath []string) (string, error) {
 	if filepath.IsAbs(name) {
 		return name, nil

@@ -41,10 +41,11 @@ func IsTrustedUser(uid string, trustedUIDs ...string) bool {
 	return uid == rootUID || uid == strconv.Itoa(os.Getuid()) || slices.Contains(trustedUIDs, uid)
 }
 
-// SudoCallerUID returns the ID of the user who started this program through sudo, or "" if there is none.
+// SudoCallerUID returns the ID of the user who started this program through sudo, or "" if sudo was not used.
 //
-// That user may be allowed only one fixed command line, as a monitoring agent is, and so is not trusted in general.
-// A caller who owns the configuration already decides which commands run, and is trusted for that configuration.
+// That user is not trusted in general, because sudo may allow the user only one fixed command line, as is usual for a
+// monitoring agent. The user is trusted only for a configuration file that the user owns, because the owner of that
+// file already decides which commands run.
 func SudoCallerUID() string { return os.Getenv("SUDO_UID") }
 
 // OwnerUID returns the ID of the user who owns a file of this machine.
@@ -121,7 +122,8 @@ func (v lstatCallbackFS) Lstat(name string) (fs.FileInfo, error) {
 	return info, v.visit(path.Join("/", name), info)
 }
 
-// isWritableByOthers reports whether the mode lets users other than the owner change a file or replace its entries.
+// isWritableByOthers reports whether the mode lets users other than the owner change a file, or replace the files in a
+// directory.
 func isWritableByOthers(mode fs.FileMode) bool {
 	switch {
 	case mode.Type() == fs.ModeSymlink:
@@ -132,8 +134,8 @@ func isWritableByOthers(mode fs.FileMode) bool {
 		return false
 	}
 
-	// Testing the write bits of group and others also covers a file with an ACL, whose group bits hold the most that
-	// the ACL grants.
+	// This test of the write bits for group and others also works for a file with an access control list (ACL). If the
+	// ACL lets any further user write, the group's write bit is set.
 	return mode&0o022 != 0
 }
 

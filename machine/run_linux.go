@@ -108,9 +108,11 @@ func findExecutable(name string, searchPath []string) (string, error) {
 
 // runProgram runs the program at programPath and returns its standard output.
 //
-// The program gets no input, and a fixed environment, so that its output is the same on every machine and it
-// inherits no secrets. It runs in its own session, so it cannot prompt on the terminal, and it is killed with all of
-// its children when ctx ends. Its process group is also killed when it has exited, or when this process ends.
+// The program gets no input. It gets a fixed environment, so that it behaves alike on every machine and inherits no
+// secrets. It runs in its own session, so that it cannot prompt on the terminal.
+//
+// When ctx ends, the program and all of its children are killed. The program's process group is also killed after the
+// program has exited, and when carbonio-check itself ends.
 func runProgram(
 	ctx context.Context, environment runEnvironment, programPath, name string, args []string,
 ) (string, error) {

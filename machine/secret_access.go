@@ -24,9 +24,9 @@ const (
 // errNoAccess ends the walk along a path at the first entry that the user may not access.
 var errNoAccess = errors.New("no access")
 
-// ReadSecretFor is like [ReadSecret] for a configuration that belongs to the user with the given ID. It refuses a file
-// which that user cannot read. Otherwise the user could obtain the secret, because the configuration also names the
-// server to which the secret is sent.
+// ReadSecretFor is like [ReadSecret], but refuses a secret file that the user with the ID ownerUID cannot read. That
+// user owns the configuration file that names the secret. The configuration also names the server to which the secret
+// is sent, so without this restriction the user could steal any secret.
 func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 	if ref.File == "" || IsTrustedUser(ownerUID) {
 		return ReadSecret(ref)
@@ -63,7 +63,7 @@ func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 	})
 }
 
-// A accessingUser is a user whose access to files is examined.
+// An accessingUser is a user whose permission to read a file is tested.
 type accessingUser struct {
 	uid      string
 	groupIDs []string

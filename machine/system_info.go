@@ -83,8 +83,9 @@ func ReadRelease(host checks.Host) (platform.Release, string, error) {
 	return release, carbonioVersionFilePath, nil
 }
 
-// InstalledComponents returns the Carbonio components whose packages are installed on the host. It returns nil
-// before the installation, and platform.Every if there are Carbonio packages but none that identifies a component.
+// InstalledComponents returns the Carbonio components whose packages are installed on the host. It returns nil if no
+// Carbonio package is installed. If Carbonio packages are installed but none of them identifies a component, the result
+// holds only platform.ComponentAny.
 func InstalledComponents(ctx context.Context, host checks.Host) ([]platform.Component, error) {
 	ctx, cancel := context.WithTimeout(ctx, packageQueryTimeout)
 	defer cancel()

@@ -81,8 +81,9 @@ func newZextrasCommand() checks.Command {
 	}
 }
 
-// credentialForUser returns the credential with which a program runs as account, or nil if account is the current
-// user. Only root can switch users. For anybody else, the error begins with purpose, such as "check_disk runs".
+// credentialForUser returns the user and group IDs that are needed to run a program as the given account. It returns
+// nil if the account is the current user. Only root can switch users, so any other user gets an error. The parameter
+// purpose is the start of that error's message, such as "check_disk runs".
 func credentialForUser(account *user.User, purpose string) (*syscall.Credential, error) {
 	uid, uidErr := strconv.ParseUint(account.Uid, 10, 32)
 	gid, gidErr := strconv.ParseUint(account.Gid, 10, 32)

@@ -44,8 +44,8 @@ const (
 	GateValidLicence
 )
 
-// An UpgradeStep is a manual task that every upgrade to or past a release requires,
-// regardless of the state of the platform.
+// An UpgradeStep is a manual task that one Carbonio release introduces. Every upgrade to or past that release requires
+// the task, regardless of the state of the platform.
 type UpgradeStep struct {
 	Name string
 
@@ -78,8 +78,8 @@ type AddedPackage struct {
 	// The package belongs on the first component that the platform has.
 	On []Component
 
-	// Each is true if every node of the component that hosts the package needs it installed.
-	// Otherwise one node is enough.
+	// Each is true if the package must be installed on every node of the component chosen from the field On. If Each is
+	// false, one node of that component is enough.
 	Each bool
 }
 

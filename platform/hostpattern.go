@@ -178,8 +178,8 @@ func parseRangeNumber(s string) (int, bool) {
 	return number, err == nil
 }
 
-// validateHostName returns an error if name cannot be a host, or if a shell, ssh or a terminal could misinterpret it.
-// It is deliberately lenient: the inventory checks decide whether an accepted name is a good one.
+// validateHostName returns an error if the given name cannot be a host name, or if a shell, ssh or a terminal could
+// misinterpret the name. The function is deliberately lenient, because the inventory checks report poor names later.
 func validateHostName(name string) error {
 	if strings.HasPrefix(name, "-") {
 		return fmt.Errorf("expected a host name, found %q: ssh would take it for an option", name)

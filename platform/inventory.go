@@ -5,8 +5,8 @@ import "slices"
 // An Inventory is an Ansible inventory as it was written. It keeps line numbers, duplicates and order, because
 // the inventory checks need them. [Inventory.VarByHost] returns the merged values that Ansible would use.
 type Inventory struct {
-	// File is the first inventory file, as given on the command line or found in the given directory.
-	// Groups, hosts and variables from this file leave their own File field empty.
+	// File is the path of the first inventory file, as given on the command line or found in a given directory. Groups,
+	// hosts and variables also have a field File, which is empty if they come from this first file.
 	File string `json:"file"`
 
 	// Path is the absolute path of the first inventory file. It is empty if the inventory was not read from disk.
@@ -61,15 +61,16 @@ type InventoryGroup struct {
 	Vars     []InventoryVar  `json:"vars,omitempty"`
 }
 
-// An InventoryHost is one mention of a host in a group. A range such as mta[1:3] yields one for each name.
+// An InventoryHost is one mention of a host in an inventory group. A host range such as mta[1:3] yields three
+// InventoryHosts.
 type InventoryHost struct {
 	Name string         `json:"name"`
 	Line int            `json:"line"`
 	File string         `json:"file,omitempty"`
 	Vars []InventoryVar `json:"vars,omitempty"`
 
-	// Rank is the position at which Ansible reads the host in a YAML file.
-	// It can differ from the line order if the file has aliases or duplicate keys.
+	// Rank is the host's position in the order in which Ansible reads the hosts of a YAML file. That order can differ
+	// from the order of the lines if the file has aliases or duplicate keys.
 	Rank int `json:"rank,omitempty"`
 }
 
@@ -104,7 +105,8 @@ const (
 type VarsFile struct {
 	File string `json:"file"`
 
-	// Source identifies the inventory that this file is next to, by its index among the paths given to [ReadInventory].
+	// Source tells which inventory this variables file lies next to. It is an index into the list of inventory paths
+	// that was given to [ReadInventory].
 	Source int `json:"source,omitempty"`
 
 	Group string         `json:"group,omitempty"`
@@ -115,9 +117,9 @@ type VarsFile struct {
 	Vaulted bool `json:"vaulted,omitempty"`
 }
 
-// HiddenValue replaces the value of an inventory variable that no check needs (see [Inventory.WithOnlyNeededValues]).
-// It also replaces any value whose variable name suggests a secret, even if a needed variable refers to it in a Jinja
-// template.
+// HiddenValue is the text that replaces the value of an inventory variable in two cases:
+//   - No check needs the variable (see [Inventory.WithOnlyNeededValues]).
+//   - The variable's name suggests a secret. This applies even if a needed variable refers to it in a Jinja template.
 const HiddenValue = "(hidden)"
 
 // Ansible defines these two groups implicitly.
@@ -193,8 +195,8 @@ func (inv *Inventory) hostsInExplicitGroups() map[string]bool {
 	return hosts
 }
 
-// fileReadOrder returns the position of each inventory file in reading order.
-// Hosts and groups of the first file have an empty file name, for which the map yields 0.
+// fileReadOrder maps the name of each inventory file to the file's position in reading order. The first file is not in
+// the map. Its hosts and groups store "" as their file name, and looking up "" correctly yields position 0.
 func (inv *Inventory) fileReadOrder() map[string]int {
 	positions := map[string]int{}
 	for i, file := range inv.Others {

@@ -156,7 +156,7 @@ func (p *inventoryParser) parseINIHostLine(line string) error {
 		return err
 	}
 
-	// An error about a malformed word quotes the word before it, because the malformed word may be a secret.
+	// A malformed word may be a secret, so an error must not quote it. The error quotes the preceding word instead.
 	precedingWord := names[0]
 	for _, word := range words[1:] {
 		key, value, ok := strings.Cut(word, "=")

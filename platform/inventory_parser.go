@@ -90,8 +90,8 @@ func (p *inventoryParser) parseFile(file, content string) error {
 		return fmt.Errorf("%s: %w", file, err)
 	}
 
-	// Ansible cannot read an INI file with a byte order mark.
-	// In the first inventory file the mark is only recorded, so that a check can report it.
+	// Ansible cannot read an INI file that starts with a byte order mark. For the first inventory file, the parser
+	// records the mark instead of failing, so that a check can report the mark as a finding.
 	isINIWithMark := hasByteOrderMark && format == inventoryFormatINI
 	switch {
 	case file == p.inventory.File:
@@ -126,7 +126,8 @@ func (p *inventoryParser) parseContent(file string, format inventoryFormat, cont
 	return p.parseINIInventory(content)
 }
 
-// errorWithFileAndLine returns err prefixed with the file and the line being parsed. A lineError keeps its own line.
+// errorWithFileAndLine returns err prefixed with the file name and the number of the line being parsed. If err is a
+// lineError, which already has a line number, that number is used instead.
 func (p *inventoryParser) errorWithFileAndLine(err error) error {
 	if lineErr, ok := errors.AsType[lineError](err); ok {
 		return lineErr.inFile(p.path)

@@ -192,8 +192,8 @@ func (l *inventoryLoader) loadGroupAndHostVars(parser *inventoryParser, baseDir 
 	return l.loadVarsDir(parser, filepath.Join(baseDir, "host_vars"), hosts, newHostFile)
 }
 
-// loadVarsDir loads the entries of a group_vars or host_vars directory that are named after one of the owners,
-// which are the inventory's groups or hosts.
+// loadVarsDir loads the variables files in a group_vars or host_vars directory. The parameter owners is the set of the
+// inventory's group names or host names. A file or subdirectory is loaded only if it has one of those names.
 func (l *inventoryLoader) loadVarsDir(
 	parser *inventoryParser,
 	dir string,
@@ -208,7 +208,7 @@ func (l *inventoryLoader) loadVarsDir(
 	for _, name := range names {
 		owner := trimYAMLExtension(name)
 		if !owners[owner] && owners[name] {
-			// The whole file name is the host or group name, as for a host whose name ends in .json.
+			// The host or group name itself ends in an extension such as .json, so the extension must not be cut off.
 			owner = name
 		}
 		if !owners[owner] || isSupersededVarsFile(names, owner, name) {

@@ -128,8 +128,9 @@ func (inv *Inventory) assignToMembers(byHost map[string]InventoryVar, group stri
 	}
 }
 
-// groupVarsFilesByPrecedence returns the group_vars files from lowest to highest precedence. The files of the
-// group "all" come first. The rest are ordered by the inventory that they are next to, and then by groupOrder.
+// groupVarsFilesByPrecedence returns the group_vars files from lowest to highest precedence. The files of the group
+// "all" come first. The other files follow in the order of the inventories that they lie next to. Files next to the
+// same inventory are sorted by the position of their group in groupOrder.
 func (inv *Inventory) groupVarsFilesByPrecedence(groupOrder []string) []VarsFile {
 	files := xslices.Filter(inv.Beside, func(file VarsFile) bool { return file.Group != "" })
 
@@ -194,7 +195,7 @@ func (inv *Inventory) groupDepths() map[string]int {
 	depths := map[string]int{}
 	var descend func(name string, depth int)
 	descend = func(name string, depth int) {
-		// If the group was already reached by a path at least this long, so were its descendants.
+		// Skip a group that already has this depth or a greater one. The depths of its descendants cannot grow either.
 		if depth <= depths[name] {
 			return
 		}

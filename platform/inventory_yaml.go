@@ -41,8 +41,8 @@ func (p *inventoryParser) parseYAMLInventory(content string) error {
 	return nil
 }
 
-// recordIfDuplicate records the entry as a duplicate key if it overrides an earlier entry.
-// A duplicate is recorded only once, even if several aliases lead to it.
+// recordIfDuplicate records a YAML key as a duplicate if the same key occurs earlier in the same mapping. YAML aliases
+// can make the parser visit one mapping several times, but each duplicate is recorded only once.
 func (p *inventoryParser) recordIfDuplicate(entry yamlMappingEntry, kind KeyKind) {
 	if entry.overriddenLine <= 0 || len(p.inventory.Doubled) >= maxRecordedDuplicateKeys {
 		return

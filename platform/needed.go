@@ -13,19 +13,20 @@ var PlaybookVars = []string{
 	"patroni_role", "ldap_role", "broker_id", "zookeeper_id",
 }
 
-// ansibleVarsReadByChecks lists Ansible's built-in variables whose values a probe or a judge reads.
+// ansibleVarsReadByChecks lists Ansible's built-in variables whose values a check reads.
 var ansibleVarsReadByChecks = []string{
 	"ansible_host", "ansible_ssh_host", "ansible_port", "ansible_ssh_port", "ansible_user", "ansible_ssh_user",
 	"ansible_connection", "ansible_ssh_executable", "ansible_group_priority",
 }
 
-// sshArgumentVars lists the Ansible variables that hold ssh arguments. Checks only need to know whether the arguments
-// merely tune the connection (see [SSHArgsOnlyTuneConnection]), so any other arguments are hidden.
+// sshArgumentVars lists the Ansible variables that hold ssh arguments. Their values are kept if the arguments change
+// neither the user, the destination nor the route (see [SSHArgsOnlyTuneConnection]). Other values are hidden, because
+// no check needs their text.
 var sshArgumentVars = []string{"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"}
 
-// WithOnlyNeededValues returns a copy of the inventory that keeps only the values that a probe or a judge reads.
-// All other values become [HiddenValue], because any variable may hold a secret, whatever its name.
-// A check that starts to read another variable must add it to one of the lists in this file.
+// WithOnlyNeededValues returns a copy of the inventory that keeps only the variable values that checks read. All other
+// values become [HiddenValue], because any variable may hold a secret, whatever its name. If you make a check read
+// another variable, add that variable to one of the lists in this file.
 func (inv *Inventory) WithOnlyNeededValues() *Inventory {
 	needed := inv.varNamesReadByChecks()
 

@@ -77,7 +77,8 @@ func splitLikeShlex(line string) ([]string, error) {
 	for _, r := range line {
 		switch {
 		case escaped:
-			// Within quotes, a backslash escapes only the quote and the backslash. Otherwise it is kept.
+			// Within quotes, a backslash escapes only the quote character and another backslash. Before any other
+			// character, the backslash stays in the word.
 			if openQuote != 0 && r != openQuote && r != '\\' {
 				word.WriteRune('\\')
 			}

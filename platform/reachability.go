@@ -10,10 +10,10 @@ type ReachabilityRule struct {
 	Ports    []int
 }
 
-// ReachabilityRules lists the connections that a platform needs, according to the network requirements in the
-// Carbonio manual and the high-availability playbooks. A port is ignored for releases that do not use it.
-//
-// Of the mesh sidecar range, only the two ends are listed, because a firewall that opens the range opens its ends.
+// ReachabilityRules lists the network connections that a platform needs. The sources are the network requirements in
+// the Carbonio manual and the high-availability playbooks. A port is ignored for releases that do not use it. The
+// service mesh's sidecar proxies use the port range 20000-21255. Only its first and last port are listed, because a
+// firewall that opens the range opens those two ports.
 var ReachabilityRules = []ReachabilityRule{
 	{ComponentAny, ComponentAny, protocolTCP, []int{22, 8301, 20000, 21255}},
 	{ComponentAny, ComponentAny, protocolUDP, []int{8301}},
@@ -45,7 +45,8 @@ var ReachabilityRules = []ReachabilityRule{
 // An Edge is a port that one node must be able to reach on another node.
 type Edge struct {
 	To *Node
-	// Number is the single port number to probe. If the field Port is a range, Number lies within it.
+	// Number is the port number to test. If the field Port describes a range of ports, Number is one port in that
+	// range.
 	Number int
 	Port   *Port
 }

@@ -19,7 +19,8 @@ const secretKeyRegexp = `\b(?:[\w.-]*(?:` + secretWordRegexp + `)[\w.-]*|(?:[\w.
 var (
 	secretNamePattern = regexp.MustCompile(`(?i)^-*` + secretKeyRegexp + `$`)
 
-	// likelySecretNamePattern adds abbreviations, and words that name a secret only in some programs.
+	// likelySecretNamePattern matches names that may belong to a secret. Besides words such as "password", it matches
+	// abbreviations such as "pw", and words such as "community" that mean a secret only in some programs.
 	likelySecretNamePattern = regexp.MustCompile(
 		`(?i)` + secretWordRegexp + `|pas|pwd|community|authorization|(?:pw|auth|key)$`)
 )
@@ -84,9 +85,9 @@ func containsAnySubstring(s string, substrings []string) bool {
 	return slices.ContainsFunc(substrings, func(substring string) bool { return strings.Contains(s, substring) })
 }
 
-// mountPasswordPattern matches the password in a mount source such as curlftpfs#user:password@host
-// or //domain/user%password@host/share. A slash after the first colon begins a path, as in nas:/volume/@mail,
-// unless the source begins with two slashes.
+// mountPasswordPattern matches the password in a mount source such as curlftpfs#user:password@host or
+// //domain/user%password@host/share. It does not match nas:/volume/@mail, where the slash directly after the colon
+// begins a path. In a source that begins with //, however, the password may begin with a slash.
 var mountPasswordPattern = regexp.MustCompile(`^(?:(//[^:%]+[:%]|[^/:%]+%).+|([^/:%]+:)[^/].*)@`)
 
 // RedactMountSource returns the source of a mount without its password. [Redact] does not apply this rule,

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// brokenLoginMarker replaces a login whose password has a slash. A client takes the text before that slash for a host
-// and an invalid port. The marker keeps the colon and the slash, so that a judge can still see the mistake.
+// brokenLoginMarker replaces "user:password" in a URL if the password contains a slash. Such a URL is broken: in
+// https://user:pa/ss@host, a client reads "user" as the host and "pa" as an invalid port. The marker keeps the colon
+// and the slash, so that a check can still detect this mistake after redaction.
 const brokenLoginMarker = RedactionMarker + ":" + RedactionMarker + "/" + RedactionMarker
 
 var (
@@ -17,7 +18,8 @@ var (
 	// It does not match an IPv6 address in brackets.
 	nameAndColonPattern = regexp.MustCompile(`^[^\[:"']*:(.*)`)
 
-	// portPattern matches a port, or a variable in its place, and any punctuation that ends the URL there.
+	// portPattern matches the text after the colon in a URL if that text is a port number or a variable such as $port.
+	// Punctuation that ends the URL, such as a closing quote, may follow.
 	portPattern = regexp.MustCompile(`^(?:\d{1,5}|\$\{?[a-z_]+\}?)(?:$|["',;)>])`)
 
 	// domainNamePattern matches text that begins with a host name of several labels, or with an IPv4 address.
@@ -42,8 +44,9 @@ func RedactURLLogins(text string) string {
 	return strings.Join(parts, "://")
 }
 
-// redactLogin returns the part of a URL after "://" without its login.
-// A path may contain an @ too, so the last @ ends the login only if the URL makes no sense otherwise.
+// redactLogin takes the part of a URL after "://", and returns that part with its "user:password" redacted. An @ after
+// the first slash usually belongs to the path. Such an @ counts as the end of the password only if the URL would
+// otherwise have an invalid port or an implausible host.
 func redactLogin(location string) string {
 	at := strings.LastIndex(location, "@")
 	if at < 0 {
@@ -51,14 +54,15 @@ func redactLogin(location string) string {
 	}
 	login, rest := location[:at], location[at:]
 
-	// A client that follows the standard connects to apparentHost.
+	// Find the host and port that a standard URL parser would see: the text before the first slash, after any @.
 	authority, _, hasSlash := strings.Cut(login, "/")
 	apparentHost := authority[strings.LastIndex(authority, "@")+1:]
 
 	afterColon := nameAndColonPattern.FindStringSubmatch(apparentHost)
 	hasInvalidPort := afterColon != nil && !portPattern.MatchString(afterColon[1])
 
-	// A password such as 12/ab or a@b/c yields a valid URL, but its real host is the more plausible one.
+	// With a password such as 12/ab, the text user:12/ab@example.com is a valid URL for the host "user", port 12.
+	// Detect this case: the apparent host is not a domain name, but a domain name follows the last @.
 	hasLaterHost := strings.Contains(authority, ":") && !strings.ContainsAny(login, `"'[`) &&
 		!domainNamePattern.MatchString(apparentHost) && domainNamePattern.MatchString(rest[1:])
 

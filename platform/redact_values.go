@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// minSecretFragmentBytes is the length of the shortest part of a secret that is recognised where a text was cut.
+// minSecretFragmentBytes is the minimum length of a partial secret that is redacted. A partial secret remains at the
+// start or end of a text if the text was truncated in the middle of the secret.
 const minSecretFragmentBytes = 4
 
 // RedactValues returns text without the given secrets. Call it before the text is truncated.
@@ -22,8 +23,9 @@ func RedactValues(text string, secrets []string) string {
 	return strings.NewReplacer(replacements...).Replace(text)
 }
 
-// RedactValuesInExcerpt is like [RedactValues] for a text that may already have been cut, such as the recorded line
-// of a command's standard error. It also redacts the part of a secret with which the text begins or ends.
+// RedactValuesInExcerpt is like [RedactValues] for a text that may already have been truncated, such as a stored line
+// of a command's standard error. If the truncation cut through a secret, the remaining part of that secret is redacted
+// too.
 func RedactValuesInExcerpt(excerpt string, secrets []string) string {
 	var fragments []string
 	for _, secret := range secrets {

@@ -28,8 +28,9 @@ const (
 	addressFromDNS       = "DNS"
 	addressFromInventory = "inventory"
 
-	// addressFromAnsibleHost marks an address from ansible_host for which /etc/hosts and DNS have not been tried.
-	// Observations from before version 0.3.0 also contain it.
+	// addressFromAnsibleHost marks an address that was copied from the inventory variable ansible_host, before the
+	// node's name was looked up in /etc/hosts and DNS. Observation files from before carbonio-check 0.3.0 also contain
+	// this value.
 	addressFromAnsibleHost = ansibleHostVar
 
 	// addressGuessedFromAnsibleHost marks an address from ansible_host for a node that /etc/hosts and DNS do not know.
@@ -39,8 +40,9 @@ const (
 // ansibleHostVar is the inventory variable that holds the address at which Ansible logs in to a host.
 const ansibleHostVar = "ansible_host"
 
-// HasGuessedAddress reports whether the node's address comes only from ansible_host. The control node logs in at
-// that address, but it may belong to a management network that the nodes do not use to reach each other.
+// HasGuessedAddress reports whether the node's address comes only from the inventory variable ansible_host. Ansible
+// logs in at that address. The address is only a guess, because it may belong to a management network that the nodes do
+// not use to reach each other.
 func (n Node) HasGuessedAddress() bool {
 	return n.AddressFrom == addressFromAnsibleHost || n.AddressFrom == addressGuessedFromAnsibleHost
 }
@@ -88,9 +90,11 @@ func (t Topology) NodesWith(components ...Component) []Node {
 	return xslices.Filter(t.Nodes, func(node Node) bool { return node.Has(components...) })
 }
 
-// MailDomain returns the platform's mail domain. That is the inventory's default_domain if it is set. Otherwise it
-// is the DNS domain of the directory server, which carbonio-bootstrap makes the mail domain (see the installer's
-// README), or else of the first node. It returns "" if only Ansible can evaluate default_domain.
+// MailDomain returns the platform's mail domain, which is the inventory variable default_domain. The result is "" if
+// that variable is encrypted or is a template that only Ansible can evaluate.
+//
+// If the variable is not set, MailDomain returns the DNS domain of the directory server, as carbonio-bootstrap does
+// (see the installer's README). Without a directory server, it returns the DNS domain of the first node.
 func (t Topology) MailDomain() string {
 	if t.Inventory != nil {
 		if variable, ok := t.Inventory.GroupVar(ComponentDirectory, "default_domain"); ok {

@@ -64,11 +64,12 @@ func (n *Node) setAddressFromInventory(name, ansibleHost string) {
 // but with a dead resolver the timeouts of sequential lookups would add up.
 const maxConcurrentDNSLookups = 32
 
-// ResolveAddresses returns a copy of the topology with addresses found in the way that nodes find each other: first in
-// /etc/hosts, as returned by [AddressesByHostName], and then with the lookup function, which may be nil.
+// ResolveAddresses returns a copy of the topology with the IP addresses of the nodes filled in. It resolves each name
+// as the nodes themselves do. It first searches hosts, the content of /etc/hosts (see [AddressesByHostName]). It then
+// calls lookup, unless lookup is nil.
 //
-// A node's ansible_host is kept, as a guess, only if neither source knows the node.
-// It comes last because it is the address that Ansible's control node uses, often on a management network.
+// If both fail, a node keeps the address from its inventory variable ansible_host, as a guess. That variable comes last
+// because it holds the address at which Ansible logs in, which is often on a management network.
 func (t Topology) ResolveAddresses(
 	hosts map[string][]netip.Addr,
 	lookup func(name string) ([]netip.Addr, error),
@@ -108,9 +109,9 @@ func (t Topology) ResolveAddresses(
 	return t
 }
 
-// WithMajorityAddresses returns a copy of the topology in which each node has the address that most of the
-// voters have for it. The voters must be topologies built from the same inventory. A guessed address does not
-// count as a vote, and the earliest voter breaks a tie.
+// WithMajorityAddresses returns a copy of the topology in which the address of each node is chosen by a vote. Each
+// topology in voters casts one vote for the address that it has for the node, unless that address is only a guess. In a
+// tie, the earliest voter wins. All voters must be built from the same inventory.
 func (t Topology) WithMajorityAddresses(voters []Topology) Topology {
 	t.Nodes = slices.Clone(t.Nodes)
 
@@ -159,9 +160,10 @@ func pickNodeAddress(addresses []netip.Addr) (netip.Addr, bool) {
 	return firstIPv6, firstIPv6.IsValid()
 }
 
-// TopologyWithoutInventory returns the platform as far as the local node, named self, can tell on its own.
-// The nodes are the local node and the hosts of the same domain in /etc/hosts. The local node has the installed
-// components. If none is installed and there is no other node, it is assumed to be a single server.
+// TopologyWithoutInventory derives the platform's topology from the local node alone. self is the local node's name.
+// The topology consists of the local node and of the hosts in /etc/hosts that share its DNS domain. The local node gets
+// the installed components. If no component is installed and no other node is found, the platform is assumed to be a
+// single server.
 func TopologyWithoutInventory(self string, installed []Component, hosts []HostsLine) Topology {
 	topology := Topology{Nodes: nodesFromHostsFile(self, hosts)}
 	localNode := &topology.Nodes[0]

@@ -98,9 +98,10 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]yamlMappin
 	return collapseDuplicateKeys(merged, explicit), nil
 }
 
-// collapseDuplicateKeys returns one entry for each key, like a Python dict: the key keeps the position of its first
-// entry and takes the value of its last. A key that is written twice is marked as a duplicate. A key that overrides one
-// from a YAML merge (<<) is not marked, because that is intentional.
+// collapseDuplicateKeys returns the entries of a YAML mapping with only one entry for each key. As in a Python dict, a
+// repeated key keeps its first position and takes its last value. If a key is written twice, the returned entry records
+// the line of the earlier occurrence. No line is recorded if the earlier occurrence came from a YAML merge (<<),
+// because overriding a merged key is intentional.
 func collapseDuplicateKeys(merged, explicit []yamlMappingEntry) []yamlMappingEntry {
 	entries := append(merged, explicit...)
 	positions := map[string]int{}

@@ -53,8 +53,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	completeFlagValues(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
-// addSettingFlags adds a flag for each setting of the modules that has one, such as --trace.
-// It returns a function that, after parsing, returns the settings whose flags were given.
+// addSettingFlags adds the flags that the check modules declare for their settings, such as --trace. Call the returned
+// function after the command line has been parsed, to get the settings that the user gave as flags.
 func addSettingFlags(flags *pflag.FlagSet, suite checks.Suite) func() checks.Settings {
 	boolFlags := map[string]*bool{}
 	stringFlags := map[string]*string{}

@@ -13,7 +13,8 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// maxClockSetback is how far in the future the last run may be dated, because the clock may have been set back since.
+// maxClockSetback is how far in the future the timestamp of the last stored run may lie without being an error. A small
+// difference is tolerated because the system clock may have been set back since that run.
 const maxClockSetback = time.Minute
 
 func newHistoryCommand(suite checks.Suite) *cobra.Command {
@@ -63,8 +64,9 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 	return history.WriteTerminal(env.Stdout, runs, screen)
 }
 
-// checkLastRunAge prints the reason and returns app.ExitFailed if the last stored run is missing or older than
-// maxAge. A run dated in the future fails too, because until that date it would hide that the runs have stopped.
+// checkLastRunAge prints the reason and returns app.ExitFailed if no run is stored or the last run is older than
+// maxAge. It does the same if the last run is dated in the future. Such a run would look recent until that date, even
+// if the regular runs had stopped.
 func checkLastRunAge(env app.Env, stateDir string, maxAge time.Duration) error {
 	lastRun, damagedFiles, err := history.ReadLatestSummary(stateDir)
 	env.Warn(damagedFiles...)

@@ -10,8 +10,8 @@ import (
 	"carbonio-check/internal/cli/observe"
 )
 
-// newListenCommand returns the hidden command that carbonio-check fleet --listen runs on the nodes.
-// The command starts itself again in the background, with --stay, and returns once that process is listening.
+// newListenCommand returns the hidden command "listen", which carbonio-check fleet --listen runs on each node. The
+// command starts a background copy of itself with the flag --stay, and returns once that copy has opened its ports.
 func newListenCommand(suite checks.Suite) *cobra.Command {
 	var opts observe.Options
 	var inForeground bool

@@ -31,8 +31,8 @@ import (
 // release is the version number that the Makefile sets at link time. It is empty after a plain go build.
 var release string
 
-// newLocalHost returns the machine to probe. It is a variable so that tests can run the commands of the manual
-// on a node of the demo.
+// newLocalHost returns the checks.Host for this machine. It is a variable so that tests can substitute a simulated
+// node, on which they run the example commands from the manual.
 var newLocalHost = machine.Local
 
 func main() { os.Exit(runCommandLine(os.Args[1:])) }

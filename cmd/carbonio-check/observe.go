@@ -37,7 +37,8 @@ those of other nodes: carbonio-check judge FILE…`,
 }
 
 // writeObservations probes this machine for the named modules and checks, and writes the observations to standard
-// output. A node of a fleet first reads the control node's request, and replies in the fleet's encoding.
+// output. If isFleetNode is true, it first reads the control node's request from standard input, and writes the
+// observations compressed and in base64.
 func writeObservations(ctx context.Context, env app.Env, opts observe.Options, isFleetNode bool, names []string) error {
 	ctx, cancel := app.WithDeadline(ctx, opts.Deadline)
 	defer cancel()

@@ -100,7 +100,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 // validate returns the first error in the options.
 func (o rootOptions) validate() error {
 	if o.report.HasFormat("playbook") && !o.probes.HasInventory() {
-		// Fail early. Writing the report would return the same error, but only after a run that may take minutes.
+		// The output format "playbook" needs an inventory. Report that now, not after a run that may take minutes.
 		return report.ErrNoInventory
 	}
 

@@ -41,9 +41,9 @@ const (
 var errPingNotAllowed = errors.New(
 	"this user may not send ICMP echo requests: run as root, or sysctl -w net.ipv4.ping_group_range='0 2147483647'")
 
-// An echoSocket sends the echo requests of all concurrent pings, and passes each reply to its session.
-// The pings share one socket because a raw socket receives every ICMP message of the machine: with a socket
-// for each of a thousand targets, a million messages would be read.
+// An echoSocket sends the echo requests of all concurrent pings, and passes each reply to the ping that it answers. The
+// pings share one socket because every raw socket receives all ICMP messages of the machine. If a thousand pings each
+// had their own socket, they would read a million messages in total.
 type echoSocket struct {
 	file *os.File
 	raw  syscall.RawConn
@@ -157,7 +157,7 @@ func openICMPDescriptor(socketType int) (int, error) {
 	return fd, nil
 }
 
-// sendRequest sends the session's next echo request.
+// sendRequest sends the next echo request of a running ping.
 func (s *echoSocket) sendRequest(session *pingSession) error {
 	request := s.encodeRequest(s.id, s.registerRequest(session))
 	destination := &unix.SockaddrInet4{Addr: session.target.As4()}
@@ -229,8 +229,9 @@ func (s *echoSocket) processIncoming(fd int) {
 	}
 }
 
-// handleICMPError records that a pending request is undeliverable. The ICMP message must quote the request's exact
-// header, whose checksum depends on the nonce, so that messages about other programs' requests are ignored.
+// handleICMPError records that a pending echo request could not be delivered. An ICMP error quotes the header of the
+// failed request, and that header must match our request exactly. The header's checksum covers our random payload, so
+// errors about the requests of other programs do not match.
 func (s *echoSocket) handleICMPError(message ICMPMessage, quotedHeader [echoHeaderBytes]byte) {
 	id := binary.BigEndian.Uint16(quotedHeader[echoIDOffset:])
 	sequence := binary.BigEndian.Uint16(quotedHeader[echoSequenceOffset:])
@@ -243,7 +244,8 @@ func (s *echoSocket) handleICMPError(message ICMPMessage, quotedHeader [echoHead
 		return
 	}
 
-	// For a datagram socket, the kernel has chosen the identifier and has already verified it.
+	// The echo identifier is compared only for a raw socket. For a datagram socket, the kernel chooses the identifier
+	// and verifies it.
 	hasOurID := id == s.id || !s.isRaw
 	quotesOurRequest := hasOurID && quotedHeader == [echoHeaderBytes]byte(s.encodeRequest(id, sequence))
 	if quotesOurRequest && message.Type == icmpTypeUnreachable && message.Code != icmpCodeFragmentationNeeded {

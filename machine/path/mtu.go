@@ -33,8 +33,9 @@ var commonMTUs = []int{1500, 1450, 1400}
 
 // DiscoverMTU returns the size of the largest packet, up to limit bytes, that reaches target without fragmentation.
 //
-// A healthy path takes one round trip and two probes. The number of probes is kept low because a Linux host sends
-// six ICMP errors at once and then only one a second (icmp_ratelimit), and the checks of UDP ports need them too.
+// On a healthy path it sends only two UDP packets, and takes one round trip. It sends so few because the target answers
+// each packet with an ICMP error, and Linux limits those to six at once and then one a second (icmp_ratelimit). The
+// checks of UDP ports depend on the same limited ICMP errors.
 func DiscoverMTU(ctx context.Context, target netip.Addr, limit int) (checks.MTU, error) {
 	socket, err := openProbeSocket(ctx, target, true)
 	if err != nil {
@@ -80,7 +81,8 @@ func (s *mtuSearch) run(limit int) (checks.MTU, error) {
 		case burst.largestArrived > 0:
 			return s.confirmBlackHole(estimate, burst.largestArrived)
 		case estimate.Bytes < limit:
-			// The MTU that a router reported earlier is valid even though the target does not reply.
+			// No packet reached the target, but an earlier "fragmentation needed" message reported an MTU. Use that
+			// MTU.
 			return estimate, nil
 		default:
 			return checks.MTU{}, ErrNoReply
@@ -89,9 +91,9 @@ func (s *mtuSearch) run(limit int) (checks.MTU, error) {
 	return estimate, nil
 }
 
-// confirmBlackHole is called when a small probe arrived and the large one vanished without an ICMP message.
-// A single packet can be lost anywhere, so it sends the large probe again. It adds probes of the common sizes
-// in between, to find the largest that arrives.
+// confirmBlackHole tests whether the path silently drops large packets. It is called after a small packet arrived and a
+// large packet vanished without an ICMP message. That loss may have been chance, so the large packet is sent again.
+// Packets of common smaller sizes are sent too, to find the largest size that arrives.
 func (s *mtuSearch) confirmBlackHole(estimate checks.MTU, largestArrived int) (checks.MTU, error) {
 	sizes := []int{estimate.Bytes}
 	for _, size := range commonMTUs {
@@ -112,9 +114,9 @@ func (s *mtuSearch) confirmBlackHole(estimate checks.MTU, largestArrived int) (c
 	return checks.MTU{Bytes: max(largestArrived, burst.largestArrived), BlackHole: true}, nil
 }
 
-// sendBurst sends a probe of each size; the sizes must be in descending order. It waits until the largest probe has
-// arrived or a router has reported an MTU. It gives up after half of the remaining time, or after about twice
-// the round-trip time of a smaller probe that did arrive.
+// sendBurst sends one UDP packet of each size, and returns a summary of the replies. The sizes must be in descending
+// order. It waits until the largest packet has arrived or a router has reported an MTU, but at most for half of the
+// remaining time. Once a smaller packet has arrived, it waits only about twice that packet's round-trip time.
 func (s *mtuSearch) sendBurst(sizes ...int) (mtuBurstResult, error) {
 	var burst mtuBurstResult
 	largestSent := sizes[0]

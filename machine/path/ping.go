@@ -42,7 +42,7 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 	start := time.Now()
 	for i := range count {
 		if i > 0 {
-			// Each request is scheduled from the start, so that one delay does not postpone all later requests.
+			// The send time is computed from the start of the ping, so that one late request does not delay the others.
 			xtime.Sleep(ctx, time.Until(start.Add(time.Duration(i)*pingInterval)))
 		}
 		if ctx.Err() != nil {

@@ -141,8 +141,8 @@ func (s *probeSocket) receive(deadline time.Time) (ICMPMessage, error) {
 		return !errors.Is(readErr, unix.EAGAIN)
 	}
 
-	// An ending context interrupts reads by setting a read deadline.
-	// Setting a new deadline may have undone that, so check whether the context has ended.
+	// Do not start to read if the context has ended. An ending context interrupts reads by setting a read deadline in
+	// the past, but this function may just have overwritten that deadline.
 	waitErr := s.ctx.Err()
 	if waitErr == nil {
 		waitErr = s.raw.Read(tryRead)
@@ -194,8 +194,8 @@ func (s *probeSocket) readReply(fd int) (ICMPMessage, error) {
 	}
 }
 
-// sendDatagram sends a datagram without blocking. For each ICMP error about an earlier datagram, the kernel fails
-// one send instead of performing it, so sendDatagram retries.
+// sendDatagram sends a datagram without blocking. If an ICMP error about an earlier datagram has arrived, the kernel
+// returns that error from the next send and sends nothing. sendDatagram retries in that case.
 func sendDatagram(fd int, datagram []byte, destination unix.Sockaddr) error {
 	err := unix.Sendto(fd, datagram, unix.MSG_DONTWAIT, destination)
 	for retries := 0; mayBeEarlierICMPError(err) && retries < maxSendRetries; retries++ {

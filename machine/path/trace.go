@@ -16,14 +16,15 @@ const (
 	// unknownTTL stands for a distance that the trace has not determined. It is larger than every real TTL.
 	unknownTTL = maxTTL + 1
 
-	// traceRounds is the number of probes that a silent router gets; the second is sent when half of the trace's time
-	// has passed.
-	// A packet may be lost, and after the first six errors Linux sends only one a second to each address
-	// (icmp_ratelimit). The second round costs nothing if the target replies, because that ends the trace.
+	// traceRounds is how often a trace sends a packet to a router that does not reply. The second packet is sent when
+	// half of the trace's time has passed. It is needed because packets get lost, and because Linux sends each address
+	// only one ICMP error a second after the first six (icmp_ratelimit). If the destination replies to the first round,
+	// the trace ends without a second round.
 	traceRounds = 2
 
-	// maxUsualTargetTTL is the distance within which a target usually lies. The probes for larger distances are held
-	// back, because with thousands of traces at once they would only fill the interface's queue.
+	// maxUsualTargetTTL is the number of hops within which the destination of a trace usually lies. Packets with a
+	// larger TTL are sent later, and only if needed. With thousands of traces at once, they would otherwise fill the
+	// network interface's queue.
 	maxUsualTargetTTL = 10
 	// nearTargetReplyTimeout is how long a trace waits for a target within maxUsualTargetTTL before it probes larger
 	// distances.
@@ -33,11 +34,11 @@ const (
 	traceProbeBytes = 60
 )
 
-// Trace returns the routers on the way to target. It sends the probes for all usual distances at once,
-// and those for larger distances a moment later.
-//
-// The trace ends when the target and every router before it have replied, when the missing routers have had
-// 1.5 times the target's round-trip time, or when ctx ends.
+// Trace returns the routers on the way to target. It sends the packets for the nearest hops all at once, and the
+// packets for more distant hops a moment later. The trace ends as soon as one of these conditions holds:
+//   - The target and every router before it have replied.
+//   - The target has replied, and the silent routers have had 1.5 times the target's round-trip time to reply.
+//   - ctx has ended.
 func Trace(ctx context.Context, target netip.Addr) (checks.Path, error) {
 	socket, err := openProbeSocket(ctx, target, false)
 	if reason := routeFailureReason(err); reason != "" {
@@ -70,7 +71,8 @@ type traceState struct {
 	lateHopDeadline time.Time
 }
 
-// run sends the probes in three waves and collects the replies, until the end of the path is known or time is up.
+// run performs the trace, until the last hop is known or time is up. It sends up to three batches of packets: to the
+// near hops, to the distant hops, and again to all hops that have not replied.
 func (t *traceState) run() error {
 	start := time.Now()
 	deadline := t.socket.deadline()
@@ -113,8 +115,8 @@ func (t *traceState) sendProbes(round, firstTTL, lastTTL int) error {
 	return nil
 }
 
-// collectReplies records replies until every hop has replied or waitUntil has passed. Once the end of the path is
-// known, it waits until lateHopDeadline instead, but never beyond the trace's deadline.
+// collectReplies records replies until every hop has replied or the time waitUntil has passed. Once the last hop is
+// known, the time limit changes to the earlier of t.lateHopDeadline and the parameter deadline.
 func (t *traceState) collectReplies(waitUntil, deadline time.Time) error {
 	for !t.haveAllHopsReplied() {
 		if t.isLastHopKnown() {

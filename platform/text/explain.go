@@ -7,11 +7,12 @@ import (
 	"strings"
 )
 
-// ExplainParseError improves err, the error with which the parse function rejected the content of a file.
-// It parses the content again with invisible and look-alike characters replaced.
-// If that changes the outcome, it returns an error that names the character; otherwise it returns err.
+// ExplainParseError returns a clearer error if an invisible or look-alike character made a file fail to parse. err is
+// the error that the function parse returned for the file's content.
 //
-// The message of err should start with "file:line", so that the character nearest to that line is blamed.
+// ExplainParseError replaces such characters and calls parse again. If the same error occurs, it returns err. Otherwise
+// it returns an error that names the character. The message of err should start with "file:line", so that the character
+// nearest to that line is named.
 func ExplainParseError(file, content string, err error, parse func(content string) error) error {
 	content = NormalizeNewlines(content)
 	cause, found := FindEncodingProblem(content)

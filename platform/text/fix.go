@@ -10,8 +10,9 @@ import (
 // The file keeps its owner and mode. The result is empty if the encoding is unknown.
 func (p EncodingProblem) FixCommand(file string) string { return p.buildFixCommand(file, "") }
 
-// FixCommandForKey is like FixCommand, but replaces typographic quotation marks and dashes only in lines that
-// contain key. Use it if other lines may contain such characters on purpose, for example in a password.
+// FixCommandForKey is like FixCommand, but the command replaces typographic quotation marks and dashes only in the
+// lines that contain the given key. Use this method if other lines may contain such characters on purpose, for example
+// in a password.
 func (p EncodingProblem) FixCommandForKey(file, key string) string {
 	return p.buildFixCommand(file, "/"+nonWordPattern.ReplaceAllString(key, ".*")+"/")
 }

@@ -118,9 +118,9 @@ func describeInvisibleOrLookalike(r rune) (name, replacement string) {
 // latin1NoBreakSpace is the no-break space in a file that Windows saved as "ANSI".
 const latin1NoBreakSpace = "\xa0"
 
-// RestoreInvalidBytes returns line with each U+FFFD turned back into a byte that is not valid UTF-8.
-// JSON encoding replaces such bytes by U+FFFD, so this is needed for lines read from an observation.
-// The original byte is lost; the Latin-1 no-break space is used, because an editor does not show it.
+// RestoreInvalidBytes returns the line with each U+FFFD turned back into a byte that is not valid UTF-8. Use it for
+// lines that were stored as JSON, because JSON encoding replaces every invalid byte by U+FFFD. The original byte is
+// lost, so the function substitutes 0xA0. That byte is the Latin-1 no-break space, which an editor does not show.
 func RestoreInvalidBytes(line string) string {
 	return strings.ReplaceAll(line, string(utf8.RuneError), latin1NoBreakSpace)
 }

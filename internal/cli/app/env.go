@@ -6,7 +6,8 @@
 //   - config reads the configuration files.
 //   - observe builds the scope of a run, probes this machine, and retries failed checks.
 //   - records reads observation files and merges the observations of several nodes.
-//   - reporting judges a record, compares it with the previous run, and writes the report through output.
+//   - reporting judges the observations, compares the result with the previous run, and writes the report.
+//   - output opens and writes the destinations of --output.
 //   - fleetrun runs the probes on all nodes, and fleetproto defines the data that it exchanges with them.
 //   - debuglog implements --debug.
 //   - bench, catalogue, compare and waivers implement s3bench, list and explain, diff, and waivers.
@@ -41,7 +42,8 @@ type Env struct {
 	// DebugRedactor removes secrets from the debug log. It is nil without --debug.
 	DebugRedactor *debuglog.Redactor
 
-	// NewHost returns the machine to probe, with its file system at root. Tests substitute a node of the demo.
+	// NewHost returns the checks.Host through which probes access this machine. The Host reads files below the
+	// directory root. Tests substitute a simulated node.
 	NewHost func(root string, timeout time.Duration) (checks.Host, error)
 }
 
@@ -61,8 +63,8 @@ func (e Env) LiveTerminal() (*os.File, bool) {
 	return terminal.AsLiveTerminal(e.Stderr)
 }
 
-// StartProgress starts the live progress display, and returns it with the function that stops it.
-// The display is nil if [Env.LiveTerminal] returns false.
+// StartProgress starts the live progress display on standard error. It returns the display and a function that stops
+// the display. The display is nil with --debug, or if standard error is not a suitable terminal.
 func (e Env) StartProgress() (progress runner.Progress, stop func()) {
 	screen, isLive := e.LiveTerminal()
 	if !isLive {

@@ -18,7 +18,7 @@ import (
 	"carbonio-check/s3bench/store"
 )
 
-// maxListedObjects limits the number of objects that a list names. The rest are only counted.
+// maxListedObjects limits how many S3 objects a printed list shows by name. Further objects are only counted.
 const maxListedObjects = 16
 
 // CleanOptions are the flags of carbonio-check s3bench clean.
@@ -81,8 +81,8 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 
 // A leftoverSummary sorts the objects below the benchmark's prefix by their origin.
 type leftoverSummary struct {
-	// fromRuns are the objects that benchmark runs wrote, including those that merely look as if carbonio-check 0.1.0
-	// wrote them.
+	// fromRuns are the S3 objects that benchmark runs wrote. They include objects that look like the work of
+	// carbonio-check 0.1.0, although their origin is not proven.
 	fromRuns []store.Leftover
 	// foreign are the objects that no benchmark is known to have written. They are never removed.
 	foreign []store.Leftover

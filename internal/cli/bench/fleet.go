@@ -111,7 +111,8 @@ func newBenchmarkRequest(
 	return request, nil
 }
 
-// newBenchmarkPlay returns the play that runs the benchmark on the mailstores of the request's inventory.
+// newBenchmarkPlay returns the description of an ansible-playbook run that benchmarks the bucket from every mailstore
+// in the request's inventory.
 func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s3bench.Config) fleet.Play {
 	mailstores := request.Inventory.Topology().NodesWith(platform.ComponentMailstore)
 

@@ -17,8 +17,8 @@ import (
 // minRedrawInterval is the shortest time between two updates of the progress line. Faster updates are unreadable.
 const minRedrawInterval = 200 * time.Millisecond
 
-// startProgress returns a function that shows the benchmark's step, rate and written bytes on a terminal, and one
-// that erases that line and may be called twice. The first function is nil if standard error is not a terminal.
+// startProgress starts a terminal line that shows the benchmark's progress. The function show updates the line, and is
+// nil if standard error is not a terminal. The function stop erases the line, and may be called twice.
 func startProgress(env app.Env) (show func(s3bench.ProgressUpdate), stop func()) {
 	screen, isLive := env.LiveTerminal()
 	if !isLive {

@@ -25,8 +25,8 @@ var phaseDescriptions = map[checks.Phase]string{
 	checks.Upgrade:    "before an upgrade",
 }
 
-// RequestedChecks returns the checks that the user asked for, in the order of the suite.
-// It leaves out the checks that are only selected as dependencies.
+// RequestedChecks returns the checks that the user asked for, in the order of the suite. It leaves out the checks that
+// run only because a requested check needs them.
 func RequestedChecks(suite checks.Suite, selection runner.Selection) []*checks.Check {
 	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.IsRequested(check.ID) })
 }

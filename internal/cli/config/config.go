@@ -33,7 +33,8 @@ type Config struct {
 	// Notes are warnings about values that were accepted but may not be what the user meant.
 	Notes []string
 
-	// untrustedOwnerByKey holds, for each setting from another user's file, the ID of that user.
+	// untrustedOwnerByKey maps the key of a setting to the ID of the user who owns the file that set it. The map holds
+	// only the settings from the files of untrusted users.
 	untrustedOwnerByKey map[string]string
 }
 
@@ -82,7 +83,7 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 			merged.overrideWithDocument(doc, i == 0)
 			merged.recordUntrustedOwner(doc, file)
 
-			// Drop the warnings about those values that this later YAML document replaces.
+			// If this YAML document sets a key again, drop the warning about the key's earlier value.
 			maps.DeleteFunc(valueNotes, func(key, _ string) bool { return doc.settings[key] != nil })
 			maps.Copy(valueNotes, doc.notes)
 		}
@@ -119,8 +120,8 @@ func (c *Config) overrideWithDocument(doc document, isFirstInFile bool) {
 		doc.path, earlier, strings.Join(changedKeys, ", "))
 }
 
-// recordUntrustedOwner records, for each setting in the document, whether its file belongs to an untrusted user.
-// This replaces the record from any earlier document.
+// recordUntrustedOwner notes the file's owner for each setting in the YAML document, if that owner is an untrusted
+// user. If the owner is trusted, it removes any owner that an earlier file left for the same setting.
 func (c *Config) recordUntrustedOwner(doc document, file File) {
 	for key := range doc.settings {
 		if file.untrustedOwner == "" {

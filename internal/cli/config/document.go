@@ -12,7 +12,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// A document collects the settings of one YAML document while it is read.
+// A document holds the settings that have been read so far from one YAML document of a configuration file.
 type document struct {
 	schema schema
 	// path is the file that contains the document.

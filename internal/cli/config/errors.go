@@ -56,8 +56,9 @@ func (d document) wrongFormError(spec valueSpec, node *platform.YAMLNode) error 
 	return fmt.Errorf("%s:%d: %s: want %s", d.path, node.Line, spec.key, spec.expectedForm())
 }
 
-// decodingError returns the error for a value that could not be decoded. It keeps the message of a type that
-// decodes itself, such as a waiver. It replaces the YAML library's messages, which name Go types and repeat the value.
+// decodingError returns the error for a configuration value that could not be decoded. If the message in err comes from
+// a type's own decoder, such as the decoder for waivers, the message is kept. A message from the YAML library is
+// replaced, because such messages name Go types and quote the value.
 func (d document) decodingError(spec valueSpec, node *platform.YAMLNode, err error) error {
 	line, message := platform.DescribeYAMLError(err)
 	if strings.Contains(message, "!!") || strings.Contains(message, " in type ") {

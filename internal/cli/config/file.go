@@ -52,8 +52,9 @@ func ReadFiles(paths []string) ([]File, error) {
 	return files, nil
 }
 
-// readWithOwner returns the content of a file and the ID of its owner.
-// Both come from one open file, so that replacing a link cannot give one user's content the trust of another.
+// readWithOwner returns the content of a file and the ID of the file's owner. It takes both from the same open file.
+// Otherwise an attacker could swap a link between the two reads, and make untrusted content appear to have a trusted
+// owner.
 func readWithOwner(path string) (content, ownerUID string, err error) {
 	file, err := text.OpenRegularFile(path)
 	if err != nil {
@@ -73,8 +74,9 @@ func readWithOwner(path string) (content, ownerUID string, err error) {
 	return content, machine.OwnerUID(info), err
 }
 
-// setTrustFromOwner records which commands and secrets the file may name. Root and the current user are always trusted.
-// The caller of sudo is trusted only if the file is the caller's own.
+// setTrustFromOwner records whether an untrusted user owns the configuration file or could have changed it. That
+// decides which commands and secrets the file may name. Root and the current user are always trusted. The user who
+// called sudo is trusted only if that user owns the file.
 func (f *File) setTrustFromOwner(ownerUID string) {
 	var trustedUIDs []string
 	if ownerUID == machine.SudoCallerUID() {

@@ -17,7 +17,8 @@ import (
 )
 
 var (
-	// singleWordPattern matches a value that cannot be an attempt to write several values.
+	// singleWordPattern matches a value that is clearly one word and not a mistyped list. Such a value has no spaces,
+	// commas or semicolons, and no leading dash.
 	singleWordPattern = regexp.MustCompile(`^[^\s\p{Z}\p{Pd},;][^\s\p{Z},;]*$`)
 
 	// numberWithUnitPattern captures a number and the unit after it. It drops leading zeros, which would make
@@ -106,7 +107,8 @@ func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error
 		case key.ShortTag() == "!!merge", isNull(key):
 			continue
 		case !isKnown && decodesIntoType[platform.SecretRef](spec) && value.Value == "":
-			// The key may be a secret that was written in braces, so the error must not name the key.
+			// The user may have written the secret itself in braces, as in {hunter2}, which YAML reads as a key. The
+			// error therefore must not quote the key.
 			return d.wrongFormError(spec, node)
 		case !isKnown:
 			return d.unknownFieldError(spec, key)
@@ -135,8 +137,8 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 		return node, nil
 	}
 
-	// Try to decode the value. A type with its own YAML decoder keeps its error messages, except for a duration, where
-	// a description of the expected form is more helpful.
+	// Try to decode the value, unless its type has an UnmarshalText method and so reports its own errors later. A
+	// duration has that method but is tried here anyway, because an error that shows the expected form helps more.
 	decoded := reflect.New(spec.Type)
 	_, decodesItself := decoded.Interface().(encoding.TextUnmarshaler)
 	if decodesItself && !decodesIntoType[platform.Duration](spec) {

@@ -11,8 +11,9 @@ import (
 // A SecretReader returns the secret to which ref refers, like checks.Host.Secret.
 type SecretReader = func(ref platform.SecretRef) (string, error)
 
-// RestrictSecrets returns a reader that calls read, except for a secret that another user's configuration file names.
-// Such a secret is read only if that user could read it too.
+// RestrictSecrets wraps a SecretReader with a permission test. If the configuration file of an untrusted user names a
+// secret, the returned reader reads that secret only if that user could read it too. All other secrets are passed to
+// the wrapped reader.
 func (c Config) RestrictSecrets(read SecretReader) SecretReader {
 	if len(c.untrustedOwnerByKey) == 0 {
 		return read

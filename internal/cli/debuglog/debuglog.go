@@ -43,7 +43,8 @@ func Install(w io.Writer) *Redactor {
 	return redactor
 }
 
-// WatchHost wraps host, so that each credential that a probe reads or reports through it is removed from the debug log.
+// WatchHost returns a wrapper of host that passes to r every credential that a probe reads or reports. From then on, r
+// removes that credential from the debug log.
 func (r *Redactor) WatchHost(host checks.Host) checks.Host {
 	return secrets.Watch(host, r.registerSecret)
 }

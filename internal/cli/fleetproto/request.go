@@ -143,8 +143,8 @@ func ReadRequest(stdin io.Reader) (*Request, error) {
 // ParseConfig returns the control node's configuration for use on a node.
 // It leaves out the certificate setting, whose files exist only on the control node.
 func (r *Request) ParseConfig(suite checks.Suite) (config.Config, error) {
-	// With Ansible's --become, the request and its configuration files come from the user who called sudo on the node,
-	// so the files are marked as that user's.
+	// Mark the configuration files as supplied by the user who called sudo on this node. With Ansible's --become, that
+	// is the user as whom Ansible logged in and sent the request.
 	files := slices.Clone(r.Config)
 	for i := range files {
 		files[i].IsFromSudoCaller = true

@@ -96,7 +96,8 @@ type listenerReadyNotifier struct{ stdout io.Writer }
 // Start does nothing.
 func (listenerReadyNotifier) Start(int) {}
 
-// Began reports that the listener is ready. It is called once, because the listener runs a single probe.
+// Began prints the line that tells the parent process that the ports are open. It is called only once, because the
+// listening process runs a single probe.
 func (n listenerReadyNotifier) Began(string) { fmt.Fprintln(n.stdout, "listening") }
 
 // Ended does nothing.

@@ -39,8 +39,8 @@ var ansibleLoginFlags = []struct {
 	{name: "extra-vars", shorthand: "e"},
 }
 
-// addLoginOptions adds Ansible's login flags to the record of each node's visit, so that a suggested command can log in
-// the same way.
+// addLoginOptions stores Ansible's login flags, such as --user, in each control.Visit, which describes Ansible's access
+// to one node. The report can then suggest commands that log in to the node in the same way.
 func addLoginOptions(visits map[string]control.Visit, inventoryPaths, ansibleArgs []string) {
 	for host, visit := range visits {
 		visit.Options, visit.Withheld = extractLoginOptions(inventoryPaths, ansibleArgs)
@@ -48,9 +48,9 @@ func addLoginOptions(visits map[string]control.Visit, inventoryPaths, ansibleArg
 	}
 }
 
-// extractLoginOptions returns the login flags among the arguments of ansible-playbook, in the form "--user=admin".
-// The result is stored in observations. If a value may contain a password or would need quoting,
-// only the flag's name is returned, in withheld.
+// extractLoginOptions returns the login flags among the arguments of ansible-playbook, in the form "--user=admin". The
+// result is stored in observation files, so it must hold no secret. If a flag's value may contain a password or would
+// need quoting, the flag is left out of options, and its name is added to withheld.
 func extractLoginOptions(inventoryPaths, ansibleArgs []string) (options, withheld []string) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)

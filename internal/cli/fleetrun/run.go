@@ -33,7 +33,8 @@ const (
 	// Carbonio's commands hang needs a few minutes.
 	DefaultDeadline = 10 * time.Minute
 
-	// minControlNodeProbeTime is the time that the control node gets for its own probes, however the playbook ended.
+	// minControlNodeProbeTime is the minimum time that the control node gets for its own probes after the playbook. It
+	// applies even if the playbook was interrupted or used up the deadline.
 	minControlNodeProbeTime = 15 * time.Second
 )
 
@@ -111,7 +112,8 @@ func Observe(
 	return record, err
 }
 
-// selectChecks returns the selected checks. It refuses to skip the check that reports missing nodes.
+// selectChecks returns the checks that the given names select, without the skipped checks. It returns an error if the
+// user skips the check "control.nodes", which reports the nodes that are missing from the report.
 func selectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
 	selection, err := observe.SelectChecks(suite, names, skip)
 	if err != nil {
@@ -177,8 +179,9 @@ func nodeObserveArgs(opts observe.Options) []string {
 	return args
 }
 
-// checksSkippedOnNodes returns the value of --skip for the nodes. If the module "control" is skipped, the value lists
-// that module's checks instead, except the one that reports missing nodes.
+// checksSkippedOnNodes returns the value of --skip that is passed to the nodes. If the user skips the whole module
+// "control", the module's name is replaced by the IDs of its checks. The check "control.nodes" is not among those IDs,
+// because it reports missing nodes and must always run.
 func checksSkippedOnNodes(skip []string) []string {
 	if !slices.Contains(skip, control.Module.Name) {
 		return skip
@@ -193,8 +196,8 @@ func checksSkippedOnNodes(skip []string) []string {
 	return skipped
 }
 
-// controlNodeContext returns the context for the control node's own probes. They run even after the deadline or
-// an interrupt, because they put the outcome of each node into the report.
+// controlNodeContext returns the context for the control node's own probes. The context stays usable for a while even
+// after the run's deadline or a Ctrl-C, because those probes record whether each node delivered its results.
 func controlNodeContext(ctx context.Context, timeLeft time.Duration) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		return context.WithTimeout(context.WithoutCancel(ctx), minControlNodeProbeTime)

@@ -54,8 +54,9 @@ func MachineFingerprint(env app.Env, opts Options) string {
 	return hex.EncodeToString(digest[:8])
 }
 
-// findNodeName returns the inventory's name for the machine called hostname. If no node has that name,
-// it accepts the only node with the same short name; the check system.hostname then reports the difference.
+// findNodeName returns the inventory's name for the machine with the given hostname. If no node has exactly that name,
+// the names are compared without their domains, and exactly one node must match. The check "system.hostname" later
+// reports the differing domain.
 func findNodeName(topology platform.Topology, hostname string) (name string, found bool) {
 	if node, ok := topology.Node(hostname); ok {
 		return node.Name, true

@@ -30,9 +30,9 @@ type RetryOptions struct {
 // An ObserveFunc runs the probes of the selected checks, as [Observer.Observe] does.
 type ObserveFunc func(context.Context, runner.Selection) runner.Node
 
-// Retry repeats the probes of the node's failed checks until they pass or a limit is reached, and returns the final
-// observations.
-// A check that passes on a retry is not a failure, but the record gets a note with the message of the first failure.
+// Retry runs the probes of the node's failed checks again, until the checks pass or a limit in opts is reached. It
+// returns the final observations. A check that passes on a retry does not count as failed, but the result gets a note
+// that quotes the first failure.
 func Retry(
 	ctx context.Context, env app.Env, opts RetryOptions, merger records.Merger, node runner.Node, observe ObserveFunc,
 ) (runner.MergedRun, error) {

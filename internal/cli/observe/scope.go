@@ -18,9 +18,9 @@ import (
 	"carbonio-check/runner"
 )
 
-// resolveTimeout limits the time for DNS lookups at the start of a run: those of this machine's full hostname, and of
-// the nodes whose addresses are neither in the inventory nor in /etc/hosts.
-// It is short because the DNS checks report a dead resolver.
+// resolveTimeout limits the DNS lookups at the start of a run. They find this machine's full hostname, and the node
+// addresses that are neither in the inventory nor in /etc/hosts. The limit can be short, because the DNS checks later
+// report a name server that does not respond.
 const resolveTimeout = 2 * time.Second
 
 // maxHostsFileBytes limits the size of the /etc/hosts in which the nodes are looked up. It is larger than the limit
@@ -76,8 +76,8 @@ func selectsOnlyInventoryChecks(selection runner.Selection) bool {
 // setFleetInputs sets the inputs that the modules need on a node of a fleet run.
 func setFleetInputs(inputs *checks.Inputs, opts Options) {
 	if opts.FleetRequest != nil && opts.FleetRequest.ControlNodeTestsLogins {
-		// The control node tests the SSH logins.
-		// An empty map of visits keeps this node from testing them too, even if it has Ansible.
+		// The control node tests the SSH logins, so this node must not test them too, even if it has Ansible. The
+		// module "control" skips its login test when the input FleetVisits is set, even to an empty map.
 		control.FleetVisits.Set(inputs, map[string]control.Visit{})
 	}
 	if opts.ListenFile != "" {
@@ -125,8 +125,9 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}, nil
 }
 
-// installedComponents returns the Carbonio components on this machine. To save the 3 ms that the search takes, it
-// returns nil if the given phase and inventory make the components unnecessary.
+// installedComponents returns the Carbonio components that are installed on this machine. If the user gave an inventory
+// and a --phase other than "upgrade", the components are not needed. The function then returns nil, which saves a
+// search of 3 ms.
 func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Component, error) {
 	isPhaseGiven := b.opts.Phase != ""
 	if isPhaseGiven && b.opts.Phase != checks.Upgrade && b.opts.HasInventory() {
@@ -157,8 +158,8 @@ func (b scopeBuilder) upgradeTargetRelease(isInstalled bool) (platform.Release, 
 	return target, nil
 }
 
-// nodePhase returns whether this node is checked before or after the installation.
-// It never returns the phase "upgrade", which applies only to the platform as a whole.
+// nodePhase returns the phase in which this node is checked: before or after the installation of Carbonio. It never
+// returns the phase "upgrade", which applies only to the platform as a whole.
 func (b scopeBuilder) nodePhase(isInstalled bool) checks.Phase {
 	switch {
 	case b.opts.Phase != "" && b.opts.Phase != checks.Upgrade:

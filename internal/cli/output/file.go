@@ -21,8 +21,8 @@ type outputFile struct {
 	tempPath string
 }
 
-// openFile opens a temporary file beside path. If path exists and is not a regular file, such as a pipe or
-// /dev/null, openFile opens path itself, because replacing it with a file would break it for every other user.
+// openFile opens a temporary file beside path, which will later replace the file at path. If path exists and is not a
+// regular file, openFile opens path itself. A pipe or /dev/null must not be replaced, because other programs use it.
 func openFile(path string, worldReadable bool) (*outputFile, error) {
 	if path == "" {
 		return nil, errors.New("--output: a file name is missing after =")
@@ -101,9 +101,12 @@ func (f *outputFile) discard() {
 	}
 }
 
-// setPermissions makes file readable by its owner only. If it replaces a file of the same user, it gets the mode and
-// group of the replaced file instead. The mode of another user's file is never copied, because anybody could have put
-// that file into a world-writable directory. replaced is nil if there is no file to replace.
+// setPermissions sets the mode of a new output file. By default, only the owner may read the file. If worldReadable is
+// true, everybody may.
+//
+// The parameter replaced describes the existing file that the output replaces, or is nil. If the current user owns that
+// file, its mode and group are copied. They are never copied from another user's file, because anybody could have put
+// such a file into a world-writable directory.
 func setPermissions(file *os.File, replaced os.FileInfo, worldReadable bool) error {
 	mode := os.FileMode(0o600)
 

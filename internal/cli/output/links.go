@@ -60,8 +60,9 @@ func isDescriptorPath(path string) bool {
 	return err == nil && descriptorDirPattern.MatchString(dir)
 }
 
-// openDescriptor opens the file behind a descriptor path. A descriptor of this process is duplicated, so that both
-// share one offset: later output follows the report, and a log that the shell opened with >> is appended to.
+// openDescriptor opens a path such as /dev/fd/3 for writing. If the descriptor belongs to this process, it is
+// duplicated instead of reopened, so that the file offset is shared. Later writes to the descriptor then follow the
+// report, and a log file that the shell opened with >> is not overwritten.
 func openDescriptor(path string) (*os.File, error) {
 	dir, _ := filepath.EvalSymlinks(filepath.Dir(path))
 	pid := descriptorDirPattern.FindStringSubmatch(dir)[1]

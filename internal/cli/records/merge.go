@@ -13,8 +13,8 @@ type Merger struct {
 	pseudonymKey []byte
 }
 
-// NewMerger returns a Merger. If pseudonymise is set, the Merger replaces account names with pseudonyms,
-// which are the same in all of its records and differ from those of any other run.
+// NewMerger returns a Merger. If pseudonymise is true, the Merger replaces account names with pseudonyms. One Merger
+// always gives an account the same pseudonym, but every new Merger uses different pseudonyms.
 func NewMerger(pseudonymise bool) Merger {
 	if !pseudonymise {
 		return Merger{}

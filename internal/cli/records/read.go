@@ -1,5 +1,5 @@
-// Package records turns observations into a runner.Record, which is the input of the judges.
-// [Read] loads the files that carbonio-check observe wrote, and a [Merger] combines the observations of nodes.
+// Package records turns observations into a runner.MergedRun, from which the checks derive their findings. [Read] loads
+// the files that carbonio-check observe wrote, and a [Merger] combines the observations of nodes.
 package records
 
 import (
@@ -124,8 +124,9 @@ func ReadFile(reader *runner.Reader, path string) ([]runner.Node, error) {
 	return reader.Read(path, plain)
 }
 
-// attachListenerResults returns the nodes with the results of fleet --listen folded into them.
-// The playbook stores the connections that a node received in a second file beside the node's observation file.
+// attachListenerResults merges two sets of observations of the same node into one runner.Node. With fleet --listen,
+// each node has a second observation file, which lists the connections that the node received. That file was read as a
+// separate element of nodes.
 func attachListenerResults(nodes []runner.Node) []runner.Node {
 	var mainNodes []runner.Node
 	listenersByFile := map[string]runner.Node{}

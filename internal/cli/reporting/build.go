@@ -9,7 +9,8 @@ import (
 	"carbonio-check/runner"
 )
 
-// Build judges the observations in record and returns its report. The report's header names the files in configPaths.
+// Build judges the observations of a run and returns the report. The report's header lists the configuration files that
+// are given in configPaths.
 func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
 
@@ -21,7 +22,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	)
 }
 
-// buildReportHeader returns the header of the record's report.
+// buildReportHeader returns the facts about a run that head its report, such as the start time and the release.
 func buildReportHeader(record runner.MergedRun, configPaths []string) report.RunInfo {
 	scope := record.Scope
 	run := report.RunInfo{

@@ -16,7 +16,8 @@ const changesFormat = "tty"
 
 // A previousRunComparison is the result of comparing this run with the previous one.
 type previousRunComparison struct {
-	// isValid is false if the stored state could not be used. The terminal then shows the whole report.
+	// isValid is false if the stored results of the previous run could not be used. The terminal then shows the whole
+	// report instead of the changes.
 	isValid  bool
 	previous history.Run
 	current  history.Run
@@ -52,9 +53,10 @@ func (p *Publisher) renderHTMLWithTrends(w io.Writer, result report.Report, _ te
 	return report.WriteHTMLWithTrends(w, result, history.Charts(append(runs, p.comparison.current)))
 }
 
-// writeAndStore compares the report with the previous run, writes it, and stores the run for the next comparison.
-// The next run reports a change again unless the user has learnt of it, from a completely written report or from the
-// exit status of "--fail-on new".
+// writeAndStore compares the report with the previous run, writes the report, and stores this run for the next
+// comparison. If the user could not see the changes, they are stored as unreported, and the next run reports them
+// again. The changes count as seen if they were completely written to an output, or if "--fail-on new" signals them
+// through the exit status.
 func (p *Publisher) writeAndStore(result report.Report) error {
 	p.compareWithPrevious(result)
 

@@ -1,6 +1,6 @@
-// Package reporting turns a record into a report, writes the report, and derives the exit status from it.
+// Package reporting turns the observations of a run into a report, writes the report, and derives the exit status.
 //
-// [Build] judges the record. A [Publisher] writes the report to the outputs. With --changes the Publisher also
+// [Build] judges the observations. A [Publisher] writes the report to the outputs. With --changes the Publisher also
 // compares the report with the previous run and stores the run for the next comparison (changes.go).
 package reporting
 
@@ -39,8 +39,8 @@ type Options struct {
 
 	// Pseudonymise replaces account names with pseudonyms.
 	Pseudonymise bool
-	// EveryPass lists each passing result, in the report.
-	// Without it, a check with many passing results shows only their number.
+	// EveryPass makes the report list each passing result. If EveryPass is false, a check with many passing results
+	// shows only their number.
 	EveryPass bool
 	// Verbose shows everything on the terminal, without summaries.
 	Verbose bool
