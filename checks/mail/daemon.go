@@ -67,8 +67,8 @@ func dialAndHandshake(
 	return handshake(ctx, conn)
 }
 
-// expectGreeting reads one line and reports the connection as open if the line starts with prefix.
-// Otherwise the returned outcome states that the peer is not the expected kind of server, which serverKind names.
+// expectGreeting reads one line and reports the connection as open if the line starts with the given prefix.
+// If the peer speaks another protocol, the returned outcome includes serverKind, which names the expected server.
 func expectGreeting(ctx context.Context, conn net.Conn, prefix, serverKind string) (peer.Contact, error) {
 	_, contact, err := peer.ReadGreeting(ctx, bufio.NewReader(conn), prefix)
 	if contact.State == peer.WrongProtocol {

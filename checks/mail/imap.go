@@ -126,8 +126,9 @@ func (s *imapSession) login(user, password string) error {
 	return nil
 }
 
-// removeStaleMessages deletes from the selected folder the test messages that arrived too late for earlier runs.
-// It deletes only messages that are at least a day old, because a concurrent run may be waiting for a newer one.
+// removeStaleMessages deletes old test messages from the selected folder. Such a message arrived after the
+// carbonio-check run that sent it had stopped waiting.
+// Only messages that are at least a day old are deleted, because a concurrent run may be waiting for a newer message.
 func (s *imapSession) removeStaleMessages() error {
 	yesterday := time.Now().AddDate(0, 0, -1).Format("2-Jan-2006")
 	search := fmt.Sprintf("UID SEARCH BEFORE %s SUBJECT %s", yesterday, quoteIMAPString(testMessageSubject))
@@ -166,7 +167,8 @@ func (s *imapSession) findNewMessage(messageID string) (folder, uid string, err 
 	return "", "", nil
 }
 
-// findByMessageID returns the UID of the first message in uidSet whose Message-ID contains substring, or "".
+// findByMessageID returns the UID of the first message whose Message-ID header contains the given substring.
+// It searches only the messages with the given UIDs, and returns "" if none matches.
 func (s *imapSession) findByMessageID(uidSet, substring string) (string, error) {
 	response, err := s.runCommand("UID FETCH " + uidSet + " (UID BODY.PEEK[HEADER.FIELDS (MESSAGE-ID)])")
 	for message := range strings.SplitSeq("\n"+response, "\n* ") {

@@ -52,8 +52,8 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 }
 
 // listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender.
-// A single list in an smtpd restriction rejects the sender.
-// The lists of postscreen do so only if their weights add up to postscreen's threshold.
+// Postfix uses blocklists in two places. In its SMTP server smtpd, one blocklist is enough to reject the sender.
+// In its prefilter postscreen, the weights of the blocklists that list the sender must add up to a threshold.
 func (d blocklistsData) listsRejectingEveryone() []blocklist {
 	var smtpdLists, postscreenLists []blocklist
 	score := 0
@@ -120,11 +120,12 @@ func formatBlocklistReplies(lists []blocklist) checks.TextLines {
 	})
 }
 
-// shellSafeBlocklistPattern matches a blocklist entry that is safe inside shell quotes and has no redacted key.
+// shellSafeBlocklistPattern matches a configured blocklist that is safe to put inside shell quotes.
+// It does not match a blocklist whose secret subscription key was redacted.
 var shellSafeBlocklistPattern = regexp.MustCompile(`^\w[\w.-]*(=[\d.;\[\]]+)?(\*\d+)?$`)
 
-// removeBlocklistsRemedy returns commands that remove the lists from Carbonio's global configuration, where the admin
-// panel stores them. It returns nil if an entry cannot be quoted safely.
+// removeBlocklistsRemedy returns commands that remove the blocklists from Carbonio's global configuration, which is
+// where the admin panel stores them. It returns nil if a blocklist cannot be quoted safely for the shell.
 func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 	var commands []string
 	for _, list := range lists {

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// minMessagesForPort25Block is how many messages each of the most frequent deferral reasons must affect before port
-	// 25 is presumed blocked. Mail to a mistyped domain is unlikely to reach this number.
+	// minMessagesForPort25Block helps to decide whether outgoing port 25 is blocked if no test connection was made.
+	// Each of the most frequent reasons for deferring mail must then affect at least this many messages.
+	// Mail to a mistyped domain is unlikely to reach this number.
 	minMessagesForPort25Block = 10
 	// stalledDeliveryAge is how long mail may stay deferred before delivery counts as stalled.
 	// It is long enough for a service to restart and for Postfix to retry afterwards.
@@ -76,8 +77,11 @@ func (q queueData) hasOnlyPort25Failures() bool {
 }
 
 // isPort25Blocked reports whether outgoing connections to port 25 are blocked, so that no mail can leave for the
-// Internet. The deferral reasons cannot prove that, because mistyped domains produce the same reasons. The probe's test
-// connection to a large mail provider decides or, if none was made, the number of deferred messages.
+// Internet.
+//
+// Failed deliveries alone do not prove a block, because mail to mistyped domains fails in the same way. So the result
+// of a test connection to a large mail provider decides. If there is no such result, the number of deferred messages
+// decides.
 func (q queueData) isPort25Blocked() bool {
 	if !q.hasOnlyPort25Failures() {
 		return false
@@ -88,15 +92,15 @@ func (q queueData) isPort25Blocked() bool {
 	return q.Provider.State != peer.Open
 }
 
-// findStalledDeferralReason returns a deferral reason that has lasted for over an hour and whose cause is part of the
-// platform: a node, a filter, the relay host or a Postfix service. Such a reason affects all mail that takes the same
-// route.
+// findStalledDeferralReason returns a reason why Postfix has been deferring mail for over an hour.
+// Only a fault of the platform itself counts: in a node, a filter, the relay host or a Postfix service.
+// Such a fault affects all mail that takes the same route.
 func (q queueData) findStalledDeferralReason(scope checks.Scope, now time.Time) (deferralReason, bool) {
 	for _, reason := range q.Reasons {
 		hop := reason.unreachableHop()
 
-		// A failed connection to loopback or to a platform node is an internal fault, except on port 25.
-		// Any foreign domain's MX record may point to such an address.
+		// A failed connection to a loopback address or to a platform node is a fault of the platform.
+		// Port 25 is an exception, because a foreign domain can point its MX record at such an address.
 		isInternalHop := hop.port != smtpPort && (hop.address.IsLoopback() || hop.nodeName(scope) != "")
 		isRelayFault := hop.isRelayHost(q.Relay) || strings.HasPrefix(reason.Text, "SASL authentication failed")
 		isPostfixFault := reason.Text == "mail transport unavailable"

@@ -20,8 +20,9 @@ var rfc5737ExampleAddresses = []netip.Addr{
 	netip.MustParseAddr("203.0.113.1"),
 }
 
-// judgeOpenRelays returns findings on each MTA's mynetworks, and on the attempts of other nodes to relay through it.
-// Only an attempt from outside mynetworks is conclusive, because an MTA relays for those networks by design.
+// judgeOpenRelays returns findings on whether each MTA lets outsiders relay mail. It judges Postfix's list of trusted
+// networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
+// A test is conclusive only if it came from outside mynetworks, because an MTA relays for those networks by design.
 func judgeOpenRelays(observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 
@@ -57,7 +58,7 @@ func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
 		Got("%s", mynetworks).
 		Want("the platform's own networks only")
 
-	// The remedy puts the mynetworks entries that are to be kept into a quoted shell argument.
+	// Collect the networks that should stay in Postfix's mynetworks. The suggested command puts them in shell quotes.
 	// That is safe only for IP addresses and networks, whose only shell metacharacters are the brackets of IPv6.
 	remaining := xslices.Filter(data.Networks, func(entry string) bool { return !networkIncludesOutsiders(entry) })
 	if !xslices.All(remaining, isAddressOrCIDR) {
@@ -67,7 +68,8 @@ func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
 	return finding.WithRemedy(checks.RunOn(mta, wrapCommandAsZextras(command)), mta)
 }
 
-// networkIncludesOutsiders reports whether a mynetworks entry is so wide that it contains a documentation address.
+// networkIncludesOutsiders reports whether a network in Postfix's mynetworks is too wide.
+// It is too wide if it contains one of the example addresses of RFC 5737, which belong to no real network.
 func networkIncludesOutsiders(entry string) bool {
 	network, ok := parseMynetworksEntry(entry)
 	return ok && slices.ContainsFunc(rfc5737ExampleAddresses, network.Contains)

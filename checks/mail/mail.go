@@ -59,7 +59,7 @@ var (
 )
 
 // newMessageCountSetting returns a setting that limits a number of messages.
-// Its help text is "How many " followed by the argument doc.
+// The last argument completes the setting's help text, which begins with "How many ".
 func newMessageCountSetting(key string, limit int, doc string) *checks.Setting[int] {
 	return &checks.Setting[int]{
 		Key:     key,

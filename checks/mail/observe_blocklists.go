@@ -20,8 +20,8 @@ import (
 const (
 	maxBlocklists         = 64
 	blocklistQueryTimeout = 10 * time.Second
-	// minBlocklistKeyLength is the length from which the first label of a blocklist's zone is treated as a
-	// secret subscription key, such as Spamhaus issues.
+	// minBlocklistKeyLength helps to recognise a secret subscription key, such as Spamhaus issues.
+	// If the first label of a blocklist's DNS zone has at least this many characters, the label is treated as a key.
 	minBlocklistKeyLength = 24
 )
 
@@ -92,7 +92,8 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 	return data, err
 }
 
-// parseBlocklists returns the blocklists in the Postfix parameters, except those that follow warn_if_reject.
+// parseBlocklists returns the blocklists in the Postfix parameters.
+// It skips a blocklist that follows the keyword warn_if_reject, because Postfix then only logs a match.
 func parseBlocklists(parameters map[string]string) blocklistsData {
 	var data blocklistsData
 	for _, name := range smtpdRestrictionParameters {
@@ -121,10 +122,12 @@ func parseBlocklists(parameters map[string]string) blocklistsData {
 	return data
 }
 
-// queryCleanSenders queries the blocklist about two senders that are known to be clean. It returns the replies if both
-// are listed, and nil otherwise. It uses the node's resolver, as Postfix does. The first sender is the test entry of
-// RFC 5782, section 5, which a blocklist of reserved addresses rightly includes. The second is therefore a DNS root
-// server, or iana.org for a blocklist of domains.
+// queryCleanSenders asks the blocklist about two senders that are known to be clean. It returns the DNS replies if both
+// senders are listed, and nil otherwise. It uses the node's resolver, as Postfix does.
+//
+// The first sender is the test value from RFC 5782, section 5: the address 127.0.0.1 or the domain "invalid".
+// That test is not enough, because a blocklist of reserved addresses rightly includes 127.0.0.1.
+// The second sender is therefore a DNS root server, or iana.org for a blocklist of domains.
 func (b blocklist) queryCleanSenders(ctx context.Context, network checks.Network) ([]netip.Addr, checks.ProbeError) {
 	senders := []string{"1.0.0.127", "4.0.41.198"}
 	if strings.HasPrefix(b.Restriction, "reject_rhsbl_") {

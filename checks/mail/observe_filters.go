@@ -93,9 +93,11 @@ var (
 	filterEndpointPattern = regexp.MustCompile(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
 )
 
-// parseFilters returns the content filters and milters that mail passes through, according to main.cf and the public
-// services in master.cf. The filters of a master.cf service on loopback count only if mail is routed to that service,
-// because Carbonio keeps OpenDKIM's service even when OpenDKIM is switched off.
+// parseFilters returns the content filters and milters that mail passes through. It reads them from Postfix's main.cf
+// and from the services in master.cf.
+//
+// A service that listens on loopback counts only if mail is routed to that service. The reason is that Carbonio keeps
+// the service for OpenDKIM in master.cf even when OpenDKIM is switched off.
 func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilter, error) {
 	overrides := masterCfOverridePattern.FindAllStringSubmatch(masterConfig, -1)
 	if len(overrides) == 0 && strings.TrimSpace(masterConfig) != "" {

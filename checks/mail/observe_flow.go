@@ -15,8 +15,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// These texts identify a test message.
-// It is found by its subject, and is deleted only if its Message-ID also has testMessageIDPrefix.
+// These texts identify a test message. The search for old test messages uses the subject.
+// A message that the search finds is deleted only if its Message-ID also contains testMessageIDPrefix.
 const (
 	testMessageSubject  = "carbonio-check: test message"
 	testMessageIDPrefix = "carbonio-check-"
@@ -140,7 +140,8 @@ func (d *testDeliveryData) awaitAndRemoveMessage(ctx context.Context, session *i
 	}
 }
 
-// sendTestMessage submits a test message to the MTA. The result has an ID if the message may have been accepted.
+// sendTestMessage submits a test message to the MTA.
+// The field ID of the result is set if the MTA has accepted the message, or may have accepted it.
 func sendTestMessage(
 	ctx context.Context, host checks.Host, mtaAddress, recipient, messageID string,
 ) (testDeliveryData, error) {

@@ -66,7 +66,7 @@ type openRelayAttempt struct {
 	// Source is the local address from which the probe connected.
 	Source   netip.Addr `json:"source,omitzero"`
 	Accepted bool       `json:"accepted,omitempty"`
-	// Refusal is the SMTP reply with which the MTA rejected the attempt.
+	// Refusal is the SMTP reply with which the MTA refused to relay mail.
 	Refusal string `json:"reply,omitempty"`
 }
 

@@ -56,11 +56,13 @@ type unixSocketData struct {
 	Path string `json:"path,omitempty"`
 	peer.Contact
 	Starting bool `json:"starting,omitempty"`
-	// PortAlsoDown is set if clamd does not respond on its TCP port either, in which case clamd may be disabled.
+	// PortAlsoDown is set if clamd responds neither on its Unix socket nor on its TCP port.
+	// In that case clamd may have been disabled on purpose.
 	PortAlsoDown bool `json:"away,omitempty"`
 }
 
-// unixSocketTargets returns a target for each socket daemon that belongs to a component of the local node.
+// unixSocketTargets returns the daemons whose Unix sockets are to be probed.
+// These are the daemons of the Carbonio components on the local node.
 func unixSocketTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
 	self := scope.Node(scope.Self().Node)
 

@@ -9,8 +9,8 @@ import (
 
 type targetWithoutParams = checks.Target[checks.NoParams]
 
-// localMTATargets returns a function that lists a probe's targets: the given address on the local node if that node is
-// an MTA, and nothing otherwise.
+// localMTATargets returns a function that tells a probe what to examine.
+// On an MTA, the function returns the local node with the given address. On any other node, it returns nothing.
 func localMTATargets(address string) func(checks.Scope, checks.Host) ([]targetWithoutParams, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
 		self := scope.Node(scope.Self().Node)
@@ -33,8 +33,8 @@ func openRelayTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams,
 	return targets, nil
 }
 
-// mailFlowTargets returns every MTA, including the local node.
-// It returns targets only if --mail-flow is given and the local node is an MTA.
+// mailFlowTargets returns the MTAs through which a test message is sent: all of them, including the local node.
+// It returns nothing unless --mail-flow is given and the local node is an MTA.
 func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testMailAccount], error) {
 	if !mailFlowSetting.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.ComponentMTA) {
 		return nil, nil

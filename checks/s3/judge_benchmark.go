@@ -49,8 +49,8 @@ func verdictToFinding(
 	check *checks.Check, result benchmarkResult, run s3bench.Result, verdict s3bench.Verdict,
 ) checks.Finding {
 	target := result.Target.Name
-	// The type Amount marks the message as varying between runs, so that new measurements do not count as a changed
-	// problem.
+	// The message contains measured values, which differ in every run. The type checks.Amount marks such text, so that
+	// a comparison of two runs does not report the problem as changed.
 	message := checks.Amount(verdict.Message)
 
 	var finding checks.Finding

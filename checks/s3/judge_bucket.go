@@ -57,9 +57,9 @@ func (b bucketResult) judgeWhenNoRequestSent() []checks.Finding {
 	})
 }
 
-// judgeRegionAndCredentials judges the region and the credentials, given that the server rejected neither. The two
-// checks pass only if the server processed a request, because a proxy can deny every request without checking
-// signatures.
+// judgeRegionAndCredentials returns the findings on the region and the credentials if the server rejected neither.
+// The lack of a rejection is not enough to pass, because a proxy can deny every request without checking signatures.
+// Both checks therefore pass only if the server processed at least one request.
 func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 	target := b.Target.Name
 	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted) {
@@ -110,8 +110,9 @@ func (d bucketData) forbidsEverything() bool {
 	return d.refusesEverythingAlike() && d.Steps[0].Code != "" && d.Steps[0].Status == http.StatusForbidden
 }
 
-// judgeFirstRequestRejected returns the findings for a bucket whose first request was rejected in a way that affects
-// all requests. One check reports the cause if it is known, and the other checks are unknown because of it.
+// judgeFirstRequestRejected returns the findings for a bucket whose first request was rejected for a reason that
+// affects all requests, such as wrong credentials. If the reason is known, the check for that reason fails.
+// The checks that cannot be judged get the status "unknown", and name that failure as their cause.
 func (b bucketResult) judgeFirstRequestRejected() []checks.Finding {
 	target := b.Target.Name
 	first := b.Steps[0]
@@ -233,7 +234,8 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	return bucketCheck.Pass(b, target, "the bucket exists, and has no rules that Carbonio does not expect")
 }
 
-// judgeServerErrors returns the outage finding for steps that ended in a server error even after a retry.
+// judgeServerErrors returns a finding that reports an outage.
+// It covers the S3 requests that ended in a server error even after a retry.
 func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
@@ -250,8 +252,8 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy checks.Remedy) {
 	name := b.Target.Ask.Bucket
 
-	// A version ID on the test object is taken as proof of versioning only if the bucket's setting cannot be read,
-	// because the S3 server Garage assigns IDs but keeps no versions.
+	// Prefer the bucket's versioning setting. Only if that setting cannot be read does a version ID on the test object
+	// count as proof of versioning. The ID is weaker evidence: the S3 server Garage assigns IDs but keeps no versions.
 	versioned := b.Versioning == "Enabled" || b.Versioned && slices.Contains(b.UnreadProperties, propertyVersioning)
 
 	if b.Lock {
@@ -273,8 +275,9 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 	return problems, remedy
 }
 
-// unknownBucketProperties returns the bucket properties, out of versioning and object lock, whose state is unknown.
-// Even if they cannot be read, a successful write without a version ID proves that both are off.
+// unknownBucketProperties returns the names of the properties "versioning" and "object lock" if they could not be read.
+// It returns nil if the test object was written, because the response to that write reveals enough: an object without a
+// version ID proves that both properties are off.
 func (d bucketData) unknownBucketProperties() []string {
 	if put, ran := d.findStep(stepPut); ran && put.succeeded() {
 		return nil

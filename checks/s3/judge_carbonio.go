@@ -34,8 +34,9 @@ func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
 	return append(judgeBucketUsages(scope, result, data), judgePrimaryVolumes(result, data))
 }
 
-// judgePrimaryVolumes judges whether one mailstore's primary volumes are centralised. Only the current volume receives
-// new mail, so an older local volume, such as the one that the installation creates, causes only a warning.
+// judgePrimaryVolumes judges whether one mailstore's primary volumes have Carbonio's flag "centralized".
+// Only the volume that is marked as current receives new mail. An older local volume therefore causes only a warning.
+// The installation creates such a local volume.
 func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Finding {
 	const want = "centralized true for every primary volume"
 	node := result.Target.Name

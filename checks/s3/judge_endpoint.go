@@ -93,8 +93,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 func (e endpointResult) judgeUnresolvedName() checks.Finding {
 	finding := endpointCheck.Fail(e, e.Target.Name, "the name of the object storage does not resolve: %s", e.ResolveErr)
 
-	// If the host name differs from the configured endpoint, virtual-hosted addressing has put the bucket's name in
-	// front of it.
+	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
 		return finding.WithRemedy(checks.Advise(
 			"set path_style: true in the configuration, if the bucket has no host name of its own below " + configured))
@@ -226,8 +225,9 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 	return problem, remedy
 }
 
-// isValidForPathStyle reports whether the certificate would be valid without the bucket's name in the host name.
-// That happens if the certificate has no wildcard, or if the bucket's name has dots, which no wildcard covers.
+// isValidForPathStyle reports whether the certificate would be valid for the host ENDPOINT instead of BUCKET.ENDPOINT.
+// A certificate can cover only the shorter name for two reasons: it has no wildcard, or the bucket's name contains
+// dots, which no wildcard matches.
 func (e endpointResult) isValidForPathStyle(cert peer.Certificate) bool {
 	bucket := e.Target.Ask
 	endpointName, isVirtualHost := strings.CutPrefix(e.hostname(), bucket.Bucket+".")
@@ -237,8 +237,9 @@ func (e endpointResult) isValidForPathStyle(cert peer.Certificate) bool {
 	return isVirtualHost && !bucket.PathStyle && coversEndpoint
 }
 
-// clockEvidenceFromSignedRequests reports whether the server rejected a signed request because of clock skew, or
-// accepted one. The result basis names the probe results that show this, for use in a finding.
+// clockEvidenceFromSignedRequests reports whether the server rejected a signed request because of clock skew, and
+// whether it accepted a signed request. The first return value names the probe results that show this, so that a
+// finding can cite them.
 func (e endpointResult) clockEvidenceFromSignedRequests() (basis checks.Provenance, rejected, accepted bool) {
 	for _, bucket := range e.buckets {
 		rejected = len(bucket.Steps) > 0 && bucket.Steps[0].Code == codeRequestTimeTooSkewed

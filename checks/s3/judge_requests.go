@@ -10,7 +10,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// An operationsAudit sorts the bucket probe's steps by whether the server supports them.
+// An operationsAudit groups the test requests to a bucket by whether the server supports them.
 type operationsAudit struct {
 	// lines describes the outcome of each step.
 	lines []string
@@ -97,7 +97,7 @@ func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
 		" refuses these requests; if not, use an object storage that supports them")
 }
 
-// A permissionsAudit sorts the bucket probe's steps by whether the credentials allow them.
+// A permissionsAudit groups the test requests to a bucket by whether the credentials allow them.
 type permissionsAudit struct {
 	// lines describes the outcome of each step.
 	lines []string
@@ -107,11 +107,11 @@ type permissionsAudit struct {
 	untested []string
 }
 
-// auditPermissions examines each required step separately. Permissions also apply to an object that does not exist,
-// so a "not found" response shows that the action is allowed.
+// auditPermissions returns which of the S3 requests that Carbonio needs were allowed, denied or not tested.
+// A "not found" response counts as allowed, because S3 checks permissions even for an object that does not exist.
 func (d bucketData) auditPermissions() permissionsAudit {
-	// The result of the PUT matters for later steps: without permission to list, S3 returns "access denied" instead of
-	// "not found" for an object that was never written.
+	// Find out whether the test object was written. If it was not, a denied read may prove nothing: a client that may
+	// not list the bucket gets "access denied" instead of "not found" for a missing object.
 	put, _ := d.findStep(stepPut)
 	readDenialIsAmbiguous := !put.succeeded() && d.Steps[0].isAccessDenied()
 
@@ -196,8 +196,8 @@ func (b bucketResult) judgeConsistency() checks.Finding {
 		stepGet, stepHead, stepListAfterPut, stepHeadAfterDelete, stepListAfterDelete)
 }
 
-// judgeReadBack returns the given check's finding, based on the named steps, which read the test object after it was
-// written or deleted. The function problemOf returns a step's problem for this check, or "" if it has none.
+// judgeReadBack returns a finding on the named S3 requests, which read the test object after it was written or deleted.
+// The callback problemOf returns what is wrong with one request's outcome, or "" if the given check has no objection.
 func (b bucketResult) judgeReadBack(
 	check *checks.Check, passMessage string, problemOf func(stepOutcome) string, stepNames ...string,
 ) checks.Finding {

@@ -12,9 +12,10 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// minMarkerOverlap is how long the marker objects of two mailstores must coexist before each mailstore is certain to
-// have seen the other's, if they share the bucket. It covers several polls, and the one-second resolution of the
-// server's Date header.
+// minMarkerOverlap is how long the marker objects of two mailstores must exist at the same time. (Each mailstore writes
+// a marker object and polls for those of the others.) After this time, two mailstores that share a bucket are certain
+// to have seen each other's marker. The time covers several polls, and the one-second resolution of the server's Date
+// header.
 const minMarkerOverlap = 2 * time.Second
 
 // A sharedBucketResult holds the marker objects and other objects that one mailstore found in one bucket.
@@ -96,7 +97,7 @@ func (m sharedBucketResult) hasReadMarkerOf(marker *markerObject) bool {
 }
 
 // seesSameObjectsAs reports whether two mailstores list the same objects in the bucket, judging by a sample from each.
-// Half of the objects in common is enough, because some mail changes between the two listings.
+// It is enough if half of the sampled objects match, because mail may be added or deleted between the two listings.
 func (m sharedBucketResult) seesSameObjectsAs(other sharedBucketResult) cluster.Tristate {
 	smallerSize := min(len(m.Sample), len(other.Sample))
 	common := len(
@@ -154,7 +155,8 @@ func (m sharedBucketResult) markerOverlap(other sharedBucketResult) time.Duratio
 		other.Until.Sub(other.Written))
 }
 
-// groupLinkedMailstores splits the mailstores into groups whose members are linked, directly or through other members.
+// groupLinkedMailstores splits the mailstores into groups. Two mailstores are in the same group if the callback returns
+// true for them. Groups are transitive: if A is linked to B and B to C, all three form one group.
 func groupLinkedMailstores(
 	results []sharedBucketResult, linked func(a, b sharedBucketResult) bool,
 ) [][]sharedBucketResult {

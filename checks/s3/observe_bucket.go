@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// stepTimeout limits the wait for a server that accepts a request and never responds. Such a step ends the probe.
+	// stepTimeout limits the wait for the response to one test request to the bucket.
+	// If a request times out, the probe sends no further test requests.
 	stepTimeout = 8 * time.Second
 	// retryDelay is the pause before a request is repeated after a server error or a lost connection.
 	// It gives the server a moment to finish a restart or a leader election.
@@ -54,7 +55,8 @@ type bucketData struct {
 	UnreadProperties []string `json:"unread,omitempty"`
 	// Leftovers lists the objects that the probe wrote but could not delete.
 	Leftovers []string `json:"left,omitempty"`
-	// PortDropped is set if the server rejected the signature, but accepted one for the host name without its port.
+	// PortDropped is set if a proxy seems to remove the port from the Host header. The server then rejects a request
+	// that is signed for "host:port", but accepts a request that is signed for "host".
 	PortDropped bool `json:"port_dropped,omitempty"`
 }
 
@@ -121,8 +123,8 @@ func observeBucket(ctx context.Context, host checks.Host, target bucketTarget) (
 	return session.data, session.probeError(ctx)
 }
 
-// A stepFunc performs one step of the bucket probe.
-// It returns a mismatch if the response differs from the data that was written.
+// A stepFunc tests one type of S3 request. If the response differs from the data that was written, the returned string
+// describes the difference.
 type stepFunc func(context.Context) (mismatch string, err error)
 
 // runStep runs a step, records its outcome and returns it. It retries once after a server error or a lost connection.
@@ -192,8 +194,9 @@ func (s *bucketSession) readProperties(ctx context.Context) {
 	}
 }
 
-// runWriteSteps runs the steps that change the bucket. A failed step skips only the steps that require it,
-// because a policy may allow one action and deny another. Even reading a missing object reveals the read permission.
+// runWriteSteps sends the test requests that write, read back and delete objects.
+// After a request fails, only the requests that depend on it are skipped, because a policy may allow one action and
+// deny another. For example, a read is still sent after a failed write, because it shows whether reading is allowed.
 func (s *bucketSession) runWriteSteps(ctx context.Context) {
 	for _, step := range s.planWriteSteps() {
 		if required, _ := s.data.findStep(step.requires); !required.succeeded() {
@@ -371,8 +374,8 @@ func (s *bucketSession) verifyRanges(ctx context.Context, body []byte) (string, 
 	return "", nil
 }
 
-// verifyListing lists the probe's objects.
-// It returns a mismatch if the test object is missing although wantListed is set, or is listed although it is not.
+// verifyListing lists the probe's objects. The argument wantListed states whether the test object should be among them.
+// If the listing disagrees, the returned string describes the difference.
 func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mismatch string, err error) {
 	objects, err := s.client.List(ctx, s.namespace.Prefix(), 10)
 	if err != nil {

@@ -122,8 +122,9 @@ func truncateOutput(output string) string {
 	return strings.ToValidUTF8(output[:min(len(output), maxOutputBytes)], "")
 }
 
-// redactErrorText returns a command's error without the given secrets.
-// The error quotes standard error, which may already have been cut within a secret.
+// redactErrorText returns a command's error message without the given secrets. The message quotes the command's stderr,
+// which may have been truncated in the middle of a secret.
+// Such a partial secret is removed too, unless it is very short.
 func redactErrorText(text string, secrets []string) string {
 	return platform.RedactValuesInExcerpt(text, secrets)
 }

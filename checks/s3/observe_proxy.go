@@ -10,9 +10,11 @@ import (
 	"carbonio-check/platform"
 )
 
-// acceptsSignatureWithoutPort reports whether the server accepts a request that is signed for the host name without its
-// port. An nginx proxy that forwards $host drops the port from the Host header, which otherwise looks like a wrong
-// secret key. The request still goes to the configured port.
+// acceptsSignatureWithoutPort reports whether the server accepts a request that is signed for "host" instead of
+// "host:port". The request still goes to the configured port.
+//
+// This test detects an nginx proxy that forwards $host, and so drops the port from the Host header.
+// Behind such a proxy the normal signature is rejected, which looks like a wrong secret key.
 func acceptsSignatureWithoutPort(ctx context.Context, host checks.Host, bucket platform.Bucket) bool {
 	endpoint, err := url.Parse(bucket.Endpoint)
 	if err != nil || endpoint.Port() == "" {

@@ -47,8 +47,8 @@ type sharedBucketParams struct {
 type sharedBucketData struct {
 	// The embedded bucketData holds only the outcomes of the read-only requests.
 	bucketData
-	// Failed is the request that kept this mailstore from writing its marker object, or from reading those of the other
-	// mailstores.
+	// Failed is the S3 request that failed, if any. The failure kept this mailstore from writing its own marker object,
+	// or from reading the marker objects of the other mailstores.
 	Failed *stepOutcome `json:"failed,omitempty"`
 
 	OwnMarker *markerObject `json:"own,omitempty"`
@@ -142,8 +142,8 @@ func (e *markerExchange) sampleObjects(ctx context.Context) {
 	}
 }
 
-// waitForMarkers polls until it has read every other mailstore's marker and markerLingerTime has passed,
-// or until its time is up.
+// waitForMarkers polls the bucket for the marker objects of the other mailstores. Once it has read all of them, it
+// waits for markerLingerTime and returns. It returns earlier if the time limit is reached.
 func (e *markerExchange) waitForMarkers(ctx context.Context) {
 	// Half of the remaining time is reserved for deleting the marker.
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
@@ -184,8 +184,9 @@ func (e *markerExchange) markerAuthor(key string) string {
 	return e.params.Others[i]
 }
 
-// readNewMarkers reads the other mailstores' markers that have appeared since the last call.
-// A failure stays recorded until a later call succeeds, because a missing marker proves nothing after a failure.
+// readNewMarkers reads the marker objects that other mailstores have written since the last call.
+// If a request fails, the failure stays recorded until a later call succeeds. The record shows that a marker may be
+// missing because of the failure, and not because the mailstores use different buckets.
 func (e *markerExchange) readNewMarkers(ctx context.Context) {
 	objects, err := e.session.client.List(ctx, store.RootPrefix, maxListedMarkers)
 	if ctx.Err() != nil {

@@ -49,7 +49,8 @@ func readCAFile(host checks.Host, bucket platform.Bucket) ([]byte, error) {
 
 	content, err := host.ReadFile(bucket.CAFile)
 	if err != nil {
-		// The path in a PathError lacks its leading slash, so the message names the configured path instead.
+		// Unwrap a PathError, because the path in its text lacks the leading slash.
+		// The error message below names the path as it was configured.
 		if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 			err = pathErr.Err
 		}

@@ -76,7 +76,8 @@ var (
 		Targets: carbonioTargets,
 		Observe: observeCarbonio,
 	}
-	// benchmarkProbe measures the bucket's speed. It runs 18 steps of up to 10 seconds, with deletions in between.
+	// benchmarkProbe measures the bucket's speed.
+	// Its timeout covers 18 measurements of up to 10 seconds each, and the deletion of test objects between them.
 	benchmarkProbe = &checks.Probe[platform.Bucket, benchmarkData]{
 		Kind:    "benchmark",
 		Timeout: 10 * time.Minute,

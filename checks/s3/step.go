@@ -28,9 +28,9 @@ const (
 	stepListAfterDelete = "list what was deleted"
 )
 
-// requiredSteps lists the requests that Carbonio sends, each with the action that a bucket policy must allow.
+// requiredSteps lists the S3 requests that Carbonio sends, each with the action that a bucket policy must allow.
 // The actions are the minimal permissions in the Carbonio manual ("Storages"), plus the permission to abort an upload.
-// An empty action means that another step's permission covers the request.
+// The action is empty if the request needs only a permission that is already listed for another request.
 var requiredSteps = []struct{ step, action string }{
 	{stepList, "s3:ListBucket"},
 	{stepPut, "s3:PutObject"},

@@ -14,7 +14,7 @@ import (
 
 type bucketTarget = checks.Target[platform.Bucket]
 
-// bucketTargets returns a target for each configured bucket.
+// bucketTargets returns the buckets to probe, which are all configured buckets.
 func bucketTargets(scope checks.Scope, _ checks.Host) ([]bucketTarget, error) {
 	var targets []bucketTarget
 	for _, bucket := range BucketsSetting.Value(scope) {
@@ -23,7 +23,7 @@ func bucketTargets(scope checks.Scope, _ checks.Host) ([]bucketTarget, error) {
 	return targets, nil
 }
 
-// endpointTargets returns a target for each distinct address of the configured buckets.
+// endpointTargets returns the S3 endpoints to probe. An address that several buckets share is returned only once.
 func endpointTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, error) {
 	buckets, err := bucketTargets(scope, host)
 
@@ -37,7 +37,7 @@ func endpointTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, erro
 	return targets, err
 }
 
-// benchmarkTargets returns the configured buckets if a benchmark was requested, and no target otherwise.
+// benchmarkTargets returns the configured buckets if a benchmark was requested, and nothing otherwise.
 func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, error) {
 	if !BenchmarkSetting.Value(scope) {
 		return nil, nil
@@ -45,8 +45,7 @@ func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, err
 	return bucketTargets(scope, host)
 }
 
-// sharedBucketTargets returns a target for each configured bucket, with the names of the mailstores that should share
-// the bucket.
+// sharedBucketTargets returns the buckets to probe, each with the names of the mailstores that should share it.
 func sharedBucketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedBucketParams], error) {
 	self := scope.Self().Node
 	others := xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })
@@ -68,7 +67,7 @@ func mailstoreNames(scope checks.Scope) []string {
 	})
 }
 
-// carbonioTargets returns this node if Carbonio is installed on it, and no target otherwise.
+// carbonioTargets returns this node as the one to probe if Carbonio is installed on it, and nothing otherwise.
 func carbonioTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
 	if scope.Self().Phase != checks.Health {
 		return nil, nil
