@@ -421,8 +421,8 @@ func Today(check, target string) (string, string) { return TranslateOldCheckName
 // Deprecated: Use [SetHostnameRemedy].
 func SetHostname(v Vantage, current string) Remedy { return SetHostnameRemedy(v, current) }
 
-// Deprecated: Use [Scope.WithSelection].
-func (s Scope) Asking(asked func(id string) bool) Scope { return s.WithSelection(asked) }
+// Deprecated: Use [Scope.WithSelectedChecks].
+func (s Scope) Asking(asked func(id string) bool) Scope { return s.WithSelectedChecks(asked) }
 
 // Deprecated: Use [Scope.IsSelected].
 func (s Scope) Asked(id string) bool { return s.IsSelected(id) }

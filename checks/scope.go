@@ -34,8 +34,8 @@ type Scope struct {
 	isSelected func(checkID string) bool
 }
 
-// WithSelection returns the scope of a run in which only some checks are selected.
-func (s Scope) WithSelection(isSelected func(checkID string) bool) Scope {
+// WithSelectedChecks returns the scope of a run in which only some checks are selected.
+func (s Scope) WithSelectedChecks(isSelected func(checkID string) bool) Scope {
 	s.isSelected = isSelected
 	return s
 }

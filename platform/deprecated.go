@@ -102,8 +102,8 @@ var Changelog = SourceReleaseNotes
 // Deprecated: Use [SourceManualHAPromotion].
 var HAPromotion = SourceManualHAPromotion
 
-// Deprecated: Use [SourceManualHAActivation].
-var HAActivation = SourceManualHAActivation
+// Deprecated: Use [SourceManualReplicaActivation].
+var HAActivation = SourceManualReplicaActivation
 
 // Deprecated: Use [SourceManualUserMailReplica].
 var UserMailReplica = SourceManualUserMailReplica

@@ -161,7 +161,7 @@ var (
 		Title:   "Carbonio manual, Scenario HA, account promotion",
 		Address: manualURL + "install/scenarios/ha/account-promotion.html",
 	}
-	SourceManualHAActivation = Source{
+	SourceManualReplicaActivation = Source{
 		Title:   "Carbonio manual, Scenario HA, automatic replica activation",
 		Address: manualURL + "install/scenarios/ha/activate-replica.html",
 	}

@@ -223,7 +223,7 @@ func (p *fileParser) addToDigest(line []byte) {
 // startNodeSection ends the previous node's part of the file, and starts the part that has this header.
 func (p *fileParser) startNodeSection(headerLine []byte) {
 	p.endNodeSection()
-	if fileUpgradeBySchema[headerSchema(headerLine)] != nil {
+	if fileUpgradeBySchema[readFormatVersion(headerLine)] != nil {
 		p.oldFormatLines = [][]byte{bytes.Clone(headerLine)}
 		return
 	}

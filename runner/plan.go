@@ -148,7 +148,7 @@ func NewPlan(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host,
 	timeout time.Duration,
 ) Plan {
-	scope = scope.WithSelection(selection.Has)
+	scope = scope.WithSelectedChecks(selection.Has)
 	timerDelays := startTimerDelayMonitor()
 	defer timerDelays.stop()
 

@@ -20,8 +20,8 @@ var fileUpgradeBySchema = map[string]func(lines [][]byte) [][]byte{
 // TestOffPlatformModuleNamesMatchTheModules keeps the list in step with the modules.
 var offPlatformModuleNames = []string{"inventory", "control"}
 
-// headerSchema returns the schema that a header line declares, or "" if the line is unreadable.
-func headerSchema(headerLine []byte) string {
+// readFormatVersion returns the schema that a header line declares, or "" if the line is unreadable.
+func readFormatVersion(headerLine []byte) string {
 	var header struct{ Schema string }
 	_ = json.Unmarshal(headerLine, &header)
 	return header.Schema
@@ -30,7 +30,7 @@ func headerSchema(headerLine []byte) string {
 // upgradeLinesToCurrentSchema returns one node's lines from an earlier release, converted to the current schema.
 func upgradeLinesToCurrentSchema(lines [][]byte) [][]byte {
 	for {
-		upgrade := fileUpgradeBySchema[headerSchema(lines[0])]
+		upgrade := fileUpgradeBySchema[readFormatVersion(lines[0])]
 		if upgrade == nil {
 			return lines
 		}

@@ -78,7 +78,7 @@ var (
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: mailstoreTargets,
-		Observe: observeBuckets,
+		Observe: observeBucketUsage,
 		Certain: checks.AlwaysConclusive[[]bucketUsage],
 	}
 )

@@ -197,8 +197,8 @@ type bucketUsage struct {
 	Backup bool   `json:"backup,omitempty"`
 }
 
-// observeBuckets returns the buckets that are configured in Carbonio, with their uses.
-func observeBuckets(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]bucketUsage, error) {
+// observeBucketUsage returns the buckets that are configured in Carbonio, with their uses.
+func observeBucketUsage(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]bucketUsage, error) {
 	type bucket struct {
 		Name, BucketName, URL string
 		Mail                  json.RawMessage `json:"usage in powerstore volumes"`

@@ -32,8 +32,8 @@ func Main(m *testing.M) {
 // It collects the test's failures instead of reporting them.
 type Attempt struct{ failures []string }
 
-// attemptAbortPanic is the value with which Attempt.FailNow panics, to stop the current execution of a test function.
-type attemptAbortPanic struct{}
+// failNowPanic is the value with which Attempt.FailNow panics, to stop the current execution of a test function.
+type failNowPanic struct{}
 
 // Errorf records a failure.
 func (a *Attempt) Errorf(format string, args ...any) {
@@ -44,11 +44,11 @@ func (a *Attempt) Errorf(format string, args ...any) {
 func (*Attempt) Helper() {}
 
 // FailNow stops the current execution of the test function.
-func (a *Attempt) FailNow() { panic(attemptAbortPanic{}) }
+func (a *Attempt) FailNow() { panic(failNowPanic{}) }
 
 func (a *Attempt) run(test func(*Attempt)) {
 	defer func() {
-		if value := recover(); value != nil && value != (attemptAbortPanic{}) {
+		if value := recover(); value != nil && value != (failNowPanic{}) {
 			panic(value)
 		}
 	}()

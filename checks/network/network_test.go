@@ -55,7 +55,7 @@ func TestTargets(t *testing.T) {
 	}, others)
 
 	selectOnly := func(ids ...string) pingTraceMTUParams {
-		others, err := pingTraceMTUTargets(scope.WithSelection(func(id string) bool {
+		others, err := pingTraceMTUTargets(scope.WithSelectedChecks(func(id string) bool {
 			return slices.Contains(ids, id)
 		}), checks.Host{})
 		require.NoError(t, err)

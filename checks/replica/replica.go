@@ -246,7 +246,7 @@ var activateScriptCheck = &checks.Check{
 	Manual: "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
 	Remedy: checks.RunHere("echo '*/30 * * * * root /usr/local/sbin/activateReplica.pl /usr/local/sbin/activateReplica.yml' > /etc/cron.d/activate-replica     # with the name of its file"),
 	Sources: []platform.Source{
-		platform.SourceManualHAActivation,
+		platform.SourceManualReplicaActivation,
 		platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl"),
 	},
 	Phases: healthPhaseList,

@@ -53,7 +53,7 @@ func (e repoEntry) validateAptFields() (entryProblem, string) {
 	for _, suite := range e.Suites {
 		isExactPath := strings.HasSuffix(suite, "/")
 		if isExactPath && len(e.Components) > 0 {
-			return problemPathSuiteWithComponent, suite
+			return problemComponentAfterPathSuite, suite
 		}
 		if !isExactPath && len(e.Components) == 0 {
 			return problemNoComponent, ""

@@ -306,7 +306,7 @@ func repairAptListLine(raw string) string {
 
 	entry := parseAptListLine(line)
 	switch entry.Problem {
-	case problemPathSuiteWithComponent:
+	case problemComponentAfterPathSuite:
 		suite := entry.ProblemWord
 		if strings.Trim(suite, "./") == "" {
 			return ""

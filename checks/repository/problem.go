@@ -10,21 +10,21 @@ type entryProblem string
 
 // These are apt's syntax errors. At the first one, apt stops and reads no source list at all.
 const (
-	problemByteOrderMark          entryProblem = "bom"
-	problemUnknownType            entryProblem = "type"
-	problemUnclosedOptions        entryProblem = "unclosed-options"
-	problemNoBlankAfterBracket    entryProblem = "touching-bracket"
-	problemBadOption              entryProblem = "option"
-	problemTooFewWords            entryProblem = "too-few-words"
-	problemNotURL                 entryProblem = "url"
-	problemNoURL                  entryProblem = "no-url"
-	problemNoSuite                entryProblem = "no-suite"
-	problemNoComponent            entryProblem = "no-component"
-	problemPathSuiteWithComponent entryProblem = "path-with-component"
-	problemMalformedField         entryProblem = "field"
-	problemNoTypesField           entryProblem = "no-types"
-	problemBadSignedBy            entryProblem = "signed-by"
-	problemConflictingOptions     entryProblem = "conflict"
+	problemByteOrderMark           entryProblem = "bom"
+	problemUnknownType             entryProblem = "type"
+	problemUnclosedOptions         entryProblem = "unclosed-options"
+	problemNoBlankAfterBracket     entryProblem = "touching-bracket"
+	problemBadOption               entryProblem = "option"
+	problemTooFewWords             entryProblem = "too-few-words"
+	problemNotURL                  entryProblem = "url"
+	problemNoURL                   entryProblem = "no-url"
+	problemNoSuite                 entryProblem = "no-suite"
+	problemNoComponent             entryProblem = "no-component"
+	problemComponentAfterPathSuite entryProblem = "path-with-component"
+	problemMalformedField          entryProblem = "field"
+	problemNoTypesField            entryProblem = "no-types"
+	problemBadSignedBy             entryProblem = "signed-by"
+	problemConflictingOptions      entryProblem = "conflict"
 )
 
 // These problems mean that an entry's syntax is valid, but apt may be unable to download from its URL scheme.
@@ -59,37 +59,37 @@ const (
 
 // problemDescriptions holds the message for each problem. A %s in a message stands for the offending word.
 var problemDescriptions = map[entryProblem]string{
-	problemByteOrderMark:          "it begins with a byte order mark, which the package manager takes as part of the first word",
-	problemUnknownType:            "the entry does not begin with deb or deb-src but with %s",
-	problemUnclosedOptions:        "the options are missing their closing bracket",
-	problemNoBlankAfterBracket:    "there must be a blank between the closing bracket and the URL",
-	problemBadOption:              "the option %s is not of the form name=value",
-	problemTooFewWords:            "the line needs a URL, a suite and components",
-	problemNotURL:                 "%s is not a URL",
-	problemNoURL:                  "there is no URL",
-	problemNoSuite:                "there is no suite",
-	problemNoComponent:            "there is no component after the suite: main is missing",
-	problemPathSuiteWithComponent: "the suite %s ends with a slash, which makes it a path, and a path has no components",
-	problemMalformedField:         "a line is not of the form Name: value",
-	problemNoTypesField:           "there is no field Types",
-	problemBadSignedBy:            "signed-by is neither a path nor a fingerprint of 40 hexadecimal digits: %s",
-	problemConflictingOptions:     "another entry for the same URL and suite has another value of %s",
-	problemNoDownloadMethod:       "apt has no method for a URL that begins with %s",
-	problemOptionalDownloadMethod: "only apt knows whether it has the method %s, and it could not be asked",
-	problemEncodingFlaw:           "it has %s",
-	problemUnclosedSection:        "the section is missing its closing bracket",
-	problemEmptySection:           "the section has no name",
-	problemTextAfterSection:       "there is text after the closing bracket of the section",
-	problemNoSection:              "the file does not begin with a [section]",
-	problemStrayIndent:            "the line is indented, but continues nothing",
-	problemMalformedOptionLine:    "the line is not of the form key=value",
-	problemBadSectionName:         "the name of the section may not contain all of these characters: %s",
-	problemNoBaseURL:              "there is no baseurl",
-	problemTooManyEntries:         fmt.Sprintf("the file has more than %d entries, which are not all read", maxEntriesPerFile),
-	problemSyntaxOnlyAptKnows:     "apt understands it, but carbonio-check does not",
-	problemRejectedByApt:          "apt does not understand it",
-	problemNotReadByManager:       "the package manager does not read it, although it understands it: its own configuration names other files",
-	problemDuplicateID:            "another repository has the same name, and dnf ignores this one: %s",
+	problemByteOrderMark:           "it begins with a byte order mark, which the package manager takes as part of the first word",
+	problemUnknownType:             "the entry does not begin with deb or deb-src but with %s",
+	problemUnclosedOptions:         "the options are missing their closing bracket",
+	problemNoBlankAfterBracket:     "there must be a blank between the closing bracket and the URL",
+	problemBadOption:               "the option %s is not of the form name=value",
+	problemTooFewWords:             "the line needs a URL, a suite and components",
+	problemNotURL:                  "%s is not a URL",
+	problemNoURL:                   "there is no URL",
+	problemNoSuite:                 "there is no suite",
+	problemNoComponent:             "there is no component after the suite: main is missing",
+	problemComponentAfterPathSuite: "the suite %s ends with a slash, which makes it a path, and a path has no components",
+	problemMalformedField:          "a line is not of the form Name: value",
+	problemNoTypesField:            "there is no field Types",
+	problemBadSignedBy:             "signed-by is neither a path nor a fingerprint of 40 hexadecimal digits: %s",
+	problemConflictingOptions:      "another entry for the same URL and suite has another value of %s",
+	problemNoDownloadMethod:        "apt has no method for a URL that begins with %s",
+	problemOptionalDownloadMethod:  "only apt knows whether it has the method %s, and it could not be asked",
+	problemEncodingFlaw:            "it has %s",
+	problemUnclosedSection:         "the section is missing its closing bracket",
+	problemEmptySection:            "the section has no name",
+	problemTextAfterSection:        "there is text after the closing bracket of the section",
+	problemNoSection:               "the file does not begin with a [section]",
+	problemStrayIndent:             "the line is indented, but continues nothing",
+	problemMalformedOptionLine:     "the line is not of the form key=value",
+	problemBadSectionName:          "the name of the section may not contain all of these characters: %s",
+	problemNoBaseURL:               "there is no baseurl",
+	problemTooManyEntries:          fmt.Sprintf("the file has more than %d entries, which are not all read", maxEntriesPerFile),
+	problemSyntaxOnlyAptKnows:      "apt understands it, but carbonio-check does not",
+	problemRejectedByApt:           "apt does not understand it",
+	problemNotReadByManager:        "the package manager does not read it, although it understands it: its own configuration names other files",
+	problemDuplicateID:             "another repository has the same name, and dnf ignores this one: %s",
 }
 
 // describe returns the message for the problem, with word as the offending word.

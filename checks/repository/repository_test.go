@@ -224,7 +224,7 @@ func TestParseList(t *testing.T) {
 		"deb":                                {Problem: problemUnknownType, ProblemWord: "deb"},
 		"deb noble https://h/ main":          {Problem: problemNotURL, ProblemWord: "noble"},
 		"deb https://h/ noble":               {Problem: problemNoComponent},
-		"deb https://h/ noble/ main":         {Problem: problemPathSuiteWithComponent, ProblemWord: "noble/"},
+		"deb https://h/ noble/ main":         {Problem: problemComponentAfterPathSuite, ProblemWord: "noble/"},
 	}
 
 	for content, want := range tests {

@@ -212,7 +212,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	}
 
 	failed := xslices.Filter(b.Steps, func(step stepOutcome) bool {
-		return step.isServerError() && !isOptionalStep(step.Name) && !step.isBodylessHead()
+		return step.isServerError() && !isOptionalSDKRequest(step.Name) && !step.isBodylessHead()
 	})
 	if len(failed) > 0 {
 		return b.judgeServerErrors(failed)

@@ -31,7 +31,7 @@ func (d bucketData) auditOperations() operationsAudit {
 	var audit operationsAudit
 	for _, name := range append(names, optionalSteps...) {
 		step, ran := d.findStep(name)
-		optional := isOptionalStep(name)
+		optional := isOptionalSDKRequest(name)
 
 		description := "carried out"
 		switch {

@@ -26,7 +26,7 @@ var Module = &checks.Module{
 	Name:   "s3",
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
-		BucketsSetting, BenchmarkSetting, minThroughputSetting, maxTTFBSetting, maxDegradationSetting,
+		BucketsSetting, BenchmarkSetting, minThroughputSetting, maxTTFBSetting, maxSlowdownUnderLoadSetting,
 	},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
@@ -131,7 +131,7 @@ var maxTTFBSetting = &checks.Setting[platform.Duration]{
 	Within:  checks.Clamped(platform.Duration(time.Microsecond), platform.Duration(time.Minute)),
 }
 
-var maxDegradationSetting = &checks.Setting[float64]{
+var maxSlowdownUnderLoadSetting = &checks.Setting[float64]{
 	Key:     "policy.s3_stability",
 	Default: 2,
 	Unit:    "times",
@@ -146,7 +146,7 @@ func BenchmarkLimits(scope checks.Scope) s3bench.Limits {
 	return s3bench.Limits{
 		Throughput: minThroughputSetting.Value(scope),
 		TTFB:       time.Duration(maxTTFBSetting.Value(scope)),
-		Stability:  maxDegradationSetting.Value(scope),
+		Stability:  maxSlowdownUnderLoadSetting.Value(scope),
 	}
 }
 

@@ -49,7 +49,7 @@ var requiredSteps = []struct{ step, action string }{
 // It is not documented whether Carbonio's use of the SDK sends them.
 var optionalSteps = []string{stepHeaderChecksum, stepTrailerChecksum, stepDeleteMany}
 
-func isOptionalStep(name string) bool { return slices.Contains(optionalSteps, name) }
+func isOptionalSDKRequest(name string) bool { return slices.Contains(optionalSteps, name) }
 
 // These are S3 error codes.
 const (

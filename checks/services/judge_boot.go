@@ -17,7 +17,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 		return startAtBootCheck.UnknownFromProbe(n.units, n.Node)
 	}
 
-	active := xslices.Filter(data.Units, n.isActiveUnderSystemd)
+	active := xslices.Filter(data.Units, n.isRunningSystemdDaemon)
 	var notAtBoot, unitsToEnable []string
 	for _, unit := range active {
 		if !data.startsAtBoot(unit.Name) {
@@ -58,8 +58,8 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 		"everything of Carbonio that runs on %s is started at boot: %d units", n.Node, len(active))
 }
 
-// isActiveUnderSystemd reports whether a long-running unit is active, and systemd is responsible for starting it.
-func (n *nodeServices) isActiveUnderSystemd(unit systemd.UnitDetails) bool {
+// isRunningSystemdDaemon reports whether a long-running unit is active, and systemd is responsible for starting it.
+func (n *nodeServices) isRunningSystemdDaemon(unit systemd.UnitDetails) bool {
 	isStartedByZmcontrol := n.OS.UsesZmcontrol() && serviceForUnit(unit.Name).isMailService()
 	return unit.Active == "active" && unit.Type != "oneshot" && unit.Name != initScriptUnit && !isStartedByZmcontrol
 }
