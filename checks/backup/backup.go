@@ -131,8 +131,10 @@ var separateFilesystemCheck = &checks.Check{
 		"both.",
 	Manual: "su - zextras -c 'carbonio config get server $(zmhostname) ZxBackup_DestPath'\n" +
 		"df -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
-	Remedy:     checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
-	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("mount a storage device at your target location")},
+	Remedy: checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualBackup.WithDetail("mount a storage device at your target location"),
+	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{destinationProbe},
@@ -143,9 +145,11 @@ var spaceCheck = &checks.Check{
 	Title: "The backup's file system is large enough for the mail",
 	Why: "The manual asks for at least 80 % of the size of the mail's volumes. A full file system ends the " +
 		"backup.",
-	Manual:     "df -h /opt/zextras/backup/zextras /opt/zextras/store",
-	Remedy:     checks.RunHere("df -h /opt/zextras/backup/zextras /opt/zextras/store     # enlarge the first").Repeatable(),
-	Sources:    []platform.Source{platform.SourceManualBackup.WithDetail("at least 80% of primary + secondary volume size")},
+	Manual: "df -h /opt/zextras/backup/zextras /opt/zextras/store",
+	Remedy: checks.RunHere("df -h /opt/zextras/backup/zextras /opt/zextras/store     # enlarge the first").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualBackup.WithDetail("at least 80% of primary + secondary volume size"),
+	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{destinationProbe},

@@ -181,9 +181,11 @@ var servedCertificateCheck = &checks.Check{
 		"until it expires, although every file is right.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +
 		"openssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
-	Remedy:  checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
-	Sources: []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates")},
-	Phases:  []checks.Phase{checks.Health},
+	Remedy: checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
+	Sources: []platform.Source{
+		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates"),
+	},
+	Phases: []checks.Phase{checks.Health},
 	Components: []platform.Component{
 		platform.ComponentProxy,
 		platform.ComponentMTA,

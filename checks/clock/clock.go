@@ -87,9 +87,11 @@ var synchronizedCheck = &checks.Check{
 	Remedy: checks.RunHere("timedatectl set-ntp true\n" +
 		"timedatectl                # until it shows System clock synchronized: yes\n" +
 		"chronyc makestep           # chrony: step at once"),
-	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes")},
-	Needs:   []*checks.Check{timeServiceCheck, timeSourcesCheck},
-	Probes:  clockStateProbeList,
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes"),
+	},
+	Needs:  []*checks.Check{timeServiceCheck, timeSourcesCheck},
+	Probes: clockStateProbeList,
 }
 
 var offsetMetric = &checks.Metric{

@@ -228,7 +228,10 @@ var syncAgreementsCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"on that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list",
 	),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_multimaster"), platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl")},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("install_multimaster"),
+		platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serversProbeList,
@@ -258,9 +261,12 @@ var databaseSpaceCheck = &checks.Check{
 	Title: "No database of a directory server is full",
 	Why: "A server whose entries fill their database accepts no changes and gets none from others. One whose " +
 		"log of changes is full accepts them, and no other server ever gets them.",
-	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
-	Remedy:     checks.Advise("in cn=config of that server, raise olcDbMaxSize of the database"),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages")},
+	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
+	Remedy: checks.Advise("in cn=config of that server, raise olcDbMaxSize of the database"),
+	Sources: []platform.Source{
+		platform.SourcePolicy,
+		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serversProbeList,
@@ -298,8 +304,12 @@ var csnCheck = &checks.Check{
 		"is normal, so a server that lags is read again before it counts.",
 	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
-	Remedy:     checks.Run(showSyncreplLogCommand + "   # on the server that is behind"),
-	Sources:    []platform.Source{platform.SourceManualHAStatus.WithDetail("zmreplchk"), platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"), platform.SourceRFC4533},
+	Remedy: checks.Run(showSyncreplLogCommand + "   # on the server that is behind"),
+	Sources: []platform.Source{
+		platform.SourceManualHAStatus.WithDetail("zmreplchk"),
+		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"),
+		platform.SourceRFC4533,
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     serversProbeList,
@@ -321,7 +331,10 @@ var entryCountCheck = &checks.Check{
 	Remedy: checks.Run(
 		"carbonio-check directory   # from a node with the login of cn=config: the finding gives the commands that give each server what it lacks",
 	),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries")},
+	Sources: []platform.Source{
+		platform.SourcePolicy,
+		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serversProbeList,
@@ -349,8 +362,11 @@ var replicationToolsCheck = &checks.Check{
 		"servers. Their exit status means nothing: it is 0 even when servers are out of sync.",
 	Manual: "su - zextras -c /opt/zextras/libexec/zmreplchk\n" +
 		"su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
-	Remedy:     checks.RunHere("su - zextras -c 'zmlocalconfig ldap_master_url ldap_url'   # must name every master, the node's own first").Repeatable(),
-	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceCoreUtilsRepo.WithDetail("replchk.pl, ldapmmrtool.pl")},
+	Remedy: checks.RunHere("su - zextras -c 'zmlocalconfig ldap_master_url ldap_url'   # must name every master, the node's own first").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualHAStatus,
+		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl, ldapmmrtool.pl"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDirectory},
 	Probes:     []checks.AnyProbe{replicationToolsProbe},
@@ -367,8 +383,11 @@ var canaryCheck = &checks.Check{
 		"EOF\n" +
 		"ldapsearch -x -ZZ -H ldap://svc2.example.com -D cn=config -W -s base -b cn=canary,cn=zimbra\n" +
 		"ldapdelete -x -ZZ -H ldap://svc1.example.com -D cn=config -W cn=canary,cn=zimbra",
-	Remedy:     checks.Run(showSyncreplLogCommand + "   # on the server where it did not arrive"),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualDirectoryReplica.WithDetail("a test account is replicated")},
+	Remedy: checks.Run(showSyncreplLogCommand + "   # on the server where it did not arrive"),
+	Sources: []platform.Source{
+		platform.SourcePolicy,
+		platform.SourceManualDirectoryReplica.WithDetail("a test account is replicated"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{canaryProbe},

@@ -45,8 +45,10 @@ var senderIPsSetting = &checks.Setting[[]string]{
 	Unit: "a list of addresses",
 	Doc: "The public addresses that the platform's mail leaves from, as receivers see them, where a router " +
 		"translates those of the MTAs. Without it, each MTA's own public addresses.",
-	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record")},
-	Sample:  "[203.0.113.124]",
+	Sources: []platform.Source{
+		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
+	},
+	Sample: "[203.0.113.124]",
 	Check: func(addresses []string) error {
 		for _, address := range addresses {
 			if !isAddress(address) {

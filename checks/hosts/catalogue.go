@@ -79,10 +79,13 @@ var duplicatesCheck = &checks.Check{
 	Title: "No name has two addresses, and no two nodes share one",
 	Why: "When a name has two addresses, most programs take the first in the file and some take either: some " +
 		"connections go to the wrong machine.",
-	Manual:  "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
-	Remedy:  checks.Advise("keep one line for each node in /etc/hosts, and comment out the others"),
-	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("one line for each node"), platform.SourceManPages.WithDetail("hosts(5)")},
-	Probes:  fileAndIdentityProbes,
+	Manual: "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
+	Remedy: checks.Advise("keep one line for each node in /etc/hosts, and comment out the others"),
+	Sources: []platform.Source{
+		platform.SourceManualPreliminaries.WithDetail("one line for each node"),
+		platform.SourceManPages.WithDetail("hosts(5)"),
+	},
+	Probes: fileAndIdentityProbes,
 }
 
 var ipv6Check = &checks.Check{
@@ -126,9 +129,12 @@ var rewrittenAtBootCheck = &checks.Check{
 	Why: "With manage_etc_hosts, cloud-init writes /etc/hosts from its template at every boot, or puts the " +
 		"node's own name on 127.0.1.1: what was corrected by hand is lost after the next reboot. Proxmox does " +
 		"the same to the lines of localhost and of the own name in its containers.",
-	Manual:  "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
-	Remedy:  checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
-	Sources: []platform.Source{platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"), platform.SourceProxmoxContainerRepo},
-	Probes:  []checks.AnyProbe{bootRewriteProbe, hostsFileProbe},
-	Since:   "0.2",
+	Manual: "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
+	Remedy: checks.RunHere("echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/99-etc-hosts.cfg").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"),
+		platform.SourceProxmoxContainerRepo,
+	},
+	Probes: []checks.AnyProbe{bootRewriteProbe, hostsFileProbe},
+	Since:  "0.2",
 }

@@ -103,7 +103,10 @@ var advertisedAddressCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"on that node, put its full name into the PLAINTEXT part of advertised.listeners in " + serverPropertiesPath + ", then restart carbonio-kafka",
 	),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties"), platform.SourceManualActiveReplica},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("server.properties"),
+		platform.SourceManualActiveReplica,
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,
@@ -168,7 +171,9 @@ var replicationFactorCheck = &checks.Check{
 	Remedy: checks.Advise(
 		"give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in " + serverPropertiesPath,
 	),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties: default.replication.factor=2")},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("server.properties: default.replication.factor=2"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,
@@ -182,7 +187,9 @@ var transactionLogCheck = &checks.Check{
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --topic __transaction_state",
 	Remedy: checks.Run(`/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe --topic __transaction_state
 systemctl start carbonio-kafka.service   # on the brokers that are missing from Isr`),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2")},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,

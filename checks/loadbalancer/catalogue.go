@@ -15,9 +15,12 @@ var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Doc: "The public names that the load balancer answers for: of the proxies and of the MTAs, which may be the " +
 		"same. Without it, that of the proxies is webmailHostname of the inventory, and that of the MTAs is not " +
 		"checked.",
-	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("load balancers"), platform.SourceInstallPlaybook.WithDetail("webmailHostname")},
-	Sample:  "{proxy: mail.example.com, mta: mx.example.com}",
-	Check:   platform.PublicNames.Validate,
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA.WithDetail("load balancers"),
+		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
+	},
+	Sample: "{proxy: mail.example.com, mta: mx.example.com}",
+	Check:  platform.PublicNames.Validate,
 }
 
 var idleTestSetting = &checks.Setting[bool]{
@@ -55,9 +58,12 @@ var proxyProtocolCheck = &checks.Check{
 	Title: "The load balancer sends no PROXY header that the nodes do not expect",
 	Why: "Neither Carbonio's nginx nor its Postfix is configured for the PROXY protocol. They take its header " +
 		"for the first words of the user: TLS fails, and the first command is an error.",
-	Manual:     "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
-	Remedy:     checks.Advise(`on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),
-	Sources:    []platform.Source{platform.SourceProxyRepo.WithDetail("nginx templates"), platform.SourceHAProxyDocs.WithDetail("send-proxy")},
+	Manual: "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
+	Remedy: checks.Advise(`on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),
+	Sources: []platform.Source{
+		platform.SourceProxyRepo.WithDetail("nginx templates"),
+		platform.SourceHAProxyDocs.WithDetail("send-proxy"),
+	},
 	Phases:     []checks.Phase{checks.Health},
 	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{portProbe},
@@ -68,9 +74,12 @@ var backendsCheck = &checks.Check{
 	Title: "The load balancer uses every proxy and every MTA, and only those that respond",
 	Why: "With one member that is never used there is no redundancy, and nobody notices until the other one " +
 		"fails. With one that is used though it is dead, every second connection fails.",
-	Manual:     "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
-	Remedy:     checks.Advise("on the load balancer: the state of each member, and the health check that decides it"),
-	Sources:    []platform.Source{platform.SourceManualScenarioHA.WithDetail("load balancers"), platform.SourceRFC8446.WithDetail("§2.2, resumption")},
+	Manual: "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
+	Remedy: checks.Advise("on the load balancer: the state of each member, and the health check that decides it"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA.WithDetail("load balancers"),
+		platform.SourceRFC8446.WithDetail("§2.2, resumption"),
+	},
 	Phases:     []checks.Phase{checks.Health},
 	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{backendsProbe},
@@ -100,9 +109,12 @@ var idleTimeoutCheck = &checks.Check{
 	Why: "Mail clients wait for new mail on connections on which nothing happens for up to half an hour (IMAP " +
 		"IDLE), and so do Chats. A load balancer that cuts them after a minute makes every client connect, and " +
 		"log in, again and again.",
-	Manual:     "time openssl s_client -connect mail.example.com:993 -quiet   # and again to a proxy itself",
-	Remedy:     checks.Advise("on the load balancer, HAProxy: timeout client 30m, timeout server 30m"),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"), platform.SourceRFC2177},
+	Manual: "time openssl s_client -connect mail.example.com:993 -quiet   # and again to a proxy itself",
+	Remedy: checks.Advise("on the load balancer, HAProxy: timeout client 30m, timeout server 30m"),
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"),
+		platform.SourceRFC2177,
+	},
 	Phases:     []checks.Phase{checks.Health},
 	Components: componentsThatRunProbes,
 	Probes:     []checks.AnyProbe{idleTimeoutProbe},

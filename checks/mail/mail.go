@@ -274,7 +274,11 @@ var antivirusCheck = &checks.Check{
 	Manual: "echo PING | nc 127.0.0.1 3310\necho VERSION | nc 127.0.0.1 3310\ntail /opt/zextras/log/freshclam.log",
 	Remedy: checks.RunHere(`systemctl restart carbonio-antivirus     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmclamdctl restart'
 tail /opt/zextras/log/clamd.log`),
-	Sources:    []platform.Source{platform.SourceManualMonitoring.WithDetail("ClamAV"), platform.SourceClamAVDocs, platform.SourcePolicy.WithDetail("the age")},
+	Sources: []platform.Source{
+		platform.SourceManualMonitoring.WithDetail("ClamAV"),
+		platform.SourceClamAVDocs,
+		platform.SourcePolicy.WithDetail("the age"),
+	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{antivirusProbe},
@@ -287,10 +291,13 @@ var openRelayCheck = &checks.Check{
 		"then blocked everywhere.",
 	Manual: "# on a machine whose address is not in mynetworks: the answer to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
-	Remedy:  checks.Run("su - zextras -c '" + carbonio.PostconfPath + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
-	Sources: []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourceBootstrapScript.WithDetail("zimbraMtaMyNetworks")},
-	Phases:  healthPhaseList,
-	Probes:  []checks.AnyProbe{mynetworksProbe, openRelayProbe},
+	Remedy: checks.Run("su - zextras -c '" + carbonio.PostconfPath + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
+	Sources: []platform.Source{
+		platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"),
+		platform.SourceBootstrapScript.WithDetail("zimbraMtaMyNetworks"),
+	},
+	Phases: healthPhaseList,
+	Probes: []checks.AnyProbe{mynetworksProbe, openRelayProbe},
 }
 
 var useLocalDNSResolverRemedy = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
@@ -301,9 +308,12 @@ var blocklistsCheck = &checks.Check{
 	Why: "Asked through a public resolver, Spamhaus answers 127.255.255.254 for every sender, and a list that " +
 		"has closed down may answer anything. Postfix takes that for a listing, and refuses all mail from " +
 		"outside, while every service runs.",
-	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
-	Remedy:     useLocalDNSResolverRemedy,
-	Sources:    []platform.Source{platform.SourceRFC5782.WithDetail("§5"), platform.SourcePostfixDocs.WithDetail("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites")},
+	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
+	Remedy: useLocalDNSResolverRemedy,
+	Sources: []platform.Source{
+		platform.SourceRFC5782.WithDetail("§5"),
+		platform.SourcePostfixDocs.WithDetail("postconf.5.html, reject_rbl_client and postscreen_dnsbl_sites"),
+	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{blocklistsProbe},

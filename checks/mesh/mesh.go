@@ -136,10 +136,13 @@ var raftPeersCheck = &checks.Check{
 		"fails; a peer that will not come back still counts towards the majority.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/peers\n" +
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
-	Remedy:  checks.Run(restartAgentCommand + "     # on the server that is missing or has no vote"),
-	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("three for quorum"), platform.SourceInstallPlaybook.WithDetail("consul_checks")},
-	Phases:  healthPhaseList,
-	Probes:  agentProbeList,
+	Remedy: checks.Run(restartAgentCommand + "     # on the server that is missing or has no vote"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA.WithDetail("three for quorum"),
+		platform.SourceInstallPlaybook.WithDetail("consul_checks"),
+	},
+	Phases: healthPhaseList,
+	Probes: agentProbeList,
 }
 
 var membersCheck = &checks.Check{

@@ -27,9 +27,12 @@ var pingCheck = &checks.Check{
 	Title: "Every node responds to every other, quickly and without loss",
 	Why: "Every Carbonio service talks to others over the network. A node that does not respond takes all its " +
 		"services with it; a slow or lossy link makes the mesh, the directory and the databases flap.",
-	Manual:  "ping -c3 mbox2.example.com",
-	Remedy:  checks.Run(showNetworkCommand + "   # on both nodes"),
-	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("ping between all pairs"), platform.SourcePolicy.WithDetail("the round trip")},
+	Manual: "ping -c3 mbox2.example.com",
+	Remedy: checks.Run(showNetworkCommand + "   # on both nodes"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA.WithDetail("ping between all pairs"),
+		platform.SourcePolicy.WithDetail("the round trip"),
+	},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe, arpProbe},
 	Metrics: []*checks.Metric{rttMetric, packetLossMetric},
 }
@@ -91,11 +94,15 @@ var outboundCheck = &checks.Check{
 	Why: "Without the package repositories the installation stops halfway; without the licence server a licence " +
 		"can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
 		"MTA that has no relay.",
-	Manual:  "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
-	Remedy:  checks.Advise("open the port to this host in the outbound firewall, or set a proxy for apt or dnf"),
-	Sources: []platform.Source{platform.SourceManualPreliminaries, platform.SourceManualRequirements, platform.SourceInstallPlaybook.WithDetail("set-repos")},
-	Probes:  []checks.AnyProbe{outboundProbe},
-	Local:   true,
+	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
+	Remedy: checks.Advise("open the port to this host in the outbound firewall, or set a proxy for apt or dnf"),
+	Sources: []platform.Source{
+		platform.SourceManualPreliminaries,
+		platform.SourceManualRequirements,
+		platform.SourceInstallPlaybook.WithDetail("set-repos"),
+	},
+	Probes: []checks.AnyProbe{outboundProbe},
+	Local:  true,
 }
 
 var interfaceCheck = &checks.Check{

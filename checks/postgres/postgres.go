@@ -138,7 +138,10 @@ var memberListAgreementCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl status patroni; journalctl -u patroni -n 50\n" + patronictlPrefix + "list" + rhelConfigPathComment,
 	),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"), platform.SourcePatroniDocs},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
+		platform.SourcePatroniDocs,
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbeList,
@@ -152,7 +155,10 @@ var leaderLockCheck = &checks.Check{
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
 	Remedy: checks.Run(`consul members; journalctl -u service-discover -n 50
 grep -A4 ^consul: /etc/patroni/config.yml   # RHEL: patroni.yml; is the token still valid?`),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"), platform.SourcePatroniDocs},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"),
+		platform.SourcePatroniDocs,
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbeList,
@@ -234,7 +240,10 @@ var configurationCheck = &checks.Check{
 	Remedy: checks.Run(
 		patronictlPrefix + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation",
 	),
-	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"), platform.SourcePatroniDocs.WithDetail("dynamic configuration")},
+	Sources: []platform.Source{
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
+		platform.SourcePatroniDocs.WithDetail("dynamic configuration"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbeList,
@@ -245,9 +254,11 @@ var pendingRestartCheck = &checks.Check{
 	Title: "No restart of PostgreSQL is pending, and nothing is scheduled",
 	Why: "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart " +
 		"takes effect at the next failover, when nobody expects it.",
-	Manual:     patronictlPrefix + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
-	Remedy:     checks.Run(patronictlPrefix + "list" + rhelConfigPathComment),
-	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("scheduled_switchover, scheduled_restart, pending_restart")},
+	Manual: patronictlPrefix + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
+	Remedy: checks.Run(patronictlPrefix + "list" + rhelConfigPathComment),
+	Sources: []platform.Source{
+		platform.SourcePatroniDocs.WithDetail("scheduled_switchover, scheduled_restart, pending_restart"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbeList,
@@ -280,7 +291,10 @@ var replicationSlotsCheck = &checks.Check{
 	Remedy: checks.Run(
 		"psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more",
 	),
-	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: use_slots true")},
+	Sources: []platform.Source{
+		platform.SourcePolicy,
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: use_slots true"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},

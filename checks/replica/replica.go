@@ -163,9 +163,13 @@ var accountReplicasCheck = &checks.Check{
 	Title: "Each account of this mailstore has a replica that is up to date",
 	Why: "When the mailstore is lost, an account without a replica has no mail until it is back; one whose " +
 		"replica is paused, cut off or behind loses its latest changes.",
-	Manual:     "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
-	Remedy:     checks.Advise("give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
-	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("monitoring"), platform.SourceManualUserMailReplica.WithDetail("monitoring"), platform.SourcePolicy.WithDetail("how far behind")},
+	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
+	Remedy: checks.Advise("give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
+	Sources: []platform.Source{
+		platform.SourceManualActiveReplica.WithDetail("monitoring"),
+		platform.SourceManualUserMailReplica.WithDetail("monitoring"),
+		platform.SourcePolicy.WithDetail("how far behind"),
+	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{accountsProbe, brokersProbe},

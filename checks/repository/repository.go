@@ -107,9 +107,12 @@ var pgdgCheck = &checks.Check{
 	Title: "PostgreSQL's own repository is configured",
 	Why: "Carbonio needs PostgreSQL 16, and the distributions ship another version. The playbook configures the " +
 		"repository itself; a manual installation fails without it.",
-	Manual:     "apt-cache policy postgresql-16\ndnf -q module list --enabled postgresql   # RHEL: none",
-	Remedy:     checks.Advise("configure apt.postgresql.org (Ubuntu), or install pgdg-redhat-repo and run dnf -qy module disable postgresql (RHEL), as the manual says under Preliminaries"),
-	Sources:    []platform.Source{platform.SourceManualPreliminaries.WithDetail("PostgreSQL"), platform.SourceInstallPlaybook.WithDetail("set-repos")},
+	Manual: "apt-cache policy postgresql-16\ndnf -q module list --enabled postgresql   # RHEL: none",
+	Remedy: checks.Advise("configure apt.postgresql.org (Ubuntu), or install pgdg-redhat-repo and run dnf -qy module disable postgresql (RHEL), as the manual says under Preliminaries"),
+	Sources: []platform.Source{
+		platform.SourceManualPreliminaries.WithDetail("PostgreSQL"),
+		platform.SourceInstallPlaybook.WithDetail("set-repos"),
+	},
 	Components: []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentChats},
 	Probes:     allProbes,
 }
@@ -120,10 +123,15 @@ var mixedChannelsCheck = &checks.Check{
 	Why: "With two channels, the newer version of each package wins: the node, or the platform, becomes a " +
 		"mixture that nobody has tested. From 26.9 on the playbooks that install and upgrade also stop unless " +
 		"all nodes have one and the same URL; they count only those with zextras in them.",
-	Manual:  "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
-	Remedy:  checks.Advise("keep one entry for Carbonio on each node, with one URL, the same on all of them"),
-	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceInstallPlaybookGates, platform.SourceUpgradePlaybookGates, platform.SourcePolicy},
-	Probes:  allProbes,
+	Manual: "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
+	Remedy: checks.Advise("keep one entry for Carbonio on each node, with one URL, the same on all of them"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA,
+		platform.SourceInstallPlaybookGates,
+		platform.SourceUpgradePlaybookGates,
+		platform.SourcePolicy,
+	},
+	Probes: allProbes,
 }
 
 var repositoriesManualSection = platform.SourceManualPreliminaries.WithDetail("Repositories")

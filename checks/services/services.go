@@ -187,11 +187,15 @@ var meshRegistrationCheck = &checks.Check{
 	Title: "Every service that the packages of the node bring is registered in the mesh, with its sidecar",
 	Why: "Other services find only what is registered. What never was has no health check, so no list of " +
 		"critical checks shows it.",
-	Manual:  "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
-	Remedy:  checks.RunHere(pendingSetupsCommand),
-	Sources: []platform.Source{platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"), platform.SourceManualPendingSetups, platform.SourceConsulDocs.WithDetail("agent/services")},
-	Phases:  healthPhaseList,
-	Probes:  []checks.AnyProbe{meshRegistrationProbe},
+	Manual: "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
+	Remedy: checks.RunHere(pendingSetupsCommand),
+	Sources: []platform.Source{
+		platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"),
+		platform.SourceManualPendingSetups,
+		platform.SourceConsulDocs.WithDetail("agent/services"),
+	},
+	Phases: healthPhaseList,
+	Probes: []checks.AnyProbe{meshRegistrationProbe},
 }
 
 var portsCheck = &checks.Check{
@@ -199,11 +203,17 @@ var portsCheck = &checks.Check{
 	Title: "What the components of the node listen on answers in its protocol",
 	Why: "A service may run, accept connections and answer nobody; or another program may have taken its port. " +
 		"POP3, IMAP, plain HTTP and the virus scanner are skipped where the directory has them switched off.",
-	Manual:  "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
-	Remedy:  checks.RunHere("ss -ltnp").Repeatable(),
-	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceMTARepo.WithDetail("postfix_master.cf.in"), platform.SourceProxyRepo.WithDetail("the templates of nginx"), platform.SourceMessageBrokerRepo.WithDetail("rabbitmq.conf"), platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml")},
-	Phases:  healthPhaseList,
-	Probes:  []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe},
+	Manual: "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
+	Remedy: checks.RunHere("ss -ltnp").Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualRequirements.WithDetail("network"),
+		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
+		platform.SourceProxyRepo.WithDetail("the templates of nginx"),
+		platform.SourceMessageBrokerRepo.WithDetail("rabbitmq.conf"),
+		platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml"),
+	},
+	Phases: healthPhaseList,
+	Probes: []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe},
 }
 
 var packagesCheck = &checks.Check{
@@ -239,9 +249,14 @@ var configConsistencyCheck = &checks.Check{
 	Why: "An MTA, a proxy or a video server takes over when another one fails. A limit, a network or a time-out " +
 		"that only one of them has shows when users are moved to the other: large messages bounce, uploads " +
 		"break off. Names, addresses and the ports for calls are each node's own.",
-	Manual:     "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
-	Remedy:     checks.Run("su - zextras -c '/opt/zextras/libexec/configrewrite mta proxy'     # writes both again from what the directory has for the server"),
-	Sources:    []platform.Source{platform.SourceManualScenarioHA, platform.SourceCoreUtilsRepo.WithDetail("configd.cf, configrewrite"), platform.SourceProxyRepo.WithDetail("the templates of nginx"), platform.SourceVideoServerRepo.WithDetail("janus.jcfg.patch")},
+	Manual: "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
+	Remedy: checks.Run("su - zextras -c '/opt/zextras/libexec/configrewrite mta proxy'     # writes both again from what the directory has for the server"),
+	Sources: []platform.Source{
+		platform.SourceManualScenarioHA,
+		platform.SourceCoreUtilsRepo.WithDetail("configd.cf, configrewrite"),
+		platform.SourceProxyRepo.WithDetail("the templates of nginx"),
+		platform.SourceVideoServerRepo.WithDetail("janus.jcfg.patch"),
+	},
 	Phases:     healthPhaseList,
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy, platform.ComponentVideo},
 	Probes:     []checks.AnyProbe{configurationProbe},

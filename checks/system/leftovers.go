@@ -17,11 +17,14 @@ var installLeftoversCheck = &checks.Check{
 	Title: "No configuration of an earlier installation is left",
 	Why: "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and " +
 		"leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
-	Manual:  "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
-	Remedy:  checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
-	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"), platform.SourceServiceDiscoverRepo.WithDetail("setup")},
-	Phases:  preinstallPhases,
-	Probes:  []checks.AnyProbe{leftoversProbe},
+	Manual: "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
+	Remedy: checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
+	Sources: []platform.Source{
+		platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"),
+		platform.SourceServiceDiscoverRepo.WithDetail("setup"),
+	},
+	Phases: preinstallPhases,
+	Probes: []checks.AnyProbe{leftoversProbe},
 }
 
 var leftoversProbe = checks.NewLocalProbe("leftovers", observeLeftovers)

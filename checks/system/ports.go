@@ -19,11 +19,14 @@ var occupiedPortsCheck = &checks.Check{
 	Title: "Every port that the node's components need is free",
 	Why: "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict " +
 		"and continues.",
-	Manual:  "ss -Hlntup",
-	Remedy:  checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
-	Sources: []platform.Source{platform.SourceBootstrapScript.WithDetail("checkPortConflicts"), platform.SourceManualRequirements.WithDetail("network")},
-	Phases:  preinstallPhases,
-	Probes:  []checks.AnyProbe{socketsProbe},
+	Manual: "ss -Hlntup",
+	Remedy: checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
+	Sources: []platform.Source{
+		platform.SourceBootstrapScript.WithDetail("checkPortConflicts"),
+		platform.SourceManualRequirements.WithDetail("network"),
+	},
+	Phases: preinstallPhases,
+	Probes: []checks.AnyProbe{socketsProbe},
 }
 
 var socketsProbe = checks.NewLocalProbe("sockets", observeSockets)

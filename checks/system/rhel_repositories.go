@@ -17,8 +17,11 @@ var rhelRepositoriesCheck = &checks.Check{
 	Manual: "dnf repolist --enabled",
 	Remedy: checks.RunHere("subscription-manager repos --enable rhel-9-for-x86_64-baseos-rpms\n" +
 		"dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-9.noarch.rpm"),
-	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9"), platform.SourceInstallPlaybook.WithDetail("set-repos")},
-	Probes:  []checks.AnyProbe{rhelRepositoriesProbe},
+	Sources: []platform.Source{
+		platform.SourceManualRequirements.WithDetail("RHEL 8 and 9"),
+		platform.SourceInstallPlaybook.WithDetail("set-repos"),
+	},
+	Probes: []checks.AnyProbe{rhelRepositoriesProbe},
 }
 
 // rhelRepositoriesProbe has a long timeout, because dnf takes a second or more to start.

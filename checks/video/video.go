@@ -70,7 +70,10 @@ var udpPortRangeCheck = &checks.Check{
 	Manual: "grep rtp_port_range " + janusConfigPath + "   # on each video server",
 	Remedy: checks.Advise("in " + janusConfigPath + ": rtp_port_range = \"20000-40000\"").
 		Then(checks.RunHere(restartJanusCommand)),
-	Sources:    []platform.Source{platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"), platform.SourceManualRequirements.WithDetail("network")},
+	Sources: []platform.Source{
+		platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"),
+		platform.SourceManualRequirements.WithDetail("network"),
+	},
 	Phases:     healthPhaseList,
 	Components: videoComponents,
 	Probes:     []checks.AnyProbe{configProbe},

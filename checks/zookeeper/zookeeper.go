@@ -54,7 +54,10 @@ var serverModeCheck = &checks.Check{
 	Remedy: checks.Run(
 		"systemctl restart carbonio-zookeeper.service; journalctl -u carbonio-zookeeper.service -n 50   # on that node",
 	),
-	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg")},
+	Sources: []platform.Source{
+		platform.SourceManualHAStatus,
+		platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"),
+	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbeList,
