@@ -86,8 +86,8 @@ type Check struct {
 	// such as a bucket or --canary. If it is not set, the check is skipped as not configured.
 	Wants AnySetting
 
-	// Clusters is set if the module's judge returns a [Cluster], a description of a replicated service, for this check.
-	// Later modules read that description in their function [Module.Conclude].
+	// Clusters is set if this check also describes a replicated service, by returning a [Cluster].
+	// Other modules use those descriptions to work out how many more nodes the platform can lose.
 	Clusters bool
 	// Lines is set if a target can include a line number, as in "/etc/hosts:2".
 	Lines bool

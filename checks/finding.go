@@ -116,12 +116,14 @@ func (c *Check) Fail(basis Basis, target, format string, args ...any) Finding {
 	return c.newFinding(provenance, Fail, target, format, args...)
 }
 
-// Skip returns a finding that the check does not apply. The message gives the reason.
+// Skip returns a finding with the status Skip, for a target to which the check is not applicable.
+// The message gives the reason.
 func (c *Check) Skip(basis Basis, target, format string, args ...any) Finding {
 	return c.newFinding(basis.Proof(), Skip, target, format, args...)
 }
 
-// Unknown returns a finding that the check could not be decided. The message gives the reason.
+// Unknown returns a finding with the status Unknown, for a check that could not be decided.
+// The message gives the reason.
 func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding {
 	return c.newFinding(basis.Proof(), Unknown, target, format, args...)
 }

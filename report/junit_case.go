@@ -169,7 +169,7 @@ func formatReportingNodesLine(results []Result) string {
 }
 
 // detailsText returns the body of a test case with a problem: its messages, evidence, fixes, consequences and
-// sources. It repeats the message, because GitLab shows only the body.
+// sources. The body repeats the XML attribute "message", because GitLab shows only the body.
 func (c *testCaseResults) detailsText() string {
 	var text strings.Builder
 

@@ -94,8 +94,8 @@ func (d directoryState) describeAvailability(readers cluster.PollResult[*serverS
 }
 
 // judgeSpareServers returns the verdict on how many servers are left for reads and for writes. Without an inventory,
-// the check passes if two masters work. With fewer working masters and no inventory, a spare server may still exist
-// that was not probed.
+// the check passes if two masters work. With fewer working masters and no inventory, the check is unknown, because a
+// spare server may exist that was not probed.
 func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*serverState]) checks.Finding {
 	masterCount := len(d.masters())
 	hasSpareReader := readers.AtLeast(2)

@@ -18,7 +18,8 @@ import (
 // sedSafePattern matches text in which neither the shell nor sed finds a special character.
 var sedSafePattern = regexp.MustCompile(`^[A-Za-z0-9.:_ -]+$`)
 
-// isLineSafeForShell reports whether a hosts line is short, safe for the shell and sed, and has a real address.
+// isLineSafeForShell reports whether a hosts line is short and safe for the shell and sed.
+// It returns false if the line starts with the placeholder for an unknown address.
 func isLineSafeForShell(line string) bool {
 	return len(line) <= maxQuotedTextBytes && sedSafePattern.MatchString(line) && !strings.HasPrefix(line, addressPlaceholder)
 }

@@ -43,7 +43,8 @@ var (
 	}
 )
 
-// daemon returns the program behind the filter. A filter that the administrator added has no known unit.
+// daemon returns the name and the systemd unit of the program that listens on the filter's port.
+// For a filter that the administrator added, the name is "the filter" and the unit is empty.
 func (f mailFilter) daemon() mailDaemon {
 	_, port, _ := net.SplitHostPort(f.Address)
 	if known, ok := filterDaemonsByPort[port]; ok && isLoopbackEndpoint(f.Address) {

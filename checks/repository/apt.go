@@ -112,8 +112,8 @@ func (o entryOptions) architectures() []string {
 // The method follows debSLTypeDebian::CreateItemInternal in
 // https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/deb/debmetaindex.cc.
 func (e *repoEntry) detectOptionConflict(optionsByArchive map[string]entryOptions) {
-	// firstEntryKey is not an option of apt.
-	// Under this key, an archive's options hold the file and line of its first entry.
+	// Each repository has a map of its apt options. firstEntryKey is an extra key of our own in that map.
+	// Its value is the file and line where the repository is first defined.
 	const firstEntryKey = "first"
 
 	if e.Problem != "" || e.Disabled {

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// A repoEntry is one repository as a file of apt or dnf describes it.
+// A repoEntry is the definition of one repository in a configuration file of apt or dnf.
 type repoEntry struct {
 	File string
 	Line int

@@ -132,7 +132,8 @@ func (c bootConfig) findMissingMounts() []missingMount {
 func (c bootConfig) candidateMountPoints() []string {
 	var points []string
 
-	// Leave out the fstab lines that the boot cannot mount, because examining thousands of lines would take seconds.
+	// Take an fstab line only if it is an automount, if a unit starts it, or if a started unit requires its directory.
+	// The boot mounts no other line, and examining all lines of a very large fstab would take seconds.
 	required := c.started.requiredDirectories()
 	for _, entry := range c.fstab {
 		if entry.isAutomount() || len(entry.unitsThatStartMount()) > 0 || required[entry.point] {

@@ -24,7 +24,7 @@ type mountLayoutData struct {
 	OptBoot nextBootMount `json:"boot"`
 	// DataVolumes lists the disks that are mounted below /opt, on /var or below /var.
 	DataVolumes []mountedVolume `json:"below,omitempty"`
-	// Missing lists the mounts for data directories that the next boot will make but that do not exist now.
+	// Missing lists the file systems for data directories that are not mounted now, but will be after the next boot.
 	Missing []missingMount `json:"missing,omitempty"`
 	// FstabErr is set if /etc/fstab could not be read, so the list of missing mounts may be incomplete.
 	FstabErr checks.ProbeError `json:"fstab_unseen,omitzero"`

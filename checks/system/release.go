@@ -78,7 +78,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// isCarbonioInstalled reports whether Carbonio is installed on the node.
+// isCarbonioInstalled reports whether the node is in the phase Health, which begins when Carbonio is installed.
 func isCarbonioInstalled(node checks.Vantage) bool { return node.Phase == checks.Health }
 
 // compareCarbonioReleases returns the finding on whether all installed nodes run the same Carbonio release.

@@ -23,8 +23,8 @@ type objectKeyContents struct {
 	// mayHaveUnknownUpload is true if the server may have opened a multipart upload without our receiving its ID.
 	mayHaveUnknownUpload bool
 
-	// hiddenMarkerRecorded is true once a hidden S3 delete marker under this key has been scheduled for deletion. A
-	// marker is hidden if the server did not report it and our S3 user may not list versions.
+	// An S3 delete marker is hidden from us if the server's reply to the deletion did not mention it, and our S3 user
+	// lacks the permission to list versions. hiddenMarkerRecorded is true once such a marker is scheduled for deletion.
 	hiddenMarkerRecorded bool
 }
 
