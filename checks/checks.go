@@ -67,6 +67,8 @@ type Check struct {
 	Phases []Phase
 	// Components limits the check to nodes with one of these components. If it is empty, the check applies to all.
 	Components []platform.Component
+	// Scenarios limits the check to platforms of one of these scenarios. If it is empty, the check applies to all.
+	Scenarios []Scenario
 
 	// Probes collect the data that the check is judged from. If a user selects only this check, only these probes run.
 	// If the judge returns no finding, the check is skipped when the probes had nothing to examine, and is unknown

@@ -192,11 +192,9 @@ func (f Finding) WithEvidence(name, format string, args ...any) Finding {
 	return f
 }
 
-// WithRemedy returns f with a specific remedy. List in untrusted every value in the remedy that came from a file
-// or a server. Administrators paste remedies into a root shell, so if one of those values fails [IsShellSafe],
-// the check's general remedy applies instead.
+// WithRemedy returns f with a specific remedy. If the remedy is refused, the check's general remedy applies instead.
 func (f Finding) WithRemedy(remedy Remedy, untrusted ...string) Finding {
-	if IsShellSafe(untrusted...) {
+	if IsShellSafe(untrusted...) && !remedy.IsRefused() {
 		f.Remedy = remedy
 	}
 	return f

@@ -5,15 +5,22 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
+	"carbonio-check/checks/shell"
 )
 
-// A Remedy is the list of steps that fix a finding, in order.
+// A Remedy is the list of steps that fix a finding, in order. It starts with a sentence, and commands may follow:
+//
+//	checks.Fixf("Stop %s, which occupies the port.", unit).Do(fix.DisableUnit{Unit: unit})
+//	checks.Fixf("Find out why Patroni has stopped.").RunOn(node, "journalctl -u patroni -n 50")
+//
+// Values are quoted or refused by package shell. One refused value refuses the whole remedy, and the check's general
+// remedy applies instead.
 type Remedy []Step
 
 // A Step is one part of a remedy: either commands to paste, or advice.
 type Step struct {
+	// Summary is a sentence that says what the commands of this and the following steps do.
+	Summary string `json:"summary,omitempty"`
 	// Node is the node on which to paste the commands. It is empty if any machine will do.
 	Node string `json:"node,omitempty"`
 	// Run holds commands, or the lines of a file, that can be pasted unchanged.
@@ -23,41 +30,99 @@ type Step struct {
 	// Repeatable is set if the commands can run unattended any number of times without harm.
 	// Only the judge that wrote them can know that.
 	Repeatable bool `json:"repeatable,omitempty"`
-	// State is a shell command that prints the system state which the step changes, such as "cat /etc/hosts".
-	// Only [Remedy.Automatable] sets it.
-	State string `json:"-"`
 	// Here is set if the step is for the node that made the finding. [Remedy.ForVantage] fills in that node's name.
 	Here bool `json:"-"`
+	// Automation is set if the judge proposes the step for the generated playbook.
+	Automation *Automation `json:"-"`
+	// State is a shell command that prints what the step changes, such as "cat /etc/hosts". Only modules that were
+	// written for 0.3.0 set it, in place of Automation.
+	State string `json:"-"`
+
+	// sentence and commands are the sources of Summary or Advice, and of Run. They hold the forms for both operating
+	// systems.
+	sentence, commands shell.Command
 }
 
 // everyAffectedNodeLabel is shown in place of a node name in a remedy step if several nodes report the same fault about
 // themselves.
 const everyAffectedNodeLabel = "each node that sees it"
 
-// Run returns a remedy of commands that can be pasted on any machine.
-// If commands is empty, Run, RunHere and RunOn return nil, so that the check's general remedy applies.
-func Run(commands string) Remedy { return commandRemedy(Step{Run: commands}) }
-
-// RunHere returns a remedy of commands for the node that made the finding.
-func RunHere(commands string) Remedy { return commandRemedy(Step{Run: commands, Here: true}) }
-
-// RunOn returns a remedy of commands for the named node.
-// The name may come from a file, so [Remedy.String] leaves it out unless it passes [IsShellSafe].
-func RunOn(node, commands string) Remedy { return commandRemedy(Step{Run: commands, Node: node}) }
-
-func commandRemedy(step Step) Remedy {
-	if step.Run == "" {
-		return nil
-	}
-	return Remedy{step}
+// Fixf returns a remedy of one sentence, which says what to do. It starts with a capital letter and ends with a full
+// stop. See [shell.Sentencef] for the arguments.
+func Fixf(format shell.Format, args ...any) Remedy {
+	sentence := shell.Sentencef(format, args...)
+	return Remedy{{Advice: sentence.String(), sentence: sentence}}
 }
 
-// Advise returns a remedy of one sentence. Write it without "#"; [Step.Lines] adds that where it is needed.
-func Advise(sentence string) Remedy { return Remedy{{Advice: sentence}} }
+// Run returns r followed by commands that can be pasted on any machine. See [shell.Commandf] for the arguments.
+func (r Remedy) Run(format shell.Format, args ...any) Remedy {
+	return r.withCommands(Step{}, shell.Commandf(format, args...))
+}
+
+// RunHere returns r followed by commands for the node that made the finding.
+func (r Remedy) RunHere(format shell.Format, args ...any) Remedy {
+	return r.withCommands(Step{Here: true}, shell.Commandf(format, args...))
+}
+
+// RunOn returns r followed by commands for the named node.
+func (r Remedy) RunOn(node string, format shell.Format, args ...any) Remedy {
+	return r.withCommands(Step{Node: node}, shell.Commandf(format, args...))
+}
+
+// Do returns r followed by an action that a person carries out on the node that made the finding.
+func (r Remedy) Do(action Action) Remedy { return r.withCommands(Step{Here: true}, action.Command()) }
+
+// DoOn returns r followed by an action that a person carries out on the named node.
+func (r Remedy) DoOn(node string, action Action) Remedy {
+	return r.withCommands(Step{Node: node}, action.Command())
+}
+
+// Automate is like [Remedy.Do], but also proposes the action for the generated playbook.
+// The action must fix the fault on its own node, stop nothing and need no decision.
+func (r Remedy) Automate(action AutomatableAction) Remedy {
+	automation := action.Automation()
+	if len(automation.Tasks) == 0 {
+		return r.Do(action)
+	}
+	return r.withCommands(Step{Here: true, Repeatable: true, Automation: &automation}, action.Command())
+}
+
+// withCommands returns r followed by the step with the given commands. A sentence that stands directly before the step
+// becomes its summary. Empty commands add nothing.
+func (r Remedy) withCommands(step Step, commands shell.Command) Remedy {
+	if commands == (shell.Command{}) {
+		return r
+	}
+	step.commands = commands
+	step.Run = commands.String()
+
+	if last := len(r) - 1; last >= 0 && r[last].Advice != "" {
+		step.sentence = r[last].sentence
+		step.Summary = r[last].Advice
+		r = r[:last]
+	}
+	return r.Then(Remedy{step})
+}
 
 // Then returns r followed by more steps.
 func (r Remedy) Then(more ...Remedy) Remedy {
 	return slices.Concat(append([]Remedy{r}, more...)...)
+}
+
+// IsRefused reports whether a value in the remedy is unsafe to paste.
+func (r Remedy) IsRefused() bool {
+	return slices.ContainsFunc(r, func(step Step) bool {
+		hasUnsafeNode := step.commands != shell.Command{} && step.Node != "" && !shell.IsPlain(step.Node)
+		return hasUnsafeNode || step.sentence.IsRefused() || step.commands.IsRefused()
+	})
+}
+
+// Or returns r, or the fallback if r is empty or refused.
+func (r Remedy) Or(fallback Remedy) Remedy {
+	if len(r) == 0 || r.IsRefused() {
+		return fallback
+	}
+	return r
 }
 
 // OnNode returns r with the given node on all commands that do not name one yet.
@@ -81,24 +146,6 @@ func (r Remedy) Repeatable() Remedy {
 	return steps
 }
 
-// Automatable returns r with all commands marked as repeatable and as tasks for the generated playbook.
-//
-// Such commands must fix the fault on their own node, stop nothing and need no decision. They must succeed under
-// bash -e, as root and without a terminal, even if the file or unit that they change is gone. A second run must
-// change and restart nothing.
-//
-// stateCommand prints the state that the commands change, for example "cat /etc/hosts". The playbook reports a task
-// as changed if the output differs afterwards. stateCommand is allowed to fail.
-func (r Remedy) Automatable(stateCommand string) Remedy {
-	steps := r.Repeatable()
-	for i, step := range steps {
-		if step.Repeatable {
-			steps[i].State = stateCommand
-		}
-	}
-	return steps
-}
-
 // ForVantage returns r with a node name filled into all steps made by [RunHere]. The parameter vantage names the node
 // that made the finding. Pass "" if several nodes made it; the steps then get a label that stands for all of them.
 func (r Remedy) ForVantage(vantage string) Remedy {
@@ -111,12 +158,55 @@ func (r Remedy) ForVantage(vantage string) Remedy {
 	return steps
 }
 
+// ForSystems returns r with each step in the form for the operating system of its node. Until then, a remedy has the
+// forms for Ubuntu. osOf receives "" for a step that names no node.
+func (r Remedy) ForSystems(osOf func(node string) OS) Remedy {
+	var steps Remedy
+	for _, step := range r {
+		if osOf(step.Node).Family() == "rhel" {
+			step = step.forRHEL()
+		}
+		if step.Run != "" || step.Advice != "" {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+func (s Step) forRHEL() Step {
+	if s.commands != (shell.Command{}) {
+		s.Run = s.commands.OnRHEL()
+	}
+
+	switch {
+	case s.sentence == shell.Command{}:
+	case s.Run == "":
+		s.Summary = ""
+		s.Advice = s.sentence.OnRHEL()
+	default:
+		s.Summary = s.sentence.OnRHEL()
+	}
+	return s
+}
+
 // Lines returns the step in a form that is safe to paste: its commands, or its advice as shell comments.
 func (s Step) Lines() []string {
 	if s.Run != "" {
 		return strings.Split(s.Run, "\n")
 	}
-	return strings.Split("# "+strings.ReplaceAll(s.Advice, "\n", "\n# "), "\n")
+	return commentLines(s.Advice)
+}
+
+// SummaryLines returns the step's summary as shell comments, or nil if it has none.
+func (s Step) SummaryLines() []string {
+	if s.Summary == "" {
+		return nil
+	}
+	return commentLines(s.Summary)
+}
+
+func commentLines(text string) []string {
+	return strings.Split("# "+strings.ReplaceAll(text, "\n", "\n# "), "\n")
 }
 
 // String returns the remedy as a script to paste.
@@ -125,7 +215,8 @@ func (r Remedy) String() string {
 	var lines []string
 	currentNode := ""
 	for _, step := range r {
-		if step.Node != currentNode && (step.Node == everyAffectedNodeLabel || IsShellSafe(step.Node)) {
+		lines = append(lines, step.SummaryLines()...)
+		if step.Node != currentNode && (step.Node == everyAffectedNodeLabel || shell.IsPlain(step.Node)) {
 			currentNode = step.Node
 			lines = append(lines, "# on "+step.Node)
 		}
@@ -134,28 +225,20 @@ func (r Remedy) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// shellSafeCharacters are the characters that have no special meaning to a shell.
-const shellSafeCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/:@+,=%"
-
-// IsShellSafe reports whether all words can be put into a command without quoting.
-// A word is unsafe if it is empty, starts with a hyphen like an option, or has a character that a shell interprets.
-func IsShellSafe(words ...string) bool {
-	return xslices.All(words, func(word string) bool {
-		return word != "" && word[0] != '-' && strings.Trim(word, shellSafeCharacters) == ""
-	})
-}
-
-// SetHostnameRemedy returns the remedy that sets a node's host name to the name that the platform expects. It returns
-// nil if the expected name is not a valid FQDN. Once Carbonio is installed, its services depend on the current host
-// name. The remedy that renames an installed node is therefore not marked as automatable, and a person must run it.
-func SetHostnameRemedy(vantage Vantage, currentName string) Remedy {
-	if !platform.IsValidFQDN(vantage.Node) {
-		return nil
+// FitRemedies rewrites the remedy of each finding for the operating systems of the nodes on which it runs.
+// A node that ran no probes is assumed to have the system of the node that made the finding, or else of the first node.
+func (s Scope) FitRemedies(findings []Finding) {
+	systems := map[string]OS{}
+	var firstSystem OS
+	for _, vantage := range slices.Concat(s.PlatformVantages(), s.Vantages) {
+		systems[vantage.Node] = vantage.OS
+		firstSystem = cmp.Or(firstSystem, vantage.OS)
 	}
 
-	remedy := RunHere("hostnamectl set-hostname " + vantage.Node)
-	if vantage.Phase != Preinstall && !strings.EqualFold(currentName, vantage.Node) {
-		return remedy
+	for i := range findings {
+		finding := &findings[i]
+		finding.Remedy = finding.Remedy.ForSystems(func(node string) OS {
+			return cmp.Or(systems[node], systems[finding.Vantage], firstSystem)
+		})
 	}
-	return remedy.Automatable("uname -n; cat /etc/hostname")
 }

@@ -107,6 +107,8 @@ type Vantage struct {
 	// Code uses [Vantage.ReleaseOrigin] instead.
 	ReleaseFrom string `json:"release_from,omitempty"`
 	OS          OS     `json:"os"`
+	// Edition is the edition that is installed on the node, if the node can tell.
+	Edition Edition `json:"edition,omitempty"`
 }
 
 // Values of [Vantage.ReleaseFrom] for a release that is only assumed. Observations store them, so they must not change.

@@ -162,6 +162,9 @@ func remedyRows(remedies ...checks.Remedy) []detailRow {
 	var rows []detailRow
 	currentNode := ""
 	for _, step := range slices.Concat(remedies...) {
+		for _, line := range step.SummaryLines() {
+			rows = append(rows, detailRow{text: line, style: terminal.StyleCyan, isComment: true})
+		}
 		if step.Node != "" && step.Node != currentNode {
 			currentNode = step.Node
 			rows = append(rows, detailRow{text: "# on " + currentNode, style: terminal.StyleCyan, isComment: true})

@@ -103,8 +103,10 @@ func sanitizeSteps(steps checks.Remedy) checks.Remedy {
 		if terminal.SanitizeText(step.Run) != step.Run || terminal.SanitizeText(step.State) != step.State {
 			step.Repeatable = false
 			step.State = ""
+			step.Automation = nil
 		}
 
+		step.Summary = terminal.SanitizeText(step.Summary)
 		step.Node = terminal.SanitizeLine(step.Node)
 		step.Run = terminal.SanitizeText(step.Run)
 		step.Advice = terminal.SanitizeText(step.Advice)

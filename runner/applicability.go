@@ -34,6 +34,10 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
+	if len(check.Scenarios) > 0 && !slices.Contains(check.Scenarios, scope.Scenario()) {
+		return "not needed in the " + string(scope.Scenario()) + " scenario"
+	}
+
 	hasInventory := scope.Topology.Inventory != nil
 	switch {
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:

@@ -42,6 +42,8 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
 	findings = append(findings, waiverWarnings...)
 	sortFindings(suite, findings)
+	run.Scope.FitRemedies(findings)
+	decideAutomation(run.Scope, findings)
 
 	return Judgement{
 		Findings: findings,
@@ -259,9 +261,7 @@ func withCheckDefaults(finding checks.Finding) checks.Finding {
 	finding.Stopped = finding.Stopped && finding.Status == checks.Fail
 
 	if finding.Status == checks.Fail || finding.Status == checks.Warn {
-		if len(finding.Remedy) == 0 {
-			finding.Remedy = finding.Check.Remedy
-		}
+		finding.Remedy = finding.Remedy.Or(finding.Check.Remedy)
 		if len(finding.Sources) == 0 {
 			finding.Sources = finding.Check.Sources
 		}

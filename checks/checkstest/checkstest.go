@@ -66,11 +66,13 @@ func judgeCase(
 
 	findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
 	RequireValidFindings(t, module, findings, clusters)
+	testCase.Scope.FitRemedies(findings)
 	requireWellFormedMessages(t, findings, testCase.Seen)
 
 	reversed := slices.Clone(testCase.Seen)
 	slices.Reverse(reversed)
 	fromReversed, _ := module.Judge(testCase.Scope, checks.NewObservations(reversed))
+	testCase.Scope.FitRemedies(fromReversed)
 	AssertSameItems(t, splitParagraphs(RenderFindings(findings)), splitParagraphs(RenderFindings(fromReversed)),
 		"the order of observations changes the findings")
 
@@ -172,6 +174,7 @@ func ObserveAndJudge(t *testing.T, module *checks.Module, scope checks.Scope, ho
 
 	observations := Observe(t, module, scope, host)
 	findings, clusters := module.Judge(scope, checks.NewObservations(observations))
+	scope.FitRemedies(findings)
 
 	RequireValidFindings(t, module, findings, clusters)
 	requireWellFormedMessages(t, findings, observations)

@@ -48,13 +48,25 @@ func RequireNoInjection(t *testing.T, module *checks.Module, cases []Case) {
 
 			findings, _ := module.Judge(poisoned.Scope, checks.NewObservations(poisoned.Seen))
 			for _, finding := range findings {
-				if strings.Contains(finding.Remedy.String(), "evil") {
+				if strings.Contains(allRemedyText(t, finding.Remedy), "evil") {
 					t.Errorf("%s: %s: %q from %s appears in a remedy:\n%s",
 						testCase.Name, finding.Check.ID, value, location, finding.Remedy)
 				}
 			}
 		}
 	}
+}
+
+// allRemedyText returns everything of a remedy that can reach a shell or a playbook.
+func allRemedyText(t *testing.T, remedy checks.Remedy) string {
+	t.Helper()
+	text := remedy.String() + remedy.ForSystems(func(string) checks.OS { return checks.OS{ID: "rhel"} }).String()
+	for _, step := range remedy {
+		automation, err := json.Marshal(step.Automation)
+		require.NoError(t, err)
+		text += string(automation)
+	}
+	return text
 }
 
 // jsonFieldsByString maps each string in a case's observations to the list of JSON fields in which it occurs.

@@ -2,6 +2,7 @@ package checkstest
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -9,12 +10,18 @@ import (
 	"carbonio-check/checks"
 )
 
+// sentencePattern matches text that does not start in lower case, and ends with a full stop.
+var sentencePattern = regexp.MustCompile(`(?s)^[^a-z].*\.$`)
+
 // RequireHarmlessRemedy fails the test if a remedy overwrites a file that it reads, or if its advice starts with "#".
 func RequireHarmlessRemedy(t *testing.T, check *checks.Check, remedy checks.Remedy) {
 	t.Helper()
 	scriptByNode := map[string]string{}
 	for _, step := range remedy {
 		scriptByNode[step.Node] += step.Run + "\n"
+		if step.Summary != "" && !sentencePattern.MatchString(step.Summary) {
+			t.Errorf("%s: a fix starts with a sentence: %q", check.ID, step.Summary)
+		}
 		if strings.Contains("\n"+step.Advice, "\n#") {
 			t.Errorf("%s: advice is given without #, which a report adds where it is needed: %q", check.ID, step.Advice)
 		}

@@ -30,6 +30,12 @@ func renderFinding(finding checks.Finding) string {
 	if len(finding.Remedy) > 0 {
 		fmt.Fprintf(&text, "  fix: %s\n", indentFollowingLines(finding.Remedy.ForVantage(finding.Vantage).String()))
 	}
+	for _, step := range finding.Remedy {
+		if step.Automation != nil {
+			names := xslices.Map(step.Automation.Tasks, func(task checks.Task) string { return task.Name })
+			fmt.Fprintf(&text, "  tasks: %s\n", strings.Join(names, "; "))
+		}
+	}
 	for _, cause := range finding.Needs {
 		fmt.Fprintf(&text, "  needs: %s\n", cause)
 	}

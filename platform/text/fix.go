@@ -48,23 +48,38 @@ func (p EncodingProblem) sedScript(sedAddress string) string {
 		return `s/\r*$//; s/\r/\n/g`
 	}
 
-	var escaped strings.Builder
-	for _, b := range []byte(string(p.Char)) {
-		fmt.Fprintf(&escaped, `\x%02x`, b)
+	characters, replacement := p.Replacement()
+	var alternatives []string
+	for _, character := range characters {
+		var escaped strings.Builder
+		for _, b := range []byte(string(character)) {
+			fmt.Fprintf(&escaped, `\x%02x`, b)
+		}
+		alternatives = append(alternatives, escaped.String())
 	}
 
-	_, replacement := describeInvisibleOrLookalike(p.Char)
-	switch replacement {
-	case `"`:
-		return sedAddress + `s/\xe2\x80\x9c\|\xe2\x80\x9d\|\xe2\x80\x9e\|\xc2\xab\|\xc2\xbb/"/g`
-	case "'":
-		return sedAddress + `s/\xe2\x80\x98\|\xe2\x80\x99/\x27/g`
-	case "-":
-		return sedAddress + "s/" + escaped.String() + "/-/g"
-	case " ":
-		return "s/" + escaped.String() + "/ /g"
+	if strings.TrimSpace(replacement) == "" {
+		sedAddress = ""
 	}
-	return "s/" + escaped.String() + "//g"
+	return sedAddress + "s/" + strings.Join(alternatives, `\|`) + "/" + strings.ReplaceAll(replacement, "'", `\x27`) + "/g"
+}
+
+// Replacement returns the characters that the fix for an odd character replaces, and the text that it puts in their
+// place. The characters are empty for a wrong encoding or wrong line endings, which no replacement can fix.
+func (p EncodingProblem) Replacement() (characters, replacement string) {
+	if p.Encoding != "" || p.Char == '\r' {
+		return "", ""
+	}
+
+	switch _, replacement := describeInvisibleOrLookalike(p.Char); replacement {
+	case `"`:
+		return "“”„«»", replacement
+	case "'":
+		return "‘’", replacement
+	case "-", " ":
+		return string(p.Char), replacement
+	}
+	return string(p.Char), ""
 }
 
 // shellQuoteFileName returns the file name as a single shell word that no command can mistake for an option.

@@ -1,0 +1,115 @@
+package fix
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/platform/text"
+)
+
+// WriteFile creates a file that everybody may read. Use it only for a file that was observed to be missing, or that has
+// a name of our own.
+type WriteFile struct {
+	Path  string
+	Lines []string
+	// CreateDirectory is set if the file's directory may be missing.
+	CreateDirectory bool
+}
+
+// Command implements [checks.Action].
+func (a WriteFile) Command() shell.Command {
+	var createDirectory shell.Command
+	if a.CreateDirectory {
+		createDirectory = shell.Commandf("install -d -m 755 %s", path.Dir(a.Path))
+	}
+
+	write := shell.Commandf(`printf '%%s\n' %s > %s`, a.Lines, a.Path)
+	if len(a.Lines) == 1 {
+		write = shell.Commandf("echo %s > %s", a.Lines, a.Path)
+	}
+
+	// The mode is set because a hardened root has a umask of 027 or 077.
+	return shell.Lines(createDirectory, write, shell.Commandf("chmod 644 %s", a.Path))
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a WriteFile) Automation() checks.Automation {
+	content := strings.Join(a.Lines, "\n") + "\n"
+
+	var tasks []checks.Task
+	if a.CreateDirectory {
+		tasks = append(tasks, checks.Task{
+			Name:   "Create the directory",
+			Module: "ansible.builtin.file",
+			Args: map[string]checks.TaskValue{
+				"path":  checks.TaskText(path.Dir(a.Path)),
+				"state": checks.TaskText("directory"),
+				"mode":  checks.TaskText("0755"),
+			},
+		})
+	}
+	tasks = append(tasks, checks.Task{
+		Name:   "Write the file",
+		Module: "ansible.builtin.copy",
+		Args: map[string]checks.TaskValue{
+			"dest":    checks.TaskText(a.Path),
+			"content": checks.TaskText(content),
+			"mode":    checks.TaskText("0644"),
+			"backup":  checks.TaskFlag(true),
+			"follow":  checks.TaskFlag(true),
+		},
+	})
+
+	return checks.Automation{
+		Tasks: tasks,
+		Preconditions: []checks.Precondition{{
+			Path:     a.Path,
+			Pattern:  `\A(` + regexp.QuoteMeta(content) + `)?\Z`,
+			Expected: "it does not exist, or is already as wanted",
+		}},
+	}
+}
+
+// RepairEncoding removes the odd characters of a file that was saved by a word processor or on Windows, or converts the
+// file to UTF-8.
+type RepairEncoding struct {
+	Path    string
+	Problem text.EncodingProblem
+	// Key limits the replacement of quotation marks and dashes to the lines that contain it. It may be empty.
+	Key string
+}
+
+// Command implements [checks.Action].
+func (a RepairEncoding) Command() shell.Command {
+	if !shell.IsHarmless(a.Path, a.Key, a.Problem.Encoding) {
+		return shell.Refused
+	}
+
+	// Package text does its own quoting, because it cannot import package shell.
+	script := a.Problem.FixCommand(a.Path)
+	if a.Key != "" {
+		script = a.Problem.FixCommandForKey(a.Path, a.Key)
+	}
+	return shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%")))
+}
+
+// Automation implements [checks.AutomatableAction]. It has no task if the file must be converted, or if only some lines
+// may change, because no module of Ansible can do that and show the difference.
+func (a RepairEncoding) Automation() checks.Automation {
+	characters, replacement := a.Problem.Replacement()
+	isVisible := strings.TrimSpace(replacement) != ""
+	if characters == "" || isVisible && a.Key != "" {
+		return checks.Automation{}
+	}
+
+	var class strings.Builder
+	for _, character := range characters {
+		fmt.Fprintf(&class, `\U%08x`, character)
+	}
+	task := ReplaceTask("Replace odd characters", a.Path, "["+class.String()+"]", replacement)
+	return checks.Automation{Tasks: []checks.Task{task}}
+}

@@ -1,0 +1,76 @@
+package fix
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+)
+
+// systemdModule is the name that works with every ansible-core. The name systemd_service exists only since 2.15.
+const systemdModule = "ansible.builtin.systemd"
+
+// EnableUnit makes a systemd unit start at boot.
+type EnableUnit struct {
+	Unit string
+	// Now starts the unit too.
+	Now bool
+}
+
+// Command implements [checks.Action].
+func (a EnableUnit) Command() shell.Command {
+	if a.Now {
+		return shell.Commandf("systemctl enable --now %s", a.Unit)
+	}
+	return shell.Commandf("systemctl enable %s", a.Unit)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a EnableUnit) Automation() checks.Automation {
+	task := checks.Task{
+		Name:   "Enable the unit",
+		Module: systemdModule,
+		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "enabled": checks.TaskFlag(true)},
+	}
+	if a.Now {
+		task.Name = "Enable and start the unit"
+		task.Args["state"] = checks.TaskText("started")
+	}
+	return checks.Automation{Tasks: []checks.Task{task}}
+}
+
+// StartUnit starts a systemd unit, unless it is running.
+type StartUnit struct{ Unit string }
+
+// Command implements [checks.Action].
+func (a StartUnit) Command() shell.Command { return shell.Commandf("systemctl start %s", a.Unit) }
+
+// Automation implements [checks.AutomatableAction].
+func (a StartUnit) Automation() checks.Automation {
+	return checks.Automation{Tasks: []checks.Task{{
+		Name:   "Start the unit",
+		Module: systemdModule,
+		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "state": checks.TaskText("started")},
+	}}}
+}
+
+// DisableUnit stops a systemd unit, and keeps it from starting at boot.
+type DisableUnit struct{ Unit string }
+
+// Command implements [checks.Action].
+func (a DisableUnit) Command() shell.Command {
+	return shell.Commandf("systemctl disable --now %s", a.Unit)
+}
+
+// ReloadSystemd makes systemd read its units and /etc/fstab again.
+type ReloadSystemd struct{}
+
+// Command implements [checks.Action].
+func (ReloadSystemd) Command() shell.Command { return shell.Commandf("systemctl daemon-reload") }
+
+// Automation implements [checks.AutomatableAction].
+func (ReloadSystemd) Automation() checks.Automation {
+	return checks.Automation{Tasks: []checks.Task{{
+		Name:   "Reload systemd's configuration",
+		Module: systemdModule,
+		Args:   map[string]checks.TaskValue{"daemon_reload": checks.TaskFlag(true)},
+	}}}
+}
