@@ -29,9 +29,6 @@ var (
 const (
 	// appserverDownMessage is what the carbonio command prints if it cannot reach carbonio-appserver.
 	appserverDownMessage = "Unable to communicate with server"
-	// advancedEditionCLIPath is the program behind every subcommand of "carbonio" except "prov" (source: carbonio.sh in
-	// carbonio-core-utils).
-	advancedEditionCLIPath = "/usr/share/carbonio-advanced-cli/carbonio-advanced-cli.jar"
 	// exitCommandNotFound is the exit status of a shell that cannot find a program.
 	exitCommandNotFound = 127
 )
