@@ -90,7 +90,11 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 // not list as servers. A peer that is known only by its address is removed. Any other peer must be added to the
 // inventory, or must leave the mesh.
 func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
-	remedy := cluster.RunOnEach(missing, restartAgentCommand)
+	// A server that is alive may have rejoined a moment ago, and the leader adds it to the peers by itself.
+	alive := xslices.Filter(missing, s.isAliveServer)
+	dead := xslices.Filter(missing, func(server serverName) bool { return !s.isAliveServer(server) })
+
+	remedy := cluster.RunOnEach(dead, restartAgentCommand).Then(cluster.RunOnEach(alive, inspectAgentCommand).Repeatable())
 	for _, peer := range foreign {
 		name := peer.Node()
 		if _, err := netip.ParseAddrPort(name); err == nil {

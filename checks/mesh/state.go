@@ -225,8 +225,13 @@ func (s meshState) serverAtAddress(address string) serverName {
 			return serverName(s.nodeOfMember(member.Name))
 		}
 	}
+
+	// Autopilot makes a dead server leave the member list some seconds before Raft and its own report drop the server.
+	// A node that has rejoined at another address does not match, because its old Raft address is a stale peer.
 	for _, node := range s.scope.Topology.Nodes {
-		if node.Address.String() == host && len(s.membersByNode[node.Name]) == 0 {
+		member := s.preferredMemberOfNode(node.Name)
+		isAbsent := member.Name == "" || member.Status == memberStatusLeft
+		if isAbsent && (member.Addr == host || node.Address.String() == host) {
 			return serverName(node.Name)
 		}
 	}
