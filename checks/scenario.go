@@ -1,8 +1,11 @@
 package checks
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -16,17 +19,55 @@ const (
 	HA           Scenario = "ha"
 )
 
-// Scenario returns the platform's scenario.
-func (s Scope) Scenario() Scenario {
-	count := func(component platform.Component) int { return len(s.Topology.NodesWith(component)) }
+// Title returns the scenario's name for use in a sentence.
+func (s Scenario) Title() string {
+	if s == HA {
+		return "HA"
+	}
+	return string(s)
+}
 
+// ScenarioSetting overrides the scenario that [Scope.Scenario] derives from the topology.
+var ScenarioSetting = &Setting[string]{
+	Key: "scenario",
+	Doc: "The platform's scenario: single-server, multi-server or ha. By default it follows from the inventory or " +
+		"from discovery.",
+	Sample: string(HA),
+	Check:  validateOptionalChoice(SingleServer, MultiServer, HA),
+}
+
+// Scenario returns the platform's scenario, from [ScenarioSetting] or else from the topology. A platform is HA if it
+// has Kafka, several database servers or several LDAP masters, because only the vendor's HA setup installs those.
+//
+// After a partial discovery the platform may be larger than it seems; see [Scope.IsSingleServer].
+func (s Scope) Scenario() Scenario {
+	if configured := ScenarioSetting.Value(s); configured != "" {
+		return Scenario(configured)
+	}
+
+	count := func(component platform.Component) int { return len(s.Topology.NodesWith(component)) }
 	switch {
-	case len(s.Topology.Nodes) <= 1:
+	case countServers(s.Topology) <= 1:
 		return SingleServer
 	case count(platform.ComponentKafka) > 0, count(platform.ComponentDatabase) > 1, count(platform.ComponentDirectory) > 1:
 		return HA
 	}
 	return MultiServer
+}
+
+// IsSingleServer reports whether the platform is known to be a single server, so that redundancy need not be checked.
+// It is false if a partial discovery found only this node.
+func (s Scope) IsSingleServer() bool {
+	return s.Scenario() == SingleServer && (ScenarioSetting.Value(s) != "" || !s.Topology.IsPartlyDiscovered())
+}
+
+// countServers returns the number of Carbonio servers. An inventory may also list other machines, such as a load
+// balancer, which have no component.
+func countServers(topology platform.Topology) int {
+	if topology.Inventory == nil {
+		return len(topology.Nodes)
+	}
+	return len(xslices.Filter(topology.Nodes, func(node platform.Node) bool { return len(node.Components) > 0 }))
 }
 
 // An Edition is an edition of Carbonio.
@@ -39,13 +80,50 @@ const (
 	EditionAdvanced  Edition = "advanced"
 )
 
-// Edition returns the platform's edition. One node with Advanced makes the whole platform Advanced, because only
-// mailstores have its packages.
+// Title returns the vendor's name for the edition, or "" if the edition is unknown.
+func (e Edition) Title() string {
+	switch e {
+	case EditionCommunity:
+		return "Community Edition"
+	case EditionAdvanced:
+		return "Advanced"
+	case EditionUnknown:
+	}
+	return ""
+}
+
+// EditionSetting overrides the edition that [Scope.Edition] derives from the nodes.
+var EditionSetting = &Setting[string]{
+	Key: "edition",
+	Doc: "The edition of Carbonio: community or advanced. By default it follows from what is installed, and is " +
+		"unknown before the installation.",
+	Sample: string(EditionAdvanced),
+	Check:  validateOptionalChoice(EditionCommunity, EditionAdvanced),
+}
+
+// Edition returns the platform's edition, from [EditionSetting] or else from the nodes that ran probes. One node with
+// Advanced makes the whole platform Advanced, because not every node has its packages.
 func (s Scope) Edition() Edition {
+	if configured := EditionSetting.Value(s); configured != "" {
+		return Edition(configured)
+	}
+
 	for _, edition := range []Edition{EditionAdvanced, EditionCommunity} {
 		if slices.ContainsFunc(s.Vantages, func(vantage Vantage) bool { return vantage.Edition == edition }) {
 			return edition
 		}
 	}
 	return EditionUnknown
+}
+
+// validateOptionalChoice returns a function that accepts the empty string and each of the choices.
+func validateOptionalChoice[T ~string](choices ...T) func(string) error {
+	names := xslices.Map(choices, func(choice T) string { return string(choice) })
+
+	return func(value string) error {
+		if value == "" || slices.Contains(names, value) {
+			return nil
+		}
+		return fmt.Errorf("%q is not one of %s", value, strings.Join(names, ", "))
+	}
 }

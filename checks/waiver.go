@@ -40,7 +40,10 @@ var MaintenanceWindowsSetting = &Setting[[]MaintenanceWindow]{
 
 // globalSettingsModule holds the settings that apply to the findings of all modules.
 // It has the form of a module so that it can be validated like one.
-var globalSettingsModule = &Module{Name: "checks", Settings: []AnySetting{Waivers, MaintenanceWindowsSetting}}
+var globalSettingsModule = &Module{
+	Name:     "checks",
+	Settings: []AnySetting{ScenarioSetting, EditionSetting, Waivers, MaintenanceWindowsSetting},
+}
 
 // A Waiver accepts the findings of one check until a date. It cannot cover all checks of a module, because that would
 // hide new faults. Target and Vantage are patterns of [path.Match], in which * also matches a slash. An empty pattern

@@ -29,6 +29,12 @@ const (
 	zextrasGitHubURL = "https://github.com/zextras/"
 )
 
+// removedManualPage returns the address of a page that the manual no longer has. It points into the manual's source
+// repository, at the last commit that had the page.
+func removedManualPage(commit, path string) string {
+	return zextrasGitHubURL + "tech-doc/blob/" + commit + "/source/carbonio/" + path
+}
+
 // SourcePolicy is cited for a threshold that no external document states and that carbonio-check chose itself.
 var SourcePolicy = Source{
 	Title:   "carbonio-check's own default, which the configuration overrides",
@@ -39,7 +45,7 @@ var SourcePolicy = Source{
 var (
 	SourceManualScenarioHA = Source{
 		Title:   "Carbonio manual, Scenario HA (2025)",
-		Address: manualURL + "install/scenarios/scenario-ha.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/scenario-ha.rst"),
 	}
 	SourceManualRequirements2025 = Source{
 		Title:   "Carbonio manual, Requirements (May 2025)",
@@ -55,31 +61,31 @@ var (
 	}
 	SourceManualHAInstallation = Source{
 		Title:   "Carbonio manual, Scenario HA, standard installation",
-		Address: manualURL + "install/scenarios/ha/standard-installation.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/standard-installation.rst"),
 	}
 	SourceManualHAConfiguration = Source{
 		Title:   "Carbonio manual, Scenario HA, configuration",
-		Address: manualURL + "install/scenarios/ha/ha-configuration.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/ha-configuration.rst"),
 	}
 	SourceManualHAStatus = Source{
 		Title:   "Carbonio manual, Scenario HA, status checks",
-		Address: manualURL + "install/scenarios/ha/checks-status.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/checks-status.rst"),
 	}
 	SourceManualHAObjectStorage = Source{
 		Title:   "Carbonio manual, Scenario HA, object storage",
-		Address: manualURL + "install/scenarios/ha/object-storage.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/object-storage.rst"),
 	}
 	SourceManualScenarioRedundant = Source{
 		Title:   "Carbonio manual, Scenario Redundant with User Mail Replica (2026)",
-		Address: manualURL + "install/scenarios/scenario-redundantwithusermailreplica.html",
+		Address: removedManualPage("05f85b03f1c4", "install/scenarios/scenario-redundantwithusermailreplica.rst"),
 	}
 	SourceManualRedundantInstallation = Source{
 		Title:   "Carbonio manual, Scenario Redundant with User Mail Replica, installation",
-		Address: manualURL + "install/scenarios/redundantwithusermailreplica/ur-installation.html",
+		Address: removedManualPage("05f85b03f1c4", "install/scenarios/redundantwithusermailreplica/ur-installation.rst"),
 	}
 	SourceManualRedundantStatus = Source{
 		Title:   "Carbonio manual, Scenario Redundant with User Mail Replica, status checks",
-		Address: manualURL + "install/scenarios/redundantwithusermailreplica/checks-status.html",
+		Address: removedManualPage("05f85b03f1c4", "install/scenarios/redundantwithusermailreplica/checks-status.rst"),
 	}
 	SourceManualIPv6 = Source{
 		Title:   "Carbonio manual, IPv6 in /etc/hosts (2025)",
@@ -87,11 +93,11 @@ var (
 	}
 	SourceManualScenarioFullRedundant = Source{
 		Title:   "Carbonio manual, Scenario Full Redundant (2025)",
-		Address: manualURL + "install/scenarios/scenario-fullredundant.html",
+		Address: removedManualPage("a5a4806719a8", "install/scenarios/scenario-fullredundant.rst"),
 	}
 	SourceManualVideoAddress = Source{
 		Title:   "Carbonio manual, note on the public address of the video server",
-		Address: zextrasGitHubURL + "tech-doc/blob/HEAD/source/_includes/_installation/note-janus.rst",
+		Address: zextrasGitHubURL + "tech-doc/blob/58b8ba9364ea/source/_includes/_installation/note-janus.rst",
 	}
 	SourceManualAnsibleSetup = Source{
 		Title:   "Carbonio manual, Prepare the Ansible environment (26.6)",
@@ -103,15 +109,15 @@ var (
 	}
 	SourceManualSingleServer = Source{
 		Title:   "Carbonio manual, Scenario Single Server (2024)",
-		Address: manualURL + "install/scenarios/scenario-single.html",
+		Address: removedManualPage("05f85b03f1c4", "install/scenarios/scenario-single.rst"),
 	}
 	SourceManualMultiServer = Source{
 		Title:   "Carbonio manual, Multi-server installation (2023)",
-		Address: manualURL + "install/multi-server-installation.html",
+		Address: removedManualPage("32cacdf1fe99", "install/multi-server-installation.rst"),
 	}
 	SourceManualDirectoryReplica = Source{
 		Title:   "Carbonio manual, Directory replica",
-		Address: manualURL + "install/roles/role-ds-replica.html",
+		Address: removedManualPage("04431543c231", "install/roles/role-ds-replica.rst"),
 	}
 	SourceManualLicense = Source{
 		Title:   "Carbonio manual, Activate the license",
@@ -119,7 +125,7 @@ var (
 	}
 	SourceManualActiveReplica = Source{
 		Title:   "Carbonio manual, Active Replica (2025)",
-		Address: manualURL + "admincli/activereplica.html",
+		Address: removedManualPage("4a807f63b8d2", "admincli/activereplica.rst"),
 	}
 	SourceManualCoreModule = Source{
 		Title:   "Carbonio manual, Core module",
@@ -139,7 +145,7 @@ var (
 	}
 	SourceManualTroubleshooting = Source{
 		Title:   "Carbonio manual, Troubleshooting (2025)",
-		Address: manualURL + "troubleshooting/toc.html",
+		Address: removedManualPage("ad9f4967d871", "troubleshooting/toc.rst"),
 	}
 	SourceManualPendingSetups = Source{
 		Title:   "Carbonio manual, Advanced administration: pending-setups",
@@ -159,15 +165,15 @@ var (
 	}
 	SourceManualHAPromotion = Source{
 		Title:   "Carbonio manual, Scenario HA, account promotion",
-		Address: manualURL + "install/scenarios/ha/account-promotion.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/account-promotion.rst"),
 	}
 	SourceManualReplicaActivation = Source{
 		Title:   "Carbonio manual, Scenario HA, automatic replica activation",
-		Address: manualURL + "install/scenarios/ha/activate-replica.html",
+		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/activate-replica.rst"),
 	}
 	SourceManualUserMailReplica = Source{
 		Title:   "Carbonio manual, User Mail Replica",
-		Address: manualURL + "admincli/usermailreplica.html",
+		Address: removedManualPage("a312c6892b01", "admincli/usermailreplica.rst"),
 	}
 	SourceManualUpgrade = Source{
 		Title:   "Carbonio manual, Upgrade (26.6)",

@@ -17,9 +17,12 @@ type Node struct {
 	Address netip.Addr `json:"address,omitzero"`
 
 	// AddressFrom names the origin of Address: "/etc/hosts", "DNS", or "inventory" if the inventory lists the node by
-	// its IP address.
+	// its IP address, or "configuration" if a discovery found it by its IP address.
 	// Any other value means that the address was guessed from ansible_host; see [Node.HasGuessedAddress].
 	AddressFrom string `json:"address_from,omitempty"`
+
+	// ListedIn names the sources in which a discovery found the node. It is empty for a node of an inventory.
+	ListedIn []DiscoverySource `json:"listed_in,omitempty"`
 }
 
 // These are the values of Node.AddressFrom.
@@ -27,6 +30,9 @@ const (
 	addressFromHostsFile = "/etc/hosts"
 	addressFromDNS       = "DNS"
 	addressFromInventory = "inventory"
+
+	// AddressFromConfiguration marks the address of a node that a discovery found by its IP address.
+	AddressFromConfiguration = "configuration"
 
 	// addressFromAnsibleHost marks an address that was copied from the inventory variable ansible_host, before the
 	// node's name was looked up in /etc/hosts and DNS. Observation files from before carbonio-check 0.3.0 also contain
@@ -65,13 +71,15 @@ func (n Node) AddressWithPort(port int) string {
 	return netip.AddrPortFrom(n.Address, uint16(port)).String()
 }
 
-// A Topology is the known nodes of a platform, with the inventory that lists them, if there is one.
+// A Topology is the known nodes of a platform, with the inventory that lists them or the discovery that found them.
+// It has at most one of the two.
 type Topology struct {
 	Nodes     []Node     `json:"nodes"`
 	Inventory *Inventory `json:"inventory,omitempty"`
+	Discovery *Discovery `json:"discovery,omitempty"`
 
 	// Assumed explains to the user how the components were determined without an inventory.
-	// It is empty if there is an inventory.
+	// It is empty if there is an inventory or a discovery.
 	Assumed string `json:"assumed,omitempty"`
 }
 
@@ -91,11 +99,16 @@ func (t Topology) NodesWith(components ...Component) []Node {
 }
 
 // MailDomain returns the platform's mail domain, which is the inventory variable default_domain. The result is "" if
-// that variable is encrypted or is a template that only Ansible can evaluate.
+// that variable is encrypted or is a template that only Ansible can evaluate. After a discovery, it is the default
+// domain in LDAP.
 //
-// If the variable is not set, MailDomain returns the DNS domain of the directory server, as carbonio-bootstrap does
+// If neither is set, MailDomain returns the DNS domain of the directory server, as carbonio-bootstrap does
 // (see the installer's README). Without a directory server, it returns the DNS domain of the first node.
 func (t Topology) MailDomain() string {
+	if t.Discovery != nil && len(t.Discovery.MailDomains) > 0 {
+		return t.Discovery.MailDomains[0]
+	}
+
 	if t.Inventory != nil {
 		if variable, ok := t.Inventory.GroupVar(ComponentDirectory, "default_domain"); ok {
 			if variable.Opaque != "" {
@@ -114,9 +127,13 @@ func (t Topology) MailDomain() string {
 	return domain
 }
 
-// WebmailHostname returns the public name of the webmail, as set in the inventory.
+// WebmailHostname returns the public name of the webmail, as set in the inventory or discovered in LDAP.
 // If there is no usable name, it returns a message that explains why.
 func (t Topology) WebmailHostname() (name, problem string) {
+	if t.Discovery != nil && t.Discovery.WebmailHostname != "" {
+		return t.Discovery.WebmailHostname, ""
+	}
+
 	var variable InventoryVar
 	if t.Inventory != nil {
 		variable, _ = t.Inventory.GroupVar(ComponentProxy, "webmailHostname")

@@ -34,8 +34,8 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
-	if len(check.Scenarios) > 0 && !slices.Contains(check.Scenarios, scope.Scenario()) {
-		return "not needed in the " + string(scope.Scenario()) + " scenario"
+	if !appliesToScenario(check, scope) {
+		return "not needed in the " + scope.Scenario().Title() + " scenario"
 	}
 
 	hasInventory := scope.Topology.Inventory != nil
@@ -46,12 +46,23 @@ func (v probingNode) skipReason(
 		return ""
 	case check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope):
 		return ""
-	case len(v.node.Components) == 0 && !hasInventory:
+	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown():
 		return "the components of this node are unknown without an inventory (-i)"
 	}
 
 	titles := xslices.Map(check.Components, platform.Component.Title)
 	return "no " + strings.Join(titles, ", ") + " on this node"
+}
+
+// appliesToScenario reports whether the check applies to the platform's scenario. A partial discovery that found only
+// one node may have missed others, so the checks for several servers then apply too, and report what is unknown.
+func appliesToScenario(check *checks.Check, scope checks.Scope) bool {
+	if len(check.Scenarios) == 0 || slices.Contains(check.Scenarios, scope.Scenario()) {
+		return true
+	}
+
+	mayHaveMissedNodes := scope.Scenario() == checks.SingleServer && !scope.IsSingleServer()
+	return mayHaveMissedNodes && slices.Contains(check.Scenarios, checks.MultiServer)
 }
 
 // phaseSkipReason returns why the check does not apply in the node's phase, such as before the installation.

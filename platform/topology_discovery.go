@@ -1,0 +1,93 @@
+package platform
+
+import "slices"
+
+// A Discovery records how an installed node found the other nodes of its platform without an inventory.
+//
+// Every source is configuration, which states who should exist. The member lists of running clusters are no source,
+// because they forget a member that has been down for a while.
+type Discovery struct {
+	// Sources lists the configuration that was read.
+	Sources []DiscoverySource `json:"sources,omitempty"`
+	// Gaps lists the sources that should have been read, but could not be. If there are any, the discovery is partial.
+	Gaps []DiscoveryGap `json:"gaps,omitempty"`
+	// KnownComponents lists the components for which the sources name every node. For example, LDAP names every MTA,
+	// but does not record which nodes run Files. See [Topology.KnowsAllNodesWith].
+	KnownComponents []Component `json:"known_components,omitempty"`
+
+	// MailDomains lists the domains that receive mail according to LDAP, starting with the default domain.
+	MailDomains []string `json:"mail_domains,omitempty"`
+	// WebmailHostname is the public name of the webmail according to LDAP, if it has one.
+	WebmailHostname string `json:"webmail_hostname,omitempty"`
+	// BrokerIDs holds the ID of each Kafka broker, by node name.
+	BrokerIDs map[string]string `json:"broker_ids,omitempty"`
+}
+
+// A DiscoverySource is a kind of configuration that names nodes. Observations store its value.
+type DiscoverySource string
+
+// The sources of a discovery.
+const (
+	DiscoveredInLDAP        DiscoverySource = "LDAP"            // the entries of servers and domains
+	DiscoveredInLocalConfig DiscoverySource = "localconfig.xml" // ldap_url and ldap_master_url
+	DiscoveredInSyncrepl    DiscoverySource = "olcSyncrepl"     // the providers of this node's LDAP server
+	DiscoveredInHAProxy     DiscoverySource = "haproxy.cfg"     // the backends for PostgreSQL and LDAP
+	DiscoveredInKafka       DiscoverySource = "Kafka"           // the voters and the replica assignments
+	DiscoveredInZooKeeper   DiscoverySource = "zoo.cfg"         // the servers of the ensemble
+	DiscoveredInPatroni     DiscoverySource = "Patroni"         // the configuration of this node's Patroni
+)
+
+// A DiscoveryGap is a source that could not be read, or not in full.
+type DiscoveryGap struct {
+	Source DiscoverySource `json:"source"`
+	Reason string          `json:"reason"`
+}
+
+// String returns the gap as text for the user, such as "LDAP: ldap://ldap1.example.com:389 refuses connections".
+func (g DiscoveryGap) String() string { return string(g.Source) + ": " + g.Reason }
+
+// IsMembershipKnown reports whether the topology lists every node that should exist, because it comes from an inventory
+// or from a complete discovery.
+func (t Topology) IsMembershipKnown() bool {
+	return t.Inventory != nil || t.Discovery != nil && len(t.Discovery.Gaps) == 0
+}
+
+// IsPartlyDiscovered reports whether the topology comes from a discovery that could not read all of its sources.
+func (t Topology) IsPartlyDiscovered() bool { return t.Discovery != nil && len(t.Discovery.Gaps) > 0 }
+
+// KnowsAllNodesWith reports whether [Topology.NodesWith] returns every node that should have the component. Test it
+// before concluding that no node, or only one, has a component.
+//
+// It is always true with an inventory. After a discovery it depends on the component, not on
+// [Topology.IsMembershipKnown]: a proxy finds every server in LDAP but no Kafka broker, and a broker finds the other
+// brokers even while LDAP is down.
+func (t Topology) KnowsAllNodesWith(component Component) bool {
+	if component == ComponentAny {
+		return t.IsMembershipKnown()
+	}
+	return t.Inventory != nil || t.Discovery != nil && slices.Contains(t.Discovery.KnownComponents, component)
+}
+
+// BrokerIDs returns the ID that each Kafka broker should have, by node name. It comes from the inventory variable
+// broker_id, or from the discovery. A broker whose ID is unknown has no entry.
+func (t Topology) BrokerIDs() map[string]string {
+	switch {
+	case t.Inventory != nil:
+		return t.Inventory.KnownValuesByHost("broker_id")
+	case t.Discovery != nil:
+		return t.Discovery.BrokerIDs
+	}
+	return nil
+}
+
+// MailDomains returns the domains that receive the platform's mail, starting with [Topology.MailDomain].
+// Only a discovery finds more than one.
+func (t Topology) MailDomains() []string {
+	if t.Discovery != nil && len(t.Discovery.MailDomains) > 0 {
+		return t.Discovery.MailDomains
+	}
+	if domain := t.MailDomain(); domain != "" {
+		return []string{domain}
+	}
+	return nil
+}
