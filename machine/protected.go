@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 )
 
 const (
@@ -76,7 +76,7 @@ func writableByOthersError(name string) error {
 	switch {
 	case strings.HasPrefix(name+"/", carbonioDir+"/"):
 		return fmt.Errorf("%s is writable by group or others; %s", name, adviceToCopyFile())
-	case !checks.IsShellSafe(name):
+	case !shell.IsPlain(name):
 		return fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
 	}
 	return fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)

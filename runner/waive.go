@@ -96,12 +96,11 @@ func (c *findingCollector) staleWaiverWarning(
 	switch {
 	case isMatched && remaining > 0 && remaining <= waiverExpiryWarningPeriod:
 		return check.Warn(basis, waiver.Target, "its waiver expires soon: %s", waiver.Until).
-			WithRemedy(checks.Advise("fix it, or extend the waiver: set a later until in the configuration")), true
+			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting a later until in the configuration.")), true
 
 	case !isMatched && c.isWaivedCheckFullyJudged(waiver):
 		return check.Warn(basis, waiver.Target, "its waiver matches no finding").
-			WithRemedy(checks.Advise(
-				"remove it from the waivers of the configuration, or correct its target and vantage")), true
+			WithRemedy(checks.Fixf("Remove the waiver from the configuration, or correct its target and vantage.")), true
 	}
 	return checks.Finding{}, false
 }

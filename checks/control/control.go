@@ -11,16 +11,18 @@
 package control
 
 import (
-	"cmp"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
+const moduleName = "control"
+
 // Module holds the control node checks and their judge.
 var Module = &checks.Module{
-	Name:         "control",
+	Name:         moduleName,
 	Checks:       catalogue,
 	Judge:        judge,
 	RunsAnywhere: true,
@@ -62,7 +64,7 @@ var ansibleCheck = &checks.Check{
 	Why: "With an older version, or with ansible-core alone, the playbooks stop half way, or run to their end " +
 		"and leave out what they had no module for.",
 	Manual:  "ansible --version; ansible-community --version",
-	Remedy:  checks.RunHere(ansibleInstallCommandsByOSFamily["ubuntu"]),
+	Remedy:  installAnsibleRemedy("python3"),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe},
 }
@@ -74,7 +76,7 @@ var collectionsCheck = &checks.Check{
 		"repository offers the newest packages. Of several copies, Ansible uses the first in its search path, " +
 		"however old it is.",
 	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|community.general|ansible.posix|ansible.utils'",
-	Remedy: checks.Run("ansible-galaxy collection install zxbot.carbonio_install -U"),
+	Remedy: installCollectionRemedy(installerCollectionName, platform.Release{}),
 	Sources: []platform.Source{
 		platform.SourceManualAnsibleSetup.WithDetail("Install Carbonio playbook"),
 		platform.SourceManualAnsibleUpgrade.WithDetail("the collection has the same main version"),
@@ -90,7 +92,7 @@ var sshCheck = &checks.Check{
 		"drops out of the run, and the others are configured without it. The keys are those of the user who " +
 		"runs carbonio-check: run it as the user who runs the playbooks.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Advise("on the control node, log in to the node with ssh -v -o BatchMode=yes: it shows where the login fails"),
+	Remedy:  checks.Fixf("Log in to the node from the control node with ssh -v -o BatchMode=yes, which shows where the login fails."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe, loginProbe},
 }
@@ -101,27 +103,24 @@ var FleetNodesCheck = &checks.Check{
 	Title:   "carbonio-check fleet could run its checks on every node",
 	Why:     "A node that does not report is missing from the verdict on the platform.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Advise("on the control node, run ansible -m ping -vvv for the node, with your inventory: it shows where Ansible fails"),
+	Remedy:  checks.Fixf("Run ansible -m ping -vvv for the node on the control node, which shows where Ansible fails."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Needs:   []*checks.Check{sshCheck},
 	Probes:  []checks.AnyProbe{fleetVisitProbe},
 }
 
-// ansibleInstallCommandsByOSFamily holds the commands that install the complete Ansible next to the distribution's
-// package, which may be too old. The new version takes precedence because /usr/local/bin comes first in the search
-// path.
-var ansibleInstallCommandsByOSFamily = map[string]string{
-	"ubuntu": "apt-get install -y python3-venv\npython3 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
-	"rhel":   "dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible\n" + pipInstallAnsibleCommands,
-}
-
-// pipInstallAnsibleCommands installs Ansible 9, with ansible-core 2.16.
-// Later versions do not work with Python 3.6, which RHEL 8 nodes have.
-const pipInstallAnsibleCommands = "/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr\nln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/"
-
-// installAnsibleCommands returns the commands that install Ansible on the machine. The default is Ubuntu's.
-func installAnsibleCommands(vantage checks.Vantage) string {
-	return cmp.Or(ansibleInstallCommandsByOSFamily[vantage.OS.Family()], ansibleInstallCommandsByOSFamily["ubuntu"])
+// installAnsibleRemedy returns a remedy that installs the complete Ansible next to the distribution's package, which may
+// be too old. The new version takes precedence because /usr/local/bin comes first in the search path.
+//
+// It installs Ansible 9, with ansible-core 2.16. Later versions do not work with Python 3.6, which RHEL 8 nodes have.
+func installAnsibleRemedy(ubuntuPython string) checks.Remedy {
+	createEnvironment := shell.PerOS(
+		shell.Commandf("apt-get install -y %s-venv\n%[1]s -m venv /usr/local/lib/ansible", ubuntuPython),
+		shell.Commandf("dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible"),
+	)
+	return checks.Fixf("Install the complete Ansible 9 in a virtual environment of its own.").RunHere(`%s
+/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr
+ln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/`, createEnvironment)
 }
 
 var inventoryCheck = &checks.Check{
@@ -131,7 +130,7 @@ var inventoryCheck = &checks.Check{
 		"control node refuses the file, or reads it differently, the playbooks install another platform than " +
 		"the one that was checked.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("on the control node, run ansible-inventory --graph with your inventory: its warnings name the line"),
+	Remedy:  checks.Fixf("Run ansible-inventory --graph on the control node, and correct the line that its warnings name."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup},
 	Probes:  []checks.AnyProbe{controllerProbe, inventoryProbe},
 }

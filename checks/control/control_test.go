@@ -485,7 +485,7 @@ func TestRemovalSparesAnotherVersion(t *testing.T) {
 	for version, wantKept := range map[string]bool{"26.3.1": false, "26.3.10": true, "26.9.0": true} {
 		disk := checkstest.NewDisk(t, map[string]string{file: manifestJSON(version, "")})
 		for range 2 {
-			disk.RunRemedy(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removeCommand())
+			disk.RunRemedy(t, collection{Version: "26.3.1", Path: "/usr/share/copy"}.removeRemedy().String())
 		}
 		_, err := fs.Stat(disk.Files(), file)
 		require.Equal(t, wantKept, err == nil, version)

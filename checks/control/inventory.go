@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -161,10 +162,11 @@ func (m controllerResult) judgeInventory(results map[string]inventoryResult) che
 		return inventoryCheck.Pass(result, inventory.File, "Ansible finds the same hosts in each Carbonio group")
 	}
 
-	files := result.Target.Ask
-	command := "ansible-inventory --graph -i " + strings.Join(files, " -i ") + "   # its warnings name the line"
+	options := xslices.Map(result.Target.Ask, func(file string) shell.Command { return shell.Commandf("-i %s", file) })
+	remedy := checks.Fixf("Correct the line of the inventory that Ansible's warnings name.").
+		RunHere("ansible-inventory --graph %s", shell.Join(" ", options...))
 	verdict := verdictForPlaybookBlocker(m.scope, m.Vantage, inventoryCheck)
-	return verdict(result, inventory.File, "%s", difference).WithRemedy(checks.RunHere(command).Repeatable(), files...)
+	return verdict(result, inventory.File, "%s", difference).WithRemedy(remedy.Repeatable())
 }
 
 // firstDifference describes the first difference between Ansible's reading of the inventory and the given one, which

@@ -29,11 +29,13 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var findings []checks.Finding
 	machines := collectControllerResults(scope, observations)
 
+	working := findWorkingLogin(observations)
+
 	triedLogins := map[string]bool{}
 	for result := range loginProbe.Results(observations) {
 		if machines[result.Vantage].skipReason == "" {
 			triedLogins[result.Vantage] = true
-			findings = append(findings, judgeLogin(result, verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)))
+			findings = append(findings, judgeLogin(result, working, verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)))
 		}
 	}
 
@@ -168,7 +170,8 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 
 	blocked := verdictForPlaybookBlocker(m.scope, m.Vantage, ansibleCheck)
 	reinstall := m.reinstallAnsibleRemedy()
-	installNetaddr := checks.RunHere(ansible.Interpreter + " -m pip install netaddr")
+	installNetaddr := checks.Fixf("Install netaddr in Ansible's virtual environment.").
+		RunHere("%s -m pip install netaddr", ansible.Interpreter)
 
 	switch {
 	case m.Program == "":
@@ -197,7 +200,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("ansible_controller_dependencies")).
-			WithRemedy(installNetaddr, ansible.Interpreter)
+			WithRemedy(installNetaddr)
 
 	case ansible.Bundle == "":
 		return ansibleCheck.Warn(m, m.Vantage, "only ansible-core is installed: the playbooks may lack modules").
@@ -210,7 +213,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceHAPlaybook.WithDetail("ansible_controller_dependencies")).
-			WithRemedy(installNetaddr, ansible.Interpreter)
+			WithRemedy(installNetaddr)
 	}
 
 	return ansibleCheck.Pass(m, m.Vantage,
@@ -219,14 +222,11 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 
 // reinstallAnsibleRemedy returns a remedy that installs a supported Ansible, with a newer Python if necessary.
 func (m controllerResult) reinstallAnsibleRemedy() checks.Remedy {
-	commands := installAnsibleCommands(m.scope.Vantage(m.Vantage))
-
 	// Ubuntu 20.04 offers Python 3.9 next to its older default python3.
-	hasOldPython := m.Ansible.Python != "" && compareVersions(m.Ansible.Python, minPythonVersion) < 0
-	if hasOldPython && commands == ansibleInstallCommandsByOSFamily["ubuntu"] {
-		commands = strings.ReplaceAll(commands, "python3", "python"+minPythonVersion)
+	if m.Ansible.Python != "" && compareVersions(m.Ansible.Python, minPythonVersion) < 0 {
+		return installAnsibleRemedy("python" + minPythonVersion)
 	}
-	return checks.RunHere(commands)
+	return installAnsibleRemedy("python3")
 }
 
 // needsNetaddrPackage reports whether an upcoming playbook stops if Ansible's virtual environment lacks the netaddr

@@ -1,8 +1,8 @@
 package control
 
 import (
-	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -118,14 +118,14 @@ func (m controllerResult) judgeCollection(
 	switch {
 	case active.Name == "":
 		return collectionsCheck.Fail(m, name, "the Ansible collection %s is missing for %s", name, m.User).
-			WithRemedy(installCollectionRemedy(name, expected), name)
+			WithRemedy(installCollectionRemedy(name, expected))
 	case err != nil:
 		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
 	case !expected.IsZero() && (release.Year != expected.Year || release.Month != expected.Month):
 		return mismatchVerdict(m, name, "%s is for Carbonio %s, not %s", name, release.Series(), expected.Series()).
 			Got("%s in %s", active.Version, active.Path).
 			Want("%s.x", expected.Series()).
-			WithRemedy(installCollectionRemedy(name, expected), name)
+			WithRemedy(installCollectionRemedy(name, expected))
 	}
 
 	if i := slices.IndexFunc(shadowed, func(c collection) bool { return c.Version != active.Version }); i >= 0 {
@@ -145,35 +145,38 @@ func (m controllerResult) judgeDuplicateCollection(active, shadowed collection) 
 		active.Version).
 		Got("%s in %s\n%s in %s", active.Version, active.Path, shadowed.Version, shadowed.Path).
 		Want("only the newer one").
-		WithRemedy(checks.RunHere(older.removeCommand()), older.Version, older.Path)
+		WithRemedy(older.removeRemedy())
 }
 
 // installCollectionRemedy returns a remedy that installs the collection's version for the given Carbonio release.
 // For a zero release, it installs the newest version.
 func installCollectionRemedy(name string, release platform.Release) checks.Remedy {
 	if release.IsZero() {
-		return checks.RunHere(fmt.Sprintf("ansible-galaxy collection install %s -U", name))
+		return checks.Fixf("Install the newest version of %s.", name).RunHere("ansible-galaxy collection install %s -U", name)
 	}
-	return checks.RunHere(fmt.Sprintf("ansible-galaxy collection install '%s:>=%d.%d.0,<%d.%d.0' --force",
-		name, release.Year, release.Month, release.Year, release.Month+1))
+	return checks.Fixf("Install %s for Carbonio %s.", name, release.Series()).
+		RunHere("ansible-galaxy collection install '%s:>=%d.%d.0,<%d.%d.0' --force",
+			name, release.Year, release.Month, release.Year, release.Month+1)
 }
 
-// removeCommand returns a command that deletes this copy of the collection, unless another version has replaced it in
-// the meantime.
-func (c collection) removeCommand() string {
-	return fmt.Sprintf(`! grep -qswE 'version"?: .?%s' %s/MANIFEST.json %[2]s/galaxy.yml || rm -r %[2]s`, c.Version, c.Path)
+// removeRemedy returns a remedy that takes this copy of the collection out of Ansible's search path, unless another
+// version has replaced it in the meantime. The copy is hidden and not deleted, because it may hold someone's changes.
+func (c collection) removeRemedy() checks.Remedy {
+	hiddenPath := path.Join(path.Dir(c.Path), "."+path.Base(c.Path)+"-"+c.Version)
+	return checks.Fixf("Move the older copy out of Ansible's way, if it is still version %s.", c.Version).
+		RunHere("! grep -qswF %s %s/MANIFEST.json %[2]s/galaxy.yml || mv -T %[2]s %s", c.Version, c.Path, hiddenPath)
 }
 
 // judgeDependency judges whether a collection that Carbonio's playbooks need is installed in at least minVersion.
 func (m controllerResult) judgeDependency(name, minVersion string) checks.Finding {
 	problem := func(format string, args ...any) checks.Finding {
 		finding := verdictForPlaybookBlocker(m.scope, m.Vantage, collectionsCheck)(m, name, format, args...)
+		install := checks.Fixf("Install the collection %s.", name)
 		if minVersion == anyVersion {
-			return finding.WithRemedy(checks.RunHere("ansible-galaxy collection install "+name), name)
+			return finding.WithRemedy(install.RunHere("ansible-galaxy collection install %s", name))
 		}
-
-		command := fmt.Sprintf("ansible-galaxy collection install '%s:>=%s' --force", name, minVersion)
-		return finding.Want("%s or newer", minVersion).WithRemedy(checks.RunHere(command), name, minVersion)
+		return finding.Want("%s or newer", minVersion).
+			WithRemedy(install.RunHere("ansible-galaxy collection install '%s:>=%s' --force", name, minVersion))
 	}
 
 	active, _ := m.findCollectionCopies(name)

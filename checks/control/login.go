@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -185,7 +186,7 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 	}
 
 	// The host and user must be shell-safe, because ssh substitutes them into commands in its own configuration.
-	if !checks.IsShellSafe(params.Host, params.User) {
+	if !shell.IsPlain(params.Host, params.User) {
 		return loginOutcome{}, fmt.Errorf("%q is not the name of a host", params.User+"@"+params.Host)
 	}
 

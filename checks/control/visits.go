@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -77,41 +79,62 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 		return FleetNodesCheck.Unknown(result, node, "the Python of %s is too old for the Ansible of the control node", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			Want("ansible-core %s to 2.16, which works with the Python 3.6 of RHEL 8", minAnsibleCoreVersion).
-			WithRemedy(checks.RunHere(installAnsibleCommands(scope.Vantage(result.Vantage))))
+			WithRemedy(installAnsibleRemedy("python3"))
 	case strings.Contains(visit.Why, "No python interpreters found"):
 		return FleetNodesCheck.Unknown(result, node, "%s has no Python, which Ansible needs", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
-			WithRemedy(checks.RunOn(node, "apt-get install -y python3 || dnf install -y python3"))
+			WithRemedy(checks.Fixf("Install Python 3.").
+				DoOn(node, fix.InstallPackage{Name: "python3"}))
 
 	case strings.Contains(visit.Why, "Platform unknown on host"):
 		// Ansible could not parse the output of its Python discovery on the node.
-		remedy := visit.rerunRemedy(node, "-m raw -a true").
-			Then(checks.Advise("remove what prints this from ~/.bashrc on the node, or set ansible_python_interpreter"))
+		remedy := checks.Fixf("Remove what prints at login from ~/.bashrc on the node, or set ansible_python_interpreter.").
+			Then(visit.ansibleRemedy(checks.Fixf("This shows the text."), node, "-m raw -a true"))
 		return FleetNodesCheck.Unknown(result, node,
 			"Ansible cannot find the Python of %s, as happens when the shell prints something at login", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
-			WithRemedy(remedy, node)
+			WithRemedy(remedy)
 	case visit.Silent > 0:
 		finding = FleetNodesCheck.Unknown(result, node, "%s did not answer for %s, in the task %q", node, visit.Silent,
 			visit.Task)
 	}
 
 	// The remedy enables pipelining to reproduce a failure that is caused by sudo's requiretty option.
-	return finding.CausedBy(checks.PingRef(node), checks.HostsEntryRef(node)).
-		WithRemedy(visit.rerunRemedy(node, "-e ansible_pipelining=true -m ping -vvv"), node)
+	remedy := visit.ansibleRemedy(checks.Fixf("Find out where Ansible fails."), node,
+		"-e ansible_pipelining=true -m ping -vvv")
+	return finding.CausedBy(checks.PingRef(node), checks.HostsEntryRef(node)).WithRemedy(remedy)
 }
 
-// rerunRemedy returns a remedy that runs an Ansible module on the node with the login options that "carbonio-check
-// fleet" used. It returns nil if an option is not safe to paste into a shell.
-func (v Visit) rerunRemedy(node, moduleArgs string) checks.Remedy {
-	isSafe := func(option string) bool { return checks.IsShellSafe(strings.TrimPrefix(option, "--")) }
-	if !xslices.All(slices.Concat(v.Options, v.Withheld), isSafe) {
-		return nil
-	}
+// ansibleRemedy returns the sentence followed by a command that runs an Ansible module on the hosts, with the options
+// that "carbonio-check fleet" used.
+func (v Visit) ansibleRemedy(sentence checks.Remedy, hosts string, moduleArgs shell.Format) checks.Remedy {
+	options := xslices.Map(v.Options, func(option string) shell.Command {
+		return shell.Commandf("--%s", strings.TrimPrefix(option, "--"))
+	})
+	command := shell.Join(" ", shell.Commandf("ansible %s", hosts), shell.Join(" ", options...), shell.Commandf(moduleArgs))
 
-	command := strings.Join(slices.Concat([]string{"ansible", node}, v.Options), " ") + " " + moduleArgs
+	remedy := sentence.RunHere("%s", command)
 	if len(v.Withheld) > 0 {
-		command += "   # add " + strings.Join(v.Withheld, " and ") + ", as in this run"
+		return remedy.Then(checks.Fixf("Add %s to that command, as in this run.", v.Withheld))
 	}
-	return checks.RunHere(command)
+	return remedy
+}
+
+// LoginOptions returns the options of the visit that are safe to paste, apart from those that name the inventory.
+func (v Visit) LoginOptions() []string {
+	return xslices.Filter(v.Options, func(option string) bool {
+		return shell.IsPlain(strings.TrimPrefix(option, "--")) && !strings.HasPrefix(option, "--inventory=")
+	})
+}
+
+// FindFleetVisit returns one of the visits among the observations of all subjects. All visits of a run have the same
+// options. It finds none unless "carbonio-check fleet" made the observations, in version 0.3.0 or later.
+func FindFleetVisit(observations []checks.Observation) (Visit, bool) {
+	ofControl := xslices.Filter(observations, func(o checks.Observation) bool { return o.Subject == moduleName })
+	for result := range fleetVisitProbe.Results(checks.NewObservations(ofControl)) {
+		if len(result.Target.Ask.Options) > 0 {
+			return result.Target.Ask, true
+		}
+	}
+	return Visit{}, false
 }

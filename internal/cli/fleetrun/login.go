@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"carbonio-check/checks"
 	"carbonio-check/checks/control"
+	"carbonio-check/checks/shell"
 )
 
 // ansibleLoginFlags are the flags of ansible-playbook that affect how it logs in. The ansible command has them too.
@@ -92,5 +92,5 @@ func extractLoginOptions(inventoryPaths, ansibleArgs []string) (options, withhel
 // isFlagValueSafeToRecord reports whether the value of an Ansible flag needs no quoting and cannot be a password.
 // Of --extra-vars, only the name of a file (@FILE) is safe.
 func isFlagValueSafeToRecord(flagName, value string) bool {
-	return checks.IsShellSafe(value) && (flagName != "extra-vars" || strings.HasPrefix(value, "@"))
+	return shell.IsPlain(value) && (flagName != "extra-vars" || strings.HasPrefix(value, "@"))
 }

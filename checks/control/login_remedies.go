@@ -1,0 +1,142 @@
+package control
+
+// This file has the fixes for a failed SSH login. None of them needs the login that failed.
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+)
+
+const defaultSSHPort = 22
+
+// A workingLogin describes the nodes that refuse commands from root because of cloud-init, but that "carbonio-check
+// fleet" reached as another user.
+type workingLogin struct {
+	visit Visit
+	nodes []string
+}
+
+func findWorkingLogin(observations checks.Observations) workingLogin {
+	visits := map[string]Visit{}
+	for result := range fleetVisitProbe.Results(observations) {
+		if _, succeeded := result.Data(); succeeded {
+			visits[result.Target.Name] = result.Target.Ask
+		}
+	}
+
+	var working workingLogin
+	for result := range loginProbe.Results(observations) {
+		visit, wasVisited := visits[result.Target.Name]
+		if outcome, _ := result.Data(); wasVisited && outcome.isBlockedByCloudInit() {
+			working.visit = visit
+			working.nodes = append(working.nodes, result.Target.Name)
+		}
+	}
+	return working
+}
+
+// isBlockedByCloudInit reports whether the node ran the command that cloud-init puts in front of root's key. The text is
+// that of DISABLE_USER_OPTS in cloud-init's ssh_util.py.
+func (o loginOutcome) isBlockedByCloudInit() bool {
+	return o.State == loginCommandRefused && strings.Contains(o.Message, "Please login as the user")
+}
+
+// hasExpiredPassword reports whether sshd demands a new password, which it does even after a login with a key.
+func (o loginOutcome) hasExpiredPassword() bool {
+	return strings.Contains(o.Message, "Password change required") || strings.Contains(o.Message, "password has expired")
+}
+
+// restrictedLoginRemedy returns the remedy for a node that accepts the key, but does not run the command.
+func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working workingLogin) checks.Remedy {
+	node, params := result.Target.Name, result.Target.Ask
+	allowRoot := checks.Fixf("Remove the command with which the cloud image blocks root's SSH key.")
+
+	switch {
+	case outcome.hasExpiredPassword():
+		return checks.Fixf("Log in once by hand, and change the expired password of %s.", params.User).
+			RunHere("ssh %s", params.sshDestination())
+	case !outcome.isBlockedByCloudInit():
+		return checks.Fixf("Remove the forced command for %s on %s, from ~/.ssh/authorized_keys or from ForceCommand in "+
+			"sshd's configuration, or correct that user's login shell.", params.User, node)
+	case slices.Contains(working.nodes, node):
+		return working.visit.ansibleRemedy(allowRoot, strings.Join(working.nodes, ","),
+			`-b -m replace -a 'path=/root/.ssh/authorized_keys regexp="^no-port-forwarding.*exit 142. " backup=true'`)
+	}
+
+	return allowRoot.
+		RunOn(node, `sed -i.bak 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`).
+		Then(useAnotherUserRemedy)
+}
+
+var useAnotherUserRemedy = checks.Fixf("If root must not log in, set ansible_user and ansible_become=true in the " +
+	"inventory. For one run, use carbonio-check fleet -- --user NAME --become.")
+
+// refusedKeyRemedy returns the remedy for a node that accepts none of the user's keys.
+func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) checks.Remedy {
+	// ssh-copy-id logs in with a password. By default sshd offers that to root too, but never accepts it.
+	offersPassword := strings.Contains(outcome.Message, "password") || strings.Contains(outcome.Message, "keyboard-interactive")
+	if offersPassword && params.User != rootUser {
+		return checks.Fixf("Copy your public key to the node, with the password of %s.", params.User).
+			RunHere("ssh-copy-id %s", params.sshDestination())
+	}
+
+	addKey := checks.Fixf("Add your public key to ~%s/.ssh/authorized_keys, from the node's console or as another user.", params.User)
+	if params.User != rootUser {
+		return addKey
+	}
+	return addKey.Then(
+		checks.Fixf("PermitRootLogin must allow keys there.").RunOn(node, "sshd -T | grep permitrootlogin").Repeatable(),
+		useAnotherUserRemedy,
+	)
+}
+
+// inspectSSHServerRemedy returns a remedy that shows the state and the log of the node's SSH server.
+func inspectSSHServerRemedy(node string) checks.Remedy {
+	unit := shell.PerOS(shell.Commandf("ssh"), shell.Commandf("sshd"))
+	return checks.Fixf("Find out from the node's console why its SSH server does not serve the control node.").
+		RunOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit).
+		Repeatable()
+}
+
+func acceptHostKeyRemedy(params loginParams) checks.Remedy {
+	return checks.Fixf("Log in once, and compare the fingerprint with the node's before you accept it.").
+		RunHere("ssh %s true", params.sshDestination())
+}
+
+func forgetHostKeyRemedy(params loginParams) checks.Remedy {
+	sentence := checks.Fixf("Forget the old host key, but only if the node was installed again.")
+	if params.hasOwnPort() {
+		return sentence.RunHere("ssh-keygen -R '[%s]:%d'", params.Host, params.Port)
+	}
+	return sentence.RunHere("ssh-keygen -R %s", params.Host)
+}
+
+// tryEachSSHKeyRemedy returns a remedy that tries the user's SSH keys one at a time, to find a key that a node accepts.
+// The remedy's ssh command ignores ~/.ssh/config. Otherwise ssh would offer every IdentityFile from that file in
+// addition to the key being tried (ssh_config(5)).
+func tryEachSSHKeyRemedy(params loginParams) checks.Remedy {
+	return checks.Fixf("Find the key that the node accepts, and put the lines that this prints at the top of ~/.ssh/config.").
+		RunHere(`for key in ~/.ssh/*.pub; do
+  ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true 2>/dev/null || continue
+  printf 'Host %[3]s\n  IdentitiesOnly yes\n  IdentityFile %%s\nHost *\n' "${key%%.pub}"
+  break
+done`, cmp.Or(params.Port, defaultSSHPort), params.User, params.Host)
+}
+
+// sshDestination returns the arguments with which ssh and ssh-copy-id reach the node as Ansible does.
+func (p loginParams) sshDestination() shell.Command {
+	var port, key shell.Command
+	if p.hasOwnPort() {
+		port = shell.Commandf("-p %d", p.Port)
+	}
+	if p.Key != "" {
+		key = shell.Commandf("-i %s", p.Key)
+	}
+	return shell.Join(" ", port, key, shell.Commandf("%s@%s", p.User, p.Host))
+}
+
+func (p loginParams) hasOwnPort() bool { return p.Port > 0 && p.Port != defaultSSHPort }
