@@ -41,7 +41,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	assert.Contains(t, got, "NOT READY: 1 cause (15 failed)")
 	assert.Contains(t, got, "clock.synchronized  ×15  "+once)
 	assert.Contains(t, got,
-		`ansible all -i inventory -u root -b -m shell -a 'executable=/bin/bash echo '\''it'\'' > /etc/x'`)
+		`ansible all -i inventory -u root -b -m shell -a "executable=/bin/bash echo 'it' > /etc/x"`)
 
 	for i := range fixture.findings {
 		fixture.findings[i].Waived = &checks.Waived{Reason: "containers"}

@@ -1,100 +1,91 @@
 package report
 
+// This file chooses what goes into the generated playbook. Package playbook writes it.
+
 import (
 	"cmp"
-	_ "embed"
 	"errors"
+	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
-	"text/template"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/report/playbook"
 )
 
 // ErrNoInventory is returned by [WritePlaybook] for a run without an inventory.
 var ErrNoInventory = errors.New("--output playbook needs an inventory: name it with -i")
 
-//go:embed playbook.tmpl
-var playbookTemplate string
-
-// WritePlaybook writes the remedies as an Ansible playbook. Each step that is marked with
-// [checks.Remedy.Automatable] becomes a task, and every other step becomes a comment.
+// WritePlaybook writes the remedies as an Ansible playbook. The steps that a judge proposed with
+// [checks.Remedy.Automate] and that the runner accepted become tasks, and all other steps become comments.
 func WritePlaybook(w io.Writer, report Report) error {
 	if len(report.Run.Inventories) == 0 {
 		return ErrNoInventory
 	}
 
-	play := newAnsiblePlay(report)
+	builder := newPlaybookBuilder(report)
 	for _, entry := range entriesInPlayOrder(report.Findings) {
-		play.addProblem(entry)
+		builder.addProblem(entry)
 	}
-
-	// The template gets other delimiters, because Go's default braces would clash with Jinja's in the playbook.
-	parsed, err := template.New("").
-		Delims("<%", "%>").
-		Funcs(template.FuncMap{"comment": yamlComment, "literal": yamlLiteral, "list": yamlList}).
-		Parse(playbookTemplate)
-	if err != nil {
-		return err
-	}
-	return parsed.Execute(w, play)
+	return builder.play.Write(w, playbookIntroduction(report.Run))
 }
 
-// An ansiblePlay is the data for playbook.tmpl. The playbook has a single play. With one play for each problem,
-// Ansible would stop as soon as all hosts of one play had failed.
-type ansiblePlay struct {
-	Run           RunInfo
-	InventoryArgs string                // the -i arguments for the commands that the playbook suggests
-	Problems      [][]playTaskOrComment // the tasks and comments for each problem
+func playbookIntroduction(run RunInfo) string {
+	play := "ansible-playbook " + run.ansibleOptions() + " THIS_FILE"
 
+	lines := []string{fmt.Sprintf("Fixes for what carbonio-check %s found on %s.",
+		run.Tool, run.Started.UTC().Format("2006-01-02 at 15:04 UTC"))}
+	if run.Interrupted {
+		lines = append(lines, "That run was interrupted, so there may be more to fix.")
+	}
+	if len(run.Login.Withheld) > 0 {
+		lines = append(lines, "Add these options to the commands below, as in that run: "+strings.Join(run.Login.Withheld, " "))
+	}
+	return strings.Join(append(lines,
+		"Read this file, and delete what you do not want. Then:",
+		"  "+play+" --check --diff",
+		"  "+play,
+		"Check again afterwards, because one fault can hide another.",
+	), "\n")
+}
+
+// A playbookBuilder turns the problems of a report into a play.
+type playbookBuilder struct {
+	play      playbook.Play
 	describer describer
+	vantages  map[string]checks.Vantage
 	// exclusionReasons maps each node of the inventory to the reason why it gets no tasks, or to "" if it may get
 	// tasks.
 	exclusionReasons map[string]string
-	hasTask          map[string]bool // the set of nodes that have at least one task
 }
 
-// A playTaskOrComment is one element of the playbook: a task if Hosts is set, and a YAML comment otherwise.
-type playTaskOrComment struct {
-	Heading string // the heading of a YAML comment; omitted if the previous item has the same heading
-	Comment string
-
-	Name        string
-	Hosts, Tags []string
-	checks.Step
-}
-
-func newAnsiblePlay(report Report) *ansiblePlay {
-	play := &ansiblePlay{
-		Run:              report.Run,
-		InventoryArgs:    "-i INVENTORY",
+func newPlaybookBuilder(report Report) *playbookBuilder {
+	builder := &playbookBuilder{
 		describer:        newDescriber(report),
+		vantages:         map[string]checks.Vantage{},
 		exclusionReasons: map[string]string{},
-		hasTask:          map[string]bool{},
-	}
-	if checks.IsShellSafe(report.Run.Inventories...) {
-		play.InventoryArgs = "-i " + strings.Join(report.Run.Inventories, " -i ")
 	}
 
 	for _, node := range report.Platform.Nodes {
-		play.exclusionReasons[node.Name] = ""
+		builder.vantages[node.Name] = checks.Vantage{Node: node.Name}
+		builder.exclusionReasons[node.Name] = ""
 		if looksLikeHostPattern(node.Name) {
-			play.exclusionReasons[node.Name] = "Ansible would take the name of the node for a pattern"
+			builder.exclusionReasons[node.Name] = "Ansible would take the name of the node for a pattern"
 		}
+	}
+	for _, vantage := range report.Run.Vantages {
+		builder.vantages[vantage.Node] = vantage
 	}
 	for _, result := range report.Findings {
 		if result.Waived != nil && result.Waived.Node != "" {
-			play.exclusionReasons[result.Waived.Node] = "the node is under maintenance"
+			builder.exclusionReasons[result.Waived.Node] = "the node is under maintenance"
 		}
 	}
-	return play
+	return builder
 }
-
-// Hosts returns the sorted names of the nodes that have at least one task.
-func (p *ansiblePlay) Hosts() []string { return slices.Sorted(maps.Keys(p.hasTask)) }
 
 // entriesInPlayOrder returns the problems in the order in which the playbook fixes them. The problems of checks marked
 // FixFirst come first. The problems of other checks follow in the order of the check catalogue, which puts causes
@@ -125,93 +116,112 @@ func entriesInPlayOrder(results []Result) []*problemEntry {
 
 // addProblem adds one problem to the playbook: a comment that describes it, and then the tasks and comments for its
 // remedies.
-func (p *ansiblePlay) addProblem(entry *problemEntry) {
+func (b *playbookBuilder) addProblem(entry *problemEntry) {
 	results := entry.results()
 	status := strings.ToUpper(string(results[0].Status))
 
-	items := xslices.Map(entry.lines, func(line *entryLine) playTaskOrComment {
-		return playTaskOrComment{Comment: status + " " + line.check + ": " + p.describer.describeLine(line,
-			maxNamesInList)}
-	})
+	b.play.StartProblem(strings.Join(xslices.Map(entry.lines, func(line *entryLine) string {
+		return status + " " + line.check + ": " + b.describer.describeLine(line, maxNamesInList)
+	}), "\n"))
 	for _, remedy := range groupNodesByRemedy(results) {
-		items = append(items, p.remedyItems(results[0], remedy)...)
+		b.addRemedy(results[0], remedy)
 	}
-
-	p.Problems = append(p.Problems, items)
 }
 
-// remedyItems returns the playbook's tasks and comments for one remedy. A command that a person must run becomes a
-// comment. All later steps of the remedy then become comments too, because they may depend on that command.
-func (p *ansiblePlay) remedyItems(result Result, remedy *remedyWithNodes) []playTaskOrComment {
-	var items []playTaskOrComment
-	var manualSteps checks.Remedy
-	heading := "Not a task: " + manualFixReason(result, remedy.steps)
-
-	flushManualSteps := func() {
-		if len(manualSteps) > 0 {
-			items = append(items, p.commentItem(heading, manualSteps, remedy.nodes))
-			manualSteps = nil
-		}
-	}
-
+// addRemedy adds the tasks and comments for one remedy. A command that a person must run becomes a comment. All later
+// steps of the remedy then become comments too, because they may depend on that command.
+func (b *playbookBuilder) addRemedy(result Result, remedy *remedyWithNodes) {
+	var automated, manual checks.Remedy
 	needsPerson := result.Status == checks.Unknown
 	for _, step := range remedy.steps {
+		if step.Automation == nil && step.State != "" {
+			step.Automation = shellAutomation(result, step)
+		}
+
 		needsPerson = needsPerson || step.Run != "" && !step.Repeatable
-		if needsPerson || step.State == "" {
-			manualSteps = append(manualSteps, step)
+		if needsPerson || step.Automation == nil {
+			manual = append(manual, step)
+		} else {
+			automated = append(automated, step)
+		}
+	}
+
+	b.addTasks(result, automated, remedy.nodes)
+	switch {
+	case len(manual) == 0:
+	case len(automated) > 0 && !needsPerson:
+		b.addComment("By hand, if needed:", manual, remedy.nodes)
+	default:
+		b.addComment("Not a task: "+manualFixReason(result, manual), manual, remedy.nodes)
+	}
+}
+
+// addTasks adds the steps as tasks on the nodes that Ansible may change, and as a comment for each other node.
+func (b *playbookBuilder) addTasks(result Result, steps checks.Remedy, reportingNodes []string) {
+	var nodes []string
+	stepsByNode := map[string]checks.Remedy{}
+	for _, step := range steps {
+		stepNodes := []string{step.Node}
+		if step.Here {
+			stepNodes = reportingNodes
+		}
+		for _, node := range stepNodes {
+			stepsByNode[node] = append(stepsByNode[node], step)
+		}
+		nodes = append(nodes, stepNodes...)
+	}
+
+	for _, node := range xslices.SortedUnique(nodes) {
+		if reason, isInInventory := b.exclusionReasons[node]; reason != "" || !isInInventory {
+			b.addComment("Not a task: "+cmp.Or(reason, "the node is not in the inventory"), stepsByNode[node], []string{node})
 			continue
 		}
 
-		heading = "By hand, if needed:"
-		flushManualSteps()
-		items = append(items, p.taskItems(result, step, remedy.nodes)...)
+		b.play.AddFix(playbook.Fix{
+			Node:  b.vantages[node],
+			Check: result.Check,
+			Tags:  []string{result.Subject(), result.Check},
+			Steps: xslices.Map(stepsByNode[node], func(step checks.Step) checks.Automation { return *step.Automation }),
+		})
 	}
-
-	if needsPerson {
-		heading = "Not a task: " + manualFixReason(result, manualSteps)
-	}
-	flushManualSteps()
-	return items
 }
 
-// taskItems returns one task that runs the step on the nodes that Ansible may change, and a comment for each other
-// node.
-func (p *ansiblePlay) taskItems(result Result, step checks.Step, nodes []string) []playTaskOrComment {
-	if !step.Here {
-		nodes = []string{step.Node}
-	}
-	task := playTaskOrComment{
-		Name: result.Check + ": " + result.checkTitle,
-		Tags: []string{result.Subject(), result.Check},
-		Step: step,
-	}
-
-	var items []playTaskOrComment
-	for _, node := range nodes {
-		if reason, isInInventory := p.exclusionReasons[node]; reason != "" || !isInInventory {
-			heading := "Not a task: " + cmp.Or(reason, "the node is not in the inventory")
-			items = append(items, p.commentItem(heading, checks.Remedy{step}, []string{node}))
-			continue
-		}
-		task.Hosts = append(task.Hosts, node)
-		p.hasTask[node] = true
-	}
-
-	if len(task.Hosts) > 0 {
-		items = append(items, task)
-	}
-	return items
-}
-
-// commentItem returns a comment with steps that a person must carry out on the nodes.
-func (p *ansiblePlay) commentItem(heading string, steps checks.Remedy, nodes []string) playTaskOrComment {
-	rows := remedyRows(p.describer.assignRemedyToNodes(steps, nodes, false))
+// addComment adds a comment with steps that a person must carry out on the nodes.
+func (b *playbookBuilder) addComment(heading string, steps checks.Remedy, nodes []string) {
+	rows := remedyRows(b.describer.assignRemedyToNodes(steps, nodes, false))
 	lines := xslices.Map(rows, func(row detailRow) string { return "  " + row.text })
-	return playTaskOrComment{Heading: heading, Comment: strings.Join(lines, "\n")}
+	b.play.AddComment(heading + "\n" + strings.Join(lines, "\n"))
+}
+
+// shellAutomation returns the task for a step of a module that was written for 0.3.0, which knew no typed actions.
+// The task reports a change if the step's state command prints something else afterwards.
+func shellAutomation(result Result, step checks.Step) *checks.Automation {
+	script := strings.Join([]string{
+		"state() { bash -c " + shell.Quote(step.State).String() + " 2>&1 | cksum; }",
+		"before=$(state)",
+		"DEBIAN_FRONTEND=noninteractive bash -ec " + shell.Quote(step.Run).String() + " </dev/null || exit",
+		`[ "$(state)" = "$before" ] || echo CHANGED`,
+	}, "\n")
+
+	return &checks.Automation{Tasks: []checks.Task{{
+		Name:   result.Check + ": " + result.checkTitle,
+		Module: "ansible.builtin.shell",
+		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText(script + "\n")},
+		Keywords: map[string]checks.TaskValue{
+			"register":     checks.TaskText("result"),
+			"changed_when": checks.TaskExpression(`result.stdout.endswith("CHANGED")`),
+		},
+	}}}
 }
 
 // manualFixReason returns why the steps of the result's remedy are left to a person.
 func manualFixReason(result Result, steps checks.Remedy) string {
+	for _, step := range steps {
+		if step.Automation != nil && step.Automation.Withheld != "" {
+			return step.Automation.Withheld
+		}
+	}
+
 	switch {
 	case result.Status == checks.Unknown:
 		return "it could not be checked"
@@ -231,25 +241,4 @@ func manualFixReason(result Result, steps checks.Remedy) string {
 	default:
 		return "it needs a decision, or may stop something"
 	}
-}
-
-// The functions below write YAML by hand, because the YAML library does not keep comments between tasks in place.
-// They rely on all text being sanitized, so that "\n" is the only line break.
-
-// yamlComment returns the text as comment lines at the indentation of a task.
-func yamlComment(text string) string { return "    # " + strings.ReplaceAll(text, "\n", "\n    # ") }
-
-// yamlList returns a flow sequence of the items, which must not contain characters that need escaping.
-func yamlList(items []string) string { return `["` + strings.Join(items, `", "`) + `"]` }
-
-// yamlLiteral returns the text as a block scalar for a task's variable, which Ansible will not expand.
-func yamlLiteral(text string) string {
-	header := "|-"
-	if strings.TrimSpace(text) != text {
-		header = "|2-"
-	}
-	if jinjaStartPattern.MatchString(text) {
-		header = "!unsafe " + header
-	}
-	return strings.ReplaceAll(header+"\n"+text, "\n", "\n          ")
 }

@@ -9,12 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
 // renderPlaybook returns the playbook for findings on the nodes a, b and "a,b". It also returns the tasks as a YAML
-// parser reads them, each in the form `["a"] command`.
+// parser reads them, each in the form `["a"] command`, or `command` for a task of all nodes in the play.
 func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, tasks []string) {
 	t.Helper()
 	nodes := []platform.Node{{Name: "a"}, {Name: "b"}, {Name: "a,b"}}
@@ -25,29 +26,37 @@ func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, 
 			runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{}),
 	)
 
-	require.True(t, strings.HasSuffix(playbook, "check again: carbonio-check fleet -i inventory\"\n"), playbook)
-
 	var plays []struct {
 		Tasks []struct {
-			When string
-			Vars struct{ Fix string }
+			When    string
+			Command struct{ Cmd string }
 		}
 	}
 
 	document, err := platform.ParseYAML([]byte(playbook))
 	require.NoError(t, err, playbook)
 	require.NoError(t, document.Load(&plays))
-	allTasks := plays[0].Tasks
 
-	for _, task := range allTasks[:len(allTasks)-1] {
-		tasks = append(tasks, strings.TrimPrefix(task.When, "inventory_hostname in ")+" "+task.Vars.Fix)
+	for _, task := range plays[0].Tasks {
+		if task.Command.Cmd != "" {
+			tasks = append(tasks, strings.TrimSpace(strings.TrimPrefix(task.When, "inventory_hostname in ")+" "+task.Command.Cmd))
+		}
 	}
-
 	return playbook, tasks
 }
 
+// A commandAction is an action whose command and task are the same text.
+type commandAction string
+
+func (a commandAction) Command() shell.Command { return shell.Quote(string(a)) }
+
+func (a commandAction) Automation() checks.Automation {
+	args := map[string]checks.TaskValue{"cmd": checks.TaskText(a)}
+	return checks.Automation{Tasks: []checks.Task{{Name: "Run " + string(a), Module: "command", Args: args}}}
+}
+
 func automatableRemedy(command string) checks.Remedy {
-	return checks.RunHere(command).Automatable("cat /etc/x")
+	return checks.Remedy{}.Automate(commandAction(command))
 }
 
 func failureOn(node, id string, fix checks.Remedy) checks.Finding {
@@ -60,49 +69,70 @@ func TestPlaybookOrder(t *testing.T) {
 
 	_, tasks := renderPlaybook(t,
 		failureOn("a", "hosts.self",
-			automatableRemedy("one").Then(checks.RunHere("look").Repeatable(), automatableRemedy("two"))),
+			automatableRemedy("one").Then(checks.Remedy{}.RunHere("look").Repeatable(), automatableRemedy("two"))),
 		failureOn("a", "system.locale", automatableRemedy("locale")),
 		failureOn("b", "system.locale", automatableRemedy("locale")),
 		warning, failureOn("", "clock.timezone", automatableRemedy("zone").OnNode("b")),
 		failureOn("a", "services.units", automatableRemedy("start")),
-		failureOn("b", "services.units", checks.RunHere("start")))
+		failureOn("b", "services.units", checks.Remedy{}.RunHere("start")))
 
-	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `["a", "b"] locale`, `["b"] zone`, `["a"] start`},
+	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `locale`, `["b"] zone`, `["a"] start`},
 		tasks)
 }
 
 func TestPlaybookExplainsOmittedFixes(t *testing.T) {
 	unknown := failureOn("a", "hosts.self", automatableRemedy("x"))
 	waived := failureOn("b", "hosts.nodes", automatableRemedy("waived"))
+	withheld := failureOn("a", "hosts.self", automatableRemedy("x"))
 	unknown.Status = checks.Unknown
+	withheld.Remedy[0].Automation.Withheld = "the runner's reason"
+	withheld.Remedy[0].Repeatable = false
 	waived.Waived = &checks.Waived{Node: "b"}
 
 	tests := map[string]checks.Finding{
-		"look at it and decide": failureOn("a", "hosts.self", checks.RunHere("x").Repeatable()),
-		"a cluster":             failureOn("a", "kafka.brokers", checks.RunHere("x")),
-		"disks or data":         failureOn("a", "storage.disks", checks.RunHere("mkfs").Then(automatableRemedy("x"))),
+		"look at it and decide": failureOn("a", "hosts.self", checks.Remedy{}.RunHere("x").Repeatable()),
+		"a cluster":             failureOn("a", "kafka.brokers", checks.Remedy{}.RunHere("x")),
+		"disks or data":         failureOn("a", "storage.disks", checks.Remedy{}.RunHere("mkfs").Then(automatableRemedy("x"))),
 		"needs a decision":      failureOn("a", "hosts.self", automatableRemedy("x\x1b")),
 		"not in the inventory":  failureOn("control", "hosts.self", automatableRemedy("x")),
 		"a pattern":             failureOn("a,b", "hosts.self", automatableRemedy("x")),
 		"under maintenance":     failureOn("", "clock.timezone", automatableRemedy("x").OnNode("b")),
 		"could not be checked":  unknown,
+		"the runner's reason":   withheld,
 	}
 
 	for reason, finding := range tests {
 		playbook, tasks := renderPlaybook(t, finding, waived)
 		assert.Empty(t, tasks, reason)
-		assert.Regexp(t, "# Not a task: .*"+reason+"(?s).*#   x", playbook)
+		assert.Regexp(t, "# Not a task: .*"+reason+"(?s).*#   '?x", playbook)
 		assert.NotContains(t, playbook, "waived")
 	}
 }
 
 func TestPlaybookKeepsTextAsText(t *testing.T) {
 	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
-	f := failureOn("a", "hosts.self", checks.Advise(task).Then(automatableRemedy(command)))
+	f := failureOn("a", "hosts.self", checks.Remedy{{Advice: task}}.Then(automatableRemedy(command)))
 	f.Message = checks.Textf("%s", task)
 	playbook, tasks := renderPlaybook(t, f)
-	assert.Equal(t, []string{`["a"] ` + command}, tasks)
-	assert.Contains(t, playbook, "fix: !unsafe")
+	assert.Equal(t, []string{strings.TrimSpace(command)}, tasks)
+	assert.Contains(t, playbook, "cmd: !unsafe")
+}
+
+// A module that was written for 0.3.0 marks a step as a task with a state command.
+func TestPlaybookRunsStepsWithAStateCommand(t *testing.T) {
+	remedy := checks.Remedy{{Run: "touch /etc/x", Here: true, Repeatable: true, State: "ls /etc/x"}}
+	playbook, _ := renderPlaybook(t, failureOn("a", "hosts.self", remedy))
+	assert.Regexp(t, `(?s)ansible.builtin.shell:.*bash -c 'ls /etc/x'.*bash -ec 'touch /etc/x'`, playbook)
+}
+
+func TestAnsibleCommandsRepeatTheLoginOfTheRun(t *testing.T) {
+	run := RunInfo{Inventories: []string{"inventory"}}
+	assert.Equal(t, "-i inventory -u root", run.ansibleOptions())
+
+	run.Login = AnsibleLogin{IsKnown: true, Options: []string{"--user=ubuntu", "--become"}}
+	assert.Contains(t, playbookIntroduction(run), "ansible-playbook -i inventory --user=ubuntu --become THIS_FILE")
+	assert.Equal(t, "ansible a -i inventory --user=ubuntu --become -b -m shell -a 'executable=/bin/bash true'",
+		describer{run: run}.ansibleCommand([]string{"a"}, "true"))
 }
 
 func TestPlaybookNeedsAnInventory(t *testing.T) {

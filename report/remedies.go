@@ -3,6 +3,7 @@ package report
 // This file combines the remedies of several results into text that an administrator can paste into a shell.
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
@@ -10,7 +11,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/report/playbook"
 	"carbonio-check/report/terminal"
 )
 
@@ -30,9 +33,7 @@ func groupNodesByRemedy(results []Result) []*remedyWithNodes {
 			continue
 		}
 
-		// The map key includes all fields of the steps, not just the commands. The same command may be marked as safe
-		// to repeat on one node but not on another, and those remedies must stay separate.
-		key := fmt.Sprint([]checks.Step(steps))
+		key := remedyKey(steps)
 		if remediesByKey[key] == nil {
 			remediesByKey[key] = &remedyWithNodes{steps: steps}
 			remedies = append(remedies, remediesByKey[key])
@@ -44,6 +45,17 @@ func groupNodesByRemedy(results []Result) []*remedyWithNodes {
 		remedy.nodes = xslices.SortedUnique(remedy.nodes)
 	}
 	return remedies
+}
+
+// remedyKey returns a text that is equal for equal remedies. It covers more than the commands, because the same command
+// may be safe to repeat or to automate on one node but not on another.
+func remedyKey(steps checks.Remedy) string {
+	var key strings.Builder
+	encoder := json.NewEncoder(&key)
+	for _, step := range steps {
+		_ = encoder.Encode([]any{step, step.Here, step.State, step.Automation}) // These types always encode.
+	}
+	return key.String()
 }
 
 // nodeNeutralRemedy returns the result's remedy without the reporting node's name, so that the remedies of different
@@ -97,8 +109,8 @@ func (d describer) assignRemedyToNodes(remedy checks.Remedy, nodes []string, pre
 // canRunWithAnsible reports whether the remedy may run unattended on all of the nodes at once.
 // Every command must be marked as safe to repeat, because other commands might prompt, or restart a service everywhere.
 func (d describer) canRunWithAnsible(remedy checks.Remedy, nodes []string) bool {
-	hasUsableInventory := len(d.run.Inventories) > 0 && checks.IsShellSafe(d.run.Inventories...)
-	if !hasUsableInventory || slices.ContainsFunc(nodes, looksLikeHostPattern) {
+	hasUsableInventory := len(d.run.Inventories) > 0 && shell.IsPlain(d.run.Inventories...)
+	if !hasUsableInventory || len(d.run.Login.Withheld) > 0 || slices.ContainsFunc(nodes, looksLikeHostPattern) {
 		return false
 	}
 
@@ -108,13 +120,10 @@ func (d describer) canRunWithAnsible(remedy checks.Remedy, nodes []string) bool 
 }
 
 var (
-	// jinjaStartPattern matches the start of a Jinja expression, statement or comment.
-	jinjaStartPattern = regexp.MustCompile(`\{[{%#]`)
-
-	// ansibleSyntaxPattern matches the parts of a command that Ansible would remove or change: templates,
+	// ansibleSyntaxPattern matches the parts of a command, apart from templates, that Ansible would remove or change:
 	// here-documents, options of the shell module, and some escapes. See Ansible's parsing/splitter.py.
-	ansibleSyntaxPattern = regexp.MustCompile(jinjaStartPattern.String() +
-		`|<<|(^|\s)(chdir|creates|removes|executable|stdin\w*|strip_empty_ends|warn)=|\\[=NUu\s]|\\x.?[^[:xdigit:]]`)
+	ansibleSyntaxPattern = regexp.MustCompile(
+		`<<|(^|\s)(chdir|creates|removes|executable|stdin\w*|strip_empty_ends|warn)=|\\[=NUu\s]|\\x.?[^[:xdigit:]]`)
 
 	// balancedQuotesPattern matches a text in which every opening quote has a closing one.
 	balancedQuotesPattern = regexp.MustCompile(`^([^'"]|'[^']*'|"[^"]*")*$`)
@@ -124,19 +133,33 @@ var (
 // Ansible rejects unbalanced quotes even in a comment, and treats a backslash as an escape everywhere.
 func survivesAnsibleParsing(commands string) bool {
 	withoutEscapedQuotes := strings.NewReplacer(`\'`, "", `\"`, "").Replace(commands)
-	return balancedQuotesPattern.MatchString(withoutEscapedQuotes) && !ansibleSyntaxPattern.MatchString(commands)
+	return balancedQuotesPattern.MatchString(withoutEscapedQuotes) &&
+		!playbook.HasTemplate(commands) && !ansibleSyntaxPattern.MatchString(commands)
 }
 
 // looksLikeHostPattern reports whether Ansible or a shell would read the node's name as more than one host name.
 func looksLikeHostPattern(node string) bool {
-	return !checks.IsShellSafe(node) || strings.ContainsAny(node, ",:@") || node == "all"
+	return !shell.IsPlain(node) || strings.ContainsAny(node, ",:@") || node == "all"
 }
 
-// ansibleCommand returns an ad hoc command that runs the commands on the nodes. Like Carbonio's playbooks,
-// it logs in as root.
+// ansibleCommand returns an ad hoc command that runs the commands as root on the nodes.
 func (d describer) ansibleCommand(nodes []string, commands string) string {
-	return fmt.Sprintf("ansible %s -i %s -u root -b -m shell -a 'executable=/bin/bash %s'",
-		d.ansibleHostPattern(nodes), strings.Join(d.run.Inventories, " -i "), strings.ReplaceAll(commands, "'", `'\''`))
+	return fmt.Sprintf("ansible %s %s -b -m shell -a %s",
+		d.ansibleHostPattern(nodes), d.run.ansibleOptions(), shell.Quote("executable=/bin/bash "+commands))
+}
+
+// ansibleOptions returns the options with which Ansible reaches the nodes: the inventories, and the login that
+// "carbonio-check fleet" used. After any other run it logs in as root, like Carbonio's playbooks.
+func (r RunInfo) ansibleOptions() string {
+	inventories := "-i INVENTORY"
+	if shell.IsPlain(r.Inventories...) {
+		inventories = "-i " + strings.Join(r.Inventories, " -i ")
+	}
+
+	if !r.Login.IsKnown {
+		return inventories + " -u root"
+	}
+	return strings.Join(append([]string{inventories}, r.Login.Options...), " ")
 }
 
 // ansibleHostPattern returns the Ansible host pattern that selects the given nodes. If these are most nodes of a large

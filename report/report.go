@@ -49,10 +49,22 @@ type RunInfo struct {
 	Asked       []string         `json:"asked,omitempty"`     // the requested modules and checks; empty means all
 	Skipped     []string         `json:"skipped,omitempty"`   // the modules and checks excluded with --skip
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
+	// Login is how Ansible logged in to the nodes. Suggested Ansible commands do the same.
+	Login AnsibleLogin `json:"-"`
 	// Notes warn the reader about the report's inputs, such as a truncated observations file.
 	Notes []string `json:"notes,omitempty"`
 	// Unexamined lists important things that no check can verify, and that the verdict therefore does not cover.
 	Unexamined []string `json:"unexamined,omitempty"`
+}
+
+// An AnsibleLogin holds the login options of the Ansible that "carbonio-check fleet" ran.
+type AnsibleLogin struct {
+	// IsKnown is false for a run that did not use Ansible.
+	IsKnown bool
+	// Options are safe to paste, such as "--user=admin".
+	Options []string
+	// Withheld names further options, whose values were not recorded.
+	Withheld []string
 }
 
 // endTime returns when the run ended.

@@ -39,8 +39,8 @@ func Read(name string, content []byte) (Report, error) {
 // UpgradeStored converts a result that was decoded from a file to the form that this release uses.
 // It translates old check IDs and targets, fills in the fields that earlier releases lacked, and sanitizes the text.
 func (r Result) UpgradeStored() Result {
-	if len(r.Steps) == 0 { // Releases before 0.3 stored only the remedy's text.
-		r.Steps = checks.Run(r.Remedy)
+	if len(r.Steps) == 0 && r.Remedy != "" { // Releases before 0.3 stored only the remedy's text.
+		r.Steps = checks.Remedy{{Run: r.Remedy}}
 	}
 	if len(r.Sources) == 0 && r.Source != "" { // Version 1 of the format stored only the titles of the sources.
 		r.Sources = []Source{{Title: r.Source}}

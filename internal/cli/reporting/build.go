@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/control"
 	"carbonio-check/checks/upgrade"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -50,6 +51,9 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 	if inventory := scope.Topology.Inventory; inventory != nil {
 		run.Inventory = inventory.File
 		run.Inventories = append([]string{inventory.File}, inventory.Others...)
+	}
+	if visit, found := control.FindFleetVisit(record.Observations); found {
+		run.Login = report.AnsibleLogin{IsKnown: true, Options: visit.LoginOptions(), Withheld: visit.Withheld}
 	}
 	return run
 }

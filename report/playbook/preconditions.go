@@ -1,0 +1,118 @@
+package playbook
+
+// This file writes the first tasks of the play, which stop an outdated playbook before it changes anything.
+
+import (
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// The preconditions of a node that was checked before the installation. Carbonio's packages are named as
+// packages.IsCarbonioName says.
+var (
+	noVersionFile = checks.Precondition{
+		Path:         "/opt/zextras/.version",
+		Pattern:      `\S`,
+		MustNotMatch: true,
+		Expected:     "Carbonio is not installed",
+	}
+	noDebianPackages = checks.Precondition{
+		Path:         "/var/lib/dpkg/status",
+		Pattern:      `^Package: (carbonio(?!-check$)|service-discover).*\nStatus: \w+ ok (?!config-files|not-installed)`,
+		MustNotMatch: true,
+		Expected:     "Carbonio is not installed",
+	}
+)
+
+func (p *Play) require(node string, precondition checks.Precondition) {
+	if p.nodesByPrecondition == nil {
+		p.nodesByPrecondition = map[checks.Precondition][]string{}
+	}
+	if p.nodesByPrecondition[precondition] == nil {
+		p.preconditions = append(p.preconditions, precondition)
+	}
+	p.nodesByPrecondition[precondition] = append(p.nodesByPrecondition[precondition], node)
+}
+
+// requireNotInstalled adds the precondition that Carbonio has not been installed since the check. It returns the nodes
+// that must ask rpm, whose database is no text file.
+func (p *Play) requireNotInstalled() (rpmNodes []string) {
+	for _, name := range slices.Sorted(maps.Keys(p.nodes)) {
+		node := p.nodes[name]
+		if node.Phase != checks.Preinstall {
+			continue
+		}
+
+		p.require(name, noVersionFile)
+		if node.OS.Family() == "rhel" {
+			rpmNodes = append(rpmNodes, name)
+		} else {
+			p.require(name, noDebianPackages)
+		}
+	}
+	return rpmNodes
+}
+
+// writePreconditions writes the tasks that compare the nodes with what was observed. If one node differs, all stop,
+// because a node's tasks may write the name or address of another.
+func (p *Play) writePreconditions(out *yamlWriter) {
+	if rpmNodes := p.requireNotInstalled(); len(rpmNodes) > 0 {
+		out.lines(taskIndent, `
+- name: Stop if Carbonio has been installed since the check  # noqa: command-instead-of-module
+  tags: [always]
+  ansible.builtin.command: rpm -qa --qf '%{NAME}\n' 'carbonio*' 'service-discover*'
+  register: carbonio_packages
+  check_mode: false
+  changed_when: false
+  failed_when: carbonio_packages.stdout_lines | difference(['carbonio-check']) | length > 0
+  any_errors_fatal: true`)
+		out.field(keywordIndent, "when", checks.TaskExpression(nodeCondition(rpmNodes)))
+		out.blankLine()
+	}
+	if len(p.preconditions) == 0 {
+		return
+	}
+
+	paths := xslices.Map(p.preconditions, func(precondition checks.Precondition) string { return precondition.Path })
+	out.lines(taskIndent, `
+- name: Read the files that were checked
+  tags: [always]
+  ansible.builtin.slurp:
+    src: "{{ item }}"
+  register: checked_files
+  failed_when: false  # A missing file counts as empty.
+  no_log: true`)
+	out.field(keywordIndent, "loop", checks.TaskList(xslices.SortedUnique(paths)))
+	out.blankLine()
+
+	out.lines(taskIndent, `
+- name: Stop if a node has changed since the check
+  tags: [always]
+  ansible.builtin.assert:
+    that: (text is regex(item.pattern, multiline=true)) == item.must_match
+    fail_msg: "{{ item.path }} has changed since the check, so check again. Expected: {{ item.expected }}"
+    quiet: true
+  vars:
+    text: "{{ (checked_files.results | selectattr('item', '==', item.path) | first).content | default('') | b64decode }}"
+  any_errors_fatal: true
+  when: inventory_hostname in item.nodes | default([inventory_hostname])
+  loop_control:
+    label: "{{ item.path }}"
+  loop:`)
+	for _, precondition := range p.preconditions {
+		fields := []field{
+			{"path", checks.TaskText(precondition.Path)},
+			{"expected", checks.TaskText(precondition.Expected)},
+			{"pattern", checks.TaskText(precondition.Pattern)},
+			{"must_match", checks.TaskFlag(!precondition.MustNotMatch)},
+		}
+		if nodes := xslices.SortedUnique(p.nodesByPrecondition[precondition]); len(nodes) < len(p.nodes) {
+			fields = append(fields, field{"nodes", checks.TaskList(nodes)})
+		}
+		out.listItem(keywordIndent+indentStep, fields)
+	}
+	out.blankLine()
+}
