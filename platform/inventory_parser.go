@@ -149,6 +149,8 @@ var yamlExtensions = []string{".yml", ".yaml", ".json"}
 var (
 	yamlFirstLinePattern = regexp.MustCompile(`^(---|%YAML|\{|["']?\w[\w.-]*["']? *:(\s|$))`)
 	anyINISectionPattern = regexp.MustCompile(`(?m)^\[[\w:-]+\]`)
+	// pluginKeyPattern matches the top-level key with which a file names the inventory plugin that it configures.
+	pluginKeyPattern = regexp.MustCompile(`(?m)^plugin *: +["']?\w`)
 )
 
 // detectInventoryFormat returns the format in which Ansible would read the file.
@@ -162,6 +164,11 @@ func detectInventoryFormat(file, content string) (inventoryFormat, error) {
 	if strings.HasPrefix(content, "#!") {
 		return 0, errors.New(
 			`a script that generates an inventory: give what it prints ("ansible-inventory --list -y -i FILE > inventory.yml")`,
+		)
+	}
+	if pluginKeyPattern.MatchString(content) {
+		return 0, errors.New(
+			`configures an inventory plugin, which only Ansible can run: give what it prints ("ansible-inventory --list -y -i INVENTORY > inventory.yml")`,
 		)
 	}
 

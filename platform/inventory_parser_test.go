@@ -158,7 +158,7 @@ func TestParseRefuses(t *testing.T) {
 		"x.y.z k='$ANSIBLE_VAULT;1.1'":                     "inv:1: the value of k is encrypted with Ansible Vault",
 		"$ANSIBLE_VAULT;1.1;AES256\n6130":                  "inv: encrypted with Ansible Vault",
 		"#!/usr/bin/env python3\n":                         "inv: a script that generates an inventory",
-		"plugin: aws_ec2":                                  "inv:1: expected keys and values",
+		"region: eu-west":                                  "inv:1: expected keys and values",
 		"all: [a]":                                         "inv:1: expected keys and values",
 		"all:\n  host:":                                    "inv:2: expected hosts, children or vars in the group all",
 		"all:\n\thosts:":                                   "inv:2: a tab",
@@ -244,4 +244,18 @@ func FuzzParseInventory(f *testing.F) {
 			require.NotEmpty(t, n.Name)
 		}
 	})
+}
+
+func TestPluginConfigurationIsNamed(t *testing.T) {
+	for _, content := range []string{
+		"plugin: community.general.proxmox\nurl: https://pve.example.com:8006\n",
+		"---\nstrict: false\nplugin: \"ansible.builtin.constructed\"\n",
+	} {
+		_, err := ParseInventory("groups.yml", strings.NewReader(content))
+		require.ErrorContains(t, err, "inventory plugin")
+		require.ErrorContains(t, err, "ansible-inventory --list -y")
+	}
+
+	_, err := ParseInventory("hosts.yml", strings.NewReader("plugin:\n  hosts:\n    a.example.com:\n"))
+	require.NoError(t, err, "a group may be called plugin")
 }
