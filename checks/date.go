@@ -2,6 +2,7 @@ package checks
 
 import (
 	"errors"
+	"strings"
 	"time"
 )
 
@@ -36,10 +37,19 @@ func (d Date) String() string {
 // MarshalText returns the same text as String.
 func (d Date) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText parses a day, or a time with its zone.
+// dateLayouts are the forms that a date can have, once it has a "T" before its time and no space before its zone.
+var dateLayouts = []string{
+	time.DateOnly, rfc3339Minutes, time.RFC3339, "2006-01-02T15:04Z0700", "2006-01-02T15:04:05Z0700",
+}
+
+// UnmarshalText parses a day, or a time with its zone. It also accepts the spaces and the zone without a colon that
+// date(1) prints.
 func (d *Date) UnmarshalText(text []byte) error {
-	for _, layout := range []string{time.DateOnly, rfc3339Minutes, time.RFC3339} {
-		if start, err := time.Parse(layout, string(text)); err == nil {
+	normalized := strings.Replace(string(text), " ", "T", 1)
+	normalized = strings.Replace(normalized, " ", "", 1)
+
+	for _, layout := range dateLayouts {
+		if start, err := time.Parse(layout, normalized); err == nil {
 			*d = Date{start: start, isWholeDay: layout == time.DateOnly}
 			return nil
 		}
