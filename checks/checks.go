@@ -10,6 +10,9 @@ type Module struct {
 	Checks []*Check
 	// Settings are the values that a user can change for this module.
 	Settings []AnySetting
+	// AddFacts adds the module's observations about the names and addresses of nodes to facts. It is optional, and runs
+	// before any judge; see [Scope.Identity].
+	AddFacts func(Scope, Observations, Facts)
 	// Judge derives findings from the observations of all nodes. It must be a pure function.
 	Judge func(Scope, Observations) ([]Finding, []Cluster)
 	// Conclude derives further findings from the findings of earlier modules and of this module's Judge. It runs before

@@ -25,6 +25,8 @@ type Scope struct {
 	Settings Settings `json:"-"`
 	// Inputs holds the values that the command hands to modules; see [Input].
 	Inputs Inputs `json:"-"`
+	// Identities holds the identity of each node by lower-case name; read it with [Scope.Identity]. The runner sets it.
+	Identities map[string]Identity `json:"-"`
 	// Notes are remarks about the configuration that the report must show.
 	Notes []string `json:"-"`
 	// EveryPass keeps every finding separate. Otherwise similar findings are merged on large platforms; see [Tally].

@@ -34,6 +34,12 @@ func IsValidFQDN(name string) bool {
 	return xslices.All(labels, isValidDNSLabel) && !hasOnlyCharsFrom(topLevelLabel, decimalDigits)
 }
 
+// ShortHostname returns a host name without its domain.
+func ShortHostname(name string) string {
+	short, _, _ := strings.Cut(name, ".")
+	return short
+}
+
 func isValidDNSLabel(label string) bool {
 	if label == "" || len(label) > maxDNSLabelBytes {
 		return false

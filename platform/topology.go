@@ -53,6 +53,9 @@ func (n Node) HasGuessedAddress() bool {
 	return n.AddressFrom == addressFromAnsibleHost || n.AddressFrom == addressGuessedFromAnsibleHost
 }
 
+// HasAddressFromDNS reports whether the node's address comes from the system's resolver, because /etc/hosts lacks it.
+func (n Node) HasAddressFromDNS() bool { return n.AddressFrom == addressFromDNS }
+
 // Has reports whether the node has at least one of the components. Every node has [ComponentAny].
 func (n Node) Has(components ...Component) bool {
 	for _, component := range components {

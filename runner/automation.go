@@ -2,6 +2,7 @@ package runner
 
 import (
 	"cmp"
+	"fmt"
 
 	"carbonio-check/checks"
 )
@@ -17,12 +18,33 @@ func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 	for _, finding := range findings {
 		for i := range finding.Remedy {
 			step := &finding.Remedy[i]
+			if step.Automation == nil {
+				continue
+			}
+
 			node := cmp.Or(step.Node, finding.Vantage)
-			if step.Automation != nil && step.Automation.OnlyBeforeInstallation && phases[node] != checks.Preinstall {
-				withhold(step, "Carbonio is installed on the node, and depends on its names, addresses and time")
+			if reason := reasonToWithhold(scope, node, phases[node], step.Automation); reason != "" {
+				withhold(step, reason)
 			}
 		}
 	}
+}
+
+// reasonToWithhold returns why a proposed change to a node must be left to a person, or "" if it may be automated.
+func reasonToWithhold(scope checks.Scope, node string, phase checks.Phase, automation *checks.Automation) string {
+	if conflict := scope.Identity(node).Conflict; conflict != "" {
+		return conflict
+	}
+	if automation.OnlyBeforeInstallation && phase != checks.Preinstall {
+		return "Carbonio is installed on the node, and depends on its names, addresses and time"
+	}
+
+	for _, written := range automation.Addresses {
+		if identity := scope.Identity(written.Node); !identity.IsConfirmed || identity.Address != written.Address {
+			return fmt.Sprintf("no independent source confirms that %s is the address of %s", written.Address, written.Node)
+		}
+	}
+	return ""
 }
 
 // withhold leaves a step to a person. The step is no longer repeatable either, because reports offer repeatable steps

@@ -25,6 +25,7 @@ type Judgement struct {
 // apply, reports a check without findings as unknown, applies waivers, and attributes findings to root causes.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c := newFindingCollector(suite, run)
+	c.run.Scope.Identities = c.identifyNodes()
 	outputs := c.runJudges()
 
 	// Findings are large, so growing the slice step by step would spend much time on copying.
@@ -32,7 +33,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	for _, output := range outputs {
 		capacity += len(output.findings)
 	}
-	c.findings = make([]checks.Finding, 0, capacity)
+	c.findings = slices.Grow(c.findings, capacity)
 
 	for i, module := range suite.Modules() {
 		c.collectModuleFindings(module, outputs[i])
@@ -43,7 +44,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	findings = append(findings, waiverWarnings...)
 	sortFindings(suite, findings)
 	run.Scope.FitRemedies(findings)
-	decideAutomation(run.Scope, findings)
+	decideAutomation(c.run.Scope, findings)
 
 	return Judgement{
 		Findings: findings,

@@ -46,7 +46,7 @@ var everyPackage = []string{
 }
 
 // sharedCheckPackages are the packages below checks that are not modules, and that modules may therefore import.
-var sharedCheckPackages = []string{"cluster", "packages", "systemd", "carbonio", "peer", "shell", "fix", "firewall", "checkstest"}
+var sharedCheckPackages = []string{"cluster", "packages", "systemd", "carbonio", "peer", "shell", "fix", "firewall", "identity", "checkstest"}
 
 func isWithin(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/identity"
 )
 
 var (
@@ -64,19 +65,32 @@ func judgeCase(
 		require.NoError(t, suite.ValidateFields(o), "%s %s from %s", o.Kind, o.Target.Name, o.Vantage)
 	}
 
-	findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+	findings, clusters := RunJudge(module, testCase.Scope, testCase.Seen)
 	RequireValidFindings(t, module, findings, clusters)
 	testCase.Scope.FitRemedies(findings)
 	requireWellFormedMessages(t, findings, testCase.Seen)
 
 	reversed := slices.Clone(testCase.Seen)
 	slices.Reverse(reversed)
-	fromReversed, _ := module.Judge(testCase.Scope, checks.NewObservations(reversed))
+	fromReversed, _ := RunJudge(module, testCase.Scope, reversed)
 	testCase.Scope.FitRemedies(fromReversed)
 	AssertSameItems(t, splitParagraphs(RenderFindings(findings)), splitParagraphs(RenderFindings(fromReversed)),
 		"the order of observations changes the findings")
 
 	return findings, clusters
+}
+
+// RunJudge calls a module's judge. The identities of the nodes rest on the facts of that module alone.
+func RunJudge(
+	module *checks.Module, scope checks.Scope, observations []checks.Observation,
+) ([]checks.Finding, []checks.Cluster) {
+	facts := checks.Facts{}
+	if module.AddFacts != nil {
+		module.AddFacts(scope, checks.NewObservations(observations), facts)
+	}
+
+	scope.Identities = identity.Resolve(scope.Topology, facts)
+	return module.Judge(scope, checks.NewObservations(observations))
 }
 
 // RequireValidFindings fails the test if a judge's results break a rule of package checks that holds for all
@@ -173,7 +187,7 @@ func ObserveAndJudge(t *testing.T, module *checks.Module, scope checks.Scope, ho
 	RequireValidModule(t, module)
 
 	observations := Observe(t, module, scope, host)
-	findings, clusters := module.Judge(scope, checks.NewObservations(observations))
+	findings, clusters := RunJudge(module, scope, observations)
 	scope.FitRemedies(findings)
 
 	RequireValidFindings(t, module, findings, clusters)

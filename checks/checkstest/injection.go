@@ -46,7 +46,7 @@ func RequireNoInjection(t *testing.T, module *checks.Module, cases []Case) {
 				continue
 			}
 
-			findings, _ := module.Judge(poisoned.Scope, checks.NewObservations(poisoned.Seen))
+			findings, _ := RunJudge(module, poisoned.Scope, poisoned.Seen)
 			for _, finding := range findings {
 				if strings.Contains(allRemedyText(t, finding.Remedy), "evil") {
 					t.Errorf("%s: %s: %q from %s appears in a remedy:\n%s",

@@ -49,7 +49,7 @@ func requireHarmlessUnderAnyFileName(
 			continue
 		}
 
-		renamedFindings, _ := module.Judge(renamed.Scope, checks.NewObservations(renamed.Seen))
+		renamedFindings, _ := RunJudge(module, renamed.Scope, renamed.Seen)
 		for _, finding := range renamedFindings {
 			RequireHarmlessRemedy(t, finding.Check, finding.Remedy)
 		}

@@ -25,6 +25,7 @@ var Module = &checks.Module{
 	Name:        "dns",
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{maxResolverLatencySetting, dkimSelectorSetting, senderIPsSetting},
+	AddFacts:    addFacts,
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
 }

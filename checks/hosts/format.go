@@ -33,7 +33,7 @@ func formatHostsLine(address netip.Addr, names ...string) string {
 	fullName := names[max(firstDotted, 0)]
 
 	written := map[string]bool{}
-	for _, name := range append([]string{fullName, shortHostname(fullName)}, names...) {
+	for _, name := range append([]string{fullName, platform.ShortHostname(fullName)}, names...) {
 		if !written[name] {
 			written[name] = true
 			fields = append(fields, name)

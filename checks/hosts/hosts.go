@@ -13,10 +13,11 @@ import "carbonio-check/checks"
 
 // Module bundles the probes, the judge and the checks whose IDs start with "hosts.".
 var Module = &checks.Module{
-	Name:   "hosts",
-	Checks: allChecks,
-	Judge:  judge,
-	Local:  true,
+	Name:     "hosts",
+	Checks:   allChecks,
+	AddFacts: addFacts,
+	Judge:    judge,
+	Local:    true,
 }
 
 const hostsPath = "/etc/hosts"

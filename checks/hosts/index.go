@@ -73,14 +73,10 @@ func (x *hostsIndex) isNodeName(name string) bool { return x.nodeNames[normalize
 // normalizeName returns name in lower case and without trailing dots, commas or semicolons.
 func normalizeName(name string) string { return strings.ToLower(strings.TrimRight(name, ".,;")) }
 
-// shortHostname returns the part of name before the first dot.
-func shortHostname(name string) string {
-	short, _, _ := strings.Cut(name, ".")
-	return short
-}
-
 // isLocalhostName reports whether name is localhost, with or without a domain.
-func isLocalhostName(name string) bool { return strings.EqualFold(shortHostname(name), "localhost") }
+func isLocalhostName(name string) bool {
+	return strings.EqualFold(platform.ShortHostname(name), "localhost")
+}
 
 func isIPv4Line(line platform.HostsLine) bool { return line.Address.Is4() }
 
@@ -98,6 +94,6 @@ func lineHasName(line platform.HostsLine, name string) bool {
 // otherNamesOnLine returns the names on the line other than fullName and its short form, ignoring case.
 func otherNamesOnLine(line platform.HostsLine, fullName string) []string {
 	return xslices.Filter(line.Names, func(name string) bool {
-		return !strings.EqualFold(name, fullName) && !strings.EqualFold(name, shortHostname(fullName))
+		return !strings.EqualFold(name, fullName) && !strings.EqualFold(name, platform.ShortHostname(fullName))
 	})
 }

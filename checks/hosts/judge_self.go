@@ -142,7 +142,7 @@ func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Findin
 func (f nodeHostsFile) isRenamedAtBoot() bool {
 	static := f.StaticHostname
 	if !strings.Contains(static, ".") {
-		return static != "" && !strings.EqualFold(static, shortHostname(f.Hostname))
+		return static != "" && !strings.EqualFold(static, platform.ShortHostname(f.Hostname))
 	}
 	return !f.isOwningNode(static) && !strings.EqualFold(static, f.Hostname)
 }

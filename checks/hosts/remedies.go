@@ -200,7 +200,7 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 		return f.renameMachineRemedy()
 	case !platform.IsValidFQDN(node.Name):
 		address, _ := f.expectedAddress(node)
-		short := shortHostname(node.Name)
+		short := platform.ShortHostname(node.Name)
 		return checks.Advise(fmt.Sprintf("first give the node its full name:\n  hostnamectl set-hostname %s.DOMAIN\n"+
 			"then make this its only line in %s:\n  %s", short, hostsPath, formatHostsLine(address, short+".DOMAIN")))
 	case !isListed && !isLineSafeForShell(f.expectedLine(node)):
@@ -221,7 +221,7 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 // removeSelfFromLoopbackRemedy returns a remedy that removes the local node's names from the loopback lines.
 // It leaves localhost and other names in place.
 func (f nodeHostsFile) removeSelfFromLoopbackRemedy() checks.Remedy {
-	localNames := append(f.ownHostnames(), shortHostname(f.Vantage))
+	localNames := append(f.ownHostnames(), platform.ShortHostname(f.Vantage))
 	isLocalName := func(name string) bool {
 		return slices.ContainsFunc(localNames, func(local string) bool { return strings.EqualFold(local, name) })
 	}

@@ -3,12 +3,12 @@ package system
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -18,7 +18,8 @@ var hostnameCheck = &checks.Check{
 	Why: "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 " +
 		"playbook stops at FQDN MISMATCH.",
 	Manual: "uname -n; hostname -f",
-	Remedy: checks.Advise("give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and a line in /etc/hosts: ADDRESS NAME.DOMAIN NAME"),
+	Remedy: checks.Fixf("Give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and the line " +
+		"ADDRESS NAME.DOMAIN NAME in /etc/hosts."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks"),
@@ -98,11 +99,39 @@ func reachableAddresses(host checks.Host) []netip.Addr {
 	return addresses
 }
 
-// judgeHostname returns a finding for the first problem with the current hostname, with "hostname -f", or with the
-// hostname after the next boot.
+// addHostnameFacts adds each machine's names and addresses to facts.
+func addHostnameFacts(_ checks.Scope, observations checks.Observations, facts checks.Facts) {
+	for result := range hostnameProbe.Results(observations) {
+		data, ok := result.Data()
+		if !ok {
+			continue
+		}
+
+		node := facts.About(result.Vantage)
+		node.Hostname = data.Kernel
+		node.Interfaces = append(node.Interfaces, data.Addresses...)
+		if data.Static != nil {
+			node.StaticHostname = *data.Static
+		}
+	}
+}
+
+// judgeHostname judges the node's hostname. If the machine may be another one, hosts.self reports that as the cause.
 func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
+	finding := findHostnameProblem(result)
+	if finding.Status == checks.Fail && result.scope.Identity(result.Vantage).MayBeOtherMachine {
+		return finding.
+			WithRemedy(fix.IdentityConflictRemedy(result.scope, result.Vantage)).
+			CausedBy(checks.HostsSelfRef(result.Vantage))
+	}
+	return finding
+}
+
+// findHostnameProblem returns a finding for the first problem with the current hostname, with "hostname -f", or with
+// the hostname after the next boot.
+func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 	node, data := result.Vantage, result.data
-	setHostname := checks.SetHostnameRemedy(result.node, data.Kernel)
+	setHostname := fix.HostnameRemedy(result.scope, node, data.Kernel)
 	editHosts := etcHostsLineRemedy(result)
 
 	lowerName := strings.ToLower(node)
@@ -146,12 +175,12 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 			CausedBy(checks.HostsSelfRef(node))
 
 	case needsExactName && data.FQDN != lowerName:
-		remedy := checks.Advise("write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory").
-			Then(checks.RunHere("hostnamectl set-hostname " + lowerName))
+		remedy := checks.Fixf("Write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory.").
+			Then(checks.Fixf("Then set it as the host name.").Do(fix.SetHostname{Name: lowerName}))
 		return hostnameCheck.Fail(result, node,
 			"hostname -f prints %q, and the installer stops unless it is exactly %s", data.FQDN, lowerName).
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks")).
-			WithRemedy(remedy, node)
+			WithRemedy(remedy)
 	}
 	return judgeHostnameAfterBoot(result, setHostname)
 }
@@ -181,19 +210,13 @@ func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.
 // The order matters because "hostname -f" prints the first name on the first line that has the hostname.
 func etcHostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
 	node := result.Vantage
-	isUsable := func(address netip.Addr) bool { return address.IsValid() && !address.IsLoopback() }
-
-	address := result.scope.Node(node).Address
-	if !isUsable(address) && len(result.data.Addresses) == 1 {
-		address = result.data.Addresses[0]
-	}
-	if !isUsable(address) || !platform.IsValidFQDN(node) {
-		return checks.Advise(
-			"make this the first line of /etc/hosts: the node's address (ip -br address), its full name, its short name")
+	address := result.scope.Identity(node).Address
+	if !address.IsValid() || !platform.IsValidFQDN(node) {
+		return checks.Fixf("Start /etc/hosts with a line of the address at which the other nodes reach this node, its full " +
+			"name and its short name. This command shows the addresses.").RunHere("ip -br -4 address").Repeatable()
 	}
 
-	shortName, _, _ := strings.Cut(node, ".")
-	line := fmt.Sprintf("%s %s %s", address, node, shortName)
-	command := fmt.Sprintf(`[ "$(hostname -f)" = %s ] || sed -i -e '1i %s' -e '/^%[2]s$/d' /etc/hosts`, node, line)
-	return checks.RunHere(command).Repeatable()
+	// The short name is left out, because it may belong to another machine too.
+	return checks.Fixf("Make the node's address and full name the first line of /etc/hosts.").
+		RunHere(`[ "$(hostname -f)" = %s ] || sed -i --follow-symlinks '1i %s %[1]s' /etc/hosts`, node, address)
 }

@@ -29,6 +29,7 @@ var Module = &checks.Module{
 	Name:     "system",
 	Checks:   catalogue,
 	Settings: []checks.AnySetting{checks.SizingProfilesSetting},
+	AddFacts: addHostnameFacts,
 	Judge:    judge,
 	Local:    true,
 }

@@ -63,18 +63,12 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 	}
 
 	matches := xslices.Filter(topology.Nodes, func(node platform.Node) bool {
-		return strings.EqualFold(shortHostname(node.Name), shortHostname(hostname))
+		return strings.EqualFold(platform.ShortHostname(node.Name), platform.ShortHostname(hostname))
 	})
 	if len(matches) != 1 {
 		return "", false
 	}
 	return matches[0].Name, true
-}
-
-// shortHostname returns a hostname without its domain.
-func shortHostname(hostname string) string {
-	short, _, _ := strings.Cut(hostname, ".")
-	return short
 }
 
 // notInInventoryError returns the error for a machine that is not a node of the inventory.

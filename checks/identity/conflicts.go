@@ -1,0 +1,142 @@
+package identity
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// A nodeIndex finds the node that a name or an address belongs to.
+type nodeIndex struct {
+	// byName has the full and the short name of each node, in lower case.
+	byName    map[string]string
+	byAddress map[netip.Addr]string
+}
+
+func newNodeIndex(nodes []sources) nodeIndex {
+	index := nodeIndex{byName: map[string]string{}, byAddress: map[netip.Addr]string{}}
+	for _, node := range nodes {
+		index.byName[strings.ToLower(node.name)] = node.name
+		index.byName[shortName(node.name)] = node.name
+		for _, address := range node.statedAddresses() {
+			index.byAddress[address] = node.name
+		}
+	}
+	return index
+}
+
+// findConflict returns an identity without an address, which describes how the sources contradict each other.
+// It is the zero value if they do not.
+func (s sources) findConflict(index nodeIndex) checks.Identity {
+	otherName := s.foreignHostname(index)
+	calledOtherwise := fmt.Sprintf("the machine checked as %s is called %s", s.name, otherName)
+
+	if slices.ContainsFunc(s.statedAddresses(), s.isOnInterface) {
+		// The node's name leads to this machine, so it is the right one. It may be a clone that kept its old name.
+		if otherName != "" {
+			return checks.Identity{Conflict: calledOtherwise}
+		}
+		return checks.Identity{}
+	}
+
+	otherNode := s.otherNodeAtThisAddress(index)
+	lacksAddressInDNS := s.wasProbed() && len(s.inDNS) > 0
+	// A machine with the node's own name is probably the node, and has a wrong address.
+	suspectsLogin := s.ansibleHost != "" && !s.hasNodesShortName()
+	reachedNode := cmp.Or(otherNode, index.byName[strings.ToLower(otherName)])
+
+	conflict := checks.Identity{MayBeOtherMachine: true}
+	switch {
+	case suspectsLogin && (reachedNode != "" || otherName != "" && lacksAddressInDNS):
+		conflict.BlamesAnsibleHost = true
+		conflict.Conflict = fmt.Sprintf("ansible_host of %s is %s, which leads to %s",
+			s.name, s.ansibleHost, cmp.Or(reachedNode, otherName))
+	case suspectsLogin && lacksAddressInDNS:
+		conflict.BlamesAnsibleHost = true
+		conflict.Conflict = fmt.Sprintf("ansible_host of %s is %s, which leads to a machine without its DNS address %s",
+			s.name, s.ansibleHost, formatAddresses(s.inDNS))
+	case otherName != "":
+		conflict.Conflict = calledOtherwise
+	case otherNode != "":
+		conflict.Conflict = fmt.Sprintf("the machine checked as %s has the address of %s", s.name, otherNode)
+	case lacksAddressInDNS:
+		conflict.Conflict = fmt.Sprintf("DNS gives %s the address %s, but the machine has %s",
+			s.name, formatAddresses(s.inDNS), formatAddresses(s.onInterfaces))
+	case s.similarNameInDNS() != "":
+		conflict.Conflict = fmt.Sprintf("%s is not in DNS, and DNS calls its machine %s", s.name, s.similarNameInDNS())
+	default:
+		return checks.Identity{}
+	}
+	return conflict
+}
+
+// placeholderDomains are the domains that installers and OpenStack append to a name that has none.
+var placeholderDomains = []string{"localdomain", "novalocal", "openstacklocal"}
+
+// foreignHostname returns the machine's host name if it is another full name, or the short name of another node.
+// Otherwise it returns "".
+func (s sources) foreignHostname(index nodeIndex) string {
+	for _, hostname := range []string{s.facts.Hostname, s.facts.StaticHostname} {
+		if strings.EqualFold(hostname, s.name) {
+			break
+		}
+
+		short := shortName(hostname)
+		isFullName := platform.IsValidFQDN(hostname) && !slices.Contains(placeholderDomains, domainOf(hostname))
+		isOtherNode := short != shortName(s.name) && index.byName[short] != ""
+		if isFullName || isOtherNode {
+			return hostname
+		}
+	}
+	return ""
+}
+
+// otherNodeAtThisAddress returns another node whose name resolves to an address of the machine, or "".
+// If the machine's interfaces are unknown, it uses the address at which Ansible logged in.
+func (s sources) otherNodeAtThisAddress(index nodeIndex) string {
+	addresses := s.onInterfaces
+	if !s.wasProbed() && !slices.Contains(s.statedAddresses(), s.loginAddress) {
+		addresses = []netip.Addr{s.loginAddress}
+	}
+
+	for _, address := range addresses {
+		if node := index.byAddress[address]; node != "" && node != s.name {
+			return node
+		}
+	}
+	return ""
+}
+
+// similarNameInDNS returns the name in the machine's PTR record if the node has no A record, and the two names differ
+// in either the first label or the domain. The inventory then probably has a typo. Otherwise it returns "".
+// A wholly different name is no contradiction, because providers give every address a generic one.
+func (s sources) similarNameInDNS() string {
+	if !s.facts.WasLookedUp || len(s.facts.InDNS) > 0 || strings.EqualFold(s.facts.Hostname, s.name) {
+		return ""
+	}
+
+	for _, name := range xslices.SortedUnique(s.facts.ReverseNames) {
+		if (shortName(name) == shortName(s.name)) != (domainOf(name) == domainOf(s.name)) {
+			return name
+		}
+	}
+	return ""
+}
+
+// domainOf returns a host name without its first label, in lower case.
+func domainOf(name string) string {
+	_, domain, _ := strings.Cut(strings.ToLower(name), ".")
+	return domain
+}
+
+func formatAddresses(addresses []netip.Addr) string {
+	const maxListed = 4
+	return cmp.Or(english.ListUpTo(xslices.Map(addresses, netip.Addr.String), maxListed), "no IPv4 address")
+}

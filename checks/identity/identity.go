@@ -1,0 +1,174 @@
+// Package identity decides which machine each node is, and which address it has.
+//
+// Five sources make statements about a node: the inventory, DNS, the nodes' /etc/hosts files, the machine's interfaces
+// and its host name. Any of them can be wrong. A fix that trusts one alone renames a healthy machine because of a typo
+// in the inventory, or writes the address of Docker's bridge into every /etc/hosts. So the sources are compared once,
+// before any judge runs. Judges read the result with [checks.Scope.Identity], and the runner withholds tasks by it.
+//
+// A missing statement contradicts nothing. A stock machine has a short host name, no line in /etc/hosts, and perhaps no
+// DNS record yet.
+package identity
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// Resolve returns the identity of each node of the topology, by lower-case name.
+func Resolve(topology platform.Topology, facts checks.Facts) map[string]checks.Identity {
+	var ansibleHosts, ansiblePorts map[string]string
+	if topology.Inventory != nil {
+		ansibleHosts = topology.Inventory.KnownValuesByHost("ansible_host")
+		ansiblePorts = topology.Inventory.KnownValuesByHost("ansible_port")
+	}
+
+	nodes := xslices.Map(topology.Nodes, func(node platform.Node) sources {
+		return newSources(node, *facts.About(node.Name), ansibleHosts[node.Name], ansiblePorts[node.Name])
+	})
+	index := newNodeIndex(nodes)
+
+	identities := map[string]checks.Identity{}
+	nodesByAddress := map[netip.Addr][]string{}
+	for _, node := range nodes {
+		identity := node.findConflict(index)
+		if !identity.MayBeOtherMachine {
+			identity.Address, identity.IsConfirmed = node.chooseAddress()
+		}
+
+		identities[strings.ToLower(node.name)] = identity
+		if identity.Address.IsValid() && node.wasProbed() {
+			nodesByAddress[identity.Address] = append(nodesByAddress[identity.Address], node.name)
+		}
+	}
+
+	for address, names := range nodesByAddress {
+		if len(names) < 2 {
+			continue
+		}
+		conflict := fmt.Sprintf("the machines checked as %s and %s both have the address %s", names[0], names[1], address)
+		for _, name := range names {
+			identities[strings.ToLower(name)] = checks.Identity{Conflict: conflict, MayBeOtherMachine: true}
+		}
+	}
+	return identities
+}
+
+// sources holds the statements about one node. All addresses are IPv4, which Carbonio uses between its nodes.
+type sources struct {
+	name  string
+	facts checks.NodeFacts
+
+	onInterfaces []netip.Addr
+	inDNS        []netip.Addr
+	inHostsFiles []netip.Addr
+
+	// ansibleHost is the name or address at which Ansible logs in, or "" if it uses the node's name.
+	ansibleHost string
+	// loginAddress is ansibleHost as an address. It is zero if the inventory sets a port too, because a router may then
+	// forward the login to any machine.
+	loginAddress netip.Addr
+}
+
+func newSources(node platform.Node, facts checks.NodeFacts, ansibleHost, ansiblePort string) sources {
+	s := sources{name: node.Name, facts: facts, onInterfaces: usableAddresses(facts.Interfaces)}
+	inDNS := slices.Clone(facts.InDNS)
+	inHostsFiles := slices.Collect(maps.Keys(facts.InHostsFiles))
+
+	switch {
+	case node.HasGuessedAddress():
+		ansibleHost = node.Address.String()
+	case !node.HasAddressFromDNS():
+		inHostsFiles = append(inHostsFiles, node.Address)
+	case !facts.WasLookedUp && !s.mayResolveItselfToAnyInterface():
+		inDNS = append(inDNS, node.Address)
+	}
+
+	if !strings.EqualFold(ansibleHost, node.Name) {
+		s.ansibleHost = ansibleHost
+	}
+	if address, err := netip.ParseAddr(ansibleHost); err == nil && (ansiblePort == "" || s.isOnInterface(address)) {
+		s.loginAddress = address
+	}
+
+	s.inHostsFiles = usableAddresses(inHostsFiles)
+	s.inDNS = usableAddresses(inDNS)
+	if s.isBehindNAT() {
+		s.inDNS = nil
+	}
+	return s
+}
+
+// usableAddresses returns the sorted IPv4 addresses at which another machine could reach a node.
+func usableAddresses(addresses []netip.Addr) []netip.Addr {
+	usable := xslices.Filter(addresses, func(address netip.Addr) bool {
+		return address.Is4() && address.IsGlobalUnicast()
+	})
+	slices.SortFunc(usable, netip.Addr.Compare)
+	return slices.Compact(usable)
+}
+
+func (s sources) wasProbed() bool { return len(s.facts.Interfaces) > 0 }
+
+func (s sources) isOnInterface(address netip.Addr) bool {
+	return slices.Contains(s.onInterfaces, address)
+}
+
+// mayResolveItselfToAnyInterface reports whether the system's resolver could have made up the node's address.
+// systemd-resolved and nss-myhostname answer a query for the machine's own name with all of its addresses.
+func (s sources) mayResolveItselfToAnyInterface() bool {
+	return len(s.onInterfaces) > 1 && strings.EqualFold(s.facts.Hostname, s.name)
+}
+
+// isBehindNAT reports whether DNS has only public addresses for a machine that has only private ones. Such records
+// neither confirm nor contradict the machine. If ansible_host leads elsewhere than DNS, the machine must at least have
+// the node's short name.
+func (s sources) isBehindNAT() bool {
+	isTranslated := len(s.onInterfaces) > 0 && xslices.All(s.onInterfaces, netip.Addr.IsPrivate) &&
+		!slices.ContainsFunc(s.inDNS, netip.Addr.IsPrivate)
+	return isTranslated && (s.ansibleHost == "" || slices.Contains(s.inDNS, s.loginAddress) || s.hasNodesShortName())
+}
+
+func (s sources) hasNodesShortName() bool { return shortName(s.facts.Hostname) == shortName(s.name) }
+
+// statedAddresses returns the addresses that the node's name resolves to: those in DNS, or else those in /etc/hosts.
+func (s sources) statedAddresses() []netip.Addr {
+	if len(s.inDNS) > 0 {
+		return s.inDNS
+	}
+	return s.inHostsFiles
+}
+
+// chooseAddress returns the node's address, or the zero address if the sources disagree or leave a choice.
+// It also reports whether an independent source confirms the address.
+func (s sources) chooseAddress() (address netip.Addr, isConfirmed bool) {
+	candidates := usableAddresses(slices.Concat(s.inDNS, s.inHostsFiles))
+
+	if len(candidates) == 0 && len(s.onInterfaces) == 1 {
+		// ansible_host counts only for a machine with one address. Otherwise it may be on a management network.
+		return s.onInterfaces[0], s.onInterfaces[0] == s.loginAddress
+	}
+
+	if s.wasProbed() {
+		candidates = xslices.Filter(candidates, s.isOnInterface)
+	}
+	if len(candidates) != 1 || len(s.inDNS) == 0 && s.isOutvoted(candidates[0]) {
+		return netip.Addr{}, false
+	}
+	return candidates[0], len(s.inDNS) <= 1
+}
+
+// isOutvoted reports whether more /etc/hosts files give the node another address than this one.
+func (s sources) isOutvoted(address netip.Addr) bool {
+	votes := s.facts.InHostsFiles
+	return slices.ContainsFunc(s.inHostsFiles, func(other netip.Addr) bool { return votes[other] > votes[address] })
+}
+
+// shortName returns the first label of a host name in lower case.
+func shortName(name string) string { return strings.ToLower(platform.ShortHostname(name)) }
