@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -102,8 +103,9 @@ var moduleRunningCheck = &checks.Check{
 	Title: "The backup module runs, with both of its scanners",
 	Why: "Each mailstore backs up its own accounts. Without the Realtime Scanner, what is deleted between two " +
 		"nights is lost; without SmartScan too, nothing is backed up.",
-	Manual:     "su - zextras -c 'carbonio backup getServices'",
-	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doStartService module'"),
+	Manual: "su - zextras -c 'carbonio backup getServices'",
+	Remedy: checks.Fixf("Start the backup module.").
+		RunHere("%s", fix.AsZextras("carbonio backup doStartService module")),
 	Sources:    []platform.Source{platform.SourceManualBackup},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
@@ -115,8 +117,9 @@ var smartScanCheck = &checks.Check{
 	Title: "The last SmartScan is recent",
 	Why: "SmartScan runs once a day, and one that was missed is not made up for. What the Realtime Scanner does " +
 		"not see, such as accounts, domains and the configuration, is only in the last SmartScan.",
-	Manual:     "su - zextras -c 'carbonio --json backup getBackupInfo'",
-	Remedy:     checks.RunHere("su - zextras -c 'carbonio backup doSmartScan start'"),
+	Manual: "su - zextras -c 'carbonio --json backup getBackupInfo'",
+	Remedy: checks.Fixf("Start a SmartScan. It reads every changed mailbox, so choose a quiet hour on a busy server.").
+		RunHere("%s", fix.AsZextras("carbonio backup doSmartScan start")),
 	Sources:    []platform.Source{platform.SourceManualBackup, platform.SourcePolicy.WithDetail("backup_age")},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
@@ -131,7 +134,7 @@ var separateFilesystemCheck = &checks.Check{
 		"both.",
 	Manual: "su - zextras -c 'carbonio config get server $(zmhostname) ZxBackup_DestPath'\n" +
 		"df -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
-	Remedy: checks.RunHere("lsblk -f     # mount a disk of its own at /opt/zextras/backup/zextras, with the files that are there now").Repeatable(),
+	Remedy: checks.Fixf("Move the backup to a disk of its own, together with the files that it has now."),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("mount a storage device at your target location"),
 	},
@@ -146,7 +149,7 @@ var spaceCheck = &checks.Check{
 	Why: "The manual asks for at least 80 % of the size of the mail's volumes. A full file system ends the " +
 		"backup.",
 	Manual: "df -h /opt/zextras/backup/zextras /opt/zextras/store",
-	Remedy: checks.RunHere("df -h /opt/zextras/backup/zextras /opt/zextras/store     # enlarge the first").Repeatable(),
+	Remedy: checks.Fixf("Enlarge the backup's file system."),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("at least 80% of primary + secondary volume size"),
 	},
@@ -162,7 +165,8 @@ var ldapDumpCheck = &checks.Check{
 		"leaves the dump out without an error.",
 	Manual: "su - zextras -c 'carbonio backup check-ldap-dump'\n" +
 		"find /opt/zextras/backup/zextras -maxdepth 2 -iname '*ldap*' -mtime -2",
-	Remedy: checks.RunHere("su - zextras -c 'carbonio backup doBackupLDAP start'"),
+	Remedy: checks.Fixf("Add a dump of LDAP to the backup.").
+		RunHere("%s", fix.AsZextras("carbonio backup doBackupLDAP start")),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("LDAP backup"),
 		platform.SourcePolicy.WithDetail("backup_age"),
@@ -178,7 +182,7 @@ var separateBucketCheck = &checks.Check{
 	Title:      "A backup on object storage does not share its bucket with the mail",
 	Why:        "What empties or loses the bucket, loses mail and backup together; Carbonio does not support it either.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all'",
-	Remedy:     checks.RunHere("su - zextras -c 'carbonio core listBuckets all'     # create another bucket, and move the backup there: carbonio backup migrateBackupVolume").Repeatable(),
+	Remedy:     checks.Fixf("Create another bucket, and move the backup there with carbonio backup migrateBackupVolume."),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("one bucket for either storage or backup")},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 )
 
 // These are the names of the backup's services in the output of "carbonio backup getServices".
@@ -93,7 +93,8 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	if startError := data.Services[stopped].StartError; startError != "" {
 		finding = finding.Got("%s", startError)
 	}
-	return finding.WithRemedy(carbonio.CommandRemedy(node, "backup", "doStartService", stopped), node)
+	return finding.WithRemedy(checks.Fixf("Start the backup's service %s.", stopped).
+		RunOn(node, "%s", fix.AsZextras("carbonio backup doStartService %s", stopped)))
 }
 
 // isStopped reports whether Carbonio explicitly lists the service as not running.
@@ -156,12 +157,12 @@ func judgeSeparateFilesystem(result destinationResult) checks.Finding {
 			WithEvidence("path", "%s", data.Path)
 	}
 
-	remedy := checks.RunOn(node,
-		"lsblk -f     # mount a disk of its own at "+data.Path+", with the files that are there now")
+	remedy := checks.Fixf("Copy the files of %s to a disk of its own, and mount that disk there. List the disks first.", data.Path).
+		RunOn(node, "lsblk -f")
 	return separateFilesystemCheck.Warn(result, node, "the backup of %s is on the same file system as its mail", node).
 		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
 		Want("a file system of its own").
-		WithRemedy(remedy.Repeatable(), data.Path)
+		WithRemedy(remedy.Repeatable())
 }
 
 // judgeSpace returns a warning if the backup file system is too small for the space that the mail store uses.
@@ -184,11 +185,12 @@ func judgeSpace(result destinationResult) checks.Finding {
 	mailBytes := store.Size - min(store.Free, store.Size)
 	sizes := checks.Textf("%d GB for %d GB of mail", data.Backup.Size/1e9, mailBytes/1e9)
 	if float64(data.Backup.Size) < minBackupToMailSizeRatio*float64(mailBytes) {
-		remedy := checks.RunOn(node, "df -h "+data.Path+" "+mailDir+"     # enlarge the first")
+		remedy := checks.Fixf("Enlarge the file system of %s. Compare its size with that of the mail.", data.Path).
+			RunOn(node, "df -h %s %s", data.Path, mailDir)
 		return spaceCheck.Warn(result, node, "the backup file system of %s is too small", node).
 			Got("%s", sizes).
 			Want("at least 80 %%").
-			WithRemedy(remedy.Repeatable(), data.Path)
+			WithRemedy(remedy.Repeatable())
 	}
 	return spaceCheck.Pass(result, node, "the backup of %s has room: %s", node, sizes)
 }
@@ -203,8 +205,8 @@ func judgeLDAPDump(
 
 	switch {
 	case data.Refusal != "":
-		remedy := checks.RunOn(node,
-			"su - zextras -c 'zmlocalconfig ldap_master_url'     # ldap_root_password must be that of this server, on each mailstore")
+		remedy := checks.Fixf("Set ldap_root_password on each mailstore to the password of the LDAP master. Show which server that is.").
+			RunOn(node, "%s", fix.AsZextras("zmlocalconfig ldap_master_url"))
 		return ldapDumpCheck.Warn(result, node, "Carbonio cannot dump the directory for the backup of %s", node).
 			Got("%s", data.Refusal).
 			WithRemedy(remedy.Repeatable())

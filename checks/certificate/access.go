@@ -94,14 +94,15 @@ func lookupZextrasUser(host checks.Host) (user userAccount, exists bool) {
 }
 
 // findAccessDenial returns the file or parent directory whose mode denies the user access, or nil if there is none.
-// For a symbolic link, such as those that certbot creates, it also examines the directories above the link's target.
+// For a symbolic link, such as those that certbot creates, it examines the link's target and the directories above both.
 func (u userAccount) findAccessDenial(files fs.FS, file string) *fileAccessDenial {
 	absolute := path.Join("/", file)
 	paths := []string{absolute}
-	if target, err := fs.ReadLink(files, absolute[1:]); path.IsAbs(target) {
-		paths = append(paths, path.Clean(target))
-	} else if err == nil {
-		paths = append(paths, path.Join(path.Dir(absolute), target))
+	if target, err := fs.ReadLink(files, absolute[1:]); err == nil {
+		if !path.IsAbs(target) {
+			target = path.Join(path.Dir(absolute), target)
+		}
+		paths = []string{path.Dir(absolute), path.Clean(target)}
 	}
 
 	for _, start := range paths {

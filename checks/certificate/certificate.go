@@ -10,6 +10,7 @@ package certificate
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -78,7 +79,7 @@ var pemCheck = &checks.Check{
 	Why: "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and " +
 		"one that mail or an editor has changed: blank lines, indentation, UTF-16.",
 	Manual: "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
-	Remedy: checks.Advise("convert the file to PEM with openssl, or ask the CA for a PEM file"),
+	Remedy: checks.Fixf("Convert the file to PEM with openssl, or ask the CA for a PEM file."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceManualScenarioHA.WithDetail("certificates in PEM format"),
@@ -93,7 +94,7 @@ var keyCheck = &checks.Check{
 	Why: "A service does not start if its key does not match its certificate, waits for a passphrase, or is for " +
 		"root only: nginx and slapd run as zextras.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
-	Remedy: checks.Advise("use the key that the certificate was requested with, without a passphrase and readable by the user zextras"),
+	Remedy: checks.Fixf("Use the key that the certificate was requested with, without a passphrase and readable by the user zextras."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtkey"),
@@ -110,7 +111,7 @@ var chainCheck = &checks.Check{
 		"some of them connect, because they remember it from elsewhere, and others do not.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
 		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
-	Remedy: checks.Advise("get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last"),
+	Remedy: checks.Fixf("Get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtchain"),
@@ -126,7 +127,7 @@ var hostnamesCheck = &checks.Check{
 	Title:  "The certificate is valid for the public name of the webmail",
 	Why:    "Browsers warn of any other name, and mobile apps refuse to connect.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
-	Remedy: checks.Advise("request a certificate for the public name with zmcertmgr createcsr comm -new, and have it signed"),
+	Remedy: checks.Fixf("Request a certificate for the public name from your CA." + newKeyWarning),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
@@ -148,7 +149,8 @@ var expiryCheck = &checks.Check{
 		"and when it expires, all of them stop trusting each other at once. zmcertmgr does not look at it, nor at those of domains.",
 	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
 		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
-	Remedy: checks.RunHere("su - zextras -c 'zmcertmgr viewdeployedcrt'     # find out who issued it, and renew it there").Repeatable(),
+	Remedy: checks.Fixf("Find out who issued the certificate, and renew it there.").
+		RunHere("%s", fix.AsZextras("zmcertmgr viewdeployedcrt")).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"),
 		platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail"),
@@ -164,7 +166,7 @@ var strengthCheck = &checks.Check{
 	Title:  "Keys and signatures are strong enough for today's clients",
 	Why:    "Current systems refuse RSA keys of less than 2048 bits, and signatures with SHA-1 or MD5.",
 	Manual: "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
-	Remedy: checks.Advise("request a new certificate with zmcertmgr createcsr comm -new -keysize 2048 -digest sha256, and have it signed"),
+	Remedy: checks.Fixf("Request a certificate with a key of at least 2048 bits and a signature with SHA-256." + newKeyWarning),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr: at least 2048 bits, sha256"),
 		platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2"),
@@ -181,7 +183,7 @@ var servedCertificateCheck = &checks.Check{
 		"until it expires, although every file is right.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +
 		"openssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
-	Remedy: checks.RunHere("su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'"),
+	Remedy: checks.Fixf("Fix the other certificate problems of this node first, then reload the service."),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates"),
 	},

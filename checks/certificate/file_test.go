@@ -138,6 +138,17 @@ func TestServiceCanReadItsKey(t *testing.T) {
 
 		got := checkstest.RenderFindings(checkstest.ObserveAndJudge(t, Module, scope, host))
 		assert.Equal(t, test.wantFail, strings.Contains(got, "fail certificate.key"), name)
-		assert.Equal(t, test.wantFail, strings.Contains(got, "chown zextras:zextras /"+conf+test.file+" "), name)
+		assert.Equal(t, test.wantFail, strings.Contains(got, "chown --no-dereference zextras:zextras /"+conf+test.file+"\n"), name)
 	}
+}
+
+// The fix does not follow symbolic links, so it must name the file that certbot's link points to.
+func TestAccessDenialNamesTheTargetOfALink(t *testing.T) {
+	files := fstest.MapFS{
+		"live/privkey.pem":     {Mode: fs.ModeSymlink, Data: []byte("../archive/privkey1.pem")},
+		"archive/privkey1.pem": {Mode: 0o600, Sys: &syscall.Stat_t{}},
+	}
+
+	denial := userAccount{uid: "987"}.findAccessDenial(files, "/live/privkey.pem")
+	assert.Equal(t, &fileAccessDenial{File: "/live/privkey.pem", DeniedAt: "/archive/privkey1.pem", Mode: 0o600, Owner: "0:0"}, denial)
 }

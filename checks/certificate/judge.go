@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 )
 
 type (
@@ -114,11 +117,12 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 
 	case data.KeyFormat == formatEncryptedKey:
 		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).
-			WithRemedy(checks.RunHere(convertInPlaceCommand(keyFile, kindPrivateKey, "openssl pkey -in")), keyFile)
+			WithRemedy(checks.Fixf("Remove the passphrase. The original is kept as a numbered backup.").
+				RunHere("%s", convertInPlaceCommand(keyFile, kindPrivateKey, shell.Commandf("openssl pkey"))))
 	case data.KeyFormat == formatUnparsableKey:
 		return keyCheck.Unknown(result, certFile,
 			"the private key %s is damaged, or of a type that carbonio-check cannot read", keyFile).
-			WithRemedy(checks.RunHere("openssl pkey -check -noout -in "+keyFile).Repeatable(), keyFile)
+			WithRemedy(checks.Fixf("Check the key with OpenSSL.").RunHere("openssl pkey -check -noout -in %s", keyFile).Repeatable())
 	case data.KeyFormat != formatPEM:
 		return keyCheck.Unknown(result, certFile, "the private key %s cannot be read", keyFile).
 			CausedBy(pemCheck.Ref(keyFile))
@@ -126,17 +130,16 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 	case data.KeyOwner == 1:
 		return keyCheck.Pass(result, certFile, "%s belongs to %s", keyFile, certFile)
 	case data.KeyOwner > 1:
-		command := "grep -c BEGIN " + certFile + "     # put the certificate of the server before those of its CAs"
+		remedy := checks.Fixf("In %s, put the server's certificate before those of its CAs.", certFile)
 		return keyCheck.Fail(result, certFile,
 			"the private key belongs to certificate %d of %s, but services use the first", data.KeyOwner, certFile).
-			WithRemedy(checks.RunHere(command).Repeatable(), certFile)
+			WithRemedy(remedy)
 	}
 
-	commands := fmt.Sprintf(
-		"openssl x509 -noout -pubkey -in %s | openssl sha256     # find the key that gives the same:\nopenssl pkey -pubout -in %s | openssl sha256",
-		certFile, keyFile)
+	remedy := checks.Fixf("Find the key that the certificate was requested with. For that key, both commands print the same.").
+		RunHere("openssl x509 -noout -pubkey -in %s\nopenssl pkey -pubout -in %s", certFile, keyFile)
 	return keyCheck.Fail(result, certFile, "%s does not belong to %s", keyFile, certFile).
-		WithRemedy(checks.RunHere(commands).Repeatable(), certFile, keyFile)
+		WithRemedy(remedy.Repeatable())
 }
 
 // judgeAccessDenial returns the finding for a file that the user zextras cannot read.
@@ -155,10 +158,15 @@ func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.
 
 	denied := barrier.DeniedAt
 	finding = finding.Got("%s", fmt.Sprintf("%s %s %s", barrier.Mode, barrier.Owner, denied))
-	if barrier.Mode.IsDir() && !strings.HasPrefix(denied, "/opt/zextras/") {
-		return finding.WithRemedy(checks.Advise("copy the files to a folder that the user zextras may enter"))
+
+	// A file elsewhere may belong to another service, which must keep it.
+	if !strings.HasPrefix(denied, "/opt/zextras/") {
+		return finding.WithRemedy(checks.Fixf("Copy the files to a directory that the user zextras may enter, and give the copies to that user."))
 	}
-	return finding.WithRemedy(checks.RunHere("chown zextras:zextras "+denied+" && chmod u+rX "+denied), denied)
+
+	// The user zextras can plant a symbolic link here, so root must not follow one.
+	return finding.WithRemedy(checks.Fixf("Give %s to the user zextras.", denied).
+		RunHere("chown --no-dereference zextras:zextras %s\n%s", denied, fix.AsUser("zextras", "chmod u+rX %s", denied)))
 }
 
 func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
@@ -176,12 +184,13 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		return chainCheck.Unknown(result, certFile, "the chain %s cannot be read", params.Chain).
 			CausedBy(pemCheck.Ref(params.Chain))
 	case data.Detour != nil:
-		tail := data.Detour.Base64Tail
+		remedy := checks.Fixf("Remove the cross-signed certificate from %s. It is the block whose text ends in %s.",
+			chainFile, data.Detour.Base64Tail)
 		return chainCheck.Fail(result, certFile,
 			"%s has a cross-signed certificate before the root of the same name: OpenSSL takes the first, and zmcertmgr refuses the chain",
 			chainFile).
 			Got("%s, signed by %s", data.Detour.Subject, data.Detour.Issuer).
-			WithRemedy(checks.RunHere(removeCertificateCommand(chainFile, tail)), chainFile, tail)
+			WithRemedy(remedy)
 
 	case untrusted && data.NoCarbonioCA && isCarbonioCA(data.Leaf.Issuer):
 		return chainCheck.Unknown(result, certFile, "the certificate of Carbonio's own CA cannot be read").
@@ -217,15 +226,13 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 	return hostnamesCheck.Fail(basis, target, "the certificate of %s is not valid for %s", target, publicName).
 		Got("%s", strings.Join(leaf.Names, ", ")).
 		Want("%s", publicName).
-		WithRemedy(checks.RunHere(createCSRCommand(publicName, publicName)), publicName)
+		WithRemedy(requestCertificateRemedy(publicName))
 }
 
 // judgeStrength returns a failure for the first weak key or signature in the certificate chain. It ignores the
 // signature of a root certificate, because clients never verify that signature.
 func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 	certFile := result.Target.Name
-	commonName := data.Leaf.Common
-	altNames := strings.Join(data.Leaf.Names, ",")
 
 	for _, member := range data.Members {
 		var finding checks.Finding
@@ -242,8 +249,7 @@ func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 			continue
 		}
 
-		return finding.WithEvidence("subject", "%s", member.Subject).
-			WithRemedy(checks.RunHere(createCSRCommand(commonName, altNames)), commonName, altNames)
+		return finding.WithEvidence("subject", "%s", member.Subject)
 	}
 	return strengthCheck.Pass(result, certFile, "%s has strong keys and signatures", certFile)
 }
@@ -278,16 +284,19 @@ func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult
 			servedCertificateCheck.Skip(result, socket,
 				"the keystore of the mailbox is not opened: what it presents is judged by %s", expiryCheck.ID))
 	}
-	return append(findings, judgeServedCertificate(result, data.Leaf, deployed))
+	return append(findings, judgeServedCertificate(scope, result, data.Leaf, deployed))
 }
 
 // judgeServedCertificate judges whether the presented certificate is one of the service's deployed certificates.
-func judgeServedCertificate(result portResult, presented *leafCertificate, deployed []certFilesResult) checks.Finding {
+func judgeServedCertificate(
+	scope checks.Scope, result portResult, presented *leafCertificate, deployed []certFilesResult,
+) checks.Finding {
 	socket := result.Target.Name
 	service := result.Target.Ask.Use
 
 	var expected checks.TextLines
 	someUnreadable := false
+	canReload := true
 	for _, file := range deployed {
 		if file.Target.Ask.Use.presentingService() != service {
 			continue
@@ -300,6 +309,7 @@ func judgeServedCertificate(result portResult, presented *leafCertificate, deplo
 		case data.Leaf.Fingerprint == presented.Fingerprint:
 			return servedCertificateCheck.Pass(result, socket, "%s presents %s", socket, file.Target.Name)
 		default:
+			canReload = canReload && data.isUsableAt(file.At)
 			expected = append(expected,
 				checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
 		}
@@ -309,10 +319,21 @@ func judgeServedCertificate(result portResult, presented *leafCertificate, deplo
 		return servedCertificateCheck.Unknown(result, socket,
 			"%s presents a certificate that may be one of the files that could not be read", socket)
 	}
-	return servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
+
+	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
 		Got("valid until %s", formatDate(presented.NotAfter)).
-		Want("%s", expected).
-		WithRemedy(checks.RunHere(reloadCommands[service]))
+		Want("%s", expected)
+	if !canReload {
+		// The service still works with the old certificate. It would not start, or be refused, with the new files.
+		return finding
+	}
+	return finding.WithRemedy(reloadRemedy(service, scope.Vantage(result.Vantage).OS))
+}
+
+// isUsableAt reports whether a service could start with the files, and clients would accept the certificate.
+func (d certFilesData) isUsableAt(now time.Time) bool {
+	isValid := !now.Before(d.Leaf.From) && !now.After(d.Leaf.Until)
+	return isValid && d.Leaf.Untrusted == "" && d.KeyOwner == 1 && d.Barrier == nil
 }
 
 // presentingService returns the service that presents this kind of certificate to clients.

@@ -71,7 +71,8 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert, validFrom)
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
-			WithRemedy(checks.RunHere("date -u     # if the clock is right, wait until the certificate is valid").Repeatable())
+			WithRemedy(checks.Fixf("Check the clock. If it is right, wait until the certificate is valid.").
+				RunHere("date -u").Repeatable())
 	case daysLeft < min(expiryFailDaysSetting.Value(scope), cert.LifetimeDays/8):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
 	case daysLeft < min(expiryWarnDaysSetting.Value(scope), cert.LifetimeDays/4):
@@ -87,8 +88,7 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		}
 	}
 
-	remedy, untrusted := cert.renewalRemedy(scope)
-	return finding.WithEvidence("issuer", "%s", cert.Issuer).WithRemedy(remedy, untrusted...)
+	return finding.WithEvidence("issuer", "%s", cert.Issuer).WithRemedy(cert.renewalRemedy(scope))
 }
 
 // judgeCarbonioCAExpiry judges the validity period of Carbonio's own CA.

@@ -1,13 +1,13 @@
 package certificate
 
 import (
-	"cmp"
-	"fmt"
 	"path"
 	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform/text"
 )
 
@@ -18,7 +18,7 @@ type observedFile struct {
 	format   fileFormat
 	expected cryptoObjectKind
 	// pkcs12Options are the options of "openssl pkcs12" that extract this file from a PKCS #12 archive.
-	pkcs12Options string
+	pkcs12Options shell.Format
 }
 
 // observedFiles returns the certificate file, followed by the key file and the chain file if they were observed.
@@ -87,13 +87,12 @@ func judgeSwappedFiles(result certFilesResult) checks.Finding {
 	certFile, keyFile := result.Target.Name, result.Target.Ask.Key
 	finding := pemCheck.Fail(result, certFile, "%s holds the private key, and %s the certificate", certFile, keyFile)
 	if path.Ext(certFile) == ".key" {
-		return finding.WithRemedy(checks.Advise("swap certificate and key in the configuration"))
+		return finding.WithRemedy(checks.Fixf("Swap certificate and key in the configuration."))
 	}
 
-	command := fmt.Sprintf(
-		"! grep -q CERTIFICATE %s && mv %[1]s %[2]s.exchanged && mv %[2]s %[1]s && mv %[2]s.exchanged %[2]s",
-		certFile, keyFile)
-	return finding.WithRemedy(checks.RunHere(command), certFile, keyFile)
+	return finding.WithRemedy(checks.Fixf("Exchange the two files. The first command keeps a second run from undoing that.").
+		RunHere("! grep -q CERTIFICATE %s &&\n  mv %[1]s %[2]s.exchanged &&\n  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s",
+			certFile, keyFile))
 }
 
 func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile) checks.Finding {
@@ -102,48 +101,55 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	switch {
 	case file.format == formatMissing:
 		return pemCheck.Fail(basis, name, "%s does not exist", name).
-			WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
+			WithRemedy(restoreFileRemedy(name))
 	case file.format == formatEmpty:
 		return pemCheck.Fail(basis, name, "%s is empty", name).
-			WithRemedy(checks.RunHere("ls -l "+name).Repeatable(), name)
+			WithRemedy(restoreFileRemedy(name))
 	case file.format == formatByteOrderMark:
 		mark, _ := text.FindWrongEncodingOrBOM(text.ByteOrderMark)
 		return pemCheck.Fail(basis, name, "%s begins with a byte order mark, which some programs reject", name).
-			WithRemedy(checks.RunHere(mark.FixCommand(name)), name)
+			WithRemedy(checks.Fixf("Remove the byte order mark.").Do(fix.RepairEncoding{Path: name, Problem: mark}))
 	case file.pemDamageLocation != pemDamageLocation{}:
 		return judgePEMDamage(basis, file)
 
 	case file.format == formatPKCS12:
-		commands, written := extractPKCS12Commands(file, allFiles)
 		return pemCheck.Fail(basis, name, "%s is in PKCS #12 format", name).
 			Want("PEM").
-			WithRemedy(checks.RunHere(commands), written...)
+			WithRemedy(extractPKCS12Remedy(file, allFiles))
 	case file.Holds != "" && file.Holds != file.expected:
 		return pemCheck.Fail(basis, name, "%s holds a %s", name, file.Holds).
 			Want("a %s in PEM format", file.expected).
-			WithRemedy(file.wrongContentRemedy(), name)
+			WithRemedy(file.wrongContentRemedy())
 	case file.format == formatWrongPEMType:
 		return pemCheck.Fail(basis, name, "%s holds no %s", name, file.expected).
-			WithRemedy(checks.RunHere("grep BEGIN "+name).Repeatable(), name)
+			WithRemedy(checks.Fixf("Replace the file with one that holds a %s. See what it holds now.", file.expected).
+				RunHere("grep BEGIN %s", name).Repeatable())
 	case file.format == formatDER:
 		subcommand := map[cryptoObjectKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
-		command := convertInPlaceCommand(name, file.expected, "openssl "+subcommand+" -inform der -in")
+		converter := shell.Commandf("openssl %s -inform der", subcommand)
 		return pemCheck.Fail(basis, name, "%s is in DER format", name).Want("PEM").
-			WithRemedy(checks.RunHere(command), name)
+			WithRemedy(convertToPEMRemedy(file, converter))
 
 	case file.format == formatUnknown && file.Holds != "":
 		return pemCheck.Fail(basis, name, "%s lacks the lines BEGIN and END around its %s", name, file.Holds).
 			WithRemedy(recopyFileRemedy)
 	case file.format == formatUnknown:
 		return pemCheck.Fail(basis, name, "%s is not in PEM format", name).
-			WithRemedy(checks.RunHere("file "+name).Repeatable(), name)
+			WithRemedy(checks.Fixf("Find out which format the file has, and convert it to PEM.").
+				RunHere("file %s", name).Repeatable())
 	case file.ParseErr != "":
 		return pemCheck.Unknown(basis, name, "a certificate in %s cannot be read: %s", name, file.ParseErr)
 	}
 	return pemCheck.Pass(basis, name, "%s is in PEM format", name)
 }
 
-var recopyFileRemedy = checks.Advise("copy the original again, as a file and not through the clipboard")
+func restoreFileRemedy(name string) checks.Remedy {
+	return checks.Fixf("Restore the file, or correct its name. See what its directory holds.").
+		RunHere("ls -l %s", path.Dir(name)).
+		Repeatable()
+}
+
+var recopyFileRemedy = checks.Fixf("Copy the original again, as a file and not through the clipboard.")
 
 // pemDamageDescriptions holds, for each type of damage, a phrase about the damaged line and a sed script that repairs
 // it. The script is empty if the damage cannot be repaired automatically.
@@ -163,9 +169,9 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 	finding := pemCheck.Fail(basis, file.name,
 		"OpenSSL cannot use %s: line %s %s", file.name, strconv.Itoa(file.Line), damage.phrase)
 
-	var repair string
+	var repair shell.Command
 	if damage.sedScript != "" {
-		repair = "sed -i -E --follow-symlinks '" + damage.sedScript + "' " + file.name
+		repair = shell.Commandf("sed -i -E --follow-symlinks %s %s", shell.Quote(damage.sedScript), file.name)
 	}
 
 	if file.Flaw != (text.EncodingProblem{}) {
@@ -173,42 +179,43 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 		// Prefer the command that replaces the invisible or look-alike character, unless that character is a
 		// typographic dash. An editor makes such a dash out of several hyphens, and the command would put back only one
 		// hyphen.
-		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" {
-			repair = cmp.Or(file.Flaw.FixCommand(file.name), repair)
+		replace := fix.RepairEncoding{Path: file.name, Problem: file.Flaw}.Command()
+		if text.ReplaceOddCharacters(string(file.Flaw.Char)) != "-" && replace != (shell.Command{}) {
+			repair = replace
 		}
 	}
 
-	if repair == "" {
+	if repair == (shell.Command{}) {
 		return finding.WithRemedy(recopyFileRemedy)
 	}
-	return finding.WithRemedy(checks.RunHere(repair), file.name)
+	return finding.WithRemedy(checks.Fixf("Copy the original file again, or repair the layout of this one.").RunHere("%s", repair))
 }
 
 // wrongContentRemedy returns the remedy for a file that holds another type of object than expected.
 func (f observedFile) wrongContentRemedy() checks.Remedy {
 	switch {
 	case f.expected == kindPrivateKey && f.Holds == kindOpenSSHKey:
-		return checks.RunHere("chmod 600 " + f.name + " && ssh-keygen -p -N '' -m PEM -f " + f.name +
-			"     # converts RSA and ECDSA keys")
+		// This is no command to paste, because the file may be somebody's SSH key, named by mistake.
+		return checks.Fixf("If this is the certificate's key, convert a copy of it with ssh-keygen -p -m PEM, " +
+			"without a passphrase. That works for RSA and ECDSA keys.")
 	case f.expected == kindPrivateKey:
-		return checks.Advise("use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key")
+		return checks.Fixf("Use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key.")
 	case f.Holds == kindPKCS7 && f.format == formatDER:
-		return checks.RunHere(convertInPlaceCommand(f.name, f.expected, "openssl pkcs7 -print_certs -inform der -in"))
+		return convertToPEMRemedy(f, shell.Commandf("openssl pkcs7 -print_certs -inform der"))
 	case f.Holds == kindPKCS7 && f.format == formatWrongPEMType:
-		return checks.RunHere(convertInPlaceCommand(f.name, f.expected, "openssl pkcs7 -print_certs -in"))
+		return convertToPEMRemedy(f, shell.Commandf("openssl pkcs7 -print_certs"))
 	}
-	return checks.Advise("use the file that the CA sent in answer to the request")
+	return checks.Fixf("Use the file that the CA sent in answer to the request.")
 }
 
-// extractPKCS12Commands returns commands that extract the missing files from a PKCS #12 archive and then convert the
-// archive itself to PEM. It also returns the names of the files that the commands write.
-func extractPKCS12Commands(archive observedFile, allFiles []observedFile) (commands string, written []string) {
-	commands = "# it asks for the password; for an old file OpenSSL 3 needs pkcs12 -legacy\n"
+// extractPKCS12Remedy returns the remedy that extracts the missing files from a PKCS #12 archive, and then converts the
+// archive itself to PEM.
+func extractPKCS12Remedy(archive observedFile, allFiles []observedFile) checks.Remedy {
+	var commands []shell.Command
 	for _, file := range allFiles {
 		if file.isMissingOrEmpty() {
-			converter := "openssl pkcs12 " + file.pkcs12Options + " -in"
-			commands += convertFileCommand(archive.name, file.name, file.expected, converter) + " &&\n"
-			written = append(written, file.name)
+			converter := shell.Commandf("openssl pkcs12 " + file.pkcs12Options)
+			commands = append(commands, convertFileCommand(archive.name, file.name, file.expected, converter))
 		}
 	}
 
@@ -222,6 +229,8 @@ func extractPKCS12Commands(archive observedFile, allFiles []observedFile) (comma
 		kind, options = kindPrivateKey, "-nodes"
 	}
 
-	commands += convertInPlaceCommand(archive.name, kind, "openssl pkcs12 "+options+" -in")
-	return commands, append(written, archive.name)
+	commands = append(commands, convertInPlaceCommand(archive.name, kind, shell.Commandf("openssl pkcs12 "+options)))
+	return checks.Fixf("Extract PEM files from the archive, which is kept as a numbered backup. OpenSSL asks for its password. "+
+		"For an old archive, OpenSSL 3 needs pkcs12 -legacy.").
+		RunHere("%s", shell.Join(" &&\n", commands...))
 }

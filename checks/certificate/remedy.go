@@ -4,91 +4,145 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
-// reloadCommands holds the command that makes each service load its deployed certificate.
-// The sources are proxyctl.sh and postfix.sh in carbonio-core-utils.
-var reloadCommands = map[certPurpose]string{
-	purposeProxy: "su - zextras -c '/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload'",
-	purposeMTA:   "/opt/zextras/common/sbin/postfix reload",
-	purposeLDAP:  "systemctl restart carbonio-openldap     # Ubuntu 22.04, RHEL 8: su - zextras -c 'ldap restart'; one directory server at a time",
+// certbotTimerUnit renews the certificates of Carbonio's certbot. The package leaves it disabled.
+const certbotTimerUnit = "carbonio-certbot.timer"
+
+// reloadProxyRemedy makes nginx load its certificates. The source is proxyctl.sh in carbonio-core-utils.
+var reloadProxyRemedy = checks.Fixf("Reload nginx, so that it reads its certificates again.").
+	RunHere("%s", fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload"))
+
+// reloadRemedy returns the remedy that makes a service load its deployed certificate.
+func reloadRemedy(service certPurpose, system checks.OS) checks.Remedy {
+	switch service {
+	case purposeMTA:
+		return checks.Fixf("Reload Postfix, so that it reads its certificate again.").
+			RunHere("/opt/zextras/common/sbin/postfix reload")
+	case purposeLDAP:
+		restart := shell.Commandf("systemctl restart carbonio-openldap")
+		if system.UsesZmcontrol() {
+			restart = fix.AsZextras("ldap restart")
+		}
+		return checks.Fixf("Restart LDAP, on one server at a time. Logins through this server fail meanwhile.").
+			RunHere("%s", restart)
+	}
+	return reloadProxyRemedy
 }
 
 // isCarbonioCA reports whether the issuer is Carbonio's own CA, judging by the subject that zmcertmgr gives that CA.
 func isCarbonioCA(issuer string) bool { return strings.Contains(issuer, "OU=Zextras Carbonio") }
 
-// createCSRCommand returns the command that creates a certificate signing request. The altNames are comma-separated.
-func createCSRCommand(commonName, altNames string) string {
-	return "su - zextras -c 'zmcertmgr createcsr comm -new -subject /CN=" + commonName +
-		" -subjectAltNames " + altNames + "'     # and have it signed"
-}
+// newKeyWarning follows each advice to request a certificate. That request is never a command to paste, because
+// "zmcertmgr createcsr" overwrites the private key, on disk and in LDAP (source: certmgr.pl in carbonio-core-utils).
+const newKeyWarning = " If you use zmcertmgr createcsr comm -new, copy commercial.key first, because the command replaces it."
 
-// removeCertificateCommand returns a command that removes the certificate with the given base64 ending from a PEM file.
-func removeCertificateCommand(file, base64Tail string) string {
-	filter := `awk '{pem = pem $0 "\n"} /^-----END/ {s = pem; gsub(/[ \t\r\n]/, "", s); if (!index(s, "` + base64Tail +
-		`")) printf "%s", pem; pem = ""}'`
-	return convertInPlaceCommand(file, kindCertificate, filter)
+// requestCertificateRemedy returns the advice to get a new certificate for the names.
+func requestCertificateRemedy(names ...string) checks.Remedy {
+	if len(names) == 0 {
+		return nil
+	}
+	return checks.Fixf("Request a new certificate for %s from your CA."+newKeyWarning, names)
 }
 
 // convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
-// The file keeps its owner, and the original stays as a backup.
-func convertInPlaceCommand(file string, kind cryptoObjectKind, converter string) string {
-	return convertFileCommand(file, file, kind, converter) + "     # the original is kept as a numbered backup"
+// The file keeps its owner, and the original stays as a numbered backup.
+func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.Command) shell.Command {
+	return convertFileCommand(file, file, kind, converter)
+}
+
+// convertToPEMRemedy returns the remedy that replaces a file with the converter's output.
+func convertToPEMRemedy(file observedFile, converter shell.Command) checks.Remedy {
+	return checks.Fixf("Convert the file to PEM. The original is kept as a numbered backup.").
+		RunHere("%s", convertInPlaceCommand(file.name, file.expected, converter))
 }
 
 // convertFileCommand returns a command that runs the converter on source and writes its output to destination.
-func convertFileCommand(source, destination string, kind cryptoObjectKind, converter string) string {
+// The first step only gives the new file the owner and the mode of the source.
+func convertFileCommand(source, destination string, kind cryptoObjectKind, converter shell.Command) shell.Command {
 	temporary := destination + ".converted"
 
-	steps := []string{"cp -p " + source + " " + temporary}
+	var hideKey shell.Command
 	if kind == kindPrivateKey {
-		steps = append(steps, "chmod o= "+temporary)
+		hideKey = shell.Commandf("chmod o= %s", temporary)
 	}
-	steps = append(steps, converter+" "+source+" > "+temporary, "mv --backup=numbered "+temporary+" "+destination)
-	return strings.Join(steps, " &&\n  ")
+	return shell.Join(" &&\n  ",
+		shell.Commandf("cp -p %s %s", source, temporary),
+		hideKey,
+		shell.Commandf("%s -in %s > %s", converter, source, temporary),
+		shell.Commandf("mv --backup=numbered %s %s", temporary, destination),
+	)
+}
+
+// zmcertmgrServiceNames holds the names that the option -deploy of zmcertmgr has for the services.
+var zmcertmgrServiceNames = map[certPurpose]string{
+	purposeLDAP:    "ldap",
+	purposeMTA:     "mta",
+	purposeProxy:   "proxy",
+	purposeMailbox: "mailboxd",
 }
 
 // renewalRemedy returns the remedy that renews the certificate.
-// It also returns the values in the remedy that came from files, which the caller must check for shell safety.
-func (c observedCertificate) renewalRemedy(scope checks.Scope) (remedy checks.Remedy, untrusted []string) {
+func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 	switch c.use {
 	case purposeToBeDeployed:
 		if c.Ending != "" && c.observedAt.Before(c.NotAfter) {
-			return checks.Advise("get the current chain from the CA that issued the certificate"), nil
+			return checks.Fixf("Get the current chain from the CA that issued the certificate.")
 		}
-		altNames := strings.Join(c.Names, ",")
-		return checks.RunHere(createCSRCommand(c.Common, altNames)), []string{c.Common, altNames}
+		return requestCertificateRemedy(c.Names...)
 	case purposeCarbonioCA:
-		return renewCarbonioCARemedy(scope, c.Common), nil
+		return renewCarbonioCARemedy(scope, c.Common)
 	case purposeMailDomain:
-		return checks.RunHere("su - zextras -c '/opt/zextras/libexec/zmdomaincertmgr deploycrts'     # after uploading the renewed one in the Admin Panel\n" +
-			reloadCommands[purposeProxy]), nil
+		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then write it to the proxy's files.").
+			RunHere("%s", fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts")).
+			Then(reloadProxyRemedy)
 	case purposeCertbot:
-		return checks.RunHere("systemctl enable --now carbonio-certbot.timer\nsu - zextras -c 'certbot renew'\n" +
-			reloadCommands[purposeProxy]), nil
+		return checks.Fixf("Renew the certificate with Carbonio's certbot.").
+			RunHere("%s", fix.AsZextras("certbot renew")).
+			Then(reloadProxyRemedy)
 	case purposeMesh:
-		return checks.RunHere("openssl x509 -noout -issuer -dates -in " + c.target).Repeatable(), []string{c.target}
+		return checks.Fixf("Find out who issued the certificate, and renew it there.").
+			RunHere("openssl x509 -noout -issuer -dates -in %s", c.target).
+			Repeatable()
 	}
 
-	if isCarbonioCA(c.Issuer) {
-		return checks.RunHere("su - zextras -c 'zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self'     # then restart the services of this node"), nil
+	if !isCarbonioCA(c.Issuer) {
+		return checks.Fixf("Renew the certificate with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, " +
+			"then restart the services of this node.")
 	}
-	return checks.Advise("renew it with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, then restart the services of this node"), nil
+
+	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.
+	return checks.Fixf("Create a new self-signed certificate, and deploy it for this service only.").
+		RunHere("%s", fix.AsZextras("zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self -deploy %s",
+			zmcertmgrServiceNames[c.use])).
+		Then(checks.Fixf("Then restart the service."))
 }
 
 // renewCarbonioCARemedy returns the remedy that renews Carbonio's own CA. Only an LDAP master can renew the CA. The
 // remedy names the master that created the CA, which it recognises by the host name in the CA's common name.
 func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy {
+	const localCAPath = "/opt/zextras/ssl/carbonio/ca/ca.pem"
+
 	master := ""
 	if node, _ := scope.Topology.Node(commonName); node.Has(platform.ComponentDirectory) {
 		master = node.Name
 	}
 
-	return checks.Advise("first on the directory master, which keeps the key, so that what it signed stays valid").Then(
-		checks.RunOn(master, "su - zextras -c 'zmcertmgr createca -new && zmcertmgr deployca'"),
-		checks.Advise("then on each other node, which gets it from the directory"),
-		checks.Run("su - zextras -c 'mv /opt/zextras/ssl/carbonio/ca/ca.pem /tmp/ && zmcertmgr createca && zmcertmgr deployca'"),
-		checks.Advise("then restart Carbonio, one node after the other"),
+	remedy := checks.Fixf("Renew the CA on the LDAP master. It keeps its key, so the certificates that it signed stay valid.").
+		RunOn(master, "%s", fix.AsZextras("zmcertmgr createca -new && zmcertmgr deployca"))
+	if scope.Scenario() == checks.SingleServer {
+		return remedy.Then(checks.Fixf("Then restart Carbonio."))
+	}
+
+	return remedy.Then(
+		checks.Fixf("Then, on each other node, put the old CA aside and fetch the new one from LDAP.").
+			Run("%s", shell.Lines(
+				fix.AsZextras("mv --backup=numbered %s %[1]s.old", localCAPath),
+				fix.AsZextras("zmcertmgr createca && zmcertmgr deployca"),
+			)),
+		checks.Fixf("Then restart Carbonio, on one node at a time."),
 	)
 }

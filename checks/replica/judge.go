@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 )
 
 // judge returns the findings of all replica checks.
@@ -143,7 +143,8 @@ func judgeReplicationService(result checks.ProbeResult[replicationServiceParams,
 
 	finding := replicationServiceCheck.Fail(result, node, "the service that replicates mailboxes is not running").
 		CausedBy(licenceCheck.Ref("licence"), brokersCheck.Ref("brokers")).
-		WithRemedy(carbonio.CommandRemedy(node, result.Target.Ask.Command, "doStartService", "module"))
+		WithRemedy(checks.Fixf("Start the replication service.").
+			RunOn(node, "%s", fix.AsZextras("carbonio %s doStartService module", result.Target.Ask.Command)))
 	if service.StartError != "" {
 		finding = finding.Got("could_not_start_because %s", service.StartError)
 	}

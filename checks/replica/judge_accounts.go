@@ -1,12 +1,11 @@
 package replica
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -81,9 +80,9 @@ func judgeAccounts(result accountsResult) checks.Finding {
 		WithRemedy(fixWorstAccountsRemedy(result))
 }
 
-// fixWorstAccountsRemedy returns the command that fixes the account with the most severe replication problem.
-// The command also covers the other recorded accounts with the same problem and destination mailstore.
-// It returns nil if no command fixes that problem.
+// fixWorstAccountsRemedy returns the remedy for the account with the most severe replication problem.
+// The remedy also covers the other recorded accounts with the same problem and destination mailstore.
+// It returns nil if the check's general remedy says enough.
 func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 	data, _ := result.Data()
 	if len(data.Worst) == 0 {
@@ -94,35 +93,38 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 	var names []string
 	for _, account := range data.Worst {
 		if account.Problem == worst.Problem && account.Destination == worst.Destination &&
-			checks.IsShellSafe(account.Name) {
+			shell.IsPlain(account.Name) {
 			names = append(names, account.Name)
 		}
 	}
 
 	params := result.Target.Ask
 	accounts := strings.Join(names, ",")
-	setDestination := func(destination, priority string) checks.Remedy {
-		return carbonio.CommandRemedy(result.Vantage,
-			params.Command, "setAccountDestination", destination, priority, "accounts", accounts)
-	}
+	restart := fix.AsZextras("carbonio %s restartReplicas accounts %s", params.Command, accounts)
 
 	switch worst.Problem {
 	case problemSameMailstore, problemNoReplica:
-		if i := slices.IndexFunc(params.Mailstores, func(name string) bool {
-			return name != result.Target.Name
-		}); i >= 0 {
-			return setDestination(params.Mailstores[i], "10")
+		others := xslices.Filter(params.Mailstores, func(name string) bool { return name != result.Target.Name })
+		if len(others) == 0 {
+			return nil
 		}
+		return checks.Fixf("Give these accounts a replica on %s, unless they are meant to have none. "+
+			"Each replicated account counts against the licence.", others[0]).
+			RunOn(result.Vantage, "%s",
+				fix.AsZextras("carbonio %s setAccountDestination %s 10 accounts %s", params.Command, others[0], accounts))
+
 	case problemNoKafka:
-		if checks.IsShellSafe(worst.Destination) {
-			return checks.RunOn(worst.Destination,
-				"carbonio-check replica.brokers replica.service network.port kafka     # why it has no connection").
-				Repeatable()
-		}
-	case problemUnavailable, problemPaused, problemStalled:
-		return carbonio.CommandRemedy(result.Vantage, params.Command, "restartReplicas", "accounts", accounts)
+		return checks.Fixf("Find out why %s has no connection to Kafka.", worst.Destination).
+			RunOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka").
+			Repeatable()
+	case problemPaused:
+		return checks.Fixf("Resume the replication, once the work for which it was paused is finished.").
+			RunOn(result.Vantage, "%s", restart)
+	case problemUnavailable, problemStalled:
+		return checks.Fixf("Restart the replication of these accounts.").RunOn(result.Vantage, "%s", restart)
 	case problemEqualPriority:
-		return setDestination(worst.Destination, "20")
+		return checks.Fixf("Decide which replica is promoted first, and give it the lowest priority number "+
+			"with carbonio %s setAccountDestination.", params.Command)
 	}
 	return nil
 }
@@ -159,22 +161,23 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	if len(orphans) == 0 {
 		return finding
 	}
-	return withOrphanRemedy(finding, result, orphans[0])
+	return finding.WithRemedy(orphanRemedy(result, orphans[0]))
 }
 
-// withOrphanRemedy returns the finding with the command that removes or investigates one orphaned replica.
-func withOrphanRemedy(finding checks.Finding, result accountsResult, orphan problemAccount) checks.Finding {
+// orphanRemedy returns the remedy that investigates one orphaned replica. It has no command that removes the replica,
+// because the mailstore may only be down and missing from the inventory.
+func orphanRemedy(result accountsResult, orphan problemAccount) checks.Remedy {
 	if orphan.Problem == problemAccountGone {
-		command := "su - zextras -c 'carbonio prov ga " + orphan.Name +
-			" zimbraMailHost'     # whether it was deleted, or is on another mailstore"
-		return finding.WithRemedy(checks.RunOn(result.Vantage, command).Repeatable(), orphan.Name)
+		return checks.Fixf("Find out whether the account was deleted, or is on another mailstore.").
+			RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l ga %s zimbraMailHost", orphan.Name)).
+			Repeatable()
 	}
 
-	subcommand := result.Target.Ask.Command
-	command := fmt.Sprintf(
-		"su - zextras -c 'carbonio %s removeAccountDestination %s accounts %s'     # only if that mailstore will not come back",
-		subcommand, orphan.Destination, orphan.Name)
-	return finding.WithRemedy(checks.RunOn(result.Vantage, command), subcommand, orphan.Destination, orphan.Name)
+	return checks.Fixf("Find out whether %s is still a mailstore.", orphan.Destination).
+		RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l gas mailbox")).
+		Repeatable().
+		Then(checks.Fixf("If it is gone for good, remove its replicas with carbonio %s removeAccountDestination. "+
+			"That cannot be undone.", result.Target.Ask.Command))
 }
 
 // countProblems returns how many accounts have one of the problems, and a summary such as "2 paused, 1 missing".

@@ -1,6 +1,10 @@
 package replica
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/xslices"
+)
 
 // judgeActivateScript returns a finding on whether Carbonio's script activateReplica is scheduled, and one for each
 // configuration file.
@@ -11,17 +15,26 @@ func judgeActivateScript(scope checks.Scope, result checks.LocalResult[activateS
 	}
 
 	data, _ := result.Data()
+	configFindings := xslices.Map(data.Files, func(config activateScriptConfig) checks.Finding {
+		return judgeActivateScriptConfig(scope, result, config)
+	})
+
 	schedule := activateScriptCheck.Pass(result, script, "activateReplica is scheduled")
 	if !data.Scheduled {
 		schedule = activateScriptCheck.Warn(result, script,
 			"activateReplica is installed, and nothing runs it: new accounts get no replica")
+		if len(configFindings) == 1 && configFindings[0].Status == checks.Pass {
+			schedule = schedule.WithRemedy(scheduleActivateScriptRemedy(data.Files[0]))
+		}
 	}
+	return append([]checks.Finding{schedule}, configFindings...)
+}
 
-	findings := []checks.Finding{schedule}
-	for _, config := range data.Files {
-		findings = append(findings, judgeActivateScriptConfig(scope, result, config))
-	}
-	return findings
+// scheduleActivateScriptRemedy returns the remedy that runs activateReplica with a valid configuration file.
+func scheduleActivateScriptRemedy(config activateScriptConfig) checks.Remedy {
+	job := "*/30 * * * * root " + activateScriptPath + " " + config.Path
+	return checks.Fixf("If every account is to have a replica on %s, run the script from cron.", config.Destination).
+		Do(fix.WriteFile{Path: "/etc/cron.d/carbonio-check-activate-replica", Lines: []string{job}})
 }
 
 // judgeActivateScriptConfig returns a finding on whether a configuration file of the script activateReplica is usable,
@@ -35,26 +48,26 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 	case config.ReadError != "":
 		return activateScriptCheck.Fail(basis, path,
 			"activateReplica cannot read its file %s: %s", path, config.ReadError).
-			WithRemedy(checks.Advise("restore the file, or correct its name in the job that runs activateReplica"))
+			WithRemedy(checks.Fixf("Restore the file, or correct its name in the job that runs activateReplica."))
 
 	case config.HasSamplePassword:
-		remedy := checks.RunHere(
-			"consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha").
-			Then(checks.Advise("in " + path + ", set pg_user and pg_password to what this prints"))
+		remedy := checks.Fixf("In %s, set pg_user and pg_password to the login that Consul stores.", path).
+			RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha")
 		return activateScriptCheck.Fail(basis, path,
 			"the password in %s is still the sample password: activateReplica cannot read which accounts have a replica",
 			path).
-			WithRemedy(remedy, path)
+			WithRemedy(remedy)
 
 	case !isFullMailstoreName(scope, config.Destination):
 		return activateScriptCheck.Fail(basis, path,
 			"%s names the destination %q, which is not the full name of a mailstore", path, config.Destination).
 			Got("dst_hostname: %s", config.Destination).
-			WithRemedy(checks.Advise("in "+path+", set dst_hostname to a name that carbonio prov gas prints"), path)
+			WithRemedy(checks.Fixf("In %s, set dst_hostname to the name of a mailstore.", path).
+				RunHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")))
 
 	case config.WorldReadable:
 		return activateScriptCheck.Warn(basis, path, "every user can read the passwords in %s", path).
-			WithRemedy(checks.RunHere("chmod 600 "+path), path)
+			WithRemedy(checks.Fixf("Hide the file from other users.").RunHere("chmod o= %s", path))
 	}
 	return activateScriptCheck.Pass(basis, path, "new accounts get a replica on %s", config.Destination)
 }

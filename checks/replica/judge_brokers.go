@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -52,7 +53,7 @@ func judgeBrokerConnection(result brokersResult, broker configuredBroker) (check
 		return checks.Finding{}, false
 	}
 
-	remedy := checks.RunHere("carbonio-check network.port kafka     # shows where the connection fails")
+	remedy := checks.Fixf("Find out where the connection fails.").RunHere("carbonio-check network.port kafka")
 	return brokersCheck.Fail(result, broker.Address, "the broker %s %s", broker.Address, broker.Contact).
 		WithRemedy(remedy.Repeatable()), true
 }
@@ -64,11 +65,14 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	kafkaNodes := scope.Topology.NodesWith(platform.ComponentKafka)
 
 	expected := xslices.Map(kafkaNodes, formatBrokerAddress)
-	remedy := carbonio.CommandRemedy(result.Vantage, "config", "set", "global", "brokers", strings.Join(expected, ","))
+	setBrokers := func(addresses []string) shell.Command {
+		return fix.AsZextras("carbonio config set global brokers %s", strings.Join(addresses, ","))
+	}
+
 	if len(data.Brokers) == 0 {
 		return brokersCheck.Fail(result, target, "Carbonio has no brokers: no mailbox is replicated").
 			Want("%s", strings.Join(expected, "\n")).
-			WithRemedy(remedy)
+			WithRemedy(checks.Fixf("Give Carbonio the list of Kafka brokers.").RunOn(result.Vantage, "%s", setBrokers(expected)))
 	}
 
 	var configured, missing, foreign []string
@@ -89,11 +93,13 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	case len(missing) > 0:
 		finding = brokersCheck.Warn(result, target,
 			"Carbonio does not know the broker %s: if the others are lost, replication stops", strings.Join(missing, ", ")).
-			WithRemedy(remedy)
+			WithRemedy(checks.Fixf("Add the missing brokers to Carbonio's list.").
+				RunOn(result.Vantage, "%s", setBrokers(slices.Concat(configured, missing))))
 	case len(foreign) > 0:
 		finding = brokersCheck.Warn(result, target,
 			"Carbonio has a broker that is not in the inventory: %s", strings.Join(foreign, ", ")).
-			WithRemedy(remedy)
+			WithRemedy(checks.Fixf("Add the broker to the inventory. If it is retired, remove it from Carbonio's list " +
+				"with carbonio config set global brokers."))
 	default:
 		finding = brokersCheck.Pass(result, target, "Carbonio knows %d brokers", len(configured))
 	}

@@ -2,12 +2,15 @@ package replica
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -17,13 +20,18 @@ type habeatResult = checks.LocalResult[habeatData]
 // It allows for a few missed runs, since habeat.timer starts habeat every five minutes.
 const maxHabeatRunInterval = 20 * time.Minute
 
-// grantConsulNodeReadCommands give the Consul agent's default token permission to read the member list.
+// grantConsulNodeReadRemedy gives the Consul agent's default token permission to read the member list.
 // The failover tool habeat needs that, because its requests use this token.
-const grantConsulNodeReadCommands = `consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'     # with CONSUL_HTTP_TOKEN set
-token=$(env -u CONSUL_HTTP_TOKEN consul acl token read -self 2>/dev/null | awk '/AccessorID/ {print $2}')     # the agent's own, which habeat gets
-token=${token:-00000000-0000-0000-0000-000000000002}     # or the anonymous one
-consul acl token update -append-policy-name habeat -accessor-id $token 2>/dev/null ||
-  consul acl token update -merge-policies -policy-name habeat -id $token     # with an older Consul`
+var grantConsulNodeReadRemedy = checks.Fixf("Create a policy that allows reading the list of nodes. "+
+	"CONSUL_HTTP_TOKEN must hold a management token.").
+	RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'`).
+	Then(
+		checks.Fixf("Show the AccessorID of the agent's default token, which habeat uses.").
+			RunHere("env -u CONSUL_HTTP_TOKEN consul acl token read -self"),
+		checks.Fixf("Attach the policy with consul acl token update -merge-policies -policy-name habeat -id, followed by that ID."),
+		checks.Fixf("If there is no default token, use 00000000-0000-0000-0000-000000000002, the anonymous one. "+
+			"Every client of any agent can then list the nodes."),
+	)
 
 // judgeHabeat returns findings on the failover tool habeat: its timer, its last run, its lock files and the mailstore
 // that it watches.
@@ -50,7 +58,6 @@ func judgeHabeat(scope checks.Scope, result habeatResult) []checks.Finding {
 // judgeHabeatTimer returns a finding on whether habeat.timer is active and enabled.
 func judgeHabeatTimer(result habeatResult, habeat habeatData) checks.Finding {
 	timer := habeat.Timer
-	remedy := checks.RunHere("systemctl enable --now " + habeatTimerUnit)
 
 	switch {
 	case timer.Active == "":
@@ -58,13 +65,28 @@ func judgeHabeatTimer(result habeatResult, habeat habeatData) checks.Finding {
 	case timer.Active != "active":
 		return habeatCheck.Fail(result, habeatTimerUnit,
 			"%s is %s: habeat does not run, and promotes nothing", habeatTimerUnit, timer.Active).
-			WithRemedy(remedy)
+			WithRemedy(startHabeatRemedy(habeat))
 	case timer.File != "enabled":
 		return habeatCheck.Warn(result, habeatTimerUnit,
 			"%s is %s: habeat will not run after the next boot", habeatTimerUnit, timer.File).
-			WithRemedy(remedy)
+			WithRemedy(checks.Fixf("Make the timer start at boot.").Do(fix.EnableUnit{Unit: habeatTimerUnit}))
 	}
 	return habeatCheck.Pass(result.Proof().AcceptPartial(), habeatTimerUnit, "%s is active", habeatTimerUnit)
+}
+
+// startHabeatRemedy returns the remedy for a stopped timer. It has no command if habeat might promote the replicas as
+// soon as it runs, because administrators stop the timer while they work on the watched mailstore.
+func startHabeatRemedy(habeat habeatData) checks.Remedy {
+	canPromote := habeat.Role == habeatPromotingRole && habeat.Side != "primary"
+	answersPing := habeat.AnswersPing != nil && *habeat.AnswersPing
+	isSeenAlive := answersPing && (habeat.Provider != habeatConsulProvider || habeat.Member.Alive)
+
+	if canPromote && !isSeenAlive {
+		return checks.Fixf("Start %s only when %s answers ping and the mesh shows it as alive. "+
+			"Until then, habeat may promote all its accounts.", habeatTimerUnit, habeat.Watched)
+	}
+	return checks.Fixf("Start the timer, unless it was stopped for maintenance.").
+		Do(fix.EnableUnit{Unit: habeatTimerUnit, Now: true})
 }
 
 // judgeLastHabeatRun returns a finding on how long ago habeat last finished a run. A long gap is only a warning while
@@ -89,7 +111,7 @@ func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
 	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago", formatAge(age)).
 		Want("a run every 5 minutes").
 		CausedBy(habeatCheck.Ref(habeatTimerUnit)).
-		WithRemedy(checks.RunHere("journalctl -u habeat.service -n 50     # how its runs end").Repeatable())
+		WithRemedy(checks.Fixf("Find out how habeat's runs end.").RunHere("journalctl -u habeat.service -n 50").Repeatable())
 }
 
 // formatAge returns a duration in whole minutes, hours or days.
@@ -121,14 +143,21 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 		"a lock file of habeat is %s old, though %s responds: habeat still treats it as down",
 		formatAge(age), habeat.Watched).
 		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
-		WithRemedy(checks.RunHere(lock.removalCommand()), lock.Path)
+		WithRemedy(checks.Fixf("Delete the lock file, unless habeat has written it again.").
+			RunHere("%s", lock.removalCommand()))
 	return finding, true
 }
 
 // removalCommand returns a command that deletes the lock file unless it has been written again since the probe.
 // A newer file would belong to a promotion that has begun in the meantime.
-func (l habeatLock) removalCommand() string {
-	return fmt.Sprintf("[ ! -e %s ] || find %[1]s ! -newermt @%d -delete", l.Path, l.Since.Unix()+1)
+func (l habeatLock) removalCommand() shell.Command {
+	// Quoting does not keep find from reading a name as a pattern.
+	if !shell.IsPlain(l.Path) {
+		return shell.Refused
+	}
+
+	limit := l.Since.Add(time.Second).UTC().Format(time.RFC3339)
+	return shell.Commandf("find %s/ -maxdepth 1 -type f -name %s ! -newermt %s -delete", path.Dir(l.Path), path.Base(l.Path), limit)
 }
 
 // judgeHabeatWatchedMailstore returns a finding on whether the failover tool habeat watches a real mailstore, and
@@ -188,10 +217,11 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 	}
 
 	fullName := mailstores[i].Name
-	command := fmt.Sprintf(`sed -i 's/\(appserver_vmname: *"*\)%s\([" ]\|$\)/\1%s\2/' %s`, watched, fullName, configPath)
+	remedy := checks.Fixf("Give habeat the full name of the mailstore.").
+		RunHere(`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath)
 	return finding.
 		Want("appserver_vmname: %s", fullName).
-		WithRemedy(checks.RunHere(command), watched, fullName, configPath)
+		WithRemedy(remedy)
 }
 
 // judgeMailstoreMissingInConsul returns the failure for a running mailstore that Consul does not list as alive when the
@@ -208,7 +238,7 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).
-		WithRemedy(checks.RunHere(grantConsulNodeReadCommands))
+		WithRemedy(grantConsulNodeReadRemedy)
 	if habeat.HasSampleToken {
 		finding = finding.WithEvidence("token", "the one that habeat is shipped with")
 	}

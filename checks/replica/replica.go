@@ -115,7 +115,7 @@ var licenceCheck = &checks.Check{
 	Title:  "The licence includes the replication of mailboxes, and does not end soon",
 	Why:    "Without it the service that replicates does not start, and no replica can be promoted.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -A2",
-	Remedy: checks.Advise("extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions"),
+	Remedy: checks.Fixf("Extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"),
 		platform.SourceManualLicense,
@@ -132,7 +132,7 @@ var brokersCheck = &checks.Check{
 		"with one of three, replication stops with that one.",
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +
 		"su - zextras -c 'carbonio MailReplica test svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092'     # before 25.9: carbonio ha test",
-	Remedy: checks.Advise("list every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers"),
+	Remedy: checks.Fixf("List every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"),
 		platform.SourceManualHAStatus,
@@ -148,7 +148,7 @@ var replicationServiceCheck = &checks.Check{
 	Why: "While it is stopped, the changes of this mailstore's accounts reach no replica, and none of the " +
 		"replicas that it holds can be promoted.",
 	Manual: "su - zextras -c 'carbonio MailReplica getServices'     # before 25.9: carbonio ha getServices",
-	Remedy: checks.RunHere("su - zextras -c 'carbonio MailReplica doStartService module'     # before 25.9: carbonio ha doStartService module"),
+	Remedy: checks.Fixf("Start the service with carbonio MailReplica doStartService module (before 25.9: carbonio ha)."),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus.WithDetail("running true"),
 		platform.SourceManualUserMailReplica,
@@ -164,7 +164,7 @@ var accountReplicasCheck = &checks.Check{
 	Why: "When the mailstore is lost, an account without a replica has no mail until it is back; one whose " +
 		"replica is paused, cut off or behind loses its latest changes.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
-	Remedy: checks.Advise("give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up"),
+	Remedy: checks.Fixf("Give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("monitoring"),
 		platform.SourceManualUserMailReplica.WithDetail("monitoring"),
@@ -181,7 +181,8 @@ var orphanedReplicasCheck = &checks.Check{
 	Why: "A replica on a mailstore that was removed can never be promoted; one of a deleted account only takes " +
 		"room, and counts for the licence.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
-	Remedy: checks.Advise("remove the orphaned replicas with carbonio MailReplica removeAccountDestination (before 25.9: carbonio ha)"),
+	Remedy: checks.Fixf("Find out whether the account or the mailstore is gone for good. Only then remove the replica, " +
+		"because it may be the last copy of the mailbox."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("deletion"),
 		platform.SourceHAUtilsRepo.WithDetail("purgedb.sh"),
@@ -197,8 +198,9 @@ var promotableCheck = &checks.Check{
 	Why: "A promotion needs everything at once: the licence, Kafka, the object storage, a directory master that " +
 		"accepts changes, PostgreSQL, the mesh, and the replication service at the destination. The day on " +
 		"which a mailstore is lost is the wrong one to learn what is missing.",
-	Manual:     "carbonio-check replica.promotable --of mbox1.example.com",
-	Remedy:     checks.RunHere("carbonio-check replica kafka directory postgres mesh s3     # what is missing, and how to fix it").Repeatable(),
+	Manual: "carbonio-check replica.promotable --of mbox1.example.com",
+	Remedy: checks.Fixf("Check the prerequisites, and fix those that fail.").
+		RunHere("carbonio-check replica kafka directory postgres mesh s3").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("promotion"), platform.SourceHabeatRepo},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
@@ -216,7 +218,7 @@ var notificationsCheck = &checks.Check{
 		"nobody learns how they ended.",
 	Manual: "su - zextras -c 'carbonio prov -l sa \"(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))\"'\n" +
 		"su - zextras -c 'carbonio core getNotification'",
-	Remedy: checks.Advise("make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount"),
+	Remedy: checks.Fixf("Make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("the Global Administrator is notified"),
 		platform.SourceMailboxRepo.WithDetail("SearchAccountsCommandHandler"),
@@ -236,7 +238,8 @@ var habeatCheck = &checks.Check{
 		"tail /var/log/habeat.log\n" +
 		"ls -l /var/tmp/appserver*\n" +
 		"curl -s http://127.0.0.1:8500/v1/agent/members     # without a token, as habeat asks",
-	Remedy:  checks.Advise("enable habeat.timer; in /etc/habeat/habeat.yml, set appserver_vmname to the full name of the mailstore, as carbonio prov gas prints it"),
+	Remedy: checks.Fixf("Set appserver_vmname in habeat.yml to the full name of the mailstore, as carbonio prov gas prints it. " +
+		"Enable habeat.timer only while that mailstore is running."),
 	Sources: []platform.Source{platform.SourceHabeatRepo, platform.SourceManualHAPromotion},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{habeatProbe},
@@ -248,7 +251,7 @@ var activateScriptCheck = &checks.Check{
 	Why: "A new account has no replica until somebody sets its destination. The script does that, if it is " +
 		"scheduled, and if its file names a mailstore.",
 	Manual: "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
-	Remedy: checks.RunHere("echo '*/30 * * * * root /usr/local/sbin/activateReplica.pl /usr/local/sbin/activateReplica.yml' > /etc/cron.d/activate-replica     # with the name of its file"),
+	Remedy: checks.Fixf("Correct the configuration file of activateReplica.pl, then run the script with that file from cron."),
 	Sources: []platform.Source{
 		platform.SourceManualReplicaActivation,
 		platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl"),

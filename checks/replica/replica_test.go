@@ -86,15 +86,21 @@ func TestCountsAreAmounts(t *testing.T) {
 	require.Equal(t, one.WithoutAmounts(), two.WithoutAmounts())
 }
 
+func TestRemovalSparesADirectory(t *testing.T) {
+	disk := checkstest.NewDisk(t, map[string]string{"var/lock/other": ""})
+	disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: time.Now().Add(time.Hour)}.removalCommand().String())
+	require.FileExists(t, string(disk)+"/var/lock/other")
+}
+
 func TestRemovalSparesANewerLock(t *testing.T) {
 	disk := checkstest.NewDisk(t, map[string]string{"var/lock": ""})
-	disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removalCommand())
+	disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: time.Now().Add(-time.Hour)}.removalCommand().String())
 
 	file, err := fs.Stat(disk.Files(), "var/lock")
 	require.NoError(t, err)
 
 	for range 2 {
-		disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: file.ModTime()}.removalCommand())
+		disk.RunRemedy(t, habeatLock{Path: "/var/lock", Since: file.ModTime()}.removalCommand().String())
 	}
 
 	require.NoFileExists(t, string(disk)+"/var/lock")

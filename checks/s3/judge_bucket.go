@@ -2,12 +2,12 @@ package s3
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -147,8 +147,8 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 
 	switch {
 	case b.PortDropped:
-		remedy := checks.Advise("on the proxy in front of " + b.Target.Address + ", if it is nginx: in place of the line with $host").
-			Then(checks.Advise("  proxy_set_header Host $http_host;"))
+		remedy := checks.Fixf("Make the proxy in front of %s pass on the Host header with its port. "+
+			"For nginx, use proxy_set_header Host $http_host in place of $host.", b.Target.Address)
 		return credentialsCheck.Fail(b, target,
 			"the keys are right, but a proxy in front of the object storage drops the port from the Host header, which is signed").
 			Got("%s; accepted when signed without the port", first.Error).
@@ -158,17 +158,19 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 		return b.judgeRejectedCredentials(first)
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
-		advice := "set region: " + first.Region + " in the configuration, and in carbonio core doCreateBucket"
+		remedy := checks.Fixf("Set region: %s in the configuration, and use that region in carbonio core doCreateBucket.", first.Region)
 		return regionCheck.Fail(b, target, "the bucket is in region %s, not in %s", first.Region,
 			cmp.Or(config.Region, "us-east-1")).
 			Got("%s", cmp.Or(config.Region, "no region configured")).
 			Want("%s", first.Region).
-			WithRemedy(checks.Advise(advice), first.Region)
+			WithRemedy(remedy)
 	case first.Code == codeNoSuchBucket:
-		command := b.awsCommand() + " s3 mb s3://" + config.Bucket + "     # or configure the name of the existing one"
+		remedy := checks.Fixf("Correct the bucket's name in the configuration, or create the bucket if it is meant to be new. "+
+			"List the existing buckets first.").
+			Run("%s s3 ls", b.awsCommand()).Repeatable()
 		return bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
-			WithRemedy(checks.Run(command))
+			WithRemedy(remedy)
 	case first.isServerError():
 		return b.judgeServerErrors([]stepOutcome{first})
 	}
@@ -176,21 +178,21 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 }
 
 // awsCommand returns the start of an AWS CLI command for this bucket's endpoint.
-func (b bucketResult) awsCommand() string { return "aws --endpoint-url " + b.Target.Ask.Endpoint }
+func (b bucketResult) awsCommand() shell.Command {
+	return shell.Commandf("aws --endpoint-url %s", b.Target.Ask.Endpoint)
+}
 
 func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding {
 	config := b.Target.Ask
 	reason := badCredentialsReasons[first.Code]
 
-	remedy := checks.Advise(fmt.Sprintf("put valid keys into %s and %s, then", config.AccessKey, config.SecretKey))
+	remedy := checks.Fixf("Put valid keys where access_key and secret_key in the configuration point, then test them.")
 	if reason == accountBlockedReason || reason == "" {
-		remedy = checks.Advise("enable the account on the object storage, or use the keys of another one, then")
+		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another one, then test the keys.")
 	}
-	remedy = remedy.Then(
-		checks.RunHere(fmt.Sprintf("aws --endpoint-url %s s3 ls s3://%s", config.Endpoint, config.Bucket)),
-	)
+	remedy = remedy.RunHere("%s s3 ls s3://%s", b.awsCommand(), config.Bucket)
 	if first.Code == codeSignatureMismatch {
-		remedy = remedy.Then(checks.Advise("if the keys are right, a proxy changes the request; nginx needs: proxy_set_header Host $http_host;"))
+		remedy = remedy.Then(checks.Fixf("If the keys are right, a proxy changes the request. nginx needs proxy_set_header Host $http_host."))
 	}
 
 	return credentialsCheck.Fail(b, b.Target.Name, "the object storage rejects the keys: %s",
@@ -207,7 +209,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	if i := slices.IndexFunc(b.Steps, func(step stepOutcome) bool { return step.Full }); i >= 0 {
 		return bucketCheck.Fail(b, target, "the object storage is full: %s", b.Steps[i].Error).
 			Got("%s", b.Steps[i].Error).
-			WithRemedy(checks.Advise("free space on the object storage, or raise the quota of bucket " + b.Target.Ask.Bucket)).
+			WithRemedy(checks.Fixf("Free space on the object storage, or raise the quota of bucket %s.", b.Target.Ask.Bucket)).
 			AsOutage()
 	}
 
@@ -242,7 +244,7 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	return bucketCheck.Fail(b, b.Target.Name, "the object storage fails: %s", failed[0].Error).
 		Got("%s", strings.Join(messages, "\n")).
 		Want("every request is carried out").
-		WithRemedy(checks.Advise("look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota")).
+		WithRemedy(checks.Fixf("Look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).
 		AsOutage()
 }
@@ -258,10 +260,11 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 
 	if b.Lock {
 		problems = append(problems, checks.Textf("object lock: deleted mail stays until its retention ends"))
-		remedy = checks.Run(b.awsCommand() + " s3 mb s3://" + name + "-2     # object lock cannot be turned off: use a new bucket without it")
+		remedy = checks.Fixf("Use a new bucket without object lock, because the lock cannot be turned off. " +
+			"Keep the old bucket until its mail has been moved.")
 	} else if versioned {
-		remedy = checks.Run(b.awsCommand() + " s3api put-bucket-versioning --bucket " + name +
-			" --versioning-configuration Status=Suspended")
+		remedy = checks.Fixf("Suspend versioning with aws s3api put-bucket-versioning, unless a backup or the replication of %s "+
+			"relies on it. Objects that are deleted afterwards cannot be restored.", name)
 	}
 	if versioned {
 		problems = append(problems, checks.Textf("versioning: deleted mail stays as old versions, and keeps taking space"))
@@ -270,7 +273,7 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 	if throttled := xslices.Filter(b.Steps, func(step stepOutcome) bool { return step.Throttled }); len(throttled) > 0 {
 		problems = append(problems,
 			checks.Textf("throttling: %d of %d requests were refused: %s", len(throttled), len(b.Steps), throttled[0].Error))
-		remedy = remedy.Then(checks.Advise("raise the request limits of the object storage for these keys"))
+		remedy = remedy.Then(checks.Fixf("Raise the request limits of the object storage for these keys."))
 	}
 	return problems, remedy
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 )
 
@@ -61,8 +61,12 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 	case data.VolumesErr != "":
 		return volumesCheck.Unknown(result, node, "the primary volumes could not be read: %s", data.VolumesErr)
 	case len(currentLocal) > 0:
-		remedy := carbonio.CommandRemedy(node,
-			"powerstore", "doUpdateVolume", strings.ToUpper(destination.Store), destination.Name, "current_volume", "true")
+		var remedy checks.Remedy
+		if len(centralized) == 1 {
+			remedy = checks.Fixf("Store new mail on the centralised volume %s, once s3.carbonio passes for its bucket.", destination.Name).
+				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true",
+					strings.ToUpper(destination.Store), destination.Name))
+		}
 		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralised: %s", strings.Join(currentLocal, ", ")).
 			Got("%s", strings.Join(currentLocal, "\n")).
 			Want("%s", want).
@@ -72,12 +76,8 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 			"getAllVolumes does not say whether these are centralised: %s", strings.Join(unknown, ", "))
 
 	case len(olderLocal) > 0:
-		var remedy checks.Remedy
-		for _, name := range olderLocal {
-			remedy = remedy.Then(
-				carbonio.CommandRemedy(node, "powerstore", "doVolumeToVolumeMove", name, destination.Name),
-			)
-		}
+		remedy := checks.Fixf("Move the mail to a centralised volume with carbonio powerstore doVolumeToVolumeMove. " +
+			"That deletes the local copies and may take hours, so check the backup first.")
 		return volumesCheck.Warn(result, node, "older mail on %s is not centralised", strings.Join(olderLocal, ", ")).
 			Got("%s", strings.Join(olderLocal, "\n")).
 			Want("%s", want).
@@ -122,11 +122,11 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 			bucket.Name)
 	}
 
-	var remedy checks.Remedy
 	existing := bucket.Usages[0]
+	remedy := checks.Fixf("Add the centralised volume %s to each mailstore that lacks it.", existing.Volume)
 	for _, node := range missing {
-		remedy = remedy.Then(carbonio.CommandRemedy(node, "powerstore", "doCreateVolume", "Centralized",
-			existing.Server, existing.Volume))
+		remedy = remedy.RunOn(node, "%s",
+			fix.AsZextras("carbonio powerstore doCreateVolume Centralized %s %s", existing.Server, existing.Volume))
 	}
 
 	lines := xslices.Map(bucket.Usages, func(usage volumeUsage) string {
@@ -174,13 +174,13 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 	case test.RunErr != "":
 		return carbonioConnectionCheck.Unknown(result, target, "could not be tested: %s", test.RunErr)
 	case !test.OK:
-		command := "su - zextras -c 'carbonio core testS3Connection " + bucket.UUID +
-			"'     # once carbonio core doUpdateBucket has the correct endpoint and keys"
+		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then repeat Carbonio's test.").
+			RunHere("%s", fix.AsZextras("carbonio core testS3Connection %s", bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
 			"Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).
 			Want("connection ok").
-			WithRemedy(checks.RunHere(command), bucket.UUID)
+			WithRemedy(remedy)
 	}
 
 	// A successful test is conclusive even if the probe was cut short afterwards.

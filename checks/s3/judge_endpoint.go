@@ -61,9 +61,10 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 
 	for _, bucket := range e.buckets {
 		if reason := bucket.notS3Reason(); reason != "" {
-			remedy := checks.RunHere("curl -sSi " + e.Target.Ask.Endpoint + "/     # shows what responds there").
-				Repeatable().
-				Then(checks.Advise("then set endpoint in the configuration to the address and port of the S3 API, not of a console or a web server"))
+			remedy := checks.Fixf("Set endpoint in the configuration to the address and port of the S3 API, "+
+				"not of a console or a web server. See what responds there now.").
+				RunHere("curl -sSi %s/", e.Target.Ask.Endpoint).
+				Repeatable()
 			return endpointCheck.Fail(bucket, target, "what responds is not the API of an object storage: %s", reason).
 				Got("%s", reason).
 				Want("responses of S3").
@@ -80,7 +81,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		return endpointCheck.Warn(e, target, "the object storage is used over plain HTTP: mail crosses the network unencrypted").
 			Got("http").
 			Want("https").
-			WithRemedy(checks.Advise("set endpoint: https://" + target + " in the configuration, once the object storage has a certificate"))
+			WithRemedy(checks.Fixf("Give the object storage a certificate, then set endpoint: https://%s in the configuration.", target))
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
 			"the object storage responds over TLS; its certificate is valid until %s", e.earliestExpiryDate())
@@ -95,10 +96,11 @@ func (e endpointResult) judgeUnresolvedName() checks.Finding {
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
-		return finding.WithRemedy(checks.Advise(
-			"set path_style: true in the configuration, if the bucket has no host name of its own below " + configured))
+		return finding.WithRemedy(checks.Fixf(
+			"Set path_style: true in the configuration, if the bucket has no host name of its own below %s.", configured))
 	}
-	return finding.WithRemedy(checks.RunHere("getent ahosts " + e.hostname()).Repeatable())
+	return finding.WithRemedy(checks.Fixf("Correct endpoint in the configuration, or add its name to DNS. Then look it up.").
+		RunHere("getent ahosts %s", e.hostname()).Repeatable())
 }
 
 // findUnusableAddresses returns a failure and true if any IP address of the endpoint has a problem.
@@ -175,23 +177,23 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	contact := address.Contact
 	switch {
 	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
-		return "it speaks TLS, not plain HTTP", checks.Advise(
-			"set endpoint: https://" + e.Target.Name + " in the configuration",
-		)
+		return "it speaks TLS, not plain HTTP", checks.Fixf("Set endpoint: https://%s in the configuration.", e.Target.Name)
 	case address.OtherScheme:
 		return "it speaks plain HTTP, not TLS",
-			checks.Advise("set endpoint: http://" + e.Target.Name + " in the configuration, or give the object storage a certificate")
+			checks.Fixf("Give the object storage a certificate, or set endpoint: http://%s in the configuration.", e.Target.Name)
 	case address.Status >= 500 && !address.Throttled:
-		command := "curl -sS " + e.Target.Ask.Endpoint + "/     # then check the object storage, and the proxy in front of it"
-		return fmt.Sprintf("it responds with HTTP %d", address.Status), checks.RunHere(command).Repeatable()
+		remedy = checks.Fixf("Check the object storage and the proxy in front of it. Start with their error message.").
+			RunHere("curl -sS %s/", e.Target.Ask.Endpoint)
+		return fmt.Sprintf("it responds with HTTP %d", address.Status), remedy.Repeatable()
 
 	case contact == peer.Contact{}, contact.State == peer.Open:
 		return "", nil
 	case contact.State == peer.Refused:
-		remedy = checks.Advise("start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration")
+		remedy = checks.Fixf("Start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration.")
 	case !contact.ReachedHost():
 		host, port, _ := net.SplitHostPort(address.Address)
-		remedy = checks.RunHere("nc -vz " + host + " " + port + "     # then allow it in the firewalls in between").Repeatable()
+		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test it.").
+			RunHere("nc -vz %s %s", host, port).Repeatable()
 	}
 	return "it " + contact.String(), remedy
 }
@@ -204,15 +206,15 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 	case "":
 		return "", nil
 	case peer.Expired:
-		remedy = checks.Advise("renew the certificate of the object storage")
+		remedy = checks.Fixf("Renew the certificate of the object storage.")
 	case peer.NotYetValid:
-		remedy = checks.RunHere("date -u     # and on the object storage: compare the clocks").Repeatable()
+		remedy = checks.Fixf("Compare this node's clock with that of the object storage.").RunHere("date -u").Repeatable()
 
 	case peer.NameMismatch:
 		problem += ", only for " + cmp.Or(strings.Join(cert.Names, ", "), cert.Subject)
-		remedy = checks.Advise("use a name from the certificate as the endpoint, or issue a certificate for " + e.hostname())
+		remedy = checks.Fixf("Use a name from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
 		if e.isValidForPathStyle(cert) {
-			remedy = checks.Advise("set path_style: true in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it")
+			remedy = checks.Fixf("Set path_style: true in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it.")
 		}
 
 	case peer.UntrustedCA:
@@ -220,7 +222,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		if e.CAFileErr != "" {
 			problem += "; " + e.CAFileErr
 		}
-		remedy = checks.Advise("set ca_file in the configuration to the certificate of that CA; Carbonio needs the same CA in its own trust store")
+		remedy = checks.Fixf("Set ca_file in the configuration to the certificate of that CA; Carbonio needs the same CA in its own trust store.")
 	}
 	return problem, remedy
 }

@@ -40,14 +40,12 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 		return lifecycleCheck.Fail(b, target, "mail will be lost or unreadable: %s", strings.Join(harmful, "; ")).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
-			WithRemedy(b.removeLifecycleRulesRemedy(len(harmful) == len(b.Rules), ""))
+			WithRemedy(b.disableLifecycleRulesRemedy())
 	case len(risky) > 0:
 		return lifecycleCheck.Warn(b, target, "some of the mail may be affected: %s", strings.Join(risky, "; ")).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
-			WithRemedy(b.inspectTieringRemedy().Then(
-				b.removeLifecycleRulesRemedy(false, "     # unless no mail is among these objects"),
-			))
+			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
 
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):
 		return lifecycleCheck.Skip(b, target, "the lifecycle rules of the bucket could not be read with these keys")
@@ -68,8 +66,8 @@ func (b bucketResult) inspectTieringRemedy() checks.Remedy {
 		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool {
 			return move.Class == "INTELLIGENT_TIERING"
 		}) {
-			return checks.Run(b.awsCommand() + " s3api list-bucket-intelligent-tiering-configurations --bucket " + b.Target.Ask.Bucket).
-				Then(checks.Advise("INTELLIGENT_TIERING is harmless if this lists no archive tier; otherwise:"))
+			return checks.Fixf("List the bucket's archive tiers. INTELLIGENT_TIERING is harmless if there is none.").
+				Run("%s s3api list-bucket-intelligent-tiering-configurations --bucket %s", b.awsCommand(), b.Target.Ask.Bucket)
 		}
 	}
 	return nil
@@ -137,17 +135,17 @@ func formatRuleName(rule store.LifecycleRule) string {
 	return "rule " + rule.ID
 }
 
-// removeLifecycleRulesRemedy returns a remedy that deletes all lifecycle rules, or that lets the administrator edit
-// them. The given shell comment is appended to the last command.
-func (b bucketResult) removeLifecycleRulesRemedy(deleteAll bool, comment string) checks.Remedy {
-	s3api := b.awsCommand() + " s3api "
+// disableLifecycleRulesRemedy returns a remedy that lets the administrator edit the lifecycle rules. It never deletes
+// the whole configuration, which may also hold disabled rules and rules that were added since the probe.
+func (b bucketResult) disableLifecycleRulesRemedy() checks.Remedy {
 	name := b.Target.Ask.Bucket
-	if deleteAll {
-		return checks.Run(s3api + "delete-bucket-lifecycle --bucket " + name + comment)
-	}
+	file := name + "-lifecycle.json"
 
-	return checks.Run(s3api+"get-bucket-lifecycle-configuration --bucket "+name+" > lifecycle.json").Then(
-		checks.Advise("remove these rules from lifecycle.json, then"),
-		checks.Run(s3api+"put-bucket-lifecycle-configuration --bucket "+name+" --lifecycle-configuration file://lifecycle.json"+comment),
-	)
+	// The query drops the fields of the response that the upload does not accept.
+	return checks.Fixf("Download the lifecycle rules, to disable those that affect mail.").
+		Run("%s s3api get-bucket-lifecycle-configuration --bucket %s --query '{Rules: Rules}' --output json > %s",
+			b.awsCommand(), name, file).
+		Then(checks.Fixf("In %s, set the Status of those rules to Disabled. Then upload the file.", file).
+			Run("%s s3api put-bucket-lifecycle-configuration --bucket %s --lifecycle-configuration file://%s",
+				b.awsCommand(), name, file))
 }

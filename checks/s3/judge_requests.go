@@ -90,11 +90,11 @@ func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
 	if slices.ContainsFunc(b.Steps, func(step stepOutcome) bool {
 		return step.Status == http.StatusRequestEntityTooLarge
 	}) {
-		return checks.Advise("on the proxy in front of " + address + ", if it is nginx: in its server block").
-			Then(checks.Advise("  client_max_body_size 0;     # parts of an upload have 5 MiB and more"))
+		return checks.Fixf("Make the proxy in front of %s accept large requests, because each part of an upload has 5 MiB or more. "+
+			"For nginx, set client_max_body_size 0 in the server block.", address)
 	}
-	return checks.Advise("check whether a proxy in front of " + address +
-		" refuses these requests; if not, use an object storage that supports them")
+	return checks.Fixf("Check whether a proxy in front of %s refuses these requests. "+
+		"If not, use an object storage that supports them.", address)
 }
 
 // A permissionsAudit groups the test requests to a bucket by whether the credentials allow them.
@@ -160,7 +160,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 	case denied != "":
 		finding = permissionsCheck.Fail(b, target, "the keys do not allow everything that Carbonio does: denied: %s", denied).
 			Want("all allowed").
-			WithRemedy(checks.Advise("allow " + denied + " on " + arn + " and " + arn + "/*"))
+			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
 		return withLeftoverObjects(permissionsCheck.Skip(b, target,
 			"nothing was written: %s", b.unsafeToWriteReason()), b.Leftovers)
@@ -168,13 +168,13 @@ func (b bucketResult) judgePermissions() checks.Finding {
 		finding = permissionsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
 			CausedBy(operationsCheck.Ref(target))
 	case len(b.Leftovers) > 0:
-		command := "carbonio-check s3bench clean -c carbonio-check.yaml"
+		remedy := checks.Fixf("Delete the test objects below carbonio-check/ in the bucket.")
 		if b.Versioned || b.Versioning != "" {
-			command += "     # once s3:DeleteObjectVersion is allowed on " + arn + "/*"
+			remedy = checks.Fixf("Allow s3:DeleteObjectVersion on %s/carbonio-check/*, then delete the test objects there.", arn)
 		}
 		finding = permissionsCheck.Warn(b, target, "objects written by this run could not be removed").
 			CausedBy(consistencyCheck.Ref(target)).
-			WithRemedy(checks.Run(command))
+			WithRemedy(remedy.Run("carbonio-check s3bench clean -c carbonio-check.yaml"))
 	default:
 		return permissionsCheck.Pass(b, target, "the keys allow put, get, head, list, delete and multipart uploads")
 	}

@@ -8,12 +8,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/platform"
 )
 
 var (
 	// uuidPattern validates a bucket's UUID before it is used as a command-line argument.
 	uuidPattern        = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
-	secretFieldPattern = regexp.MustCompile(`(?i)^(secret|secret_?key|access_?key|password)$`)
 	volumeUsagePattern = regexp.MustCompile(`^server:\s*(\S+)\s+volume:\s*(\S.*?)\s*$`)
 )
 
@@ -49,7 +50,7 @@ func parseBucketList(output string) (buckets []carbonioBucket, secrets []string,
 func findSecrets(object map[string]any) []string {
 	var secrets []string
 	for key, value := range object {
-		if text, ok := value.(string); ok && secretFieldPattern.MatchString(key) && isSecretWorthRedacting(text) {
+		if text, ok := value.(string); ok && platform.IsSecretName(key) && isSecretWorthRedacting(text) {
 			secrets = append(secrets, text)
 		}
 	}

@@ -167,7 +167,7 @@ var endpointCheck = &checks.Check{
 	Manual: "getent ahosts s3.example.com\n" +
 		"openssl s_client -connect s3.example.com:9000 -servername s3.example.com </dev/null | openssl x509 -noout -dates -ext subjectAltName\n" +
 		"curl -sSI https://s3.example.com:9000/",
-	Remedy: checks.Advise("check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too"),
+	Remedy: checks.Fixf("Check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualScenarioHA.WithDetail("reachable from both mailstores"),
@@ -184,8 +184,8 @@ var clockSkewCheck = &checks.Check{
 	Why: "A request signed more than fifteen minutes early or late is rejected, whatever the keys: it looks " +
 		"like a wrong key, but is not.",
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
-	Remedy: checks.Run(`chronyc makestep     # on the side whose clock is wrong: see clock.offset
-systemctl restart systemd-timesyncd     # if it uses that instead`),
+	Remedy: checks.Fixf("Check this node's clock. If it is right, correct the clock of the object storage.").
+		RunHere("carbonio-check clock").Repeatable(),
 	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
@@ -197,7 +197,7 @@ var regionCheck = &checks.Check{
 	Title:      "The bucket is in the configured region",
 	Why:        "The region is part of every signature: with the wrong one every request is rejected.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
-	Remedy:     checks.Advise("use the region of the bucket, in the configuration and in carbonio core doCreateBucket"),
+	Remedy:     checks.Fixf("Use the region of the bucket, in the configuration and in carbonio core doCreateBucket."),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("region is mandatory for S3")},
 	Components: mailstoreComponentList,
 	Probes:     bucketProbeList,
@@ -209,7 +209,7 @@ var credentialsCheck = &checks.Check{
 	Title:      "The object storage accepts the access key and the secret key",
 	Why:        "Carbonio uses the same keys for every message.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
-	Remedy:     checks.Advise("issue new keys on the object storage, and store them where access_key and secret_key point"),
+	Remedy:     checks.Fixf("Issue new keys on the object storage, and store them where access_key and secret_key point."),
 	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Needs:      []*checks.Check{regionCheck},
 	Components: mailstoreComponentList,
@@ -225,7 +225,7 @@ var bucketCheck = &checks.Check{
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-object-lock-configuration --bucket carbonio-ha",
-	Remedy: checks.Advise("create a dedicated bucket, without versioning and object lock"),
+	Remedy: checks.Fixf("Create a dedicated bucket, without versioning and object lock."),
 	Sources: []platform.Source{
 		platform.SourceManualCoreModule.WithDetail("the bucket must exist"),
 		platform.SourcePolicy.WithDetail("no rules"),
@@ -243,7 +243,7 @@ var lifecycleCheck = &checks.Check{
 		"makes mail unreadable until somebody restores it. Rules that only remove uploads that were never " +
 		"completed, or old versions, are harmless.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
-	Remedy: checks.Advise("remove the lifecycle rules that delete or archive objects from the bucket"),
+	Remedy: checks.Fixf("Remove the lifecycle rules that delete or archive objects from the bucket."),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("no rules"),
 		platform.SourceAmazonS3Docs.WithDetail("LifecycleRule"),
@@ -261,7 +261,7 @@ var operationsCheck = &checks.Check{
 	Why: "A gateway that lacks one of them, or a proxy that refuses it, loses the mail that needs it: large " +
 		"messages are uploaded in parts, and a proxy may limit their size.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
-	Remedy: checks.Advise("check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them"),
+	Remedy: checks.Fixf("Check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them."),
 	Sources: []platform.Source{
 		platform.SourceManualStorages.WithDetail("the minimal actions"),
 		platform.SourceAmazonS3Docs,
@@ -278,7 +278,7 @@ var permissionsCheck = &checks.Check{
 	Why: "A missing permission shows only when it is needed: without DeleteObject the bucket grows forever, " +
 		"without AbortMultipartUpload half-written mail stays.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 rm s3://carbonio-ha/probe",
-	Remedy:     checks.Advise("allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*"),
+	Remedy:     checks.Fixf("Allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*."),
 	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions")},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
 	Components: mailstoreComponentList,
@@ -295,7 +295,7 @@ var integrityCheck = &checks.Check{
 	Why: "A gateway or cache that alters, truncates or pads objects corrupts mail, and nobody notices until it " +
 		"is opened.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
-	Remedy:     checks.Advise("bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor"),
+	Remedy:     checks.Fixf("Bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor."),
 	Sources:    []platform.Source{platform.SourcePolicy},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
@@ -309,7 +309,7 @@ var consistencyCheck = &checks.Check{
 	Why: "Carbonio reads on one mailstore what another has just written; storage that shows it later causes " +
 		"errors for mail that exists.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
-	Remedy: checks.Advise("disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency"),
+	Remedy: checks.Fixf("Disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency"),
@@ -327,7 +327,7 @@ var sharedBucketCheck = &checks.Check{
 		"bucket, it has nothing to serve.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
-	Remedy: checks.Advise("configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet"),
+	Remedy: checks.Fixf("Configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualScenarioHA.WithDetail("one centralised storage"),
@@ -342,7 +342,7 @@ var volumesCheck = &checks.Check{
 	Title:  "Every primary volume is centralised, and every mailstore uses the bucket",
 	Why:    "Mail on a local volume cannot be served by anybody else while its mailstore is down.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
-	Remedy: checks.Advise("on every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)"),
+	Remedy: checks.Fixf("On every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualCoreModule,
@@ -360,7 +360,7 @@ var carbonioConnectionCheck = &checks.Check{
 		"differ from those given to carbonio-check.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'\n" +
 		"su - zextras -c 'carbonio core testS3Connection UUID'     # connection ok",
-	Remedy: checks.Advise("correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket"),
+	Remedy: checks.Fixf("Correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket."),
 	Sources: []platform.Source{
 		platform.SourceManualCoreModule,
 		platform.SourceManualHAObjectStorage.WithDetail("connection ok"),
@@ -372,8 +372,9 @@ var carbonioConnectionCheck = &checks.Check{
 
 const benchmarkCommand = "carbonio-check s3bench -c carbonio-check.yaml"
 
-var slowStorageRemedy = checks.RunHere(benchmarkCommand + "     # again, while nothing else is running").
-	Then(checks.Advise("then look at the network to the object storage (network.path, network.mtu), at its disks, and at what else uses it"))
+var slowStorageRemedy = checks.Fixf("Repeat the benchmark while nothing else is running.").
+	RunHere(benchmarkCommand).
+	Then(checks.Fixf("Then examine the network to the object storage (network.path, network.mtu), its disks, and its other users."))
 
 var readRateMetric = &checks.Metric{
 	Name: "s3_read_bytes_per_second",
