@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 )
 
 // A Member is one node's instance of a clustered service.
@@ -87,6 +88,19 @@ func RunOnEach[M Member](members []M, command string) checks.Remedy {
 	var remedy checks.Remedy
 	for _, member := range members {
 		remedy = append(remedy, checks.RunOn(member.Node(), command)...)
+	}
+	return remedy
+}
+
+// RunOnMembers returns the remedy followed by the same commands for each member. It returns nil if there are no members,
+// so that the check's general remedy applies.
+func RunOnMembers[M Member](remedy checks.Remedy, members []M, commands shell.Command) checks.Remedy {
+	if len(members) == 0 {
+		return nil
+	}
+
+	for _, member := range members {
+		remedy = remedy.RunOn(member.Node(), "%s", commands)
 	}
 	return remedy
 }

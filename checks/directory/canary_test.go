@@ -92,7 +92,7 @@ func TestCanaryStays(t *testing.T) {
 	}, problemStatuses(findings))
 
 	for dn := range shared.entries {
-		require.Contains(t, checkstest.RenderFindings(findings), "-W '"+dn+"'")
+		require.Contains(t, checkstest.RenderFindings(findings), "-W "+dn)
 	}
 }
 

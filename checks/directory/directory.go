@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -172,8 +173,7 @@ var reachableCheck = &checks.Check{
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
 		"openssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\n" +
 		"openssl s_client -connect svc1.example.com:636 </dev/null",
-	Remedy: checks.Run(`systemctl status carbonio-openldap     # Ubuntu 22.04, RHEL 8: su - zextras -c 'ldap status'
-journalctl -u carbonio-openldap -n 50`),
+	Remedy: checks.Fixf("Check on that server whether slapd runs, and read its log.").Run("pgrep -a slapd\n%s", showLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network"),
 		platform.SourceCoreUtilsRepo.WithDetail("ldap.sh: 389 and ldapi, and 636 only where ldap_url says so"),
@@ -206,9 +206,7 @@ var serverIDCheck = &checks.Check{
 		"and never fetches those: when two masters share an ID, entries are lost permanently while everything " +
 		"else looks healthy.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
-	Remedy: checks.Advise(
-		"export every master (zmslapcat), then give each an olcServerID of its own in cn=config, and restart the one that changed",
-	),
+	Remedy: checks.Fixf("Export every master with zmslapcat. Then give each its own olcServerID in cn=config, and restart the one that changed."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),
 		platform.SourceOpenLDAPDocs.WithDetail("multi-provider"),
@@ -225,9 +223,7 @@ var syncAgreementsCheck = &checks.Check{
 	Why: "An agreement works in one direction. If one is missing, changes made on the other side never arrive " +
 		"here, and nothing reports an error.",
 	Manual: "su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'   # on each master",
-	Remedy: checks.Advise(
-		"on that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list",
-	),
+	Remedy: checks.Fixf("On that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster"),
 		platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl"),
@@ -244,7 +240,7 @@ var writableCheck = &checks.Check{
 	Why: "A read-only master responds and replicates, so nothing looks wrong until the other master is lost: " +
 		"then nobody can change a password, and no account can be created or moved.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
-	Remedy: checks.Advise("in cn=config of that server, set olcReadOnly to FALSE and delete olcRestrict"),
+	Remedy: checks.Fixf("In cn=config of that server, set olcReadOnly to FALSE and delete olcRestrict."),
 	Sources: []platform.Source{
 		platform.SourceOpenLDAPDocs.WithDetail("slapd-config: olcReadOnly, olcRestrict"),
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),
@@ -262,7 +258,7 @@ var databaseSpaceCheck = &checks.Check{
 	Why: "A server whose entries fill their database accepts no changes and gets none from others. One whose " +
 		"log of changes is full accepts them, and no other server ever gets them.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
-	Remedy: checks.Advise("in cn=config of that server, raise olcDbMaxSize of the database"),
+	Remedy: checks.Fixf("In cn=config of that server, raise olcDbMaxSize of the database."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages"),
@@ -280,8 +276,10 @@ var futureCSNCheck = &checks.Check{
 		"dated in the future, the next ones of that master have earlier numbers, and the other servers ignore " +
 		"them.",
 	Manual: "date -u; ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -s base -b '' contextCSN",
-	Remedy: checks.Run(`timedatectl   # first the clock must be right
-carbonio-check directory   # from a node with the login of cn=config: the finding gives the commands for a server ID without such changes`),
+	Remedy: checks.Fixf("Correct the clock of every master first.").
+		Run("timedatectl").
+		Then(checks.Fixf("Then check as root on a directory server, to get the commands that give the master a new server ID.").
+			Run("carbonio-check directory")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceRFC4533,
@@ -304,7 +302,7 @@ var csnCheck = &checks.Check{
 		"is normal, so a server that lags is read again before it counts.",
 	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
-	Remedy: checks.Run(showSyncreplLogCommand + "   # on the server that is behind"),
+	Remedy: checks.Fixf("Read the replication log on the server that is behind.").Run("%s", showSyncreplLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus.WithDetail("zmreplchk"),
 		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"),
@@ -328,9 +326,8 @@ var entryCountCheck = &checks.Check{
 	Why: "Servers can agree on the last change and still hold different data: after a duplicate server ID, or " +
 		"an initial copy that was interrupted. This does not repair itself.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(namingContexts=)' olmMDBEntries   # on each server",
-	Remedy: checks.Run(
-		"carbonio-check directory   # from a node with the login of cn=config: the finding gives the commands that give each server what it lacks",
-	),
+	Remedy: checks.Fixf("Check as root on a directory server, to get the commands that restore the missing entries.").
+		Run("carbonio-check directory"),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries"),
@@ -347,7 +344,7 @@ var replicationLinksCheck = &checks.Check{
 	Why: "While nothing is written, a link that is down looks like one that is idle: the next change does not " +
 		"arrive.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
-	Remedy:     checks.Run(showSyncreplLogCommand + "   # on the server whose link is down"),
+	Remedy:     checks.Fixf("Read the replication log on the server whose link is down.").Run("%s", showSyncreplLogCommand),
 	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -362,7 +359,9 @@ var replicationToolsCheck = &checks.Check{
 		"servers. Their exit status means nothing: it is 0 even when servers are out of sync.",
 	Manual: "su - zextras -c /opt/zextras/libexec/zmreplchk\n" +
 		"su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
-	Remedy: checks.RunHere("su - zextras -c 'zmlocalconfig ldap_master_url ldap_url'   # must name every master, the node's own first").Repeatable(),
+	Remedy: checks.Fixf("Check that the local configuration names every master, and the node's own first.").
+		RunHere("%s", fix.AsZextras("zmlocalconfig ldap_master_url ldap_url")).
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl, ldapmmrtool.pl"),
@@ -383,7 +382,7 @@ var canaryCheck = &checks.Check{
 		"EOF\n" +
 		"ldapsearch -x -ZZ -H ldap://svc2.example.com -D cn=config -W -s base -b cn=canary,cn=zimbra\n" +
 		"ldapdelete -x -ZZ -H ldap://svc1.example.com -D cn=config -W cn=canary,cn=zimbra",
-	Remedy: checks.Run(showSyncreplLogCommand + "   # on the server where it did not arrive"),
+	Remedy: checks.Fixf("Read the replication log on the server where the entry did not arrive.").Run("%s", showSyncreplLogCommand),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceManualDirectoryReplica.WithDetail("a test account is replicated"),
@@ -400,9 +399,8 @@ var failureToleranceCheck = &checks.Check{
 	Title:  "The directory can lose one more server",
 	Why:    "Clients use the first server that responds, so one must be up; only a master accepts changes.",
 	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done",
-	Remedy: checks.Run(
-		"carbonio-check directory   # on a directory server: it says which server cannot take over, and why",
-	),
+	Remedy: checks.Fixf("Check as root on a directory server, to find out which server cannot take over and why.").
+		Run("carbonio-check directory"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),

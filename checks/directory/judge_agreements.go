@@ -1,17 +1,16 @@
 package directory
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
-
-// showAgreementsCommand lists a master's server ID and replication agreements.
-const showAgreementsCommand = "su - zextras -c '" + zmldapmmrtoolPath + " -q'"
 
 // judgeAgreements checks that a master replicates from every other master, and a replica from at least one.
 func (d directoryState) judgeAgreements(server *serverState) checks.Finding {
@@ -51,23 +50,25 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case server.Replica && len(providers) == 0:
 		return syncAgreementsCheck.Fail(d, node, "%s replicates from no master", node).
 			Want("an agreement with a master").
-			WithRemedy(checks.RunOn(node, "su - zextras -c /opt/zextras/libexec/zmldapenablereplica"))
+			WithRemedy(checks.Fixf("Make %s a replica of the master in its local configuration.", node).
+				RunOn(node, "%s", fix.AsZextras("/opt/zextras/libexec/zmldapenablereplica")))
 	case server.isMaster() && len(missing) > 0:
 		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from %s", node, formatNodes(missing)).
 			Want("an agreement with each other master").
-			WithRemedy(checks.RunOn(node, config.addAgreementsCommands(missing)))
+			WithRemedy(config.addAgreementsRemedy(node, missing))
 	case duplicateRID != "":
-		command := changeAgreementCommand(duplicateRID, "-u -o %s -r "+strconv.Itoa(config.unusedRIDs(1)[0]))
+		remedy := checks.Fixf("Give one of the two agreements an unused rid.").
+			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
 		return syncAgreementsCheck.Fail(d, node, "%s has two agreements with rid %s", node, duplicateRID).
 			Want("a different rid for each").
-			WithRemedy(checks.RunOn(node, command))
+			WithRemedy(remedy)
 	case server.isMaster() && !config.MultiMaster:
-		command := "ldapmodify -x -ZZ -H ldap://" + node +
-			" -D cn=config -W <<EOF\ndn: olcDatabase={3}mdb,cn=config\nchangetype: modify\nreplace: olcMirrorMode\nolcMirrorMode: TRUE\nEOF"
+		remedy := modifyConfigRemedy(checks.Fixf("Let %s accept changes. Enter the LDAP root password when asked.", node),
+			node, replaceAttributeLDIF(mainDatabaseDN, "olcMirrorMode", "TRUE"))
 		return syncAgreementsCheck.Fail(d, node,
 			"%s accepts no changes: it replicates, but olcMirrorMode is not set", node).
 			Want("olcMirrorMode: TRUE").
-			WithRemedy(checks.RunOn(node, command))
+			WithRemedy(remedy)
 	case mayHaveUnknownMaster:
 		return unknownWithoutInventory(syncAgreementsCheck, d, node)
 	case len(unexpected) > 0:
@@ -81,10 +82,16 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 // failure instead. The report then shows this failure as the cause of the broken connection.
 func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpected []syncAgreement) checks.Finding {
 	var providers []string
-	commands := []string{showAgreementsCommand}
+	remedy := checks.Fixf("List the agreements of %s.", server.Name).
+		RunOn(server.Name, "%s", fix.AsZextras("%s -q", zmldapmmrtoolPath)).
+		Repeatable()
 	for _, agreement := range unexpected {
 		providers = append(providers, agreement.Provider)
-		commands = append(commands, changeAgreementCommand(agreement.RID, "-d -o %s"))
+
+		// The deletion is only advice, because the provider may be a master that the inventory lacks.
+		advice := checks.Fixf("If %s is no longer a master, delete the agreement. Its changes then stop arriving:\n%s",
+			agreement.Provider, changeAgreementCommand("-d", agreement.RID, shell.Command{}))
+		remedy = remedy.Then(advice.Or(nil))
 	}
 
 	verdict := syncAgreementsCheck.Warn
@@ -95,7 +102,7 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 
 	return verdict(d, server.Name, "%s replicates from servers that are not other masters of this platform: %s",
 		server.Name, strings.Join(providers, ", ")).
-		WithRemedy(checks.RunOn(server.Name, strings.Join(commands, "\n")))
+		WithRemedy(remedy)
 }
 
 // findDuplicateRID returns a replication ID (rid) that two agreements share, or "" if there is none.
@@ -122,21 +129,23 @@ func (c replicationConfig) unusedRIDs(count int) []int {
 	return rids
 }
 
-// addAgreementsCommands returns the shell commands that add an agreement with each of the masters.
-func (c replicationConfig) addAgreementsCommands(masters []*serverState) string {
-	var commands []string
+// addAgreementsRemedy returns the commands that give a node an agreement with each of the masters.
+func (c replicationConfig) addAgreementsRemedy(node string, masters []*serverState) checks.Remedy {
+	remedy := checks.Fixf("Add an agreement with %s.", cluster.NodeNames(masters))
 	for i, rid := range c.unusedRIDs(len(masters)) {
-		commands = append(commands, fmt.Sprintf(
-			"su - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r %d -m ldap://%s:389/'", rid, masters[i].Name))
+		remedy = remedy.RunOn(node, "%s",
+			fix.AsZextras("/opt/zextras/libexec/zmldapenable-mmr -r %d -m ldap://%s:389/", rid, masters[i].Name))
 	}
-	return strings.Join(commands, "\n")
+	return remedy
 }
 
-// changeAgreementCommand returns the zmldapmmrtool command with rid inserted into optionsFormat. The rid comes from a
-// server and is not trusted. If it is not a number, the command only lists the agreements.
-func changeAgreementCommand(rid, optionsFormat string) string {
+// changeAgreementCommand returns the zmldapmmrtool command that applies an operation, such as "-d", to the agreement
+// with the given rid. The rid comes from a server, so the command is refused unless it is a number.
+func changeAgreementCommand(operation shell.Format, rid string, options shell.Command) shell.Command {
 	if _, err := strconv.ParseUint(rid, 10, 16); err != nil {
-		return showAgreementsCommand
+		return shell.Refused
 	}
-	return "su - zextras -c '" + zmldapmmrtoolPath + " " + fmt.Sprintf(optionsFormat, rid) + "'"
+
+	command := shell.Commandf("%s %s -o %s", zmldapmmrtoolPath, shell.Commandf(operation), rid)
+	return fix.AsZextras("%s", shell.Join(" ", command, options))
 }

@@ -1,7 +1,7 @@
 package directory
 
 import (
-	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -41,11 +41,10 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 	node := write.Node
 	switch {
 	case isProbeErrorSet(write.CleanupError):
-		command := fmt.Sprintf("ldapdelete -x -ZZ -H ldap://%s:389 -D cn=config -W '%s'", node, write.DN)
 		return canaryCheck.Fail(result, node, "the entry written on %s could not be removed", node).
 			Got("%s", write.CleanupError).
 			WithEvidence("entry", "%s", checks.Amount(write.DN)).
-			WithRemedy(checks.Run(command))
+			WithRemedy(deleteCanaryRemedy(write))
 	case isProbeErrorSet(result.ProbeError()):
 		return canaryCheck.UnknownFromProbe(result, node)
 	case slices.Contains(writeRefusalCodes, write.ResultCode):
@@ -71,6 +70,23 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 	return finding.Got("%s", delays)
 }
 
+// canaryDNPattern matches the DN of a test entry.
+var canaryDNPattern = regexp.MustCompile(`^cn=` + canaryNamePrefix + `[a-z0-9]+,` + canaryParentDN + `$`)
+
+// deleteCanaryRemedy returns the command that deletes a test entry that was left behind. The DN may come from another
+// node's observations, so the command is given only for a DN that a test entry can have.
+func deleteCanaryRemedy(write canaryWrite) checks.Remedy {
+	advice := checks.Fixf("Delete the entries below %s whose names start with %s, which are only test entries.",
+		canaryParentDN, canaryNamePrefix)
+	if !canaryDNPattern.MatchString(write.DN) {
+		return advice
+	}
+
+	return checks.Fixf("Delete the test entry. Enter the LDAP root password when asked.").
+		RunOn(write.Node, "%s %s", ldapClientCommand("ldapdelete", write.Node), write.DN).
+		Or(advice)
+}
+
 // judgeCanaryArrivals returns the verdict on whether a test entry arrived on the other servers.
 func judgeCanaryArrivals(
 	result canaryResult, write canaryWrite, arrivals cluster.PollResult[canaryArrival],
@@ -84,14 +100,15 @@ func judgeCanaryArrivals(
 			"%s had not received what was written on %s after %s, but was receiving changes",
 			formatNodes(missed), node, roundToTenthOfSecond(write.Waited))
 		return cluster.CausedByMembers(finding, csnCheck, missed).
-			WithRemedy(checks.Run("carbonio-check directory --canary   # again, once less is being written"))
+			WithRemedy(checks.Fixf("Repeat the test when less is being written.").Run("carbonio-check directory --canary"))
 
 	case len(missed) > 0:
 		finding := canaryCheck.Fail(result, node, "what was written on %s did not arrive on %s within %s",
 			node, formatNodes(missed), roundToTenthOfSecond(write.Waited))
 		finding = cluster.CausedByMembers(finding, syncAgreementsCheck, missed)
 		finding = cluster.CausedByMembers(finding, replicationLinksCheck, missed)
-		return finding.WithRemedy(cluster.RunOnEach(missed, showSyncreplLogCommand).Repeatable())
+		remedy := checks.Fixf("Read the replication log where the entry did not arrive.")
+		return finding.WithRemedy(cluster.RunOnMembers(remedy, missed, showSyncreplLogCommand).Repeatable())
 
 	case len(arrivals.Unseen) > 0:
 		first := arrivals.Unseen[0]

@@ -81,10 +81,10 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 	for _, master := range affected {
 		causes = append(causes, checks.ClockOffsetRef(master.Name))
 		remedy = remedy.Then(
-			checks.RunOn(master.Name, "timedatectl   # first the clock must be right"),
+			checks.Fixf("Correct the clock of %s first.", master.Name).RunOn(master.Name, "timedatectl"),
 			d.newServerIDRemedy(master),
-			checks.RunOn(master.Name,
-				"carbonio-check directory   # what did not arrive before is still missing: directory.entries adds it"),
+			checks.Fixf("Check again. The check directory.entries shows how to restore the entries that did not arrive.").
+				RunOn(master.Name, "carbonio-check directory"),
 		)
 	}
 

@@ -42,7 +42,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name).
 			Got("%s", csns.format()).
 			Want("%s", target.format()).
-			WithRemedy(checks.Run(runCanaryCommand))
+			WithRemedy(runCanaryRemedy)
 	}
 
 	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {

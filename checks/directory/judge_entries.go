@@ -52,7 +52,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 			"%s lacks parent entries: it has only placeholders for them", formatNodes(withGlue)).
 			Want("the entries themselves").
 			WithEvidence("placeholders", "%s", strings.Join(withGlue[0].GlueEntries, "\n")).
-			WithRemedy(d.restoreEntriesRemedy(withGlue), cluster.NodeNames(d.Members)...)
+			WithRemedy(d.restoreEntriesRemedy(withGlue))
 	}
 
 	// A server's count may be too high by one if it is unknown whether the server stores the root entry (the empty DN).
@@ -68,7 +68,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		return entryCountCheck.Fail(d, directoryTarget,
 			"the servers agree on their last changes but hold different numbers of entries").
 			Want("the same number of entries").
-			WithRemedy(d.restoreEntriesRemedy(incomplete), cluster.NodeNames(d.Members)...)
+			WithRemedy(d.restoreEntriesRemedy(incomplete))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
 			"the number of entries on %s may include one that holds only the last changes: the numbers cannot be compared",

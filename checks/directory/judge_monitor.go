@@ -75,7 +75,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		finding = replicationLinksCheck.Warn(d, node,
 			"%s does not replicate from %s yet: each has only changes of its own, from when it was set up",
 			node, strings.Join(neverStarted, ", ")).
-			WithRemedy(checks.Run(runCanaryCommand))
+			WithRemedy(runCanaryRemedy)
 	case len(refreshing) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
 			"%s is still fetching data from %s", node, strings.Join(refreshing, ", "))

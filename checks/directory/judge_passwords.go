@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 )
 
 // judgePasswords checks that a master accepted all of a node's LDAP passwords.
@@ -38,7 +39,7 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 		"the directory refuses %s of %s: %s", strings.Join(data.Refused, ", "), node, account.impact).
 		Got("invalid credentials (49), from %s", data.Master).
 		Want("the login is accepted").
-		WithRemedy(setPasswordsRemedy(data.Refused...), data.Refused...)
+		WithRemedy(setPasswordsRemedy(data.Refused...))
 }
 
 // mostImportantAccount returns the most important service account whose password is stored under one of the given
@@ -54,12 +55,14 @@ func mostImportantAccount(passwordKeys []string) serviceAccount {
 }
 
 // setPasswordsRemedy returns the steps that set the passwords in a node's local configuration. The command that prompts
-// for a password comes last. If the user pasted more commands after it, the prompt would read them as the password.
+// for the passwords comes last, and is one loop. If the user pasted more commands after a prompt, the prompt would read
+// them as the password.
 func setPasswordsRemedy(passwordKeys ...string) checks.Remedy {
-	keys := strings.Join(passwordKeys, " ")
-	return checks.Advise("the master on which they were last changed shows the right ones: su - zextras -c 'zmlocalconfig -s "+keys+"'").Then(
-		checks.Advise("enter them when asked, and then restart Carbonio on the node"),
-		checks.RunHere(`su - zextras -c 'for key in `+keys+
-			`; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done'`),
-	)
+	showPasswords := checks.Fixf("Look up the right passwords on the master on which they were last changed:\n%s",
+		fix.AsZextras("zmlocalconfig -s %s", passwordKeys))
+	setPasswords := checks.Fixf("Enter them when asked, and then restart Carbonio on the node.").
+		RunHere("%s", fix.AsZextras(
+			`for key in %s; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done`,
+			passwordKeys))
+	return showPasswords.Then(setPasswords)
 }

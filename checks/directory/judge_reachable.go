@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 )
 
@@ -50,10 +51,9 @@ func (d directoryState) reportCertificateFault(
 ) checks.Finding {
 	finding := reachableCheck.Warn(d, node, "other servers may reject the certificate of %s", node)
 	if fault == peer.Expired || fault == peer.NotYetValid {
-		const command = "su - zextras -c 'zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self'   # or deploy the renewed commercial certificate"
 		finding = reachableCheck.Fail(d, node,
 			"the certificate of %s is not valid now: replication over TLS stops at the next connection", node).
-			WithRemedy(checks.RunOn(node, command))
+			WithRemedy(renewCertificateRemedy(node))
 	}
 	if fault == peer.NameMismatch {
 		finding = finding.WithEvidence("names", "%s", cmp.Or(strings.Join(certificate.Names, ", "), certificate.Common))
@@ -63,6 +63,14 @@ func (d directoryState) reportCertificateFault(
 		Got("%s", certificate.DescribeFault(d.At, node)).
 		WithEvidence("subject", "%s", certificate.Subject).
 		WithEvidence("issuer", "%s", certificate.Issuer)
+}
+
+// renewCertificateRemedy returns the advice for a certificate that is not valid now. It has no command to paste, because
+// zmcertmgr deploys to all of the node's services, and a self-signed certificate would replace a commercial one.
+func renewCertificateRemedy(node string) checks.Remedy {
+	return checks.Fixf("Check the clock, then renew the certificate of %s and deploy it with zmcertmgr.", node).
+		Then(checks.Fixf("Only if the node uses a self-signed certificate, this replaces it for all of its services:\n%s",
+			fix.AsZextras("zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self")))
 }
 
 // judgeLDAPSPort returns the finding on port 636 (LDAPS) of a server whose port 389 works. Carbonio uses port 636 only

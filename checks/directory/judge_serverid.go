@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -28,7 +29,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 		return serverIDCheck.Fail(d, node, "%s has no valid server ID", node).
 			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
 			Want("one olcServerID, 1 or higher, that no other master has").
-			WithRemedy(d.newServerIDAndMergeRemedy(server), cluster.NodeNames(d.Members)...)
+			WithRemedy(d.newServerIDAndMergeRemedy(server))
 	}
 	id := ids[0]
 
@@ -63,7 +64,7 @@ func (d directoryState) reportDuplicateServerID(server, other *serverState, id s
 		toRenumber = other
 		finding = finding.CausedBy(serverIDCheck.Ref(other.Name))
 	}
-	return finding.WithRemedy(d.newServerIDAndMergeRemedy(toRenumber), cluster.NodeNames(d.Members)...)
+	return finding.WithRemedy(d.newServerIDAndMergeRemedy(toRenumber))
 }
 
 // newServerIDAndMergeRemedy returns the commands that give a master a new ID and then merge the data of all servers.
@@ -87,13 +88,12 @@ func (d directoryState) newServerIDRemedy(master *serverState) checks.Remedy {
 	for slices.Contains(usedIDs, fmt.Sprintf("%03x", id)) {
 		id += len(d.Members)
 	}
-	remedy := checks.RunOn(master.Name, fmt.Sprintf(
-		"ldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: cn=config\nchangetype: modify\nreplace: olcServerID\nolcServerID: %d\nEOF",
-		master.Name, id))
+	remedy := modifyConfigRemedy(
+		checks.Fixf("Give %s the server ID %d. Enter the LDAP root password when asked.", master.Name, id),
+		master.Name, replaceAttributeLDIF(shell.Commandf("cn=config"), "olcServerID", id))
 
 	if unread := xslices.Filter(d.masters(), func(m *serverState) bool { return m.Config == nil }); len(unread) > 0 {
-		advice := fmt.Sprintf("make sure first that %s does not have ID %d", formatNodes(unread), id)
-		return checks.Advise(advice).Then(remedy)
+		return checks.Fixf("Make sure first that %s does not have ID %d.", cluster.NodeNames(unread), id).Then(remedy)
 	}
 	return remedy
 }

@@ -1,8 +1,6 @@
 package directory
 
 import (
-	"fmt"
-
 	"carbonio-check/checks"
 )
 
@@ -89,21 +87,22 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	return finding.
 		Got("%s", evidence).
 		Want("less than %g%%", warnPercent).
-		WithRemedy(doubleDatabaseSizeRemedy(node, fullest), node)
+		WithRemedy(doubleDatabaseSizeRemedy(node, fullest))
 }
 
 // doubleDatabaseSizeRemedy returns the commands that double the maximum size of a database.
 func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy {
 	const pageBytes = 4096
 
-	// In Carbonio's cn=config, database 2 is the access log and database 3 holds the entries.
-	databaseNumber := 2
+	dn := accessLogDatabaseDN
 	if database.isMainDatabase() {
-		databaseNumber = 3
+		dn = mainDatabaseDN
 	}
 
-	return checks.RunOn(node, fmt.Sprintf(
-		"df -h /opt/zextras/data/ldap\nldapmodify -x -ZZ -H ldap://%s -D cn=config -W <<EOF\ndn: olcDatabase={%d}mdb,cn=config\nchangetype: modify\nreplace: olcDbMaxSize\nolcDbMaxSize: %d\nEOF\n"+
-			"carbonio-check directory   # changes made while it was full may be missing on other servers",
-		node, databaseNumber, 2*pageBytes*database.Max))
+	showDisk := checks.Fixf("Check that the disk has room for a larger database.").RunOn(node, "df -h /opt/zextras/data/ldap")
+	double := modifyConfigRemedy(checks.Fixf("Double the database's maximum size. Enter the LDAP root password when asked."),
+		node, replaceAttributeLDIF(dn, "olcDbMaxSize", 2*pageBytes*database.Max))
+	checkAgain := checks.Fixf("Check again, because changes made while it was full may be missing on other servers.").
+		RunOn(node, "carbonio-check directory")
+	return showDisk.Then(double, checkAgain)
 }

@@ -27,7 +27,7 @@ func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluste
 	evidence, remedy := d.describeAvailability(readers)
 	finding := d.judgeSpareServers(readers, writers).Got("%s", evidence)
 	if finding.Status == checks.Fail {
-		finding = finding.WithRemedy(remedy, cluster.NodeNames(d.Members)...)
+		finding = finding.WithRemedy(remedy)
 	}
 
 	for _, check := range []*checks.Check{reachableCheck, databaseSpaceCheck} {

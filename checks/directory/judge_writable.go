@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 )
 
 // judgeWritable checks that an LDAP master is not set to read-only.
@@ -31,7 +33,7 @@ func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 	return writableCheck.Fail(d, node, "%s accepts no changes: it is set to read-only", node).
 		Got("%s", strings.Join(restrictions, "\n")).
 		Want("neither olcReadOnly nor olcRestrict").
-		WithRemedy(checks.RunOn(node, d.allowWritesCommands(server)), node)
+		WithRemedy(d.allowWritesRemedy(server))
 }
 
 // describeWriteRestrictions returns one line for each setting that makes the server refuse writes.
@@ -50,44 +52,60 @@ func (s *serverState) describeWriteRestrictions() []string {
 	return lines
 }
 
-// databaseDNPattern matches the lower-case DN of a database's entry in cn=config.
-var databaseDNPattern = regexp.MustCompile(`^olcdatabase=\{-?\d{1,3}\}[a-z]{1,20},cn=config$`)
+// databaseDNPattern matches the lower-case DN of a database's entry in cn=config. Its groups are the database's number
+// and type.
+var databaseDNPattern = regexp.MustCompile(`^olcdatabase=\{(-?\d{1,3})\}([a-z]{1,20}),cn=config$`)
 
-// allowWritesCommands returns the shell commands that remove a server's write restrictions.
+// allowWritesRemedy returns the commands that remove a server's write restrictions.
 // A server-wide restriction also locks cn=config, so it can only be removed while slapd is stopped.
-func (d directoryState) allowWritesCommands(server *serverState) string {
-	var changes []string
+func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
+	var changes []shell.Command
 	configIsLocked := false
 	for _, restriction := range server.Config.WriteRestrictions {
-		// The attribute and the DN end up in a shell command, so only expected attribute names and DNs are accepted.
+		// The attribute and the DN come from a server, so only the expected ones are deleted.
 		if restriction.Attribute != "olcReadOnly" && restriction.Attribute != "olcRestrict" {
 			continue
 		}
-		dn := strings.ToLower(restriction.Entry)
-		if !databaseDNPattern.MatchString(dn) {
-			dn = "cn=config"
-		}
+		dn, isServerWide := restrictedEntryDN(restriction.Entry)
+		configIsLocked = configIsLocked || isServerWide
 
-		// The database with the number -1 is the frontend, whose settings apply to the whole server.
-		if dn == "cn=config" || strings.Contains(dn, "{-1}") {
-			configIsLocked = true
-		}
-		change := fmt.Sprintf("dn: %s\nchangetype: modify\ndelete: %s\n", dn, restriction.Attribute)
+		change := shell.Commandf("dn: %s\nchangetype: modify\ndelete: %s", dn, restriction.Attribute)
 		if !slices.Contains(changes, change) {
 			changes = append(changes, change)
 		}
 	}
 
-	// A restriction that was set only through cn=monitor lasts until the next restart.
+	node := server.Name
 	if len(changes) == 0 {
-		return d.slapdServiceCommand(server, "restart")
+		return checks.Fixf("Restart slapd, because a restriction that was set through cn=monitor lasts until then.").
+			RunOn(node, "%s", d.slapdServiceCommand(server, "restart"))
 	}
 
-	ldif := " <<EOF\n" + strings.Join(changes, "\n") + "EOF"
-	if configIsLocked {
-		return d.slapdServiceCommand(server, "stop") +
-			"\nsu zextras -s /bin/sh -c '/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config'" +
-			ldif + "\n" + d.slapdServiceCommand(server, "start")
+	ldif := shell.Join("\n\n", changes...)
+	if !configIsLocked {
+		return modifyConfigRemedy(
+			checks.Fixf("Remove the restriction, unless it was set on purpose. Enter the LDAP root password when asked."),
+			node, ldif)
 	}
-	return "ldapmodify -x -ZZ -H ldap://" + server.Name + " -D cn=config -W" + ldif
+
+	modifyOffline := fix.AsUser("zextras", "/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config")
+	return checks.Fixf("Remove the restriction, unless it was set on purpose. It locks cn=config too, so slapd must stop meanwhile.").
+		RunOn(node, "%s\n%s <<'EOF'\n%s\nEOF\n%s",
+			d.slapdServiceCommand(server, "stop"), modifyOffline, ldif, d.slapdServiceCommand(server, "start"))
+}
+
+// restrictedEntryDN returns the DN of the entry that holds a write restriction, and whether the restriction applies to
+// the whole server. Anything but a database's DN stands for cn=config.
+func restrictedEntryDN(entry string) (dn shell.Command, isServerWide bool) {
+	match := databaseDNPattern.FindStringSubmatch(strings.ToLower(entry))
+	if match == nil {
+		return shell.Commandf("cn=config"), true
+	}
+
+	// The database with the number -1 is the frontend, whose settings apply to the whole server.
+	number, databaseType := match[1], match[2]
+	if number == "-1" {
+		return shell.Commandf("olcdatabase={-1}%s,cn=config", databaseType), true
+	}
+	return shell.Commandf("olcdatabase={%s}%s,cn=config", number, databaseType), false
 }

@@ -1,50 +1,76 @@
 package directory
 
 import (
-	"fmt"
-	"strings"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 )
 
-const (
+var (
+	// showLogCommand selects slapd's messages by their tag, because slapd has no unit where zmcontrol starts it.
+	showLogCommand = shell.Commandf("journalctl -t slapd -n 50")
 	// showSyncreplLogCommand shows why a replication link is down. The lines with the reason begin with
 	// slap_client_connect or do_syncrep2. Those that begin with do_syncrepl give only an error number.
-	showSyncreplLogCommand = "journalctl -u carbonio-openldap | grep -E 'syncrep|slap_client'"
+	showSyncreplLogCommand = shell.Commandf("journalctl -t slapd | grep -E 'syncrep|slap_client'")
 
-	runCanaryCommand = "carbonio-check directory --canary   # writes on each master and checks that it arrives everywhere"
+	waitForReconnectRemedy = checks.Fixf("Check again in a minute, because the server connects by itself.")
+	runCanaryRemedy        = checks.Fixf("Write a test entry on each master, and check that it arrives everywhere.").
+				Run("carbonio-check directory --canary")
 )
 
-var waitForReconnectRemedy = checks.Advise("check again in a minute: the server connects by itself")
+// ldapClientCommand returns the start of a command that logs in to a server as cn=config, and prompts for the password.
+// It has the full path, because Carbonio's LDAP clients are not on root's PATH.
+func ldapClientCommand(program shell.Format, node string) shell.Command {
+	return shell.Commandf("/opt/zextras/common/bin/%s -x -ZZ -H ldap://%s -D cn=config -W", shell.Commandf(program), node)
+}
+
+// modifyConfigRemedy returns the remedy followed by the command that applies LDIF changes to a server's cn=config.
+func modifyConfigRemedy(remedy checks.Remedy, node string, ldif shell.Command) checks.Remedy {
+	return remedy.RunOn(node, "%s <<'EOF'\n%s\nEOF", ldapClientCommand("ldapmodify", node), ldif)
+}
+
+// replaceAttributeLDIF returns the LDIF that sets an attribute of an entry.
+func replaceAttributeLDIF(dn shell.Command, attribute string, value any) shell.Command {
+	return shell.Commandf("dn: %s\nchangetype: modify\nreplace: %s\n%[2]s: %[3]v", dn, attribute, value)
+}
+
+// In Carbonio's cn=config, database 2 is the access log and database 3 holds the entries.
+var (
+	accessLogDatabaseDN = shell.Commandf("olcDatabase={2}mdb,cn=config")
+	mainDatabaseDN      = shell.Commandf("olcDatabase={3}mdb,cn=config")
+)
 
 func showSyncreplLogRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, showSyncreplLogCommand).Repeatable()
+	return checks.Fixf("Read the replication log of %s.", node).RunOn(node, "%s", showSyncreplLogCommand).Repeatable()
 }
 
 // diagnoseLinkRemedy returns the command that shows a server's replication log, and explains its usual errors.
 // The reason why a server receives no changes appears only in that log.
 func diagnoseLinkRemedy(node string) checks.Remedy {
-	return showSyncreplLogRemedy(node).Then(checks.Advise(`slap_client_connect: wrong password (49), certificate, or network
-Size limit exceeded: the other server needs olcSizeLimit: unlimited in olcDatabase={3}mdb,cn=config
-mods check, or an undefined attribute: the schema of the other server has more`))
+	return showSyncreplLogRemedy(node).Then(
+		checks.Fixf(`A line with "slap_client_connect" means a wrong password (49), or a certificate or network fault.`),
+		checks.Fixf(`With "Size limit exceeded", the other server needs olcSizeLimit: unlimited in %s.`, mainDatabaseDN),
+		checks.Fixf(`With "mods check" or an undefined attribute, this server lacks a part of the other server's schema.`),
+	)
 }
 
-// slapdServiceCommand returns the command that applies action, which is "start", "stop" or "restart", to an LDAP server.
+// slapdServiceCommand returns the command that applies action, which is "start", "stop", "restart" or "status", to
+// an LDAP server.
 //
 // Before Ubuntu 24.04 and RHEL 9, zmcontrol runs slapd. systemctl would not stop that process, and must not start a
 // second one. If the server's operating system is unknown, it is assumed to be the same as the probing node's.
-func (d directoryState) slapdServiceCommand(server *serverState, action string) string {
+func (d directoryState) slapdServiceCommand(server *serverState, action string) shell.Command {
 	system := d.scope.Vantage(server.Name).OS
 	if system.ID == "" {
 		system = d.scope.Vantage(d.Vantage).OS
 	}
 
 	if system.UsesZmcontrol() {
-		return "su - zextras -c 'ldap " + action + "'"
+		return fix.AsZextras("ldap %s", action)
 	}
-	return "systemctl " + action + " carbonio-openldap"
+	return shell.Commandf("systemctl %s carbonio-openldap", action)
 }
 
 // unresponsiveServerRemedy returns the remedy for a server that does not respond. The remedy includes a restart only if
@@ -52,15 +78,18 @@ func (d directoryState) slapdServiceCommand(server *serverState, action string) 
 func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Remedy {
 	contact := server.LDAP.Contact
 	if contact.State == peer.AcceptsButSilent {
-		return checks.RunOn(server.Name,
-			d.slapdServiceCommand(server, "restart")+"   # it hangs: no disk space, or no threads left")
+		return checks.Fixf("Check that the disk of %s has room, and restart slapd, which hangs.", server.Name).
+			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s", d.slapdServiceCommand(server, "restart"))
 	}
 
-	showStatus := reachableCheck.Remedy.OnNode(server.Name).Repeatable()
+	showStatus := checks.Fixf("Look at the state and the log of slapd on %s.", server.Name).
+		RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "status"), showLogCommand).
+		Repeatable()
 	if !contact.ReachedHost() && server.Address.IsValid() {
-		testNetwork := fmt.Sprintf("ip route get %s; ping -c 3 %[1]s   # the network may be at fault, not the server",
-			server.Address.WithZone(""))
-		return checks.RunHere(testNetwork).Repeatable().Then(showStatus)
+		return checks.Fixf("Test the route to %s, because the network may be at fault.", server.Name).
+			RunHere("ip route get %s\nping -c 3 %[1]s", server.Address.WithZone("")).
+			Repeatable().
+			Then(showStatus)
 	}
 	return showStatus
 }
@@ -69,26 +98,30 @@ const (
 	// ldifMergeDir is the directory on each server in which the remedies export and merge the LDAP entries.
 	ldifMergeDir    = "/opt/zextras/data/ldap/merge"
 	mainDatabaseDir = "/opt/zextras/data/ldap/mdb/db"
+)
 
+var (
 	// exportEntriesAgainCommand exports the entries again, to include the changes made since the first export.
-	exportEntriesAgainCommand = "su - zextras -c '/opt/zextras/libexec/zmslapcat " + ldifMergeDir + "/now'"
+	exportEntriesAgainCommand = fix.AsZextras("/opt/zextras/libexec/zmslapcat %s/now", ldifMergeDir)
 
 	// mergeExportsCommand merges several LDIF exports, and prints each LDAP entry once. Of several copies of an entry,
 	// it prints the one that was changed last. It prints a glue entry (OpenLDAP's stand-in for a missing parent) only
 	// if there is no other copy. It keeps the order of the exports, because slapadd requires that parents precede their
 	// children.
-	mergeExportsCommand = `perl -00 -ne 's/\n //g; ($dn) = /(.*)/; $csn = /^objectClass: glue$/m ? "" : /^entryCSN: (.*)/m && $1;
+	mergeExportsCommand = shell.Commandf(`perl -00 -ne 's/\n //g; ($dn) = /(.*)/; $csn = /^objectClass: glue$/m ? "" : /^entryCSN: (.*)/m && $1;
   unless ($entry{$dn}) { push @order, $dn; warn "adding $dn\n" if $ARGV ne "now/ldap.bak" }
   $entry{$dn} = [$csn, $_] if not $entry{$dn} or $csn gt $entry{$dn}[0];
-  END { print $entry{$_}[1] for @order }'`
+  END { print $entry{$_}[1] for @order }'`)
 )
 
 // exportEntriesRemedy returns the commands that export each server's LDAP entries. The export must precede all other
 // repair steps, because a repair can delete entries. When a server resynchronizes with another server, it deletes every
 // entry that the other server lacks.
 func exportEntriesRemedy(servers []*serverState) checks.Remedy {
-	return cluster.RunOnEach(servers,
-		"install -d -o zextras -g zextras -m 700 "+ldifMergeDir+" && su - zextras -c '/opt/zextras/libexec/zmslapcat "+ldifMergeDir+"'")
+	remedy := checks.Fixf("First export the entries of every server, because the next steps can delete some.")
+	commands := shell.Commandf("install -d -o zextras -g zextras -m 700 %s &&\n%s",
+		ldifMergeDir, fix.AsZextras("/opt/zextras/libexec/zmslapcat %s", ldifMergeDir))
+	return cluster.RunOnMembers(remedy, servers, commands)
 }
 
 // mergeEntriesRemedy returns the commands that merge the LDIF exports of several servers, and load the result into each
@@ -100,10 +133,10 @@ func exportEntriesRemedy(servers []*serverState) checks.Remedy {
 func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) checks.Remedy {
 	var remedy checks.Remedy
 	for _, server := range toReload {
-		commands := []string{"cd " + ldifMergeDir}
+		commands := []shell.Command{shell.Commandf("cd %s", ldifMergeDir)}
 		for _, other := range exported {
 			if other != server {
-				commands = append(commands, fmt.Sprintf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`,
+				commands = append(commands, shell.Commandf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`,
 					other.Name, exportEntriesAgainCommand, ldifMergeDir))
 			}
 		}
@@ -111,16 +144,24 @@ func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) ch
 		commands = append(commands,
 			d.slapdServiceCommand(server, "stop"),
 			exportEntriesAgainCommand,
-			mergeExportsCommand+" now/ldap.bak ldap.bak *.ldif > merged && chown zextras: merged",
-			"mv "+mainDatabaseDir+" "+mainDatabaseDir+
-				".before-$(date +%s) && install -d -o zextras -g zextras -m 700 "+mainDatabaseDir,
-			"su - zextras -c '/opt/zextras/libexec/zmslapadd "+ldifMergeDir+"/merged'",
+			shell.Commandf("%s now/ldap.bak ldap.bak *.ldif > merged", mergeExportsCommand),
+			shell.Commandf("chown zextras: merged"),
+			shell.Commandf("mv %s %[1]s.before-$(date +%%s)", mainDatabaseDir),
+			shell.Commandf("install -d -o zextras -g zextras -m 700 %s", mainDatabaseDir),
+			fix.AsZextras("/opt/zextras/libexec/zmslapadd %s/merged", ldifMergeDir),
 			d.slapdServiceCommand(server, "start"),
 		)
-		remedy = remedy.Then(checks.RunOn(server.Name, strings.Join(commands, " &&\n")))
+		remedy = remedy.Then(checks.Fixf(
+			"Reload %s with the entries of all servers. The commands fetch the other exports, stop slapd, merge the "+
+				"newest copy of each entry, move the old database aside, load the result and start slapd. "+
+				"Go on only when this server runs again.", server.Name).
+			RunOn(server.Name, "%s", shell.Join(" &&\n", commands...)))
 	}
 
-	return remedy.Then(checks.Advise(
-		"read the lines that say \"adding\": an entry that was deleted or renamed on only one server, or meanwhile, is back, and must be deleted again\n" +
-			"once the checks pass, remove " + ldifMergeDir + " and " + mainDatabaseDir + ".before-* on each server: they hold passwords"))
+	return remedy.Then(
+		checks.Fixf(`Read the lines that start with "adding". An entry that was deleted or renamed on only one server, `+
+			"or meanwhile, is back, and must be deleted again."),
+		checks.Fixf("Once the checks pass, remove %s and %s.before-* on each server, because they hold passwords.",
+			ldifMergeDir, mainDatabaseDir),
+	)
 }

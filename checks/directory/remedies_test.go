@@ -3,6 +3,7 @@ package directory
 import (
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
@@ -58,4 +59,24 @@ func TestOnlyIncompleteReplicaIsStopped(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The names of the servers and of the test entry come from another node's observations.
+func TestObservedNamesAreNotCommands(t *testing.T) {
+	const name = "b'; touch PLANTED; '"
+
+	consumer := serverWithCSNs("a", csn1)
+	consumer.Config = &replicationConfig{MultiMaster: true}
+	state := stateWithInventory(t, consumer, serverWithCSNs(name, csn1))
+	agreements := state.judgeAgreements(state.Members[0])
+	assert.Equal(t, checks.Fail, agreements.Status)
+	assert.NotContains(t, agreements.Remedy.String(), "PLANTED")
+
+	leftBehind := func(node, dn string) string {
+		write := canaryWrite{Node: node, DN: dn, CleanupError: newProbeError("busy")}
+		return judgeCanaryWrite(canaryResult{}, write).Remedy.String()
+	}
+	assert.Contains(t, leftBehind("a", "cn=carbonio-check-x,cn=zimbra"), "ldapdelete")
+	assert.NotContains(t, leftBehind(name, "cn=carbonio-check-x,cn=zimbra"), "PLANTED")
+	assert.NotContains(t, leftBehind("a", "uid=zimbra,cn=admins,cn=zimbra"), "ldapdelete")
 }

@@ -191,7 +191,7 @@ func TestJudgeAgreements(t *testing.T) {
 		"with itself": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c", "a"), MultiMaster: true},
 			want:   "warn a replicates from servers that are not other masters of this platform: ldap://a:389/",
-			remedy: "zmldapmmrtool -q'\nsu - zextras -c '/opt/zextras/libexec/zmldapmmrtool -d -o 102'",
+			remedy: "\n# su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -d -o 102'",
 		},
 		"with a replica": {
 			config: replicationConfig{Agreements: agreementsTo("b", "r"), MultiMaster: true},
@@ -214,7 +214,7 @@ func TestJudgeAgreements(t *testing.T) {
 				MultiMaster: true,
 			},
 			want:   "warn a replicates from",
-			remedy: "zmldapmmrtool -q'\nsu - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
+			remedy: "zmldapmmrtool -q'",
 		},
 		"read only": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c")},
@@ -264,8 +264,8 @@ func TestServerIDRemedy(t *testing.T) {
 		"one hidden": {
 			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "1"), serverWithCSNs("c")},
 			want: []string{
-				"# make sure first that c does not have ID 2 # on b olcServerID: 2",
-				"# make sure first that c does not have ID 2 # on b olcServerID: 2",
+				"# Make sure first that c does not have ID 2. # on b olcServerID: 2",
+				"# Make sure first that c does not have ID 2. # on b olcServerID: 2",
 				"",
 			},
 		},
@@ -285,7 +285,7 @@ func TestServerIDRemedy(t *testing.T) {
 				})
 
 				for line := range strings.Lines(renumbering.String()) {
-					if !strings.HasPrefix(line, "# then") && strings.HasPrefix(line, "# ") ||
+					if strings.HasPrefix(line, "# on ") || strings.HasPrefix(line, "# Make sure") ||
 						strings.HasPrefix(line, "olcServerID: ") {
 						got = append(got, strings.TrimSpace(line))
 					}

@@ -302,8 +302,8 @@ func TestAllowWritesCommands(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := serverWithCSNs("a")
 			m.Config = &replicationConfig{WriteRestrictions: test.restrictions}
-			require.Contains(t, stateWithInventory(t, m).allowWritesCommands(m), test.want)
-			require.NotContains(t, stateWithInventory(t, m).allowWritesCommands(m), test.never)
+			require.Contains(t, stateWithInventory(t, m).allowWritesRemedy(m).String(), test.want)
+			require.NotContains(t, stateWithInventory(t, m).allowWritesRemedy(m).String(), test.never)
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -32,14 +31,12 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 	// If the broker advertises the right name, the fault lies in how the probing node resolves it.
 	remedy := showNameResolutionRemedy(node)
 	if !endpoint.matchesNodeAndPort(node) {
-		remedy = checks.RunOn(node, fmt.Sprintf(
-			"sed -i '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s\n%s",
-			node, brokerPort, serverPropertiesPath, restartCommand))
+		remedy = advertiseOwnNameRemedy(node)
 	}
 	return finding.
 		Got("%s:%s", endpoint.Host, strconv.Itoa(int(endpoint.Port))).
 		Want("%s:%s", node, strconv.Itoa(brokerPort)).
-		WithRemedy(remedy, node)
+		WithRemedy(remedy)
 }
 
 // judgeEndpoint returns the verdict on a broker's advertised host and port, without a remedy.
@@ -143,11 +140,6 @@ func (b brokerState) resolvesElsewhere() bool {
 		address, _ := netip.ParseAddr(text)
 		return address == probed.Addr() || address.IsLoopback() && strings.EqualFold(b.Vantage, b.Node())
 	})
-}
-
-// showNameResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
-func showNameResolutionRemedy(node string) checks.Remedy {
-	return checks.RunHere("getent ahosts " + node + "   # must show the address of the broker").Repeatable()
 }
 
 // wrongEndpointFailures returns a failure for each broker that advertises a wrong address to every client, keyed by

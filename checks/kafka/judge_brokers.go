@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 )
@@ -29,23 +30,24 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 		return c.judgeBrokerOfOtherCluster(broker)
 	}
 
-	const showIDCommand = "grep -E '^(node|broker).id' " + serverPropertiesPath
 	id := strconv.Itoa(int(broker.ID))
 	wantID := broker.Target.Ask.ID
 	if wantID != "" && id != wantID {
 		return brokersCheck.Fail(broker, node, "%s responds as broker %s", node, id).
 			Got("%s", id).
 			Want("%s (broker_id in the inventory)", wantID).
-			WithRemedy(checks.RunOn(node, showIDCommand+"   # must be "+wantID).Repeatable(), wantID)
+			WithRemedy(checks.Fixf("Compare the broker's ID with its broker_id in the inventory, which is %s.", wantID).
+				RunOn(node, "%s", showBrokerIDCommand).
+				Repeatable())
 	}
 
 	duplicates := xslices.Filter(c.responding, func(b brokerState) bool { return b.ID == broker.ID && b.Node() != node })
 	if len(duplicates) > 0 {
-		command := showIDCommand + "   # each its own, broker_id in the inventory"
+		remedy := checks.Fixf("Compare the IDs of the brokers. Each needs its own, as broker_id in the inventory states.")
 		finding := brokersCheck.Fail(broker, node,
 			"%s responds as broker %s, and so does %s", node, id, duplicates[0].Node()).
 			Got("%s", id).
-			WithRemedy(cluster.RunOnEach(append(duplicates, broker), command).Repeatable())
+			WithRemedy(cluster.RunOnMembers(remedy, append(duplicates, broker), showBrokerIDCommand).Repeatable())
 
 		// Several brokers use the same ID. If the inventory assigns the ID to this broker, blame the other brokers that
 		// use it. Do not blame a broker to which the inventory also assigns the ID.
@@ -71,10 +73,12 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
-		showAddresses := checks.RunOn(node, "ip -br address; systemctl status carbonio-kafka.service").Repeatable()
+		showAddresses := checks.Fixf("Compare that with the broker's addresses.").
+			RunOn(node, "ip -br address\nsystemctl status %s", kafkaUnit).
+			Repeatable()
 		return finding.
 			Got("not reached at %s, while the other brokers list it as alive", broker.Target.Address).
-			WithRemedy(showNameResolutionRemedy(node).Then(showAddresses), node)
+			WithRemedy(showNameResolutionRemedy(node).Then(showAddresses))
 
 	case !broker.Contact.ReachedHost():
 		// The broker may be working and merely unreachable from the probing node, so the remedy only shows its status.
@@ -83,27 +87,19 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	case broker.Contact.State == peer.Refused:
 		// The remedy starts the broker instead of restarting it. The refused connection may come from a firewall, and a
 		// start does not disturb a broker that is already running.
-		return finding.WithRemedy(checks.RunOn(node, startCommand+"; "+showJournalCommand))
+		return finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
+			DoOn(node, fix.StartUnit{Unit: kafkaUnit}).
+			RunOn(node, "%s", showJournalCommand))
 
 	case len(broker.RequiredSecurity) > 0:
-		command := "grep -E '^(listeners|listener.security.protocol.map|advertised.listeners)=' " +
-			serverPropertiesPath + "   # port 9092 must be PLAINTEXT"
-		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
+		return finding.WithRemedy(checks.Fixf("Look at the broker's listeners. Port 9092 must be PLAINTEXT.").
+			RunOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")).
+			Repeatable())
 	}
-	return finding.WithRemedy(checks.RunOn(node, restartCommand+"; "+showJournalCommand))
-}
 
-// showStatusRemedy returns the commands that show the status and the journal of Kafka on a node.
-func showStatusRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, "systemctl status carbonio-kafka.service; "+showJournalCommand).Repeatable()
+	return finding.WithRemedy(showStatusRemedy(node).
+		Then(checks.Fixf("If the broker hangs and is not just starting, run systemctl restart %s.", kafkaUnit)))
 }
-
-// reformatStorageScript moves a broker's data aside and formats a new log directory.
-// Its arguments are the log directory, the cluster ID and the path of server.properties.
-const reformatStorageScript = `systemctl stop carbonio-kafka.service
-mv %[1]s %[1]s.other && mkdir %[1]s && chown --reference=%[1]s.other %[1]s   # what it holds is not in the cluster of the others
-su -s /bin/sh carbonio-queue -c '/opt/kafka/bin/kafka-storage.sh format -t %[2]s -c %[3]s'
-systemctl start carbonio-kafka.service`
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.
 // The remedy reformats the broker's storage only if the others are a clear majority.
@@ -115,16 +111,18 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 		Got("cluster %s", broker.ClusterID).
 		Want("cluster %s", clusterID)
 
-	if len(c.responding) <= len(c.foreign) || !checks.IsShellSafe(clusterID) {
-		command := "grep cluster.id " + kafkaDataDir + "/meta.properties   # compare with the other brokers"
-		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
+	compareIDs := checks.Fixf("Compare the cluster ID with that of the other brokers.").
+		RunOn(node, "%s", showClusterIDCommand).
+		Repeatable()
+	if len(c.responding) <= len(c.foreign) {
+		return finding.WithRemedy(compareIDs)
 	}
 	if c.mode != modeKRaft {
-		command := "grep zookeeper.connect= " + serverPropertiesPath + "   # must name the ensemble of the other brokers"
-		return finding.WithRemedy(checks.RunOn(node, command).Repeatable())
+		return finding.WithRemedy(checks.Fixf("Check that the broker uses the same ZooKeeper ensemble as the others.").
+			RunOn(node, "%s", showPropertiesCommand("zookeeper.connect")).
+			Repeatable())
 	}
-	return finding.WithRemedy(
-		checks.RunOn(node, fmt.Sprintf(reformatStorageScript, kafkaDataDir, clusterID, serverPropertiesPath)))
+	return finding.WithRemedy(reformatStorageRemedy(node, clusterID).Or(compareIDs))
 }
 
 // describeProblem returns the reason why the broker returned no metadata, as a phrase that follows "the broker".
@@ -159,6 +157,6 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 	warning := brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that the inventory does not name").
 		Got("%s", strings.Join(unexpected, ", ")).
 		Want("the hosts of [kafka]").
-		WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))
+		WithRemedy(checks.Fixf("Add them to [kafka] in the inventory, or stop them."))
 	return []checks.Finding{warning}
 }

@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -9,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -98,8 +98,9 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 	var counts []checks.Text
 	for _, node := range slices.Sorted(maps.Keys(outOfSyncCount)) {
 		counts = append(counts, checks.Textf("%s (of %d)", node, outOfSyncCount[node]))
-		if checks.IsShellSafe(node) {
-			remedy = remedy.Then(showStatusRemedy(node))
+		// A replica on an unknown broker has a name such as "broker 7", which is no node to run commands on.
+		if showStatus := showStatusRemedy(node); !showStatus.IsRefused() {
+			remedy = remedy.Then(showStatus)
 		}
 	}
 	if len(counts) > 0 {
@@ -146,10 +147,11 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 	lines := xslices.Map(brokers, func(b brokerState) string {
 		return b.Node() + ": " + strings.Join(b.OfflineLogDirs, ", ")
 	})
-	command := "grep ^log.dirs= " + serverPropertiesPath + "; df -h " + kafkaDataDir + "; " + showJournalCommand
+	remedy := checks.Fixf("Check the disk of each offline log directory, and read the broker's log.")
+	commands := shell.Commandf("%s\ndf -h %s\n%s", showPropertiesCommand("log.dirs"), kafkaDataDir, showJournalCommand)
 	return finding.
 		WithEvidence("offline log directories", "%s", strings.Join(lines, "; ")).
-		WithRemedy(cluster.RunOnEach(brokers, command).Repeatable())
+		WithRemedy(cluster.RunOnMembers(remedy, brokers, commands).Repeatable())
 }
 
 // formatTopicCounts returns the topics of the partitions with the number of partitions in each: "mail (3)".
@@ -196,12 +198,10 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 			if err != nil || factor >= carbonioReplicationFactor {
 				continue
 			}
-			command := fmt.Sprintf("sed -i '/^%s=/d' %s; echo %[1]s=%[3]d >> %[2]s\n%[4]s",
-				key, serverPropertiesPath, carbonioReplicationFactor, restartCommand)
 			return replicationFactorCheck.Warn(c, clusterTarget, "new topics will have only one copy").
 				Got("%s=%d on %s", key, factor, broker.Node()).
 				Want("%s=%d", key, carbonioReplicationFactor).
-				WithRemedy(checks.RunOn(broker.Node(), command))
+				WithRemedy(raiseDefaultReplicationRemedy(broker.Node(), key))
 		}
 	}
 
@@ -210,39 +210,6 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 	}
 	return replicationFactorCheck.Pass(c, clusterTarget,
 		"all %d partitions have at least %d copies", len(c.partitions), carbonioReplicationFactor)
-}
-
-// addReplicasRemedy returns the commands that give each partition a second replica, on the broker with the next ID.
-// It returns nil if there are too many partitions to paste, or if a broker ID is unknown or a name is not shell-safe.
-func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Remedy {
-	const maxPartitions = 24
-
-	ids := xslices.Map(c.responding, func(b brokerState) int32 { return b.ID })
-	slices.Sort(ids)
-	if len(unreplicated) > maxPartitions || len(ids) < carbonioReplicationFactor || ids[0] < 0 {
-		return nil
-	}
-	node := c.responding[0].Node()
-	if !checks.IsShellSafe(node) {
-		return nil
-	}
-
-	var assignments []string
-	for _, partition := range unreplicated {
-		if len(partition.replicaIDs) == 0 || !checks.IsShellSafe(partition.topic) {
-			return nil
-		}
-		i := slices.Index(ids, partition.replicaIDs[0])
-		if i < 0 {
-			return nil
-		}
-		assignments = append(assignments, fmt.Sprintf(`{"topic":%q,"partition":%d,"replicas":[%d,%d]}`,
-			partition.topic, partition.number, ids[i], ids[(i+1)%len(ids)]))
-	}
-
-	return checks.RunOn(node, fmt.Sprintf("cat > reassign.json <<'EOF'\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF\n"+
-		"/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file reassign.json --execute",
-		strings.Join(assignments, ",\n"), node, brokerPort))
 }
 
 // judgeTransactionLog checks that every partition of the transaction log can be written.

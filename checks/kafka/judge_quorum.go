@@ -35,19 +35,20 @@ func (c clusterState) judgeController() checks.Finding {
 	}
 
 	if modes, modeLines := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) > 1 {
-		command := "grep -E '^(process.roles|zookeeper.connect)=' " + serverPropertiesPath
+		remedy := checks.Fixf("Compare how the brokers elect their controller.")
 		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
 			Want("the same on every broker").
-			WithRemedy(cluster.RunOnEach(c.responding, command).Repeatable())
+			WithRemedy(cluster.RunOnMembers(remedy, c.responding, showPropertiesCommand("process.roles|zookeeper.connect")).Repeatable())
 	}
 
 	controllers, reports := collectValuesByBroker(c.responding, c.reportedController)
+	readLogs := checks.Fixf("Look for the election of the controller in each broker's log.")
 	withReports := func(finding checks.Finding) checks.Finding {
 		return finding.
 			Got("%s", strings.Join(reports, "; ")).
 			Want("one controller").
-			WithRemedy(cluster.RunOnEach(c.responding, showJournalCommand).Repeatable())
+			WithRemedy(cluster.RunOnMembers(readLogs, c.responding, showJournalCommand).Repeatable())
 	}
 
 	switch {
@@ -111,12 +112,12 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	}
 
 	if c.hasInventory() && !c.hasExpectedVoters() {
-		command := "grep -E '^(controller.quorum.voters|node.id|process.roles)' " + serverPropertiesPath +
-			"   # the IDs must be those of broker_id in the inventory"
+		remedy := checks.Fixf("Compare the voters and IDs on each broker with broker_id in the inventory.")
+		command := showPropertiesCommand("controller.quorum.voters|node.id|process.roles")
 		finding := quorumCheck.Fail(c, clusterTarget, "the voters are not the brokers of the inventory").
 			Got("%s", strings.Join(c.voterNodes(), ", ")).
 			Want("%s", strings.Join(cluster.NodeNames(c.Members), ", ")).
-			WithRemedy(cluster.RunOnEach(c.Members, command).Repeatable())
+			WithRemedy(cluster.RunOnMembers(remedy, c.Members, command).Repeatable())
 		// A broker that runs with the wrong ID would explain why the voters differ from the inventory.
 		return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 	}
@@ -137,20 +138,6 @@ func (c clusterState) hasExpectedVoters() bool {
 	})
 }
 
-// controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.
-func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks.Remedy {
-	var remedy checks.Remedy
-	for _, broker := range brokers {
-		for _, other := range c.Members {
-			if other.Node() != broker.Node() && checks.IsShellSafe(other.Node()) {
-				remedy = remedy.Then(checks.RunOn(broker.Node(), "nc -zv "+other.Node()+" 9093"))
-			}
-		}
-		remedy = remedy.Then(checks.RunOn(broker.Node(), showJournalCommand))
-	}
-	return remedy.Repeatable()
-}
-
 // judgeQuorumWithoutKRaft returns the quorum finding when no broker is known to use KRaft. If Kafka still uses
 // ZooKeeper on a Carbonio release that should use KRaft, the finding is only a warning. Kafka is not installed as a
 // package, so an upgrade of Carbonio leaves the old, working Kafka in place.
@@ -163,13 +150,13 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 		return quorumCheck.Skip(c, clusterTarget, "the brokers leave elections to ZooKeeper, as before 25.9")
 	}
 
-	advice := checks.Advise(
-		"plan the migration with Zextras, because the playbook creates a new cluster; until then keep ZooKeeper running:")
+	remedy := checks.Fixf(
+		"Plan the migration with Zextras, because the playbook creates a new cluster. Until then, keep ZooKeeper running.")
 	return quorumCheck.Warn(c, clusterTarget,
 		"Kafka still runs with ZooKeeper; Carbonio %s installs it with KRaft", c.scope.Release).
 		Got("ZooKeeper").
 		Want("KRaft, since 25.9").
-		WithRemedy(advice.Then(checks.Run("systemctl status carbonio-zookeeper.service")))
+		WithRemedy(remedy)
 }
 
 // judgeVoters checks that every voter keeps up with the quorum's leader.
@@ -203,7 +190,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 			"Kafka runs with KRaft; Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").
 			Want("ZooKeeper, before 25.9").
-			WithRemedy(checks.Advise("check the release (--release), and which playbook installed Kafka"))
+			WithRemedy(checks.Fixf("Check the release (--release), and which playbook installed Kafka."))
 	}
 	if !c.hasInventory() {
 		return c.unknownWithoutInventory(quorumCheck)

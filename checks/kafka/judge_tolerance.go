@@ -164,11 +164,11 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 
 // reportNoSpareBroker returns the failure for a Kafka cluster that has stopped or cannot lose another broker.
 func (c clusterState) reportNoSpareBroker(base checks.Cluster, summary checks.Text) checks.Finding {
-	const command = "systemctl status carbonio-kafka.service   # restart no broker before all are back"
+	remedy := checks.Fixf("Bring back the brokers that are down, and restart no other broker before that.")
 	finding := failureToleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
 		Got("%s", summary).
 		Want("able to lose one more broker").
-		WithRemedy(cluster.RunOnEach(c.lost, command).Repeatable())
+		WithRemedy(cluster.RunOnMembers(remedy, c.lost, showStatusCommand).Repeatable())
 
 	if _, bestCase := cluster.FailureTolerance(base); bestCase < 0 {
 		finding = c.asOutageIfCertain(finding)

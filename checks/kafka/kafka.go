@@ -41,9 +41,7 @@ const (
 	kafkaDataDir         = "/var/lib/queue/kafka/logs"
 	serverPropertiesPath = "/opt/kafka/config/server.properties"
 
-	startCommand       = "systemctl start carbonio-kafka.service"
-	restartCommand     = "systemctl restart carbonio-kafka.service"
-	showJournalCommand = "journalctl -u carbonio-kafka.service -n 50"
+	kafkaUnit = "carbonio-kafka.service"
 
 	// carbonioReplicationFactor is the number of copies that Carbonio keeps of each topic.
 	carbonioReplicationFactor = 2
@@ -84,9 +82,7 @@ var brokersCheck = &checks.Check{
 		"are missing; a broker with the ID of another one cannot join the cluster.",
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"systemctl status carbonio-kafka.service",
-	Remedy: checks.Run(
-		"systemctl restart carbonio-kafka.service; journalctl -u carbonio-kafka.service -n 50   # on that node",
-	),
+	Remedy:     checks.Fixf("Look at Kafka's state and log on that node.").Run("%s", showStatusCommand),
 	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -100,9 +96,9 @@ var advertisedAddressCheck = &checks.Check{
 		"another host, or not at all, fails although every port is open.",
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"getent ahosts svc1.example.com   # on every mailstore",
-	Remedy: checks.Advise(
-		"on that node, put its full name into the PLAINTEXT part of advertised.listeners in " + serverPropertiesPath + ", then restart carbonio-kafka",
-	),
+	Remedy: checks.Fixf(
+		"On that node, put its full name into the PLAINTEXT part of advertised.listeners in %s, and restart %s.",
+		serverPropertiesPath, kafkaUnit),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
 		platform.SourceManualActiveReplica,
@@ -120,8 +116,8 @@ var controllerCheck = &checks.Check{
 		"controllers, each lose what the other writes.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status\n" +
 		"grep cluster.id /var/lib/queue/kafka/logs/meta.properties",
-	Remedy: checks.Run(`grep cluster.id /var/lib/queue/kafka/logs/meta.properties   # on every broker
-systemctl restart carbonio-kafka.service                    # on the one that differs`),
+	Remedy: checks.Fixf("Compare the cluster ID on every broker, and read the log of the one that differs.").
+		Run("%s\n%s", showClusterIDCommand, showJournalCommand),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("all logs are formatted with one cluster ID")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -135,9 +131,7 @@ var quorumCheck = &checks.Check{
 	Why: "A majority of the controllers decides on Kafka's metadata. A voter that does not keep up cannot " +
 		"replace one that fails; without a majority no metadata can be changed.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
-	Remedy: checks.Run(
-		"journalctl -u carbonio-kafka.service -n 50   # on every broker; each must reach port 9093 of the others",
-	),
+	Remedy: checks.Fixf("Read the log on every broker. Each must reach port 9093 of the others.").Run("%s", showJournalCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
 		platform.SourcePolicy.WithDetail("the time since the last fetch"),
@@ -154,8 +148,9 @@ var partitionsCheck = &checks.Check{
 		"failure loses mail that was meant to be replicated.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
-	Remedy: checks.Run(`/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe --under-replicated-partitions
-journalctl -u carbonio-kafka.service -n 50   # on the broker that is missing from Isr`),
+	Remedy: checks.Fixf("On a broker, list the partitions that are out of sync.").
+		Run("%s --under-replicated-partitions", describeTopicsCommand).
+		Then(readMissingBrokerLogRemedy),
 	Sources:    []platform.Source{platform.SourceKafkaDocs, platform.SourceHAPlaybook},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -168,9 +163,9 @@ var replicationFactorCheck = &checks.Check{
 	Why: "Carbonio keeps two copies of each topic on three brokers. A topic with one copy stops when its broker " +
 		"stops, and is lost with its disk.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe | grep 'ReplicationFactor: 1'",
-	Remedy: checks.Advise(
-		"give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in " + serverPropertiesPath,
-	),
+	Remedy: checks.Fixf(
+		"Give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in %s.",
+		serverPropertiesPath),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties: default.replication.factor=2"),
 	},
@@ -185,8 +180,9 @@ var transactionLogCheck = &checks.Check{
 	Why: "The transaction log requires both of its two copies in sync (transaction.state.log.min.isr=2): losing " +
 		"one broker stops the transactions of all clients whose log it held.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --topic __transaction_state",
-	Remedy: checks.Run(`/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe --topic __transaction_state
-systemctl start carbonio-kafka.service   # on the brokers that are missing from Isr`),
+	Remedy: checks.Fixf("On a broker, list the replicas of the transaction log.").
+		Run("%s --topic %s", describeTopicsCommand, transactionLogTopic).
+		Then(readMissingBrokerLogRemedy),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2"),
 	},
@@ -201,8 +197,8 @@ var failureToleranceCheck = &checks.Check{
 	Why:   "A cluster that cannot lose another broker stops at the next reboot.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
-	Remedy: checks.Advise("restart no broker before all are back").
-		Then(checks.Run("systemctl status carbonio-kafka.service")),
+	Remedy: checks.Fixf("Find the brokers that are down, and restart no other broker before they are back.").
+		Run("systemctl status %s", kafkaUnit),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

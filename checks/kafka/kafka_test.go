@@ -204,8 +204,8 @@ func TestNoClusterWithoutInventory(t *testing.T) {
 func TestBrokersThatRefuseOneNodeAreNotRestarted(t *testing.T) {
 	c := checkstest.ReadCase(t, Module, "stopped_only_from_here")
 	findings, _ := judgeKafka(c.Scope, checks.NewObservations(c.Seen))
-	require.NotContains(t, checkstest.RenderFindings(findings), restartCommand)
-	require.Contains(t, checkstest.RenderFindings(findings), startCommand)
+	require.NotContains(t, checkstest.RenderFindings(findings), "systemctl restart")
+	require.Contains(t, checkstest.RenderFindings(findings), "systemctl start")
 }
 
 func TestConnectivityRemedyOmitsUnsafeNodeNames(t *testing.T) {
@@ -215,6 +215,6 @@ func TestConnectivityRemedyOmitsUnsafeNodeNames(t *testing.T) {
 	}
 
 	remedy := state.controllerConnectivityRemedy(state.Members[:1]).String()
-	require.Contains(t, remedy, "nc -zv svc2.example.com 9093")
+	require.Contains(t, remedy, "nc -zv -w 5 svc2.example.com 9093")
 	require.NotContains(t, remedy, "reboot")
 }

@@ -2,13 +2,11 @@ package postgres
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/checks/fix"
 )
 
 // minCollationTrackingVersion is PostgreSQL 15, the first release that records the collation version of a database.
@@ -83,20 +81,21 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 		Got("%s", evidence).
 		Want("the same version")
 	if data.InRecovery {
-		return finding.WithRemedy(checks.Advise(
-			"a replica has the indexes of the leader: give all database nodes the same operating system release, then rebuild them on the leader"))
+		return finding.WithRemedy(checks.Fixf(
+			"Give all database nodes the same operating system release, and then rebuild the indexes on the leader. " +
+				"A replica has the leader's indexes."))
 	}
-	return finding.WithRemedy(reindexRemedy(node, databases), databases...)
+	return finding.WithRemedy(reindexRemedy(node, databases))
 }
 
 // reindexRemedy returns the commands that rebuild each database's indexes and, only if that succeeds, record the new
 // collation version. They use PGDATABASE because psql -d would treat a name containing "=" as a connection string.
 func reindexRemedy(node string, databases []string) checks.Remedy {
-	commands := xslices.Map(databases, func(database string) string {
-		return fmt.Sprintf(
-			`su - postgres -c 'PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c "REINDEX DATABASE \"%[1]s\"" -c "ALTER DATABASE \"%[1]s\" REFRESH COLLATION VERSION"'`,
-			database)
-	})
-	return checks.Advise("on the leader, in a maintenance window: each table is locked while its indexes are rebuilt").
-		Then(checks.RunOn(node, strings.Join(commands, "\n")))
+	remedy := checks.Fixf("Rebuild the indexes in a maintenance window, because each table is locked meanwhile.")
+	for _, database := range databases {
+		remedy = remedy.RunOn(node, "%s", fix.AsUser(postgresUser,
+			`env PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c 'REINDEX DATABASE "%[1]s"' -c 'ALTER DATABASE "%[1]s" REFRESH COLLATION VERSION'`,
+			database))
+	}
+	return remedy
 }

@@ -129,7 +129,7 @@ func judgeWithoutCluster(scope checks.Scope, vantage string, observations checks
 
 	for result := range loginProbe.Results(observations) {
 		if data, _ := result.Data(); result.Vantage == vantage && data.Version > 0 {
-			findings = append(findings, judgePostgresVersion(scope, result, result.Target.Node, data.Version, 0))
+			findings = append(findings, judgePostgresVersion(scope, result, result.Target.Node, data.Version))
 		}
 	}
 	return findings

@@ -21,7 +21,9 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 		return memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
 			Got("%s", member.Contact).
 			Want("a response on port %s", strconv.Itoa(patroniPort)).
-			WithRemedy(checks.RunOn(node, "systemctl status patroni; "+showJournalCommand).Repeatable()).
+			WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
+				RunOn(node, "systemctl status patroni\n%s", showJournalCommand).
+				Repeatable()).
 			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"))
 	case member.lacksStatus():
 		return memberListAgreementCheck.UnknownFromProbe(member, node)
@@ -112,7 +114,8 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			"the cluster has a member that is not in the inventory: %s", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
-			WithRemedy(checks.Run(patronictlPrefix + "list   # add the node to postgresServers, or stop Patroni there"))
+			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni there.").
+				Run("%s", listMembersCommand))
 	case len(names) == 0:
 		return c.Unknown(memberListAgreementCheck, "no member reports who belongs to the cluster")
 	case len(reporters) < len(c.Members):

@@ -50,20 +50,21 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 
 	process, hasListener := data.Ports[port]
 	if !hasListener {
-		const command = "haproxy -c -f /etc/haproxy/haproxy.cfg && systemctl restart haproxy\njournalctl -u haproxy -n 50"
 		return haproxyCheck.Fail(result, target, "nothing listens on port %s of %s", strconv.Itoa(port), node).
 			Got("no listener").
 			Want("haproxy").
-			WithRemedy(checks.RunHere(command))
+			WithRemedy(checks.Fixf("Start or reload HAProxy if its configuration is valid, and read its log.").
+				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", haproxyConfigPath))
 	}
 	if process != "" && process != "haproxy" {
-		command := fmt.Sprintf(
-			"ss -lntp 'sport = :%d'   # disable its unit: systemctl disable --now …\nsystemctl restart haproxy", port)
+		remedy := checks.Fixf("Find the program that occupies the port.").
+			RunHere("ss -lntp 'sport = :%d'", port).
+			Then(checks.Fixf("Stop and disable its unit, and then run systemctl reload-or-restart haproxy."))
 		return haproxyCheck.Fail(result, target,
 			"port %s of %s is taken by %s, not by HAProxy", strconv.Itoa(port), node, process).
 			Got("%s", process).
 			Want("haproxy").
-			WithRemedy(checks.RunHere(command))
+			WithRemedy(remedy)
 	}
 
 	_, hasStatsListener := data.Ports[haproxyStatsPort]
@@ -150,14 +151,16 @@ func (c clusterState) judgePostgresRouting(
 
 	upNodes := cluster.NodeNames(xslices.Filter(backends, haproxyBackendNode.isUp))
 	if len(upNodes) == 0 {
-		nodes := c.nodesWith(platform.ComponentDatabase)
-		command := "for node in " + strings.Join(nodes, " ") +
-			`; do curl -s -o /dev/null -w "$node %{http_code}\n" http://$node:8008/; done   # 200 is what HAProxy waits for`
+		remedy := checks.Fixf("Query Patroni on each database node as HAProxy does. Only the leader returns 200.")
+		for _, node := range c.nodesWith(platform.ComponentDatabase) {
+			remedy = remedy.RunHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
+		}
+
 		return haproxyCheck.Fail(result, target,
 			"HAProxy has no leader to forward to: it considers every database node down").
 			Want("the leader up").
 			CausedBy(leaderCheck.Ref(clusterTarget)).
-			WithRemedy(checks.RunHere(command).Repeatable(), nodes...)
+			WithRemedy(remedy.Repeatable())
 	}
 	if len(upNodes) > 1 {
 		return haproxyCheck.Fail(result, target, "HAProxy sends writes to %s", formatNames(upNodes)).

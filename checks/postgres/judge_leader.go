@@ -29,17 +29,19 @@ func (c clusterState) judgeLeader() checks.Finding {
 		return leaderCheck.Fail(c.provenance, clusterTarget, "%s leads a standby cluster: no node accepts writes", node).
 			Got("%s", c.describeRoles()).
 			Want("a leader that accepts writes").
-			WithRemedy(checks.RunOn(node, patronictlPrefix+"edit-config   # remove standby_cluster")).
+			WithRemedy(checks.Fixf("Remove standby_cluster from Patroni's settings, unless another cluster accepts the writes.").
+				RunOn(node, "%s", patronictl("edit-config"))).
 			AsOutage()
 
 	case leader.sql.ReadOnly:
-		const command = "psql -c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'\n" +
-			patronictlPrefix + "show-config   # or was it set there?"
+		remedy := checks.Fixf("Allow writes again, unless they were turned off on purpose.").
+			RunOn(node, "%s", psql("-c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'")).
+			Then(checks.Fixf("Check that Patroni's settings do not turn them off.").RunOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s is the leader, but accepts no writes: default_transaction_read_only is on", node).
 			Got("read-only").
 			Want("a leader that accepts writes").
-			WithRemedy(checks.RunOn(node, command)).
+			WithRemedy(remedy).
 			AsOutage()
 
 	case len(leaders.Unseen) > 0:
@@ -89,9 +91,9 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 
 	holder, lockIsHeld := c.lockHolder()
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {
-		showCluster := cluster.RunOnEach(leaders, patronictlPrefix+"list"+rhelConfigPathComment).Repeatable()
-		return finding.WithRemedy(showCluster.Then(checks.Advise(
-			"decide which node has the data to keep; on the others stop Patroni, and PostgreSQL itself with pg_ctl stop -m fast")))
+		showCluster := cluster.RunOnMembers(checks.Fixf("Compare the clusters that the leaders report."), leaders, listMembersCommand)
+		return finding.WithRemedy(showCluster.Repeatable().Then(checks.Fixf(
+			"Decide which node has the data to keep. On the others, stop Patroni, and then PostgreSQL with pg_ctl stop -m fast.")))
 	}
 
 	var remedy checks.Remedy

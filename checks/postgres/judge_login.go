@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"fmt"
 	"slices"
 
 	"carbonio-check/checks"
@@ -99,8 +98,8 @@ func explainFailedLogin(result loginResult, data sqlSessionData) checks.Finding 
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s, whose identity could not be verified: %s", node, data.UnverifiedReason).
-			WithRemedy(checks.Advise(
-				"give PostgreSQL a certificate; or, if the network in between can be trusted, name the node in logins.postgres_unverified"))
+			WithRemedy(checks.Fixf(
+				"Give PostgreSQL a certificate. Or, if the network can be trusted, name the node in logins.postgres_unverified."))
 	case refusal.Code == sqlStateTooManyConnections:
 		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
 			Got("%s", refusal.Message).
@@ -164,12 +163,13 @@ func judgeReplicationSlots(scope checks.Scope, result loginResult, data sqlSessi
 
 	switch {
 	case len(lost) > 0:
-		const command = "psql -c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'   # which replica is it? It must be copied again"
+		remedy := checks.Fixf("Find the replica of the lost slot. It must be copied from the leader again.").
+			RunOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
 			"WAL that a replica still needs is removed on %s, or will be: %s", node, formatNames(lost)).
 			Got("%s", evidence).
 			Want("reserved").
-			WithRemedy(checks.RunOn(node, command).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
 			"a replication slot on %s keeps WAL that nobody fetches: %s", node, formatNames(abandoned)).
@@ -209,11 +209,12 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 		return slices.Contains(carbonioDatabases, d.Name)
 	})
 	if len(databases) == 0 {
-		const command = "carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1   # on a database connector; likewise carbonio-files-db-bootstrap, …"
+		remedy := checks.Fixf("Create the databases on a database connector. Each has a command, such as carbonio-files-db-bootstrap.").
+			Run("carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1")
 		warning := databaseOwnersCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
 			Got("none").
 			Want("%s", formatNames(carbonioDatabases)).
-			WithRemedy(checks.Run(command))
+			WithRemedy(remedy)
 		return []checks.Finding{warning}
 	}
 
@@ -224,11 +225,12 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 	}
 
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
-		command := fmt.Sprintf(`psql -c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'   # on the leader`, database.Name)
+		remedy := checks.Fixf("On the database node that accepts writes, give the database to the user of the same name.").
+			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))
 		return databaseOwnersCheck.Fail(basis, database.Name,
 			"the database %s is owned by %s", database.Name, database.Owner).
 			Got("%s", database.Owner).
 			Want("%s", database.Name).
-			WithRemedy(checks.Run(command))
+			WithRemedy(remedy)
 	})
 }

@@ -33,7 +33,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
 			"%s is not a true copy of %s: it began the same timeline itself", node, leader.Node()).
-			WithRemedy(recopyForkedReplicaRemedy(node), node).
+			WithRemedy(recopyForkedReplicaRemedy(replica)).
 			CausedBy(timelineCheck.Ref(clusterTarget))
 	}
 
@@ -45,7 +45,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 		if holder, lockIsHeld := c.lockHolder(); !hasLeader && lockIsHeld && holder.Node() == node {
 			return finding.WithRemedy(releaseLockRemedy(node)).CausedBy(leaderCheck.Ref(clusterTarget))
 		}
-		return finding.WithRemedy(rejoinReplicaRemedy(node), node)
+		return finding.WithRemedy(rejoinReplicaRemedy(replica))
 	}
 
 	if !hasLeader || leader.lacksStatus() {
@@ -95,7 +95,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 		return replicasCheck.Fail(replica, node,
 			"%s is on timeline %s, its leader on %s", node, strconv.Itoa(timeline), leaderTimeline).
 			Want("timeline %s", leaderTimeline).
-			WithRemedy(rejoinReplicaRemedy(node), node)
+			WithRemedy(rejoinReplicaRemedy(replica))
 	case connectionState == "" && replica.hasJustStarted():
 		return replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s has just started, and does not stream from %s yet", node, leader.Node()).
@@ -104,7 +104,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 	case connectionState == "":
 		return replicasCheck.Fail(replica, node, "%s does not stream from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
-			WithRemedy(rejoinReplicaRemedy(node), node)
+			WithRemedy(rejoinReplicaRemedy(replica))
 	case connectionState != stateStreaming:
 		return replicasCheck.Warn(replica, node, "%s is catching up with %s: %s", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
@@ -127,7 +127,8 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	case replica.latestStatus().WAL.ReplayPaused:
 		return replicasCheck.Warn(replica, node, "%s receives WAL, but its replay is paused", node).
 			Want("replay that continues").
-			WithRemedy(checks.RunOn(node, "psql -c 'SELECT pg_wal_replay_resume()'"))
+			WithRemedy(checks.Fixf("Resume the replay, unless it was paused on purpose.").
+				RunOn(node, "%s", psql("-c 'SELECT pg_wal_replay_resume()'")))
 	case lag > failoverLimit && isStuck:
 		return replicasCheck.Fail(replica, node, "%s is %s behind and makes no progress", node, formatSize(lag)).
 			Want("%s", want).
@@ -164,14 +165,15 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 
 	if c.areCommitsBlocked() {
 		replicas := c.filterMembers(func(m clusterMember) bool { return m.Node() != leader.Node() })
-		advice := checks.Advise("or, to accept writes that only the leader has: " +
-			patronictlPrefix + "edit-config -s synchronous_mode_strict=false")
+		showJournals := cluster.RunOnMembers(checks.Fixf("Find out why no replica streams."), replicas, showJournalCommand)
+		advice := checks.Fixf("Or accept writes that are lost if the leader fails:\n%s",
+			patronictl("edit-config -s synchronous_mode_strict=false"))
 		finding := replicasCheck.Fail(c.provenance, clusterTarget,
 			"no replica is synchronous: every write waits until one is").
 			Got("synchronous_mode_strict").
 			Want("a synchronous standby").
 			AsOutage().
-			WithRemedy(cluster.RunOnEach(replicas, showJournalCommand).Repeatable().Then(advice))
+			WithRemedy(showJournals.Repeatable().Then(advice))
 		finding = cluster.CausedByMembers(finding, memberListAgreementCheck, replicas)
 		return []checks.Finding{cluster.CausedByMembers(finding, replicasCheck, replicas)}
 	}
@@ -184,6 +186,6 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 		"no replica is synchronous, although synchronous mode is on").
 		Got("synchronous_mode").
 		Want("a synchronous standby").
-		WithRemedy(checks.Run(patronictlPrefix + "list" + rhelConfigPathComment))
+		WithRemedy(checks.Fixf("Check the state and the tags of the replicas on a database node.").Run("%s", listMembersCommand))
 	return []checks.Finding{warning}
 }

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/xslices"
 )
 
 // judgeSystemdUnits checks that Patroni starts at boot, and that no other systemd unit starts PostgreSQL.
@@ -16,50 +18,73 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 		return patroniUnitCheck.UnknownFromProbe(result, node)
 	}
 
-	var lines, competingUnits []string
+	var lines []string
+	var competingUnits []systemd.Unit
 	patroni := systemd.Unit{Load: systemd.LoadStateNotFound}
 	for _, unit := range units {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s: %s %s (%s)", unit.Name, unit.File, unit.Active, unit.Sub)))
 		if unit.Name == patroniUnit {
 			patroni = unit
 		} else if unitStartsPostgres(unit) {
-			competingUnits = append(competingUnits, unit.Name)
+			competingUnits = append(competingUnits, unit)
 		}
 	}
 	evidence := strings.Join(lines, "\n")
 
 	var failure checks.Finding
-	var want, command string
+	var want string
+	var remedy checks.Remedy
 	switch {
 	case len(competingUnits) > 0:
+		names := xslices.Map(competingUnits, func(unit systemd.Unit) string { return unit.Name })
 		failure = patroniUnitCheck.Fail(result, node,
-			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(competingUnits, ", "))
+			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(names, ", "))
 		want = "disabled, and not running"
-		command = "systemctl disable --now " + strings.Join(competingUnits, " ") +
-			"   # Patroni's PostgreSQL is not a unit, and keeps running"
+		remedy = disableCompetingUnitsRemedy(node, competingUnits)
 	case patroni.Load == systemd.LoadStateNotFound:
 		failure = patroniUnitCheck.Fail(result, node, "%s is not installed on %s", patroniUnit, node)
 		want = "enabled, running"
-		command = "apt-get install -y patroni   # RHEL: dnf install patroni; then run the playbook carbonio_patroni_install again"
+		remedy = checks.Fixf("Run the playbook carbonio_patroni_install again, which installs and configures Patroni.")
 	case strings.HasPrefix(patroni.File, "masked"):
 		failure = patroniUnitCheck.Fail(result, node, "%s is masked on %s: nothing can start it", patroniUnit, node)
 		want = "enabled, running"
-		command = "systemctl unmask patroni && systemctl enable --now patroni"
+		remedy = checks.Fixf("Unmask and start Patroni, unless the node was taken out on purpose.").
+			RunOn(node, "systemctl unmask %s", patroniUnit).
+			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true})
 	case patroni.Active != "active":
 		failure = patroniUnitCheck.Fail(result, node, "%s is %s on %s", patroniUnit, patroni.Active, node)
 		want = "active"
-		command = "systemctl enable --now patroni; journalctl -u patroni -n 50"
+		remedy = checks.Fixf("Start Patroni, and read its log.").
+			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true}).
+			RunOn(node, "%s", showJournalCommand)
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,
 			"%s is running on %s but does not start at boot: %s", patroniUnit, node, patroni.File)
 		want = "enabled"
-		command = "systemctl enable patroni"
+		remedy = checks.Fixf("Start Patroni at boot.").DoOn(node, fix.EnableUnit{Unit: patroniUnit})
 	default:
 		return patroniUnitCheck.Pass(result, node,
 			"PostgreSQL on %s is started only by Patroni", node).Got("%s", evidence)
 	}
 
-	return failure.Got("%s", evidence).Want("%s", want).WithRemedy(checks.RunOn(node, command))
+	return failure.Got("%s", evidence).Want("%s", want).WithRemedy(remedy)
+}
+
+// disableCompetingUnitsRemedy returns the commands that leave PostgreSQL to Patroni. They stop only the units that run
+// a server.
+func disableCompetingUnitsRemedy(node string, units []systemd.Unit) checks.Remedy {
+	var remedy checks.Remedy
+	for _, unit := range units {
+		if unit.Sub == "running" {
+			remedy = remedy.Then(checks.Fixf(
+				"Stop and disable %s. Connections to its PostgreSQL break until Patroni has started its own.", unit.Name).
+				DoOn(node, fix.DisableUnit{Unit: unit.Name}))
+		} else {
+			remedy = remedy.Then(checks.Fixf("Keep %s from starting at boot.", unit.Name).
+				RunOn(node, "systemctl disable %s", unit.Name))
+		}
+	}
+	return remedy
 }
 
 // unitStartsPostgres reports whether a PostgreSQL unit runs a server now or starts one at boot.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 )
 
@@ -89,7 +88,7 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, ", ")).
 		Got("%s", pending).
 		Want("nothing").
-		WithRemedy(restartRemedy.Then(switchoverRemedy), cluster.NodeNames(members)...)
+		WithRemedy(restartRemedy.Then(switchoverRemedy))
 }
 
 // describePendingRestarts returns a line and a remedy for each member with a scheduled or pending restart. Each restart
@@ -106,12 +105,12 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 		case status.ScheduledRestart != nil:
 			at := checks.Amount(checks.TruncateErrorDetail(status.ScheduledRestart.Schedule))
 			lines = append(lines, checks.Textf("PostgreSQL on %s will be restarted at %s", node, at))
-			remedy = remedy.Then(checks.RunOn(node,
-				patronictlPrefix+"flush carbonio-psql-cluster "+node+" restart"+rhelConfigPathComment))
+			remedy = remedy.Then(checks.Fixf("Cancel the restart of %s if it is not wanted.", node).
+				RunOn(node, "%s", patronictl("flush %s %s restart", member.clusterName(), member.patroniName)))
 		case status.RestartPending:
 			lines = append(lines, checks.Textf("PostgreSQL on %s applies changed settings only after a restart", node))
-			remedy = remedy.Then(checks.RunOn(node,
-				patronictlPrefix+"restart carbonio-psql-cluster "+node+" --pending   # asks for confirmation"))
+			remedy = remedy.Then(checks.Fixf("Restart PostgreSQL on %s in a maintenance window, because its connections break.", node).
+				RunOn(node, "%s", patronictl("restart %s %s --pending", member.clusterName(), member.patroniName)))
 		}
 	}
 
@@ -119,8 +118,8 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 		return m.latestStatus().hasLeaderRole() && m.latestStatus().RestartPending
 	})
 	if leaderNeedsRestart && len(remedy) > 1 {
-		remedy = remedy.Then(checks.Advise(
-			"then check again: a setting that was lowered reaches the replicas only after the leader"))
+		remedy = remedy.Then(checks.Fixf(
+			"Then check again, because a setting that was lowered reaches the replicas only after the leader."))
 	}
 	return lines, remedy
 }
@@ -138,13 +137,14 @@ func (c clusterState) describeScheduledSwitchover(members []clusterMember) (chec
 		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any")),
 		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any")),
 	)}
-	remedy := checks.Run(patronictlPrefix + "flush carbonio-psql-cluster switchover" + rhelConfigPathComment)
+	remedy := checks.Fixf("Cancel the switchover on a database node if it is not wanted.").
+		Run("%s", patronictl("flush %s switchover", members[i].clusterName()))
 
 	if c.hasSharedAPIAddress() {
 		lines = append(lines, checks.Textf(
 			"it will not take place: with their connect_address the members cannot ask each other"))
-		remedy = remedy.Then(checks.Advise(
-			"to move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over"))
+		remedy = remedy.Then(checks.Fixf(
+			"To move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over."))
 	}
 	return lines, remedy
 }

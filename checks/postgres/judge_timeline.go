@@ -31,14 +31,12 @@ func (c clusterState) judgeTimeline() checks.Finding {
 
 	hasLeaderStatus := hasLeader && leader.hasStatus()
 	if hasLeaderStatus && leader.Status.Timeline > 0 && leader.Status.Timeline < newest {
-		const command = patronictlPrefix +
-			"history\npg_controldata /var/lib/postgresql/16/main | grep -i timeline   # on every database node, before any data is discarded"
 		return timelineCheck.Fail(c.provenance, clusterTarget,
 			"the leader %s is on timeline %s, which is older than timeline %s of %s",
 			leader.Node(), strconv.Itoa(leader.Status.Timeline), newestText, source).
 			Got("%s", c.describeRoles()).
 			Want("a leader on timeline %s", newestText).
-			WithRemedy(checks.Run(command))
+			WithRemedy(c.compareTimelinesRemedy())
 	}
 
 	if recent := c.describeRecentFailovers(history); len(recent) > 0 {
@@ -59,6 +57,17 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	return timelineCheck.Pass(c.provenance, clusterTarget,
 		"timeline %s is the newest, and the leader has not changed in the last 24 hours%s",
 		newestText, c.missingStatusSuffix())
+}
+
+// compareTimelinesRemedy returns the commands that show the failover history and each member's timeline on disk.
+func (c clusterState) compareTimelinesRemedy() checks.Remedy {
+	remedy := checks.Fixf("Compare the timelines of all database nodes before any data is discarded.").
+		Run("%s", patronictl("history"))
+	for _, member := range c.Members {
+		major := member.majorVersionOrSupported()
+		remedy = remedy.RunOn(member.Node(), "%s/pg_controldata %s | grep -i timeline", binDir(major), dataDir(major))
+	}
+	return remedy.Repeatable()
 }
 
 // longestFailoverHistory returns the longest list of failovers that any member reported.
@@ -146,9 +155,9 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 	node := forked.Node()
 	timeline := strconv.Itoa(leader.latestStatus().Timeline)
 
-	remedy := recopyForkedReplicaRemedy(node)
+	remedy := recopyForkedReplicaRemedy(forked)
 	if len(c.Members) > 2 {
-		remedy = remedy.Then(checks.Advise("likewise reinit every replica that followed " + node + " while it led"))
+		remedy = remedy.Then(checks.Fixf("Do the same on every replica that followed %s while it led.", node))
 	}
 
 	return timelineCheck.Fail(c.provenance, clusterTarget,
@@ -156,5 +165,5 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 		leader.Node(), node, timeline).
 		Got("%s leads on timeline %s, which %s began according to the history", leader.Node(), timeline, node).
 		Want("a timeline that the leader began").
-		WithRemedy(remedy, node)
+		WithRemedy(remedy)
 }

@@ -46,8 +46,9 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 		return failoverReadiness{
 			canTakeOver: cluster.No,
 			reason:      checks.Textf("its tags exclude it: nofailover"),
-			remedy: checks.RunOn(member.Node(),
-				"grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:\nsystemctl reload patroni"),
+			remedy: checks.Fixf("Look at the tags that keep %s from taking over.", member.Node()).
+				RunOn(member.Node(), "grep -A5 ^tags: %s", patroniConfigPath).
+				Then(checks.Fixf("Remove nofailover and failover_priority from that file, and run systemctl reload patroni.")),
 		}
 	case status.WatchdogFailed:
 		return notReadyForFailover("its watchdog cannot be used")
@@ -260,7 +261,7 @@ func (c clusterState) judgeFailureTolerance(
 	for _, node := range cluster.NodeNames(c.Members) {
 		failure = failure.CausedBy(memberListAgreementCheck.Ref(node), leaderLockCheck.Ref(node), replicasCheck.Ref(node))
 		if remedy := readiness[node].remedy; len(remedy) > 0 {
-			failure.Remedy = remedy
+			failure = failure.WithRemedy(remedy)
 		}
 	}
 	return failure

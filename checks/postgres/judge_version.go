@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -60,9 +61,16 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 			newestOfSameMajor = max(newestOfSameMajor, otherVersion)
 		}
 	}
-	finding := judgePostgresVersion(c.scope, provenance, node, version, newestOfSameMajor)
+	finding := judgePostgresVersion(c.scope, provenance, node, version)
 	if finding.Status == checks.Fail {
 		return finding
+	}
+	if finding.Status == checks.Pass && version < newestOfSameMajor {
+		finding = versionCheck.Warn(provenance, node,
+			"%s runs PostgreSQL %s, another node runs %s", node, formatVersion(version), formatVersion(newestOfSameMajor)).
+			Got("%s", formatVersion(version)).
+			Want("%s", formatVersion(newestOfSameMajor)).
+			WithRemedy(upgradePostgresRemedy(member))
 	}
 
 	// Compare this member's PostgreSQL version with the leader's. Without a leader, use the version that most members
@@ -71,13 +79,14 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 	reference := c.leaderOrMajorityStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
 	if majorDiffers && !isTooOldForRelease(reference, c.scope.Vantage(node).Release) {
-		const command = "grep -E 'bin_dir|data_dir' /etc/patroni/config.yml   # RHEL: patroni.yml; replicas need the major version of the leader"
+		remedy := checks.Fixf("Give the replicas the leader's major version. Start with the directories that Patroni uses.").
+			RunOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
 		return versionCheck.Fail(provenance, node,
 			"%s runs PostgreSQL %s, another node runs %s: different major versions cannot replicate",
 			node, formatVersion(version), formatVersion(reference)).
 			Got("%s", formatVersion(version)).
 			Want("the same major version on every node").
-			WithRemedy(checks.RunOn(node, command).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	}
 
 	if warning, isOutdated := c.warnOfOlderPatroni(member); isOutdated && finding.Status == checks.Pass {
@@ -97,48 +106,36 @@ func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, 
 		return checks.Finding{}, false
 	}
 
-	restart := "systemctl restart patroni"
-	if status.hasLeaderRole() {
-		restart = moveLeaderCommand
-	}
-
 	node := member.Node()
 	got, want := checks.TruncateErrorDetail(status.Patroni.Version), checks.TruncateErrorDetail(newest)
 	warning := versionCheck.Warn(member, node, "%s runs Patroni %s, another node runs %s", node, got, want).
 		Got("%s", got).
 		Want("%s", want).
-		WithRemedy(checks.RunOn(node, "apt-get install --only-upgrade patroni   # RHEL: dnf update patroni\n"+restart))
+		WithRemedy(upgradePatroniRemedy(member))
 	return warning, true
 }
 
-// judgePostgresVersion checks that a node runs the supported major version of PostgreSQL, and has the latest minor
-// version in use. The argument newest is the highest version that any node runs within the same major version.
-func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, version, newest int) checks.Finding {
+// judgePostgresVersion checks that a node runs the supported major version of PostgreSQL.
+func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, version int) checks.Finding {
 	release := scope.Vantage(node).Release
 	got, supported := formatVersion(version), strconv.Itoa(supportedMajorVersion)
 
 	switch {
 	case isTooOldForRelease(version, release):
-		const command = "pg_lsclusters   # pg_upgradecluster or pg_upgrade to 16, as the release notes describe"
+		tool := shell.PerOS(shell.Commandf("pg_upgradecluster"), shell.Commandf("pg_upgrade"))
 		return versionCheck.Fail(basis, node,
 			"%s runs PostgreSQL %s, but Carbonio %s needs %s", node, got, release, supported).
 			Got("%s", got).
 			Want("%s", supported).
-			WithRemedy(checks.RunOn(node, command).Repeatable())
+			WithRemedy(checks.Fixf("Back up the databases, and upgrade them to PostgreSQL %s with %s, as the release notes describe.",
+				supported, tool))
 
 	case majorVersion(version) > supportedMajorVersion:
 		return versionCheck.Warn(basis, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, got).
 			Got("%s", got).
-			Want("%s", supported)
-
-	case version < newest:
-		command := "apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" +
-			patronictlPrefix + "restart carbonio-psql-cluster " + node + rhelConfigPathComment
-		return versionCheck.Warn(basis, node,
-			"%s runs PostgreSQL %s, another node runs %s", node, got, formatVersion(newest)).
-			Got("%s", got).
-			Want("%s", formatVersion(newest)).
-			WithRemedy(checks.RunOn(node, command), node)
+			Want("%s", supported).
+			WithRemedy(checks.Fixf("Ask Zextras whether this version may stay. Going back to PostgreSQL %s needs a dump "+
+				"and a restore, because it cannot read the files of a newer version.", supported))
 	}
 	return versionCheck.Pass(basis, node, "%s runs PostgreSQL %s", node, got)
 }

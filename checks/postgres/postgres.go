@@ -12,6 +12,8 @@ package postgres
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/platform"
 )
@@ -47,6 +49,18 @@ const (
 	patroniPort      = 8008
 	ldapPort         = 389
 	haproxyStatsPort = 7000
+)
+
+const (
+	// postgresUser is the system user that runs PostgreSQL, and the superuser as whom that user logs in locally.
+	postgresUser      = "postgres"
+	haproxyConfigPath = "/etc/haproxy/haproxy.cfg"
+)
+
+// These are parts of the commands with which an administrator checks by hand.
+const (
+	manualPsql       = "runuser -u postgres -- psql "
+	manualPatronictl = "# On RHEL, the configuration file is /etc/patroni/patroni.yml.\npatronictl -c /etc/patroni/config.yml "
 )
 
 var (
@@ -135,9 +149,8 @@ var memberListAgreementCheck = &checks.Check{
 	Why: "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take " +
 		"over when the leader fails.",
 	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
-	Remedy: checks.Run(
-		"systemctl status patroni; journalctl -u patroni -n 50\n" + patronictlPrefix + "list" + rhelConfigPathComment,
-	),
+	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
+		Run("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
 		platform.SourcePatroniDocs,
@@ -153,8 +166,8 @@ var leaderLockCheck = &checks.Check{
 	Why: "Patroni keeps the lock in the mesh. A leader that cannot renew it becomes read-only after 30 seconds, " +
 		"and no other node takes over: Carbonio loses its databases although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
-	Remedy: checks.Run(`consul members; journalctl -u service-discover -n 50
-grep -A4 ^consul: /etc/patroni/config.yml   # RHEL: patroni.yml; is the token still valid?`),
+	Remedy: checks.Fixf("Check that the node's mesh agent works, and that Patroni's token for it is still valid.").
+		Run("consul members\njournalctl -u service-discover -n 50\ngrep -A4 ^consul: %s", patroniConfigPath),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"),
 		platform.SourcePatroniDocs,
@@ -169,10 +182,9 @@ var leaderCheck = &checks.Check{
 	Title: "Exactly one database node is the leader",
 	Why: "Without a leader nothing can be written, and HAProxy refuses every connection. With two, each accepts " +
 		"writes that the other never sees.",
-	Manual: patronictlPrefix + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
-	Remedy: checks.Run(
-		patronictlPrefix + "list" + rhelConfigPathComment + "\njournalctl -u patroni -n 50   # on every database node: why does none of them take the lock?",
-	),
+	Manual: manualPatronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
+	Remedy: checks.Fixf("Find out on every database node why it does not take the leader lock.").
+		Run("%s\n%s", listMembersCommand, showJournalCommand),
 	Sources:    []platform.Source{platform.SourceManualRedundantStatus, platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -189,8 +201,10 @@ var replicasCheck = &checks.Check{
 	Title: "Every other database node streams from the leader and keeps up",
 	Why: "A replica that does not stream holds old data. Patroni refuses to promote a replica that is more than " +
 		"1 MiB behind, and one that still has to replay what it received takes that long to take over.",
-	Manual: patronictlPrefix + "list\npsql -c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
-	Remedy: checks.Run("journalctl -u patroni -n 50   # on the replica\n" + showWALDiskCommand),
+	Manual: manualPatronictl + "list\n" + manualPsql +
+		"-c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
+	Remedy: checks.Fixf("Read Patroni's log on the replica, and check that its disk has room.").
+		Run("%s\n%s", showJournalCommand, showWALDiskCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: maximum_lag_on_failover 1048576"),
 		platform.SourcePatroniDocs.WithDetail("patronictl"),
@@ -207,8 +221,9 @@ var failoverPausedCheck = &checks.Check{
 	Title: "Automatic failover is not paused",
 	Why: "While Patroni is paused it only watches: when the leader fails, no other node takes over until " +
 		"someone intervenes.",
-	Manual:     patronictlPrefix + "list   # reports Maintenance mode: on",
-	Remedy:     checks.Run(patronictlPrefix + "resume --wait" + rhelConfigPathComment),
+	Manual: manualPatronictl + "list   # reports Maintenance mode: on",
+	Remedy: checks.Fixf("Resume automatic failover on a database node, unless maintenance is still going on.").
+		Run("%s", patronictl("resume --wait")),
 	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -221,10 +236,9 @@ var timelineCheck = &checks.Check{
 	Why: "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; two " +
 		"nodes that each began the same one hold different rows although they replicate; unplanned failovers " +
 		"are the first sign of a failing node, disk or network.",
-	Manual: patronictlPrefix + "history\ncurl -s http://svc1.example.com:8008/history",
-	Remedy: checks.Run(
-		"journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'   # on every database node: why did the leader change?",
-	),
+	Manual: manualPatronictl + "history\ncurl -s http://svc1.example.com:8008/history",
+	Remedy: checks.Fixf("Find out on every database node why the leader changed.").
+		Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'"),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -237,9 +251,9 @@ var configurationCheck = &checks.Check{
 	Why: "A shorter ttl or retry_timeout turns a moment without the mesh into a failover, a longer one delays " +
 		"it; with a larger maximum_lag_on_failover a failover may lose more writes.",
 	Manual: "curl -s http://svc1.example.com:8008/config",
-	Remedy: checks.Run(
-		patronictlPrefix + "edit-config   # ttl: 30, loop_wait: 10, retry_timeout: 10, maximum_lag_on_failover: 1048576; asks for confirmation",
-	),
+	Remedy: checks.Fixf(
+		"On a database node, set ttl to 30, loop_wait and retry_timeout to 10, and maximum_lag_on_failover to 1048576.").
+		Run("%s", patronictl("edit-config")),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
 		platform.SourcePatroniDocs.WithDetail("dynamic configuration"),
@@ -254,8 +268,8 @@ var pendingRestartCheck = &checks.Check{
 	Title: "No restart of PostgreSQL is pending, and nothing is scheduled",
 	Why: "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart " +
 		"takes effect at the next failover, when nobody expects it.",
-	Manual: patronictlPrefix + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
-	Remedy: checks.Run(patronictlPrefix + "list" + rhelConfigPathComment),
+	Manual: manualPatronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
+	Remedy: checks.Fixf("List the pending and scheduled restarts on a database node.").Run("%s", listMembersCommand),
 	Sources: []platform.Source{
 		platform.SourcePatroniDocs.WithDetail("scheduled_switchover, scheduled_restart, pending_restart"),
 	},
@@ -270,10 +284,9 @@ var connectionsCheck = &checks.Check{
 	Title: "PostgreSQL on every database node accepts logins, and has connections to spare",
 	Why: "When all connections are taken, every further login is refused, although Patroni and HAProxy still " +
 		"report a healthy leader: they keep theirs.",
-	Manual: "psql -c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
-	Remedy: checks.Run(
-		"psql -c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'   # who holds them?",
-	),
+	Manual: manualPsql + "-c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
+	Remedy: checks.Fixf("Find out which clients hold the connections.").
+		Run("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -287,10 +300,9 @@ var replicationSlotsCheck = &checks.Check{
 	Title: "No replication slot keeps WAL that nobody fetches",
 	Why: "A slot keeps the WAL that its replica has not received yet. One that nobody uses any more fills the " +
 		"disk, and PostgreSQL stops.",
-	Manual: "psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
-	Remedy: checks.Run(
-		"psql -c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'   # bring its replica back, or drop the slot if no replica needs it any more",
-	),
+	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
+	Remedy: checks.Fixf("Find the unused slot. Bring its replica back, or drop the slot if no replica needs it any more.").
+		Run("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: use_slots true"),
@@ -309,8 +321,9 @@ var patroniUnitCheck = &checks.Check{
 		"writes are accepted that are not replicated.",
 	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
 		"systemctl is-active postgresql@16-main.service patroni.service",
-	Remedy: checks.RunHere(`systemctl disable --now postgresql.service   # RHEL: postgresql-16.service
-systemctl enable --now patroni.service`),
+	Remedy: checks.Fixf("Start only Patroni at boot, and not PostgreSQL's own unit.").
+		RunHere("systemctl disable %s", shell.PerOS(shell.Commandf("postgresql.service"), shell.Commandf("postgresql-16.service"))).
+		Do(fix.EnableUnit{Unit: patroniUnit}),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_patroni")},
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},
@@ -324,8 +337,9 @@ var haproxyCheck = &checks.Check{
 		"know all servers of both, and send writes only to the leader.",
 	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
 		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
-	Remedy: checks.RunHere(`haproxy -c -f /etc/haproxy/haproxy.cfg
-journalctl -u haproxy -n 50   # why does its check fail?`).Repeatable(),
+	Remedy: checks.Fixf("Validate HAProxy's configuration, and find out in its log why a health check fails.").
+		RunHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", haproxyConfigPath).
+		Repeatable(),
 	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg")},
 	Phases:  healthPhaseOnly,
 	// HAProxy's statistics show which server receives writes, and Patroni reports which one should.
@@ -337,10 +351,8 @@ var databaseOwnersCheck = &checks.Check{
 	Title: "Every database is owned by the user of the same name",
 	Why: "A service logs in as the user of its database and alters its tables during an upgrade, which " +
 		"otherwise fails with: permission denied for database.",
-	Manual: "psql -c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy: checks.Advise(
-		"on the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)",
-	),
+	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
+	Remedy:     checks.Fixf("On the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)."),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -353,10 +365,9 @@ var collationCheck = &checks.Check{
 	Title: "The indexes of every database were built with the collation that the system has now",
 	Why: "A newer operating system may sort text differently. An index that was built before then misses rows, " +
 		"and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
-	Manual: "psql -c '" + collationMismatchQuery + "'",
-	Remedy: checks.Advise(
-		"on the leader, in a maintenance window, for each of these databases: REINDEX DATABASE, then ALTER DATABASE … REFRESH COLLATION VERSION",
-	),
+	Manual: manualPsql + "-c '" + collationMismatchQuery + "'",
+	Remedy: checks.Fixf("On the leader, in a maintenance window, run REINDEX DATABASE for each of these databases, " +
+		"and then ALTER DATABASE … REFRESH COLLATION VERSION."),
 	Sources:    []platform.Source{platform.SourceManualUpgrade.WithDetail("known issues: collation version mismatch")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -370,10 +381,8 @@ var versionCheck = &checks.Check{
 	Title: "Every database node runs the same PostgreSQL version, and the one that the release needs",
 	Why: "Carbonio supports one major version of PostgreSQL. Nodes with different major versions cannot " +
 		"replicate; with different minor versions a failover also changes the version.",
-	Manual: "psql -c 'SHOW server_version'\nls /usr/lib/postgresql /usr/pgsql-*",
-	Remedy: checks.Run(
-		"apt-get install --only-upgrade postgresql-16   # RHEL: dnf update postgresql16-server\n" + patronictlPrefix + "restart carbonio-psql-cluster   # asks for confirmation",
-	),
+	Manual:     manualPsql + "-c 'SHOW server_version'\nls /usr/lib/postgresql   # on Ubuntu\nls -d /usr/pgsql-*   # on RHEL",
+	Remedy:     checks.Fixf("Run the same version of PostgreSQL %d on every database node.", supportedMajorVersion),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("25.6.0"), platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -384,10 +393,9 @@ var failureToleranceCheck = &checks.Check{
 	ID:     "postgres.tolerance",
 	Title:  "PostgreSQL can lose one more database node",
 	Why:    "With only one node left, the next failure or reboot stops Carbonio.",
-	Manual: patronictlPrefix + "list",
-	Remedy: checks.Run(
-		"systemctl start patroni   # on the node that is missing\n" + patronictlPrefix + "list" + rhelConfigPathComment,
-	),
+	Manual: manualPatronictl + "list",
+	Remedy: checks.Fixf("Find out on a database node which member cannot take over, and bring it back.").
+		Run("%s", listMembersCommand),
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

@@ -2,99 +2,182 @@ package postgres
 
 import (
 	"cmp"
-	"fmt"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 )
 
-const (
-	// patronictlPrefix starts every patronictl command, because the tool needs the path of its configuration file.
-	patronictlPrefix = "patronictl -c /etc/patroni/config.yml "
-	// rhelConfigPathComment is a shell comment that gives the path of Patroni's configuration file on RHEL.
-	rhelConfigPathComment = "   # RHEL: -c /etc/patroni/patroni.yml"
+// carbonioClusterName is the name (scope) that Carbonio's playbook gives the Patroni cluster.
+const carbonioClusterName = "carbonio-psql-cluster"
 
-	showJournalCommand = "journalctl -u patroni -n 50"
+var (
+	patroniConfigPath = shell.PerOS(shell.Commandf("/etc/patroni/config.yml"), shell.Commandf("/etc/patroni/patroni.yml"))
+
+	showJournalCommand = shell.Commandf("journalctl -u patroni -n 50")
+	listMembersCommand = patronictl("list")
 	// showWALDiskCommand shows whether the disk that holds the WAL is full.
-	showWALDiskCommand = "df -h /var/lib/postgresql/*/main/pg_wal   # RHEL: /var/lib/pgsql/*/data/pg_wal"
-
-	// reinitCommandPrefix, followed by a member name, deletes that replica's database and copies the leader's.
-	reinitCommandPrefix = patronictlPrefix + "reinit carbonio-psql-cluster "
-
-	// moveLeaderCommand hands the leader role to a replica by stopping Patroni on the leader. The command patronictl
-	// switchover does not work in Carbonio, because all members advertise a loopback address. When the leader tries to
-	// check the replica's health before the switchover, it reaches only itself.
-	moveLeaderCommand = "systemctl stop patroni   # a replica takes over at once; patronictl switchover does not work with connect_address 127.0.0.1\n" +
-		"sleep 15; systemctl start patroni"
+	showWALDiskCommand = shell.PerOS(
+		shell.Commandf("df -h /var/lib/postgresql/*/main/pg_wal"),
+		shell.Commandf("df -h /var/lib/pgsql/*/data/pg_wal"),
+	)
 )
+
+// patronictl returns a command of patronictl, which always needs the path of Patroni's configuration file.
+func patronictl(format shell.Format, args ...any) shell.Command {
+	return shell.Commandf("patronictl -c %s %s", patroniConfigPath, shell.Commandf(format, args...))
+}
+
+// psql returns the command with which root runs psql. PostgreSQL has no role for root.
+func psql(format shell.Format, args ...any) shell.Command {
+	return fix.AsUser(postgresUser, "psql %s", shell.Commandf(format, args...))
+}
+
+// binDir returns the directory of the programs of a major version of PostgreSQL. Most of them are not on the PATH.
+func binDir(major int) shell.Command {
+	return shell.PerOS(shell.Commandf("/usr/lib/postgresql/%d/bin", major), shell.Commandf("/usr/pgsql-%d/bin", major))
+}
+
+// dataDir returns the data directory of a major version of PostgreSQL.
+func dataDir(major int) shell.Command {
+	return shell.PerOS(shell.Commandf("/var/lib/postgresql/%d/main", major), shell.Commandf("/var/lib/pgsql/%d/data", major))
+}
+
+// upgradePackageCommand returns the command that upgrades an installed package, which is named for each system.
+func upgradePackageCommand(onUbuntu, onRHEL string) shell.Command {
+	return shell.PerOS(shell.Commandf("apt-get install --only-upgrade %s", onUbuntu), shell.Commandf("dnf upgrade %s", onRHEL))
+}
+
+// clusterName returns the name of the member's Patroni cluster.
+func (m clusterMember) clusterName() string {
+	return cmp.Or(m.latestStatus().Patroni.Scope, carbonioClusterName)
+}
+
+// majorVersionOrSupported returns the member's major version of PostgreSQL, or the supported one if it is unknown.
+func (m clusterMember) majorVersionOrSupported() int {
+	version, _ := m.postgresVersion()
+	return cmp.Or(majorVersion(version), supportedMajorVersion)
+}
 
 func showJournalRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, showJournalCommand).Repeatable()
+	return checks.Fixf("Look for the reason in Patroni's log.").RunOn(node, "%s", showJournalCommand).Repeatable()
+}
+
+func showJournalAndDiskRemedy(node string) checks.Remedy {
+	return checks.Fixf("Look for the reason in Patroni's log, and check that the disk has room.").
+		RunOn(node, "%s\n%s", showJournalCommand, showWALDiskCommand).
+		Repeatable()
 }
 
 // rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort, patronictl
 // reinit, deletes the replica's data and copies the leader's. That copy may fail for the same reason as the replication
 // did. The remedy therefore prints reinit as advice, so that it is not pasted with the other commands.
-func rejoinReplicaRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, showJournalCommand+"\n"+showWALDiskCommand).Repeatable().Then(
-		checks.Advise("only if the disk has room and the leader accepts its login (pg_hba.conf), as a last resort that deletes its copy first:"),
-		checks.Advise("  "+reinitCommandPrefix+node),
-	)
+func rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
+	return showJournalAndDiskRemedy(replica.Node()).Then(checks.Fixf(
+		"As a last resort, copy the leader's data again. That deletes the replica's data first, so do it only if the "+
+			"disk has room and the leader accepts the replica's login (pg_hba.conf). Run on %s itself:\n%s",
+		replica.Node(), patronictl("reinit %s %s", replica.clusterName(), replica.patroniName)))
 }
 
 // diagnoseReplayRemedy returns the commands that show why a replica replays WAL slowly.
 func diagnoseReplayRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, showJournalCommand+`
-psql -c 'SHOW recovery_min_apply_delay' -c 'SHOW max_standby_streaming_delay'   # a delay on purpose, and how long a query may hold up the replay
-psql -c 'SELECT pid, backend_type, wait_event, xact_start, query FROM pg_stat_activity ORDER BY xact_start'   # the oldest query, and what startup waits for`).Repeatable()
+	showDelays := checks.Fixf("Check whether the replay is delayed on purpose, and how long a query may hold it up.").
+		RunOn(node, "%s", psql("-c 'SHOW recovery_min_apply_delay' -c 'SHOW max_standby_streaming_delay'"))
+	showActivity := checks.Fixf("Find the oldest query, and the event that the startup process waits for.").
+		RunOn(node, "%s",
+			psql("-c 'SELECT pid, backend_type, wait_event, xact_start, query FROM pg_stat_activity ORDER BY xact_start'"))
+
+	return showJournalRemedy(node).Then(showDelays, showActivity).Repeatable()
 }
 
 // releaseLockRemedy returns the remedy for a member that keeps the leader lock although its PostgreSQL cannot start.
 func releaseLockRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, showJournalCommand+"\n"+showWALDiskCommand).Repeatable().Then(checks.Advise(
-		"Patroni keeps the lock for 5 minutes (primary_start_timeout); to let a replica take over now, with what it has received: systemctl stop patroni"))
+	return showJournalAndDiskRemedy(node).Then(checks.Fixf(
+		"Patroni keeps the lock for 5 minutes (primary_start_timeout). To let a replica take over now, run " +
+			"systemctl stop patroni. Writes that the replica has not received are then lost."))
 }
 
 // stopMemberWritesRemedy returns the commands that stop a member from accepting writes. Stopping Patroni is not enough.
 // Its unit has KillMode=process, so systemd kills a hanging Patroni but leaves PostgreSQL running.
 func stopMemberWritesRemedy(member clusterMember) checks.Remedy {
-	const script = `systemctl stop --no-block patroni
-runuser -u postgres -- /usr/lib/postgresql/%d/bin/pg_ctl stop -m fast -D /var/lib/postgresql/%[1]d/main   # RHEL: /usr/pgsql-%[1]d/bin/pg_ctl, /var/lib/pgsql/%[1]d/data`
+	major := member.majorVersionOrSupported()
+	stopPostgres := fix.AsUser(postgresUser, "%s/pg_ctl stop -m fast -D %s", binDir(major), dataDir(major))
 
-	version, _ := member.postgresVersion()
-	major := cmp.Or(majorVersion(version), supportedMajorVersion)
-	return checks.RunOn(member.Node(), fmt.Sprintf(script, major)).Then(checks.Advise(
-		"copy that directory before Patroni is started there again: it discards what only this node has written"))
+	return checks.Fixf("Stop Patroni and PostgreSQL on %s, which does not hold the leader lock.", member.Node()).
+		RunOn(member.Node(), "systemctl stop --no-block patroni\n%s", stopPostgres).
+		Then(checks.Fixf(
+			"Copy %s before you start Patroni there again, because Patroni discards what only this node has written.",
+			dataDir(major)))
 }
 
 // recopyForkedReplicaRemedy returns the remedy for a replica that began the same timeline as its leader. The remedy
 // copies the leader's data to the replica, and deletes the failover history in Consul. Patroni rewrites the history
 // only if it is missing, so the old history would keep naming the replica as the origin of the timeline.
-func recopyForkedReplicaRemedy(node string) checks.Remedy {
-	return checks.RunOn(node, `config=/etc/patroni/config.yml   # RHEL: patroni.yml
-runuser -u postgres -- pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)" &&   # keeps the rows that only this node has; needs room for all databases
-patronictl -c $config reinit carbonio-psql-cluster `+node+` --wait &&   # asks for confirmation
-CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' $config | tr -d '"') consul kv delete service/carbonio-psql-cluster/history   # the leader writes it again`).
-		Then(checks.Advise("if it has been copied anew since that failover, the first and the last line are enough"))
+//
+// The commands are joined with "&&", so that the replica's data is deleted only after it has been saved.
+func recopyForkedReplicaRemedy(replica clusterMember) checks.Remedy {
+	saveDatabases := fix.AsUser(postgresUser, `pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)"`)
+	copyLeader := patronictl("reinit %s %s --wait", replica.clusterName(), replica.patroniName)
+	deleteHistory := shell.Commandf(
+		`CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' %s | tr -d '"') consul kv delete service/%s/history`,
+		patroniConfigPath, replica.clusterName())
+
+	return checks.Fixf(
+		"Save the databases of %s in root's home directory, and replace them with the leader's. Rows that only this "+
+			"node has are then only in that dump. The last command deletes the wrong failover history, which the "+
+			"leader writes again. It is enough if the node has been copied again since that failover.", replica.Node()).
+		RunOn(replica.Node(), "%s", shell.Join(" &&\n", saveDatabases, copyLeader, deleteHistory))
+}
+
+// upgradePatroniRemedy returns the commands that upgrade and restart a member's Patroni.
+//
+// A leader hands its role to a replica by stopping Patroni. The command patronictl switchover does not work in Carbonio,
+// because all members advertise a loopback address. When the leader tries to check the replica's health before the
+// switchover, it reaches only itself.
+func upgradePatroniRemedy(member clusterMember) checks.Remedy {
+	node := member.Node()
+	upgrade := checks.Fixf("Upgrade Patroni.").RunOn(node, "%s", upgradePackageCommand("patroni", "patroni"))
+
+	if !member.latestStatus().hasLeaderRole() {
+		return upgrade.Then(checks.Fixf("Restart it on this replica.").RunOn(node, "systemctl restart patroni"))
+	}
+	return upgrade.Then(checks.Fixf(
+		"Restart it in a maintenance window, when a replica is in sync. The replica takes over, and all connections break.").
+		RunOn(node, "systemctl stop patroni\nsleep 15\nsystemctl start patroni"))
+}
+
+// upgradePostgresRemedy returns the commands that install the newest minor version of a member's PostgreSQL.
+func upgradePostgresRemedy(member clusterMember) checks.Remedy {
+	node := member.Node()
+	major := strconv.Itoa(member.majorVersionOrSupported())
+
+	return checks.Fixf("Install the newest minor version of PostgreSQL %s.", major).
+		RunOn(node, "%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server")).
+		Then(checks.Fixf("Restart PostgreSQL in a maintenance window, because all connections to this node break.").
+			RunOn(node, "%s", patronictl("restart %s %s", member.clusterName(), member.patroniName)))
 }
 
 // addHAProxyServersRemedy returns the commands that add a "server" line to haproxy.cfg for each missing database node.
 // The lines have the same form as in Carbonio's Ansible playbook. The argument anchor is an existing server, below
-// whose line they are inserted. The result is nil if Patroni lists no address for a missing node.
+// whose line they are inserted. The result is refused if Patroni lists no address for a missing node.
 func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor haproxyBackendNode) checks.Remedy {
-	const configPath = "/etc/haproxy/haproxy.cfg"
+	// A slash would end the address of the sed command.
+	if strings.Contains(anchor.Name, "/") {
+		return nil
+	}
 	leader, _ := c.soleLeader()
 
-	var commands []string
+	remedy := checks.Fixf("Add %s to HAProxy's database servers.", missingNodes)
 	for _, node := range missingNodes {
 		target := parameterlessTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
-		host := leader.findListedMember(target).Host
-		if !checks.IsShellSafe(node, host, anchor.Name) || strings.Contains(anchor.Name, "/") {
-			return nil
-		}
-		commands = append(commands, fmt.Sprintf(
-			`grep -q '^\s*server\s\+%s\s' %s || sed -i '/^\s*server\s\+%s\s/a\    server %[1]s %[4]s maxconn 500 check port 8008' %[2]s`,
-			node, configPath, anchor.Name, joinHostPort(host, postgresPort)))
+		remedy = remedy.RunHere(
+			`grep -q '^\s*server\s\+%[1]s\s' %[2]s ||`+"\n"+
+				`  sed -i --follow-symlinks '/^\s*server\s\+%[3]s\s/a\    server %[1]s %[4]s:5432 maxconn 500 check port 8008' %[2]s`,
+			node, haproxyConfigPath, anchor.Name, leader.findListedMember(target).Host)
 	}
-	return checks.RunHere(strings.Join(commands, "\n") + "\nhaproxy -c -f " + configPath + " && systemctl reload haproxy")
+
+	return remedy.Then(checks.Fixf("Reload HAProxy if the file is valid.").
+		RunHere("haproxy -c -f %s && systemctl reload haproxy", haproxyConfigPath))
 }

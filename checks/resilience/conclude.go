@@ -257,15 +257,13 @@ func (p platformState) addRepairRemedy(finding checks.Finding, node string) chec
 		return finding
 	}
 
-	advice := "before anything else is done on " + node + ", repair what is broken on it"
+	remedy := checks.Fixf("Repair what is broken on %s before anything else is done there.", node)
 	others := xslices.Filter(failed, func(description string) bool { return !strings.HasPrefix(description, node+" (") })
 	if len(others) > 0 {
-		advice = "before anything is done on " + node + ", bring back " + strings.Join(others, ", ")
+		remedy = checks.Fixf("Bring back %s before anything is done on %s.", others, node)
 	}
 
-	modules := strings.Join(p.services.modulesWithFailedMembers(), " ")
-	diagnose := checks.Run("carbonio-check " + modules + "   # what is wrong there, and how to fix it")
 	return finding.
 		WithEvidence("down", "%s", strings.Join(failed, "\n")).
-		WithRemedy(checks.Advise(advice).Then(diagnose))
+		WithRemedy(remedy.Run("carbonio-check %s", p.services.modulesWithFailedMembers()))
 }

@@ -3,6 +3,7 @@ package resilience
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -88,8 +89,8 @@ func TestRemedyForTheFailedNodeItself(t *testing.T) {
 	clusters[4].Able = []string{svc2}
 
 	remedy := findingOn(t, toleranceFindings(checks.Scope{}, nil, clusters), svc1).Remedy.String()
-	require.Contains(t, remedy, "before anything else is done on "+svc1+", repair what is broken on it")
-	require.Contains(t, remedy, "carbonio-check directory   #")
+	require.Contains(t, remedy, "Repair what is broken on "+svc1+" before anything else is done there.")
+	require.True(t, strings.HasSuffix(remedy, "\ncarbonio-check directory"), remedy)
 }
 
 func TestClusterOfTheMaximumSizeIsJudged(t *testing.T) {

@@ -27,9 +27,8 @@ var failureToleranceCheck = &checks.Check{
 		"mesh, and each node is a member of several. Each may still work today, and the loss of one more node " +
 		"may take all of them down together.",
 	Manual: "carbonio-check kafka postgres directory mesh     # and add up, node by node",
-	Remedy: checks.Run(
-		"carbonio-check kafka postgres directory mesh   # bring back what is down, and let what is behind catch up, before the node named here is restarted, upgraded or switched off",
-	),
+	Remedy: checks.Fixf("Bring back the cluster members that are down or behind, before this node is restarted or switched off.").
+		Run("carbonio-check kafka postgres directory mesh"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml.j2: the mesh decides who leads; server.properties.j2: min.isr 2 of 2 replicas"),
@@ -45,7 +44,7 @@ var restartOrderCheck = &checks.Check{
 	Why: "For a kernel update each node has to restart. One after the other takes a night; two that should not " +
 		"be down together take a service with them.",
 	Manual:  "carbonio-check resilience     # after each restart, before the next",
-	Remedy:  checks.Run("carbonio-check kafka postgres directory mesh   # bring back what is down first"),
+	Remedy:  checks.Fixf("First bring back the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Phases:  []checks.Phase{checks.Health},
 }

@@ -17,15 +17,6 @@ import (
 // policy. Some lag is normal, because the servers are not queried at the same instant.
 const maxFollowerLag = 1000
 
-const (
-	// showJournalCommand shows why there is no leader. The remedies do not restart a server during an election,
-	// because that would start the election again.
-	showJournalCommand = "journalctl -u carbonio-zookeeper.service -n 50"
-
-	// showMembershipCommand shows which ensemble a server is configured to join.
-	showMembershipCommand = "grep ^server /opt/zookeeper/conf/zoo.cfg; cat /var/lib/queue/zookeeper/myid   # one line for each server, and its own number"
-)
-
 // judgeEnsemble returns the findings of all ZooKeeper checks, and one cluster for each node that ran the probe.
 func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
@@ -99,7 +90,7 @@ func (e ensembleState) judgeServerMode(member ensembleMember) checks.Finding {
 			"ZooKeeper on %s runs standalone, although there are %d others", node, len(e.Members)-1).
 			Got(modeStandalone).
 			Want("leader or follower").
-			WithRemedy(checks.RunOn(node, showMembershipCommand).Repeatable())
+			WithRemedy(showMembershipRemedy(member))
 	case member.Mode != "":
 		return serverModeCheck.Pass(member, node, "%s runs in %s mode", node, member.Mode)
 	case member.Withheld:
@@ -119,13 +110,9 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 			CausedBy(checks.PingRef(node))
 	}
 
-	remedy := checks.RunOn(node, "systemctl status carbonio-zookeeper.service; "+showJournalCommand).Repeatable()
-	if member.Contact.ReachedHost() {
-		remedy = restartRemedy("carbonio-zookeeper.service", node)
-	}
 	return serverModeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
 		Want("leader or follower").
-		WithRemedy(remedy).
+		WithRemedy(unreachableServerRemedy(member)).
 		CausedBy(checks.PingRef(node))
 }
 
@@ -137,7 +124,7 @@ func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Findi
 		"ZooKeeper on %s is running but serves no requests: it has no leader", node).
 		Got("not currently serving requests").
 		Want("leader or follower").
-		WithRemedy(checks.RunOn(node, showJournalCommand).Repeatable())
+		WithRemedy(showElectionRemedy(member))
 
 	down := xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
 	if 2*len(down) >= len(e.Members) {
@@ -155,7 +142,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 		return serverModeCheck.Fail(e, ensembleTarget, "%d servers claim to be the leader", len(e.leaders)).
 			Got("%s", leaderNames).
 			Want("one leader").
-			WithRemedy(cluster.RunOnEach(e.leaders, showMembershipCommand).Repeatable())
+			WithRemedy(showMembershipRemedy(e.leaders...))
 	case !e.hasInventory():
 		return e.unknownWithoutInventory(serverModeCheck)
 	case e.isSingleServer():
@@ -176,13 +163,13 @@ func (e ensembleState) judgeLeader() checks.Finding {
 		finding := serverModeCheck.Fail(e, ensembleTarget,
 			"no server of the inventory is the leader, and %d follow one", len(followers)).
 			Want("one leader").
-			WithRemedy(cluster.RunOnEach(followers, showMembershipCommand).Repeatable())
+			WithRemedy(showMembershipRemedy(followers...))
 		return cluster.CausedByMembers(finding, serverModeCheck, e.working.No)
 	}
 
 	finding := serverModeCheck.Fail(e, ensembleTarget, "no server is the leader").
 		Want("one leader").
-		WithRemedy(cluster.RunOnEach(e.Members, showJournalCommand).Repeatable()).
+		WithRemedy(showElectionRemedy(e.Members...)).
 		AsOutage()
 	return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 }
@@ -221,10 +208,11 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 
 	switch {
 	case len(problems) > 0:
+		readLogs := cluster.RunOnMembers(checks.Fixf("Read ZooKeeper's log."), diverged, showJournalCommand(zookeeperUnit))
 		return transactionLagCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
 			Got("%s", zxidList).
 			Want("within %d changes of %s (policy)", maxFollowerLag, leader.Node()).
-			WithRemedy(cluster.RunOnEach(diverged, showMembershipCommand+"\n"+showJournalCommand).Repeatable())
+			WithRemedy(showMembershipRemedy(diverged...).Then(readLogs.Repeatable()))
 	case !e.hasInventory():
 		return e.unknownWithoutInventory(transactionLagCheck)
 	case len(zxids) == 1:
@@ -289,7 +277,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 			"not registered: %s", strings.Join(missingNodes, ", ")).
 			Got("brokers %s", registered).
 			Want("%d brokers", len(idByNode)).
-			WithRemedy(restartRemedy("carbonio-kafka.service", missingNodes...))
+			WithRemedy(startUnitRemedy(kafkaUnit, missingNodes...))
 		for _, node := range missingNodes {
 			// A Kafka broker registers through the ZooKeeper server on its own node. A missing broker may therefore
 			// mean that either the broker or that ZooKeeper server is down.
@@ -302,19 +290,10 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 		return registeredBrokersCheck.Warn(e, ensembleTarget,
 			"registered, but not in the inventory: %s", strings.Join(extraIDs, ", ")).
 			Got("brokers %s", registered).
-			WithRemedy(checks.Advise("add them to [kafka] in the inventory, or stop them"))
+			WithRemedy(checks.Fixf("Add them to [kafka] in the inventory, or stop them."))
 	}
 	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker of the inventory is registered").
 		Got("brokers %s", registered)
-}
-
-// restartRemedy returns the commands that restart a systemd service on each node and show its journal.
-func restartRemedy(service string, nodes ...string) checks.Remedy {
-	var remedy checks.Remedy
-	for _, node := range nodes {
-		remedy = remedy.Then(checks.RunOn(node, "systemctl restart "+service+"; journalctl -u "+service+" -n 50"))
-	}
-	return remedy
 }
 
 // judgeFailureTolerance checks that the ensemble can lose at least one more server.
@@ -346,9 +325,10 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 			"ZooKeeper does not have exactly one leader among the servers of the inventory")
 	}
 
+	remedy := checks.Fixf("Bring back the servers that are down, and restart no other server before that.")
 	finding = finding.
 		Got("%d of %d servers work", len(summary.Able), len(summary.Members)).
 		Want("more than %d", summary.Needs).
-		WithRemedy(cluster.RunOnEach(e.working.No, "systemctl status carbonio-zookeeper.service").Repeatable())
+		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(zookeeperUnit)).Repeatable())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.working.No).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }

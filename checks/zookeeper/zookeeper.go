@@ -51,9 +51,7 @@ var serverModeCheck = &checks.Check{
 	Why: "Kafka elects its controller through ZooKeeper. A server that is down or standalone is missing from " +
 		"the majority; without a majority Kafka cannot replace a broker that fails.",
 	Manual: "echo srvr | nc svc1.example.com 2181\n/opt/zookeeper/bin/zkServer.sh status",
-	Remedy: checks.Run(
-		"systemctl restart carbonio-zookeeper.service; journalctl -u carbonio-zookeeper.service -n 50   # on that node",
-	),
+	Remedy: checks.Fixf("Look at ZooKeeper's state and log on that node.").Run("%s", showStatusCommand(zookeeperUnit)),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"),
@@ -69,9 +67,8 @@ var transactionLagCheck = &checks.Check{
 	Why: "A follower that is far behind, or ahead of its leader, holds different data from the rest: it gives " +
 		"wrong answers and cannot take over.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
-	Remedy: checks.Run(
-		"systemctl restart carbonio-zookeeper.service   # on the server that differs: it takes the data from the leader",
-	),
+	Remedy: checks.Fixf("Read the log of the server that differs. A restart makes it fetch the leader's data.").
+		Run("%s", showJournalCommand(zookeeperUnit)),
 	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the distance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -79,13 +76,11 @@ var transactionLagCheck = &checks.Check{
 }
 
 var registeredBrokersCheck = &checks.Check{
-	ID:     "zookeeper.brokers",
-	Title:  "Every Kafka broker is registered with ZooKeeper",
-	Why:    "A broker that is not registered is not part of the cluster, even if its port is open.",
-	Manual: "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",
-	Remedy: checks.Run(
-		"systemctl restart carbonio-kafka.service; journalctl -u carbonio-kafka.service -n 50   # on the broker that is missing",
-	),
+	ID:         "zookeeper.brokers",
+	Title:      "Every Kafka broker is registered with ZooKeeper",
+	Why:        "A broker that is not registered is not part of the cluster, even if its port is open.",
+	Manual:     "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",
+	Remedy:     checks.Fixf("Look at the state and the log of the missing broker.").Run("%s", showStatusCommand(kafkaUnit)),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -97,8 +92,8 @@ var failureToleranceCheck = &checks.Check{
 	Title:  "ZooKeeper can lose one more server",
 	Why:    "ZooKeeper works while a majority of its servers works. With none to spare, the next reboot stops it.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",
-	Remedy: checks.Advise("restart no server before all are back").
-		Then(checks.Run("systemctl status carbonio-zookeeper.service")),
+	Remedy: checks.Fixf("Find the servers that are down, and restart no other server before they are back.").
+		Run("systemctl status %s", zookeeperUnit),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,

@@ -1,0 +1,137 @@
+package kafka
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+var (
+	showJournalCommand    = shell.Commandf("journalctl -u %s -n 50", kafkaUnit)
+	showStatusCommand     = shell.Commandf("systemctl status %s\n%s", kafkaUnit, showJournalCommand)
+	showClusterIDCommand  = shell.Commandf("grep cluster.id %s/meta.properties", kafkaDataDir)
+	showBrokerIDCommand   = showPropertiesCommand("node.id|broker.id")
+	describeTopicsCommand = shell.Commandf("/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe")
+
+	readMissingBrokerLogRemedy = checks.Fixf("Look at the state and the log of each broker that is missing from Isr.").
+					Run("%s", showStatusCommand)
+)
+
+// showPropertiesCommand returns the command that prints some keys of server.properties. They are separated by "|".
+func showPropertiesCommand(keys shell.Format) shell.Command {
+	return shell.Commandf("grep -E '^(%s) *=' %s", shell.Commandf(keys), serverPropertiesPath)
+}
+
+// showStatusRemedy returns the commands that show the status and the journal of Kafka on a node.
+func showStatusRemedy(node string) checks.Remedy {
+	return checks.Fixf("Look at Kafka's state and log on %s.", node).RunOn(node, "%s", showStatusCommand).Repeatable()
+}
+
+// showNameResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
+func showNameResolutionRemedy(node string) checks.Remedy {
+	return checks.Fixf("Check that %s resolves to the broker's address.", node).
+		RunHere("getent ahosts %s", node).
+		Repeatable()
+}
+
+// advertiseOwnNameRemedy returns the commands that make a broker advertise the name of its node.
+func advertiseOwnNameRemedy(node string) checks.Remedy {
+	return checks.Fixf("Make the broker advertise its full name.").
+		RunOn(node, "sed -i --follow-symlinks '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s",
+			node, brokerPort, serverPropertiesPath).
+		Then(restartForSettingRemedy(node))
+}
+
+// raiseDefaultReplicationRemedy returns the commands that set one of a broker's default replication factors.
+func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
+	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
+	return checks.Fixf("Set %s to %d.", key, carbonioReplicationFactor).
+		RunOn(node, "sed -i --follow-symlinks -e '$a %[1]s=%[2]d' -e '/^%[1]s *=/d' %[3]s",
+			key, carbonioReplicationFactor, serverPropertiesPath).
+		Then(restartForSettingRemedy(node))
+}
+
+func restartForSettingRemedy(node string) checks.Remedy {
+	return checks.Fixf("Restart the broker while all others are running. Some transactions stop until it is back.").
+		RunOn(node, "systemctl restart %s", kafkaUnit)
+}
+
+// reformatStorageRemedy returns the commands that move a broker's data aside and format a new log directory.
+// They do nothing the second time, when the directory holds the data of the right cluster.
+func reformatStorageRemedy(node, clusterID string) checks.Remedy {
+	const movedDir = kafkaDataDir + ".other"
+
+	commands := shell.Join(" &&\n",
+		shell.Commandf("test ! -e %s", movedDir),
+		shell.Commandf("systemctl stop %s", kafkaUnit),
+		shell.Commandf("mv %s %s", kafkaDataDir, movedDir),
+		shell.Commandf("mkdir %s", kafkaDataDir),
+		shell.Commandf("chown --reference=%s %s", movedDir, kafkaDataDir),
+		fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
+		fix.StartUnit{Unit: kafkaUnit}.Command(),
+	)
+	return checks.Fixf("Let the broker join the others with an empty log directory. Its records are not in their "+
+		"cluster, and are kept in %s, which must not exist yet.", movedDir).
+		RunOn(node, "%s", commands)
+}
+
+// controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.
+func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks.Remedy {
+	var remedy checks.Remedy
+	for _, broker := range brokers {
+		var commands []shell.Command
+		for _, other := range c.Members {
+			if connect := connectToControllerCommand(other.Node()); other.Node() != broker.Node() && !connect.IsRefused() {
+				commands = append(commands, connect)
+			}
+		}
+
+		remedy = remedy.Then(checks.Fixf("Check that %s reaches the other controllers, and read its log.", broker.Node()).
+			RunOn(broker.Node(), "%s", shell.Lines(append(commands, showJournalCommand)...)))
+	}
+	return remedy.Repeatable()
+}
+
+// connectToControllerCommand returns the command that tests a node's controller port. RHEL has no nc by default.
+func connectToControllerCommand(node string) shell.Command {
+	return shell.PerOS(
+		shell.Commandf("nc -zv -w 5 %s 9093", node),
+		shell.Commandf("timeout 5 bash -c ': </dev/tcp/%s/9093' && echo open", node),
+	)
+}
+
+// addReplicasRemedy returns the commands that give each partition a second replica, on the broker with the next ID.
+// It returns nil if there are too many partitions to paste, or if a broker ID is unknown.
+func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Remedy {
+	const maxPartitions = 24
+	const planFile = "carbonio-check-reassignment.json"
+
+	ids := xslices.Map(c.responding, func(b brokerState) int32 { return b.ID })
+	slices.Sort(ids)
+	if len(unreplicated) > maxPartitions || len(ids) < carbonioReplicationFactor || ids[0] < 0 {
+		return nil
+	}
+
+	var assignments []shell.Command
+	for _, partition := range unreplicated {
+		if len(partition.replicaIDs) == 0 {
+			return nil
+		}
+		i := slices.Index(ids, partition.replicaIDs[0])
+		if i < 0 {
+			return nil
+		}
+		assignments = append(assignments, shell.Commandf(`{"topic":"%s","partition":%d,"replicas":[%d,%d]}`,
+			partition.topic, partition.number, ids[i], ids[(i+1)%len(ids)]))
+	}
+
+	node := c.responding[0].Node()
+	return checks.Fixf("Write a plan in which each partition keeps its replica and gets a second one.").
+		RunOn(node, "cat > %s <<'EOF'\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF", planFile, shell.Join(",\n", assignments...)).
+		Then(checks.Fixf("Carry out the plan. Kafka copies the partitions in the background.").
+			RunOn(node, "/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
+				node, brokerPort, planFile))
+}
