@@ -1,0 +1,288 @@
+package firewall
+
+import (
+	"net/netip"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+// OpenPorts lets the given sources, and nobody else, reach ports of a node.
+type OpenPorts struct {
+	// Firewall is the node's firewall. Use [State.OrUsualFor] if it may not have been observed.
+	Firewall State
+	// Address is the address at which the sources reach the node. It selects firewalld's zone.
+	Address netip.Addr
+	// Sources are the addresses of the nodes that need the ports. Invalid ones are left out.
+	Sources []netip.Addr
+	Ports   []PortRange
+}
+
+// Remedy returns the action with its sentence, for the node that made the finding.
+// If a new rule would change nothing, or no source is known, it returns advice instead.
+func (a OpenPorts) Remedy() checks.Remedy {
+	ports := portTexts(a.Ports)
+	switch {
+	case len(a.connections()) == 0:
+		return checks.Fixf("Open %s to the other nodes in the firewall.", ports)
+	case a.Firewall.Program == None:
+		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. Neither ufw nor firewalld is "+
+			"active on the node, so look at its nftables rules, and then at the network or the cloud provider.", ports).
+			Do(ShowRules{})
+	case a.isAlreadyOpen():
+		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. The rules of %s already allow "+
+			"it, so look at the node's other rules, and then at the network or the cloud provider.",
+			ports, a.Firewall.Program).
+			Do(ShowRules{})
+	}
+	return checks.Fixf("Open the blocked ports in %s, only to the nodes that need them.%s",
+		a.Firewall.Program, a.Firewall.zoneHint()).Do(a)
+}
+
+// Command implements [checks.Action].
+func (a OpenPorts) Command() shell.Command {
+	priority := a.Firewall.priorityToOpen(a.connections())
+	if a.Firewall.Program == Firewalld {
+		return a.richRuleCommands(priority)
+	}
+	return ufwCommands(ufwAllowVerb(priority), addressTexts(a.validSources()), "any", a.Ports)
+}
+
+// richRuleCommands returns the commands that add the rules for each source to the zone that already handles it.
+func (a OpenPorts) richRuleCommands(priority int) shell.Command {
+	var sets []richRuleSet
+	for _, source := range a.validSources() {
+		for _, zone := range a.Firewall.zoneNamesFor(connection{source: source, destination: a.Address}) {
+			i := slices.IndexFunc(sets, func(set richRuleSet) bool {
+				return set.zone == zone && set.addresses[0].Is4() == source.Is4()
+			})
+			if i < 0 {
+				i = len(sets)
+				sets = append(sets, richRuleSet{zone: zone, priority: priority, side: "source", action: "accept", ports: a.Ports})
+			}
+			sets[i].addresses = append(sets[i].addresses, source)
+		}
+	}
+	return shell.Lines(xslices.Map(sets, richRuleSet.commands)...)
+}
+
+func (a OpenPorts) validSources() []netip.Addr { return xslices.Filter(a.Sources, netip.Addr.IsValid) }
+
+func (a OpenPorts) connections() []connection {
+	var connections []connection
+	for _, source := range a.validSources() {
+		for _, ports := range a.Ports {
+			connections = append(connections, connection{source, a.Address, ports})
+		}
+	}
+	return connections
+}
+
+// isAlreadyOpen reports whether the firewall lets all connections in, and has no rule that closes a part of a range.
+func (a OpenPorts) isAlreadyOpen() bool {
+	return xslices.All(withRangeEnds(a.connections()), func(attempt connection) bool {
+		access, _ := a.Firewall.decide(attempt)
+		return access == Open
+	})
+}
+
+// withRangeEnds returns the connections, and for each range of ports also those to its first and its last port.
+func withRangeEnds(connections []connection) []connection {
+	all := slices.Clone(connections)
+	for _, attempt := range connections {
+		if ports := attempt.ports; ports.Last != 0 {
+			for _, number := range []int{ports.First, ports.Last} {
+				attempt.ports = PortRange{Protocol: ports.Protocol, First: number}
+				all = append(all, attempt)
+			}
+		}
+	}
+	return all
+}
+
+// OpenToEveryone lets every source reach ports of a node. It is only for the ports that serve the Internet.
+type OpenToEveryone struct {
+	// Firewall is the node's firewall, whose rules must be known.
+	Firewall State
+	// Address is the node's address in the platform. Clients are assumed to use it if the node has no public address.
+	Address netip.Addr
+	Ports   []PortRange
+}
+
+// Command implements [checks.Action]. If a rule closes one of the ports, the command only lists the rules, because a
+// person made that choice, and a rule in front of it would also let in the addresses that are banned.
+func (a OpenToEveryone) Command() shell.Command {
+	var connections []connection
+	for _, address := range a.clientAddresses() {
+		for _, port := range a.Ports {
+			connections = append(connections, a.Firewall.connectionsFromInternet(port, address)...)
+		}
+	}
+
+	switch {
+	case a.Firewall.priorityToOpen(connections) < 0:
+		return ShowRules{a.Firewall.Program}.Command()
+	case a.Firewall.Program != Firewalld:
+		return ufwCommands(shell.Commandf("allow"), []string{"any"}, "any", a.Ports)
+	}
+
+	options := xslices.Map(a.Ports, func(port PortRange) shell.Command { return shell.Commandf("--add-port=%s", port) })
+	return shell.Lines(xslices.Map(a.Firewall.mainZoneNames(connections), func(zone string) shell.Command {
+		return firewalldCommands(zone, shell.Join(" ", options...))
+	})...)
+}
+
+// Remedy returns the action with its sentence, for the node that made the finding.
+func (a OpenToEveryone) Remedy() checks.Remedy {
+	if a.Command() == (ShowRules{a.Firewall.Program}).Command() {
+		return checks.Fixf("Find the rule that closes %s, and delete it unless it is intended.", portTexts(a.Ports)).Do(a)
+	}
+	return checks.Fixf("Open %s to everyone. If clients come only through a load balancer or a mail gateway, "+
+		"open the ports to its address instead.", portTexts(a.Ports)).Do(a)
+}
+
+// clientAddresses returns the node's public addresses. Without any, it returns its address in the platform, or all.
+func (a OpenToEveryone) clientAddresses() []netip.Addr {
+	all := a.Firewall.addressesForClients([]netip.Addr{a.Address})
+	public := xslices.Filter(all, func(address netip.Addr) bool { return !address.IsPrivate() })
+	switch {
+	case len(public) > 0:
+		return public
+	case slices.Contains(all, a.Address):
+		return []netip.Addr{a.Address}
+	}
+	return all
+}
+
+// ClosePorts closes ports at one address of a node, to everybody but the given sources.
+type ClosePorts struct {
+	// Firewall is the node's firewall. Use [State.OrUsualFor] if it may not have been observed.
+	Firewall State
+	Address  netip.Addr
+	// Except lists the nodes that use the address.
+	Except []netip.Addr
+	Ports  []PortRange
+}
+
+// Remedy returns the action with its sentence, for the node that made the finding.
+// It returns advice instead if no firewall is active, or if the commands would lock a node out.
+func (a ClosePorts) Remedy() checks.Remedy {
+	switch {
+	case a.Firewall.Program == None:
+		return checks.Fixf("Close %s at %s in a firewall in front of the node. Neither ufw nor firewalld is active on it. "+
+			"Before you enable one, allow SSH, the ports for clients and the other nodes.", portTexts(a.Ports), a.Address)
+	case a.repeatsUFWRule(), slices.Contains(a.Except, netip.Addr{}):
+		return a.Advice()
+	}
+	return checks.Fixf("Close the internal ports at %s, unless a firewall in front of the node does. Administrators and "+
+		"monitoring must then use a private address.%s", a.Address, a.Firewall.zoneHint()).Do(a)
+}
+
+// Advice returns a remedy that leaves the change to a person. Use it if Except may lack a node.
+func (a ClosePorts) Advice() checks.Remedy {
+	return checks.Fixf("Close %s at %s to everybody but the other nodes.", portTexts(a.Ports), a.Address).
+		Do(ShowRules{a.Firewall.Program})
+}
+
+// Command implements [checks.Action].
+func (a ClosePorts) Command() shell.Command {
+	except := xslices.Filter(a.Except, func(source netip.Addr) bool { return source.Is4() == a.Address.Is4() })
+	if a.Firewall.Program != Firewalld {
+		// Each rule goes to the top of the list, so the exceptions must be added last.
+		return shell.Lines(
+			ufwCommands(shell.Commandf("prepend deny"), []string{"any"}, a.Address.String(), a.Ports),
+			ufwCommands(shell.Commandf("prepend allow"), addressTexts(except), a.Address.String(), a.Ports))
+	}
+
+	var connections []connection
+	for _, port := range a.Ports {
+		connections = append(connections, a.Firewall.connectionsFromInternet(port, a.Address)...)
+	}
+
+	commands := OpenPorts{Firewall: a.Firewall, Address: a.Address, Sources: except, Ports: a.Ports}.richRuleCommands(-1)
+	for _, zone := range a.Firewall.mainZoneNames(connections) {
+		rules := richRuleSet{zone: zone, side: "destination", action: "reject", addresses: []netip.Addr{a.Address}, ports: a.Ports}
+		commands = shell.Lines(commands, rules.commands())
+	}
+	return commands
+}
+
+// repeatsUFWRule reports whether ufw may already have one of the exceptions. It would not move that rule to the top.
+func (a ClosePorts) repeatsUFWRule() bool {
+	return a.Firewall.Program == UFW && a.Firewall.HasRules() &&
+		slices.ContainsFunc(a.Firewall.Zones[0].Rules, func(rule Rule) bool {
+			return rule.Destination.Addr() == a.Address && slices.Contains(a.Except, rule.Source.Addr()) &&
+				slices.ContainsFunc(a.Ports, rule.coversPorts)
+		})
+}
+
+// ShowRules lists the rules of a firewall, and changes nothing. Without a program, it lists the kernel's rules.
+type ShowRules struct{ Program Program }
+
+// Command implements [checks.Action].
+func (a ShowRules) Command() shell.Command {
+	switch a.Program {
+	case UFW:
+		return shell.Commandf("ufw status numbered")
+	case Firewalld:
+		return shell.Commandf("firewall-cmd --list-all-zones")
+	default:
+		return shell.Commandf("nft list ruleset\niptables -S")
+	}
+}
+
+// zoneHint returns a sentence, with a space before it, for commands that have to assume firewalld's default zone.
+func (s State) zoneHint() shell.Command {
+	if s.Program != Firewalld || s.HasRules() {
+		return shell.Command{}
+	}
+	return shell.Sentencef(" The commands change the default zone. If firewall-cmd --get-active-zones shows that another " +
+		"zone has the interface or the sources, add --zone with its name.")
+}
+
+// zoneNamesFor returns the names of the zones that may handle a connection. If the zones are not known, it returns the
+// empty name, which stands for the default zone. A zone that may only be a blocklist is left out.
+func (s State) zoneNamesFor(attempt connection) []string {
+	zones := s.zonesFor(attempt)
+	if len(zones) == 0 {
+		return []string{""}
+	}
+
+	names := []string{zones[0].Name}
+	for _, zone := range zones[1:] {
+		if zone.Name != "drop" && zone.Name != "block" {
+			names = append(names, zone.Name)
+		}
+	}
+	return names
+}
+
+// mainZoneNames returns the sorted names of the zones that handle the connections unless an IP set claims them.
+func (s State) mainZoneNames(connections []connection) []string {
+	return xslices.SortedUnique(xslices.Map(connections, func(attempt connection) string { return s.zoneNamesFor(attempt)[0] }))
+}
+
+// minPriority is the lowest priority that firewalld allows for a rich rule.
+const minPriority = -32768
+
+// priorityToOpen returns the priority that a new rule needs to come before every rule that closes one of the
+// connections. It is negative if there is such a rule, and 0 otherwise.
+func (s State) priorityToOpen(connections []connection) int {
+	priority := 0
+	for _, attempt := range withRangeEnds(connections) {
+		if _, rule := s.decide(attempt); rule != nil {
+			priority = min(priority, rule.Priority-1)
+		}
+	}
+	return max(priority, minPriority)
+}
+
+// ufwAllowVerb returns the verb for a new rule of the given priority. ufw appends a rule unless it is told otherwise.
+func ufwAllowVerb(priority int) shell.Command {
+	if priority < 0 {
+		return shell.Commandf("prepend allow")
+	}
+	return shell.Commandf("allow")
+}

@@ -1,0 +1,111 @@
+package firewall
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+// maxRulesWithoutLoop is the number of similar rules up to which each gets its own command. A loop is easier to check
+// than a longer list.
+const maxRulesWithoutLoop = 4
+
+// maxPortsPerUFWRule is the limit of iptables' multiport match, which counts a range as two ports.
+const maxPortsPerUFWRule = 15
+
+// forEachValue returns the commands that body gives for each of the values, as a list or as a loop over a variable.
+func forEachValue(variable string, values []string, useLoop bool, body func(value shell.Command) shell.Command) shell.Command {
+	if useLoop && len(values) > 1 {
+		return shell.Commandf("for %s in %s; do\n%s\ndone", variable, values, body(shell.Commandf("$%s", variable)))
+	}
+	return shell.Lines(xslices.Map(values, func(value string) shell.Command {
+		if !shell.IsPlain(value) { // The body may put the value inside quotes.
+			return shell.Refused
+		}
+		return body(shell.Commandf("%s", value))
+	})...)
+}
+
+// portsByProtocol returns the TCP ports and the UDP ports, leaving out an empty group.
+func portsByProtocol(ports []PortRange) [][]PortRange {
+	var groups [][]PortRange
+	for _, protocol := range []string{"tcp", "udp"} {
+		if group := xslices.Filter(ports, func(port PortRange) bool { return port.Protocol == protocol }); len(group) > 0 {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
+
+// ufwCommands returns the ufw commands that apply a verb, such as "prepend deny", to connections from the sources to
+// the ports of a destination. A source or the destination may be "any".
+func ufwCommands(verb shell.Command, sources []string, destination string, ports []PortRange) shell.Command {
+	var groups [][]PortRange
+	for _, group := range portsByProtocol(ports) {
+		rangeCount := len(xslices.Filter(group, func(port PortRange) bool { return port.Last != 0 }))
+		groups = slices.AppendSeq(groups, slices.Chunk(group, max(maxPortsPerUFWRule-rangeCount, maxPortsPerUFWRule/2)))
+	}
+
+	useLoop := len(sources)*len(groups) > maxRulesWithoutLoop
+	return forEachValue("node", sources, useLoop, func(source shell.Command) shell.Command {
+		return shell.Lines(xslices.Map(groups, func(group []PortRange) shell.Command {
+			numbers := xslices.Map(group, func(port PortRange) string { return port.numbers(":") })
+			return shell.Commandf("ufw %s proto %s from %s to %s port %s",
+				verb, group[0].Protocol, source, destination, strings.Join(numbers, ","))
+		})...)
+	})
+}
+
+// firewalldCommands returns the commands that make one change to a zone, first at run time and then permanently.
+// An empty name stands for the default zone.
+func firewalldCommands(zone string, change shell.Command) shell.Command {
+	if zone != "" {
+		change = shell.Commandf("--zone=%s %s", zone, change)
+	}
+	return shell.Commandf("firewall-cmd %s\nfirewall-cmd --permanent %[1]s", change)
+}
+
+// A richRuleSet describes one rich rule of firewalld for each address and port.
+type richRuleSet struct {
+	zone     string
+	priority int
+	// side is "source" or "destination", and action is "accept" or "reject".
+	side, action string
+	// addresses are all of one family.
+	addresses []netip.Addr
+	ports     []PortRange
+}
+
+// commands returns the commands that add the rules.
+func (s richRuleSet) commands() shell.Command {
+	head := shell.Commandf("rule family=%s", familyName(s.addresses[0]))
+	if s.priority < 0 {
+		head = shell.Commandf("%s priority=-%d", head, -s.priority)
+	}
+
+	useLoop := len(s.addresses)*len(s.ports) > maxRulesWithoutLoop
+	return forEachValue("node", addressTexts(s.addresses), useLoop, func(address shell.Command) shell.Command {
+		return shell.Lines(xslices.Map(portsByProtocol(s.ports), func(group []PortRange) shell.Command {
+			numbers := xslices.Map(group, func(port PortRange) string { return port.numbers("-") })
+
+			return forEachValue("port", numbers, useLoop, func(port shell.Command) shell.Command {
+				return firewalldCommands(s.zone, shell.Commandf(`--add-rich-rule="%s %s address=%s port port=%s protocol=%s %s"`,
+					head, s.side, address, port, group[0].Protocol, s.action))
+			})
+		})...)
+	})
+}
+
+func familyName(address netip.Addr) string {
+	if address.Is4() {
+		return "ipv4"
+	}
+	return "ipv6"
+}
+
+func addressTexts(addresses []netip.Addr) []string { return xslices.Map(addresses, netip.Addr.String) }
+
+func portTexts(ports []PortRange) []string { return xslices.Map(ports, PortRange.String) }
