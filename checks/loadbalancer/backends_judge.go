@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 )
 
 // judgeBackends judges whether the load balancer uses all working backends of one service, and no others. The argument
@@ -39,8 +40,8 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 	}
 
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
-		showCertificate := checks.Advise("on each of these nodes, as zextras: which certificate is deployed").
-			Then(checks.Run("zmcertmgr viewdeployedcrt"))
+		showCertificate := checks.Fixf("Deploy a valid certificate on each of these nodes. This shows the one that a node has.").
+			Run("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
 		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates: %s", name, problems).
 			Want("a valid certificate on each").
 			WithRemedy(showCertificate)
@@ -50,7 +51,7 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 
 // lostConnectionsFailure returns the failure for a service to which only some connections succeed.
 func lostConnectionsFailure(basis checks.Provenance, target string, data backendsData) checks.Finding {
-	remedy := checks.Advise(`on the load balancer: check the health of each member (HAProxy: "check" on its server line)`)
+	remedy := checks.Fixf(`Make the load balancer check the health of each member. In HAProxy, add "check" to each server line.`)
 	if down := data.classifyBackends().down; len(down) > 0 {
 		return backendsCheck.Fail(basis, target,
 			"%d of %d connections through %s fail: the load balancer still uses %s, which does not respond",

@@ -42,7 +42,7 @@ var forwardedPortsCheck = &checks.Check{
 	Manual: "curl -sSI https://mail.example.com/robots.txt\n" +
 		"openssl s_client -connect mail.example.com:993 -servername mail.example.com -quiet\n" +
 		"openssl s_client -connect mx.example.com:587 -starttls smtp -quiet",
-	Remedy: checks.Advise("on the load balancer: forward the port, in TCP mode, to the same port of each member"),
+	Remedy: checks.Fixf("On the load balancer, forward the port in TCP mode to the same port of each member."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceManualRequirements.WithDetail("network"),
@@ -59,7 +59,8 @@ var proxyProtocolCheck = &checks.Check{
 	Why: "Neither Carbonio's nginx nor its Postfix is configured for the PROXY protocol. They take its header " +
 		"for the first words of the user: TLS fails, and the first command is an error.",
 	Manual: "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
-	Remedy: checks.Advise(`on the load balancer, HAProxy: remove send-proxy and send-proxy-v2 from the server lines; others call it "PROXY protocol"`),
+	Remedy: checks.Fixf("Turn off the PROXY protocol on the load balancer. " +
+		"In HAProxy, remove send-proxy and send-proxy-v2 from the server lines."),
 	Sources: []platform.Source{
 		platform.SourceProxyRepo.WithDetail("nginx templates"),
 		platform.SourceHAProxyDocs.WithDetail("send-proxy"),
@@ -75,7 +76,7 @@ var backendsCheck = &checks.Check{
 	Why: "With one member that is never used there is no redundancy, and nobody notices until the other one " +
 		"fails. With one that is used though it is dead, every second connection fails.",
 	Manual: "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
-	Remedy: checks.Advise("on the load balancer: the state of each member, and the health check that decides it"),
+	Remedy: checks.Fixf("On the load balancer, check the state of each member, and the health check that decides it."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceRFC8446.WithDetail("§2.2, resumption"),
@@ -92,7 +93,8 @@ var webSocketCheck = &checks.Check{
 		"443 and not WebSocket. Mail works then, and Chats does not connect. Only what is between a mailstore " +
 		"and the public name is seen.",
 	Manual: "curl -si --http1.1 -m 3 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Protocol: xmpp' -H 'Sec-WebSocket-Key: " + sampleWebSocketKey + "' https://mail.example.com" + chatsWebSocketPath + "   # 101",
-	Remedy: checks.Advise("on the load balancer: forward port 443 in TCP mode, or pass on the headers Upgrade and Connection over HTTP/1.1; on a firewall: allow WebSocket on port 443"),
+	Remedy: checks.Fixf("On the load balancer, forward port 443 in TCP mode, or pass on the headers Upgrade and " +
+		"Connection over HTTP/1.1. On a firewall that inspects packets, allow WebSocket on port 443."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network, WebSocket"),
 		platform.SourceProxyRepo.WithDetail("nginx templates"),
@@ -110,7 +112,8 @@ var idleTimeoutCheck = &checks.Check{
 		"IDLE), and so do Chats. A load balancer that cuts them after a minute makes every client connect, and " +
 		"log in, again and again.",
 	Manual: "time openssl s_client -connect mail.example.com:993 -quiet   # and again to a proxy itself",
-	Remedy: checks.Advise("on the load balancer, HAProxy: timeout client 30m, timeout server 30m"),
+	Remedy: checks.Fixf(`Raise the idle timeout of the load balancer to 30 minutes. ` +
+		`In HAProxy, set "timeout client 30m" and "timeout server 30m".`),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"),
 		platform.SourceRFC2177,

@@ -2,7 +2,6 @@ package loadbalancer
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -20,21 +19,21 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 	})
 
 	if data, _ := results[0].Data(); data.LookupError != "" {
-		addRecord := checks.Advise("on the DNS server, an A record of " + name + " with the address of the load balancer")
+		addRecord := checks.Fixf("On the DNS server, add an A record for %s with the address of the load balancer.", name)
 		return []checks.Finding{
 			forwardedPortsCheck.Fail(results[0], name, "%s does not resolve", name).
 				Got("%s", data.LookupError).
 				Want("a public address").
 				CausedBy(checks.PublicNameRef(name)).
-				WithRemedy(addRecord, name),
+				WithRemedy(addRecord),
 			proxyProtocolCheck.Skip(results[0], name, "%s does not resolve", name),
 		}
 	}
 
 	if onlyBackendsAreReachable(results) {
 		basis := checks.Combine(results...)
-		runOutside := checks.Advise("on a machine outside, with the same configuration").
-			Then(checks.Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health"))
+		runOutside := checks.Fixf("Run the check on a machine outside the platform, with the same configuration.").
+			Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health")
 		return []checks.Finding{
 			forwardedPortsCheck.Unknown(basis, name,
 				"nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside",
@@ -117,8 +116,9 @@ func judgePort(name string, result serviceResult) checks.Finding {
 			target, data.describeResponse(), responding[0], service.purpose)
 	}
 	if data.State == peer.HungUp {
-		finding = finding.CausedBy(proxyProtocolCheck.Ref(name)).WithRemedy(checks.Advise(
-			"on the load balancer: does it consider every member down, or send the PROXY protocol (HAProxy: send-proxy) on this port?"))
+		finding = finding.CausedBy(proxyProtocolCheck.Ref(name)).WithRemedy(checks.Fixf(
+			"Check whether the load balancer considers every member down, or sends the PROXY protocol on this port " +
+				"(send-proxy in HAProxy)."))
 	}
 	return finding
 }
@@ -139,7 +139,8 @@ func serviceDownFailure(result serviceResult, service publicService, data servic
 
 // showListenerRemedy returns the command that shows which process listens on a port of node.
 func showListenerRemedy(node string, port int) checks.Remedy {
-	return checks.RunOn(node, fmt.Sprintf("ss -ltnp 'sport = :%d'", port)).Repeatable()
+	return checks.Fixf("Find out why %s does not respond on port %d.", node, port).
+		RunOn(node, "ss -ltnp 'sport = :%d'", port).Repeatable()
 }
 
 // judgeProxyProtocol judges whether the load balancer sends a PROXY header to the backends of a public name. nginx and

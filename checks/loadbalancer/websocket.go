@@ -129,8 +129,8 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	switch {
 	case len(failingAlike) > 0 && (len(working) > 0 || strings.HasPrefix(data.Words, "HTTP 5")):
 		proxy := failingAlike[0]
-		showLog := checks.RunOn(proxy,
-			"grep ws-xmpp /opt/zextras/log/nginx.log | tail     # why nginx does not reach the message dispatcher")
+		showLog := checks.Fixf("Find out why nginx does not reach the message dispatcher.").
+			RunOn(proxy, "grep ws-xmpp /opt/zextras/log/nginx.log | tail")
 		finding = webSocketCheck.Fail(result, target,
 			"no WebSocket to Chats opens through %s, nor on %s without the load balancer",
 			target, strings.Join(failingAlike, ", ")).

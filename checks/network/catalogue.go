@@ -28,7 +28,7 @@ var pingCheck = &checks.Check{
 	Why: "Every Carbonio service talks to others over the network. A node that does not respond takes all its " +
 		"services with it; a slow or lossy link makes the mesh, the directory and the databases flap.",
 	Manual: "ping -c3 mbox2.example.com",
-	Remedy: checks.Run(showNetworkCommand + "   # on both nodes"),
+	Remedy: checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").Run("%s", showNetworkCommands),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("ping between all pairs"),
 		platform.SourcePolicy.WithDetail("the round trip"),
@@ -42,7 +42,7 @@ var tracePathCheck = &checks.Check{
 	Title:   "The path to every node is complete",
 	Why:     "When a node does not respond, look at the last router that does.",
 	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
-	Remedy:  checks.Run("ip route   # here, and on the last router that responded"),
+	Remedy:  checks.Fixf("Check the routes of this node, and of the last router that responded.").RunHere("ip route"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("tracepath and mtr between all pairs")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
@@ -54,8 +54,9 @@ var mtuCheck = &checks.Check{
 	Why: "When large packets are dropped silently, connections open and then hang with the first mail or the " +
 		"first large LDAP response. A smaller MTU that routers announce only costs speed, but is unexpected " +
 		"inside a platform.",
-	Manual:  "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
-	Remedy:  checks.Advise(`give every node the same MTU (and set policy.mtu, if it is below 1500); let ICMP "fragmentation needed" through every firewall`),
+	Manual: "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
+	Remedy: checks.Fixf(`Give every node the same MTU, and set policy.mtu if it is below 1500. ` +
+		`Let ICMP "fragmentation needed" through every firewall.`),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
@@ -68,10 +69,10 @@ var portCheck = &checks.Check{
 		"lags, mail that stays in a queue. Before the installation a port that refuses connections is fine: the " +
 		"refusal got through.",
 	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
-	Remedy:  checks.Advise("open the port to the other nodes in every firewall in between (ufw allow; RHEL: firewall-cmd --add-port)"),
+	Remedy:  checks.Fixf("Open the port to the other nodes, and only to them, in every firewall between the nodes."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
-	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe},
+	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe},
 }
 
 // TranslationCheck is the check network.translation. It detects address translation between nodes. If it is selected
@@ -82,8 +83,8 @@ var TranslationCheck = &checks.Check{
 	Why: "PostgreSQL, the directory and Postfix's mynetworks allow addresses. Where a router puts its own in " +
 		"their place, they refuse the platform's own nodes, or trust everybody behind the router.",
 	Manual: "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
-	Remedy: checks.Advise("on the router between the two: exempt the platform's addresses from masquerading").
-		Then(checks.Run("iptables -t nat -S POSTROUTING; nft list ruleset")),
+	Remedy: checks.Fixf("On the router between the two nodes, exempt the platform's addresses from masquerading. " +
+		"On Linux, these commands show its rules.").Run("iptables -t nat -S POSTROUTING\nnft list ruleset"),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{listenerProbe},
 }
@@ -95,7 +96,7 @@ var outboundCheck = &checks.Check{
 		"can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
 		"MTA that has no relay.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
-	Remedy: checks.Advise("open the port to this host in the outbound firewall, or set a proxy for apt or dnf"),
+	Remedy: checks.Fixf("Open the port to this host in the outbound firewall, or set a proxy for apt or dnf."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceManualRequirements,
@@ -111,7 +112,8 @@ var interfaceCheck = &checks.Check{
 	Why: "The mesh binds to the address that the node's own name resolves to, and refuses a loopback address or " +
 		"one that is on no interface. Internal traffic must stay on private addresses.",
 	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
-	Remedy: checks.Advise("in /etc/hosts, give the node's name the address of its internal interface (ip -br addr), and remove the name from every other line"),
+	Remedy: checks.Fixf("In /etc/hosts, give the node's name the address of its internal interface, and remove the " +
+		"name from every other line.").RunHere("ip -br addr"),
 	Sources: []platform.Source{
 		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
 		platform.SourceManualRequirements.WithDetail("network"),

@@ -87,7 +87,7 @@ func TestSenderIsSuspectedOnlyIfNobodyReportsTheBlock(t *testing.T) {
 	for blocker, wantSuspected := range map[packetBlocker]bool{blockerUnknown: true, blockerRouter: false} {
 		d := testDiagnosis(2, linksByPair{{0, 1}: {passed: gossipTCPTraffic, failed: sshTraffic, blocker: blocker}})
 		finding := d.describeBlockedNode(d.nodes[0], d.links.failedEdges())
-		assert.Equal(t, wantSuspected, strings.Contains(finding.Remedy.String(), "whether it drops what it sends"))
+		assert.Equal(t, wantSuspected, strings.Contains(finding.Remedy.String(), "drops what it sends"))
 		assert.Equal(t, "blocked: 22/tcp", finding.Evidence["seen"].String())
 	}
 }
@@ -95,10 +95,10 @@ func TestSenderIsSuspectedOnlyIfNobodyReportsTheBlock(t *testing.T) {
 func TestDeadLinkRemedyNeedsTheSenderAddress(t *testing.T) {
 	diagnosis := testDiagnosis(2, linksByPair{{0, 1}: {failed: sshTraffic, blocker: blockerTargetFirewall}})
 	assert.Contains(t, diagnosis.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(),
-		"delete the rule that blocks 10.0.0.1")
+		"rule that blocks 10.0.0.1")
 
 	diagnosis.nodes[0].Address = netip.Addr{}
-	assert.NotContains(t, diagnosis.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(), "delete the rule")
+	assert.NotContains(t, diagnosis.deadLinkRemedy(trafficEdge{from: 0, to: 1}).String(), "rule that blocks")
 }
 
 func TestLooksLikePacketLoss(t *testing.T) {

@@ -1,11 +1,11 @@
 package network
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/firewall"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
@@ -66,30 +66,36 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 		impostor += " (" + mac + ")"
 	}
 
-	findImpostor := checks.RunOn(node.Name, fmt.Sprintf(
-		`arping -D -c3 -I "$(ip -o addr show to %s | awk '{print $2}')" %[1]s   # whoever replies needs another address`,
-		node.Address))
+	findImpostor := checks.Fixf("Find the other machine that answers for %s, and give it another address.", node.Address)
+	if link := d.interfacesByNode[node.Name].interfaceWith(node.Address); link.Name != "" {
+		findImpostor = findImpostor.RunOn(node.Name, "arping -D -c3 -I %s %s", link.Name, node.Address)
+	} else if len(misled) > 0 { // On another node, arping finds the interface by itself.
+		findImpostor = findImpostor.RunOn(d.nodes[misled[0]].Name, "arping -b -c3 %s", node.Address)
+	}
+
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
 		"%s, the address of %s, is also that of %s", node.Address, node.Name, impostor).
 		Got("it answers in place of the node to %s", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
-		WithRemedy(findImpostor.Repeatable(), nodeAddress(node.Node))
+		WithRemedy(findImpostor.Repeatable())
 }
 
 func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEdge) checks.Finding {
 	check := d.checkForFailedTraffic(edges)
-	showNetwork := checks.RunOn(node.Name, showNetworkCommand).Repeatable()
+	showNetwork := func(sentence checks.Remedy) checks.Remedy {
+		return sentence.RunOn(node.Name, "%s", showNetworkCommands).Repeatable()
+	}
 
 	// If the unreachable node sent probes of its own, it must be running. Report it as cut off, not as switched off.
 	var finding checks.Finding
 	if slices.Contains(sourceNodes(edges), node.index) {
 		finding = check.Fail(inferredFromAllNodes, node.Name,
 			"%s is cut off: it reaches no other node, and none reaches it", node.Name).
-			WithRemedy(showNetwork)
+			WithRemedy(showNetwork(checks.Fixf("Check the addresses, routes and firewall rules of %s.", node.Name)))
 	} else {
 		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
-			WithRemedy(checks.Advise("start it, or take it out of the inventory if it is gone; if it runs:").
-				Then(showNetwork))
+			WithRemedy(showNetwork(checks.Fixf(
+				"Start %s, or take it out of the inventory if it is gone. If it runs, check its network.", node.Name)))
 	}
 
 	if node.Address.IsValid() {
@@ -149,8 +155,8 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			"large packets between groups of nodes are dropped silently").
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
-		showMTU := checks.RunOn(node.Name,
-			"ip link   # its interface, its switch port and any tunnel need the MTU of the other nodes")
+		showMTU := checks.Fixf("Give the interface of %s, its switch port and any tunnel the MTU of the other nodes.",
+			node.Name).RunOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are dropped silently",
 			node.Name, d.formatOtherNodes(nodesAtOtherEnd(fault.node, edges))).
@@ -169,14 +175,14 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []trafficEdge) checks.Finding {
 	others := nodesAtOtherEnd(node.index, edges)
 	otherAddress := nodeAddress(d.nodes[others[0]].Node)
-	measureLoss := checks.RunOn(node.Name,
-		"ip -s link; ping -c50 -i0.2 "+otherAddress+"   # then look at its cable and its switch port")
+	measureLoss := checks.Fixf("Measure the loss, and then check the cable and the switch port of %s.", node.Name).
+		RunOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
 		"packets from and to %s are lost", node.Name).
 		Got("loss between it and %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
-		WithRemedy(measureLoss.Repeatable(), otherAddress)
+		WithRemedy(measureLoss.Repeatable())
 }
 
 // describeBlockedNode returns the finding for a node that is partly reachable, but is the source or the destination of
@@ -194,8 +200,10 @@ func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []traffi
 		return edge.from == node.index && d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
 	})
 	if mayDropOutgoing {
-		showFirewall := showFirewallCommand + "   # whether it drops what it sends, or the answers; if not:"
-		remedy = checks.RunOn(node.Name, showFirewall).Repeatable().Then(remedy)
+		remedy = checks.Fixf("Check whether the firewall of %s drops what it sends, or the answers. "+
+			"Go on only if it does not.", node.Name).
+			DoOn(node.Name, firewall.ShowRules{}).Repeatable().
+			Then(remedy)
 	}
 
 	return d.failBlockedNode(node, edges).Got("%s", d.formatBlockedTraffic(edges)).Want("a response").WithRemedy(remedy)

@@ -3,7 +3,6 @@ package network
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -124,9 +123,8 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 			name, resolved, node.Address, node.AddressFrom)
 	case !local.IsPrivate():
 		finding = interfaceCheck.Warn(result, name, "the address %s of %s is not private", local, name)
-		remedy = checks.RunHere(
-			"ip -br addr   # the internal interface needs an address of 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, also in the inventory and in /etc/hosts",
-		).Repeatable()
+		remedy = checks.Fixf("Give the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, " +
+			"and use it in the inventory and in /etc/hosts.").RunHere("ip -br addr").Repeatable()
 	default:
 		return interfaceCheck.Pass(result, name, "%s resolves to %s on %s", name, local, data.interfaceWith(local).Name)
 	}
@@ -134,22 +132,20 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 	return finding.
 		Got("%s resolves to %s; %s", name, cmp.Or(resolved, "nothing"), data).
 		Want("the name resolves to a private address on an interface of the node").
-		WithRemedy(remedy, name)
+		WithRemedy(remedy)
 }
 
 // hostsLineRemedy returns the advice to put the node's line into /etc/hosts.
 // If the node's expected address is on none of its interfaces, it returns commands that help to find the right address.
 func hostsLineRemedy(data interfacesData, node platform.Node) checks.Remedy {
 	if !data.hasAddress(node.Address) {
-		return checks.RunHere(
-			"ip -br addr; getent ahostsv4 \"$(hostname -f)\"   # the address of the internal interface belongs to the name, in /etc/hosts and in the inventory",
-		).Repeatable()
+		return checks.Fixf("Give %s the address of the internal interface, in /etc/hosts and in the inventory.", node.Name).
+			RunHere("ip -br addr\ngetent ahostsv4 %s", node.Name).Repeatable()
 	}
 
 	shortName, _, _ := strings.Cut(node.Name, ".")
-	return checks.Advise(fmt.Sprintf(
-		"put this line into /etc/hosts of %s, and remove the name from every other line:\n  %s %[1]s %[3]s",
-		node.Name, node.Address, shortName))
+	return checks.Fixf(`Put the line "%[2]s %[1]s %[3]s" into /etc/hosts of %[1]s, and remove the name from every other line.`,
+		node.Name, node.Address, shortName)
 }
 
 // formatAddresses returns the addresses in ascending order, separated by commas.

@@ -72,7 +72,8 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 
 	switch {
 	case listener.heardFrom(p.transportPort, source):
-		showWayBack := checks.RunOn(p.to.Name, "ip route get "+source.String()+"; nft list ruleset")
+		showWayBack := checks.Fixf("Check the route and the firewall rules for the replies to %s.", source).
+			RunOn(p.to.Name, "ip route get %s\nnft list ruleset", source)
 		return portCheck.Fail(p.basis, p.target, "packets to %s arrive, but its replies are lost (%s)", p.target, purpose).
 			Got("no response").
 			Want("a response").
@@ -104,7 +105,8 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 	return portCheck.Fail(p.basis, p.target, "another machine answers in place of %s (%s)", p.target, purpose).
 		Got("the node listened, and nothing came").
 		Want("the node itself").
-		WithRemedy(checks.RunHere("ip route get " + p.triedAddress + "; arping -c3 " + p.triedAddress).Repeatable())
+		WithRemedy(checks.Fixf("Find the machine that answers for %s.", p.triedAddress).
+			RunHere("ip route get %s\narping -c3 %[1]s", p.triedAddress).Repeatable())
 }
 
 // judgeAddressTranslation judges whether a router rewrites the source address of connections to the listening node.

@@ -53,7 +53,8 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 		"%s reaches none of the %d other nodes: look at this node first", v.Node, len(tried)).
 		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).
 		Want("a response from any of them").
-		WithRemedy(checks.RunHere("ip -br addr; ip route\nnft list ruleset").Repeatable())
+		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").
+			RunHere("%s", showNetworkCommands).Repeatable())
 	return []checks.Finding{v.groupIsolationUnderCause(finding, v.self)}
 }
 
@@ -247,14 +248,14 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 		finding = pingCheck.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, ping.Stop).
 			WithRemedy(senderBlockRemedy(blocker, address))
 	case signs.isAlive() && ping.Stop != "":
-		advice := "let ICMP through to " + address + ": ping, tracepath and path MTU discovery need it"
 		finding = pingCheck.Warn(p, p.name,
 			"ping to %s is rejected: %s according to %s, though %s",
 			p.name, ping.Stop, p.from.icmpSenderName(ping.By), signOfLife).
-			WithRemedy(p.from.remedyForICMPSender(ping.By, advice))
+			WithRemedy(checks.Fixf("In the firewall on %s, let ICMP through to %s. Path MTU discovery needs it too.",
+				p.from.icmpSenderName(ping.By), address))
 	case signs.isAlive():
 		finding = pingCheck.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, signOfLife).
-			WithRemedy(checks.RunOn(p.name, allowPingCommand))
+			WithRemedy(allowPingRemedy().OnNode(p.name))
 	default:
 		// pathEnd describes where the trace ended. It stays empty if the trace got the same ICMP error as the pings,
 		// because the message then already names that router.
@@ -308,7 +309,6 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 	mtu := p.MTU
 	minBytes := minMTUSetting.Value(p.from.scope)
 	want := checks.Textf("%d bytes (policy)", minBytes)
-	device := fmt.Sprintf(`"$(ip -o route get %s | grep -oP 'dev \K\S+')"`, p.Target.Address)
 
 	switch {
 	case mtu == nil && (p.MTUError != nil || !p.wasPinged()):
@@ -318,9 +318,10 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 		return mtuCheck.Unknown(p, p.name, "could not be measured: %s responds neither to ping nor to probes", p.name)
 
 	case mtu.BlackHole:
-		lowerMTU := checks.RunHere(fmt.Sprintf(
-			"ip link set dev %s mtu %d   # until every firewall on the path lets ICMP \"fragmentation needed\" through",
-			device, mtu.Bytes))
+		lowerMTU := checks.Fixf(`Let ICMP "fragmentation needed" through every firewall on the path to %s. Until then, `+
+			"you can set the MTU of this node's interface to %d. The command shows which interface that is.",
+			p.Target.Address, mtu.Bytes).
+			RunHere("ip route get %s", p.Target.Address).Repeatable()
 		return mtuCheck.Fail(p, p.name, "packets to %s larger than %d bytes are dropped silently", p.name, mtu.Bytes).
 			Got("%d bytes get through, larger packets do not, and no router reports it", mtu.Bytes).
 			Want("%s", want).
@@ -339,14 +340,14 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 	if mtu.Hop.IsValid() {
 		message = checks.Textf(
 			"the path to %s carries packets of at most %d bytes, according to %s", p.name, mtu.Bytes, mtu.Hop)
-		remedy = p.from.remedyForICMPSender(mtu.Hop, fmt.Sprintf(
-			"an MTU of %d on its interface towards %s; or policy.mtu: %d, where this is intended",
-			minBytes, p.Target.Address, mtu.Bytes))
+		remedy = checks.Fixf("On %s, set the MTU of the interface towards %s to %d. If the smaller MTU is intended, "+
+			"set policy.mtu to %d instead.", p.from.icmpSenderName(mtu.Hop), p.Target.Address, minBytes, mtu.Bytes)
 	} else {
 		message = checks.Textf("this node's own interface to %s carries packets of at most %d bytes", p.name, mtu.Bytes)
-		remedy = checks.RunHere(fmt.Sprintf(
-			"ip link set dev %s mtu %d   # or policy.mtu: %d, where all nodes are meant to have it",
-			device, minBytes, mtu.Bytes))
+		// No command raises the MTU, because a network that cannot carry larger packets would drop them silently.
+		remedy = checks.Fixf("If the network is meant to have an MTU of %d, set policy.mtu to that. Otherwise set the MTU "+
+			"to %d in the configuration of the interface that this command shows.", mtu.Bytes, minBytes).
+			RunHere("ip route get %s", p.Target.Address).Repeatable()
 	}
 	return mtuCheck.Warn(p, p.name, "%s", message).Got("%d bytes", mtu.Bytes).Want("%s", want).WithRemedy(remedy)
 }

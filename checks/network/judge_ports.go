@@ -2,11 +2,11 @@ package network
 
 import (
 	"cmp"
-	"fmt"
+	"net/netip"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -148,31 +148,34 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 		behaviour = "does not respond as expected"
 	}
 
-	showListener := fmt.Sprintf("ss -ltnp 'sport = :%d'   # what listens, and whether it hangs", p.number)
+	showListener := checks.Fixf("Find out which program listens on port %d, and whether it hangs.", p.number).
+		RunOn(p.to.Name, "ss -ltnp 'sport = :%d'", p.number)
 	return portCheck.Warn(p.basis, p.target, "%s %s (%s)", p.target, behaviour, p.spec.Purpose).
 		Got("%s", cmp.Or(p.Words, "no greeting")).
 		Want("a greeting that begins with %s", expectedGreetings[p.number]).
-		WithRemedy(checks.RunOn(p.to.Name, showListener).Repeatable())
+		WithRemedy(showListener.Repeatable())
 }
 
 // judgeRefused judges a port on which a service should be listening but none is.
 func (p probedPort) judgeRefused() checks.Finding {
 	// A missing Prometheus exporter is less serious, because it is a separate package that mail does not need.
 	if p.spec.Exporter {
-		showExporters := fmt.Sprintf("ss -ltnp 'sport = :%d'; systemctl list-units --all '*exporter*'", p.number)
+		showExporters := checks.Fixf("Start the exporter for port %d, or install it if it is missing.", p.number).
+			RunOn(p.to.Name, "systemctl list-units --all '*exporter*'")
 		return portCheck.Warn(p.basis, p.target,
 			"nothing listens on %s (%s): it is not monitored", p.target, p.spec.Purpose).
 			Got("refused").
 			Want("open").
-			WithRemedy(checks.RunOn(p.to.Name, showExporters).Repeatable())
+			WithRemedy(showExporters.Repeatable())
 	}
 
-	showServices := fmt.Sprintf("systemctl --failed; ss -ltnup | grep -w %d", p.number)
+	showServices := checks.Fixf("Find out why no service listens on port %d.", p.number).
+		RunOn(p.to.Name, "systemctl --failed\nss -ltnup 'sport = :%d'", p.number)
 	return portCheck.Fail(p.basis, p.target, "nothing listens on %s (%s)", p.target, p.spec.Purpose).
 		Got("refused").
 		Want("open").
 		CausedBy(checks.PortOwnerRefs(p.to.Name, *p.spec)...).
-		WithRemedy(checks.RunOn(p.to.Name, showServices).Repeatable())
+		WithRemedy(showServices.Repeatable())
 }
 
 // judgeUnreachable judges a port that the packets did not reach, because of a firewall, a route or a dead node.
@@ -258,17 +261,15 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 // the remedy is advice for that router. Otherwise it is a firewall command for the destination node, whose operating
 // system is assumed to match the probing node's if it is not known.
 func (p probedPort) openFirewallRemedy() checks.Remedy {
-	source := cmp.Or(nodeAddress(p.from.self.Node), "any")
-	portRange, protocol, _ := strings.Cut(p.spec.String(), "/")
 	if p.By.IsValid() && p.By.String() != p.triedAddress {
-		return p.from.remedyForICMPSender(p.By,
-			fmt.Sprintf("let %s through to %s, %s port %s", source, p.triedAddress, protocol, portRange))
+		return checks.Fixf("In the firewall of %s, let %s reach %s on %s.", p.from.icmpSenderName(p.By),
+			cmp.Or(nodeAddress(p.from.self.Node), p.from.Node), p.triedAddress, p.spec.String())
 	}
 
-	if cmp.Or(p.to.vantage.OS.Family(), p.from.OS.Family()) == "rhel" {
-		return checks.RunOn(p.to.Name,
-			fmt.Sprintf("firewall-cmd --permanent --add-port=%s/%s && firewall-cmd --reload", portRange, protocol))
-	}
-	ufwRange := strings.Replace(portRange, "-", ":", 1)
-	return checks.RunOn(p.to.Name, fmt.Sprintf("ufw allow proto %s from %s to any port %s", protocol, source, ufwRange))
+	return firewall.OpenPorts{
+		Firewall: firewallOf(p.to, p.from.Vantage),
+		Address:  p.to.Address,
+		Sources:  []netip.Addr{p.from.self.Address},
+		Ports:    []firewall.PortRange{portRangeOf(*p.spec)},
+	}.Remedy().OnNode(p.to.Name)
 }

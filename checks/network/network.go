@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/firewall"
 	"carbonio-check/platform"
 )
 
@@ -60,6 +61,14 @@ var (
 		Timeout: 30 * time.Minute,
 		Targets: listenerTargets,
 		Observe: observeListener,
+	}
+	// firewallProbe only makes the fixes for blocked ports exact.
+	firewallProbe = &checks.LocalProbe[firewall.State]{
+		Kind:     "firewall",
+		Optional: true,
+		Targets:  firewallTargets,
+		Observe:  observeFirewall,
+		Certain:  checks.AlwaysConclusive[firewall.State],
 	}
 	// arpProbe runs after all other probes, because their traffic fills the ARP table.
 	arpProbe = &checks.Probe[[]netip.Addr, arpTable]{

@@ -2,13 +2,13 @@ package network
 
 import (
 	"cmp"
-	"fmt"
 	"net"
 	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -34,7 +34,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 
 		// A package mirror may also be listed in the setting policy.outbound.
 		// The loop reports each host and port only once.
-		for _, finding := range judgeServiceOrMirrors(vantage, result, service) {
+		for _, finding := range judgeServiceOrMirrors(result, service) {
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)
 			}
@@ -44,9 +44,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 }
 
 // judgeServiceOrMirrors judges an outside service, or the mirrors that the node uses in its place.
-func judgeServiceOrMirrors(
-	vantage checks.Vantage, result checks.LocalResult[outboundData], service Outbound,
-) []checks.Finding {
+func judgeServiceOrMirrors(result checks.LocalResult[outboundData], service Outbound) []checks.Finding {
 	data, ok := result.Data()
 	target := service.String()
 	switch {
@@ -56,7 +54,7 @@ func judgeServiceOrMirrors(
 		return []checks.Finding{outboundCheck.Skip(result, target,
 			"this MTA sends through a relay (%s)", data.RelaySetting)}
 	case data.MirrorListPath == "":
-		return []checks.Finding{judgeServiceConnection(vantage, result.Origin, data, service)}
+		return []checks.Finding{judgeServiceConnection(result.Origin, data, service)}
 	}
 
 	// An unreachable mirror is only a warning while another one works.
@@ -64,19 +62,19 @@ func judgeServiceOrMirrors(
 		service.Optional = true
 	}
 	findings := xslices.Map(data.Mirrors, func(mirror mirrorData) checks.Finding {
-		return judgeMirror(vantage, result.Origin, mirror, service)
+		return judgeMirror(result.Origin, mirror, service)
 	})
 	return append(findings,
 		outboundCheck.Skip(result, target, "this node takes Carbonio from a mirror (%s)", data.MirrorListPath))
 }
 
 // judgeMirror judges whether the node reaches a mirror that it uses in place of the replaced service.
-func judgeMirror(vantage checks.Vantage, origin checks.Origin, mirror mirrorData, replaced Outbound) checks.Finding {
+func judgeMirror(origin checks.Origin, mirror mirrorData, replaced Outbound) checks.Finding {
 	// The probe built the address with net.JoinHostPort, so splitting it fails only for a damaged observation.
 	host, portText, _ := net.SplitHostPort(mirror.Address)
 	port, _ := strconv.Atoi(portText)
 
-	finding := judgeServiceConnection(vantage, origin, mirror.Connection, Outbound{
+	finding := judgeServiceConnection(origin, mirror.Connection, Outbound{
 		Host:     cmp.Or(host, mirror.Address),
 		Port:     port,
 		Why:      replaced.Why + ", by " + mirror.File,
@@ -84,17 +82,15 @@ func judgeMirror(vantage checks.Vantage, origin checks.Origin, mirror mirrorData
 		Sources:  replaced.Sources,
 	})
 	if len(finding.Remedy) > 0 && mirror.Connection.Proxy == "" && mirror.Address != zextrasRepositoryAddress {
-		advice := "see that the mirror runs and that this node may reach it, or correct its address in " + mirror.File
-		finding = finding.WithRemedy(checks.Advise(advice), mirror.File)
+		finding = finding.WithRemedy(checks.Fixf(
+			"Check that the mirror runs and that this node may reach it, or correct its address in %s.", mirror.File))
 	}
 	return finding
 }
 
 // judgeServiceConnection judges whether the node reached an outside service.
 // An unreachable service is only a warning if it is optional or the node has a proxy.
-func judgeServiceConnection(
-	vantage checks.Vantage, origin checks.Origin, data outboundData, service Outbound,
-) checks.Finding {
+func judgeServiceConnection(origin checks.Origin, data outboundData, service Outbound) checks.Finding {
 	target := service.String()
 	problem := data.Contact.String()
 	if data.LookupError != "" {
@@ -130,28 +126,30 @@ func judgeServiceConnection(
 		Got("%s", cmp.Or(data.LookupError, data.Words, problem)).
 		Want("a TCP connection").
 		WithSources(service.Sources...).
-		WithRemedy(unreachableServiceRemedy(vantage, data, service), service.Host)
+		WithRemedy(unreachableServiceRemedy(data, service))
 }
 
-func unreachableServiceRemedy(vantage checks.Vantage, data outboundData, service Outbound) checks.Remedy {
+func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy {
 	switch {
 	case data.Proxy != "" && service.Port == 80:
-		return checks.RunHere(fmt.Sprintf("curl -sSI http://%s   # with http_proxy set to that proxy", service))
+		return checks.Fixf("Set http_proxy to that proxy, and test whether it lets the connection through.").
+			RunHere("curl -sSI http://%s", service)
 	case data.Proxy != "":
-		return checks.RunHere(fmt.Sprintf("curl -sSI https://%s   # with HTTPS_PROXY set to that proxy", service))
+		return checks.Fixf("Set HTTPS_PROXY to that proxy, and test whether it lets the connection through.").
+			RunHere("curl -sSI https://%s", service)
 	case data.LookupError != "":
-		return checks.RunHere(fmt.Sprintf(
-			"getent ahosts %s; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve public names too: netplan or nmcli",
-			service.Host)).Repeatable()
+		configuration := shell.PerOS(shell.Sentencef("netplan"), shell.Sentencef("NetworkManager"))
+		showResolvers := shell.PerOS(shell.Commandf("resolvectl status"), shell.Commandf("nmcli device show"))
+		return checks.Fixf("Configure name servers in %s that resolve public names too.", configuration).
+			RunHere("getent ahosts %s\ncat /etc/resolv.conf\n%s", service.Host, showResolvers).Repeatable()
 	case service.Port == smtpPort:
-		return checks.Advise(
-			"have outgoing port 25 opened, in the firewall and by the provider. If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set")
+		return checks.Fixf("Have outgoing port 25 opened, in the firewall and by the provider. " +
+			"If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set.")
 	}
 
-	proxySetting := `Acquire::https::Proxy "http://HOST:PORT"; in /etc/apt/apt.conf.d/95proxy`
-	if vantage.OS.Family() == "rhel" {
-		proxySetting = "proxy=http://HOST:PORT in /etc/dnf/dnf.conf"
-	}
-	return checks.Advise(fmt.Sprintf(
-		"open %d/tcp to %s in the outbound firewall, or set a proxy: %s", service.Port, service.Host, proxySetting))
+	proxySetting := shell.PerOS(
+		shell.Sentencef(`Acquire::https::Proxy "http://HOST:PORT"; in /etc/apt/apt.conf.d/95proxy`),
+		shell.Sentencef("proxy=http://HOST:PORT in /etc/dnf/dnf.conf"))
+	return checks.Fixf("Open %d/tcp to %s in the outbound firewall, or set a proxy with %s.",
+		service.Port, service.Host, proxySetting)
 }

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/firewall"
 	"carbonio-check/platform"
 )
 
@@ -34,6 +35,8 @@ type indexedNode struct {
 	vantage checks.Vantage
 	// listener records who connected to the node's test listener (fleet --listen). It is nil if the node ran none.
 	listener *listenerLog
+	// firewall is the zero value if the node's firewall was not observed.
+	firewall firewall.State
 	// managementAddress is the node's address on a management network, if it has one. The node's ansible_host counts as
 	// such an address if the node's name resolves to a different address of the same machine.
 	managementAddress string
@@ -64,6 +67,9 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 	for _, vantage := range scope.Vantages {
 		p.nodeNamed(vantage.Node).vantage = vantage
 		p.anyInstalled = p.anyInstalled || vantage.Phase == checks.Health
+	}
+	for result := range firewallProbe.Results(observations) {
+		p.nodeNamedIgnoringCase(result.Vantage).firewall, _ = result.Data()
 	}
 
 	if inventory := scope.Topology.Inventory; inventory != nil {

@@ -257,7 +257,7 @@ func TestPlantedFaultsAreNamed(t *testing.T) { requirePlantedFaultsAreFound(t, 2
 func TestEachPortHasABitAndARule(t *testing.T) {
 	for _, s := range requiredPorts {
 		require.NotZero(t, s.asTrafficSet(), "%s: the rules have more ports than a probeSet has bits", s)
-		require.Len(t, s.asTrafficSet().firewallRanges(s.protocol), 1, s)
+		require.NotEmpty(t, s.asTrafficSet().portsToOpen(), s)
 	}
 }
 

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/firewall"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -25,6 +25,8 @@ var clientFacingPorts = []int{22, 25, 80, 110, 143, 443, 465, 587, 993, 995, 522
 type publicPortsData struct {
 	Public []netip.Addr  `json:"public,omitempty"`
 	Ports  []exposedPort `json:"ports,omitempty"`
+	// Firewall is the zero value if the node has no public address, and in observations of 0.3.0.
+	Firewall firewall.State `json:"firewall,omitzero"`
 }
 
 // exposedPort is a port that listens on a public address.
@@ -53,6 +55,9 @@ func observePublicPorts(ctx context.Context, host checks.Host, _ targetWithoutPa
 	if len(data.Public) == 0 {
 		return data, nil
 	}
+
+	// If the firewall's rules cannot be read, the judge assumes that they close nothing.
+	data.Firewall, _ = firewall.Read(ctx, host)
 
 	hasPublicIPv4 := slices.ContainsFunc(data.Public, netip.Addr.Is4)
 	sockets, err := host.Machine.Listeners(ctx)
@@ -91,36 +96,77 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 		return exposedPortsCheck.Pass(result, node, "%s has no public address", node)
 	}
 
-	system := scope.Vantage(node).OS
-	var ports, gotLines, commands []string
-	for _, port := range data.Ports {
-		purpose := internalPortPurpose(port)
-		if purpose == "" {
-			continue
-		}
-
-		ports = append(ports, fmt.Sprintf("%d/%s", port.Port, port.Protocol))
-		line := fmt.Sprintf("%d/%s (%s) %s", port.Port, port.Protocol, purpose, port.Process)
-		gotLines = append(gotLines, strings.TrimSpace(line))
-		for _, address := range data.Public {
-			commands = append(commands, blockPortCommand(system, address, port))
-		}
-	}
-
+	internal := xslices.Filter(data.Ports, func(port exposedPort) bool { return internalPortPurpose(port) != "" })
 	addresses := strings.Join(xslices.Map(data.Public, netip.Addr.String), ", ")
-	if len(ports) == 0 {
+	if len(internal) == 0 {
 		return exposedPortsCheck.Pass(result, node, "only ports for clients are open on the public address of %s", node).
 			Got("%s", addresses)
 	}
 
-	remedy := checks.Advise("unless a firewall in front of the node does it:").
-		Then(checks.RunHere(strings.Join(commands, "\n")))
+	var ports, gotLines []string
+	for _, port := range internal {
+		if slices.ContainsFunc(data.Public, func(address netip.Addr) bool { return data.isExposed(port, address) }) {
+			ports = append(ports, port.portRange().String())
+			line := fmt.Sprintf("%s (%s) %s", port.portRange(), internalPortPurpose(port), port.Process)
+			gotLines = append(gotLines, strings.TrimSpace(line))
+		}
+	}
+	if len(ports) == 0 {
+		return exposedPortsCheck.Pass(result, node,
+			"%s closes the internal ports on the public address of %s", data.Firewall.Program, node).
+			Got("%s", addresses)
+	}
+
 	return exposedPortsCheck.Warn(result, node,
 		"internal ports of %s are open on its public address %s, unless a firewall closes them: %s",
 		node, addresses, strings.Join(ports, ", ")).
 		Got("%s", strings.Join(gotLines, "\n")).
 		Want("only ports for clients").
-		WithRemedy(remedy, ports...)
+		WithRemedy(closePortsRemedy(scope, node, data, internal))
+}
+
+func (p exposedPort) portRange() firewall.PortRange {
+	return firewall.PortRange{Protocol: p.Protocol, First: p.Port}
+}
+
+// isExposed reports whether the node's own firewall may let the Internet reach a port at one of the public addresses.
+func (d publicPortsData) isExposed(port exposedPort, address netip.Addr) bool {
+	return d.Firewall.AccessFromInternet(port.portRange(), address) != firewall.Closed
+}
+
+// closePortsRemedy returns the remedy that closes the exposed ones among the internal ports, at each public address.
+func closePortsRemedy(scope checks.Scope, node string, data publicPortsData, internal []exposedPort) checks.Remedy {
+	self := scope.Node(node)
+	others := xslices.Filter(scope.Topology.Nodes, func(other platform.Node) bool { return other.Name != self.Name })
+
+	// A new rule could cut off a node that we do not know. In a platform of several nodes, a discovery can miss those
+	// that LDAP does not list.
+	knowsAllNodes := scope.Topology.Inventory != nil || scope.Topology.IsMembershipKnown() && len(others) == 0
+
+	var remedy checks.Remedy
+	for _, address := range data.Public {
+		exposed := xslices.Filter(internal, func(port exposedPort) bool { return data.isExposed(port, address) })
+		if len(exposed) == 0 {
+			continue
+		}
+
+		action := firewall.ClosePorts{
+			Firewall: data.Firewall.OrUsualFor(scope.Vantage(node).OS),
+			Address:  address,
+			Ports:    xslices.Map(exposed, exposedPort.portRange),
+		}
+		mayUseAddress := self.Address == address || !self.Address.IsValid() || self.HasGuessedAddress()
+		if mayUseAddress {
+			action.Except = xslices.Map(others, func(other platform.Node) netip.Addr { return other.Address })
+		}
+
+		if mayUseAddress && !knowsAllNodes {
+			remedy = remedy.Then(action.Advice())
+		} else {
+			remedy = remedy.Then(action.Remedy())
+		}
+	}
+	return remedy
 }
 
 // internalPortPurpose returns the purpose of a Carbonio port that no outside client needs, or "" for any other port.
@@ -144,20 +190,4 @@ func internalPortPurpose(port exposedPort) string {
 		}
 	}
 	return ""
-}
-
-// blockPortCommand returns the firewalld or ufw command that blocks a port on one address.
-func blockPortCommand(system checks.OS, address netip.Addr, port exposedPort) string {
-	number := strconv.Itoa(port.Port)
-	if system.Family() != "rhel" {
-		return fmt.Sprintf("ufw prepend deny proto %s to %s port %s", port.Protocol, address, number)
-	}
-
-	family := "ipv4"
-	if address.Is6() {
-		family = "ipv6"
-	}
-	return fmt.Sprintf(
-		"firewall-cmd --permanent --add-rich-rule='rule family=%s destination address=%s port port=%s protocol=%s reject'",
-		family, address, number, port.Protocol)
 }

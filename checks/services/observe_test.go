@@ -523,7 +523,7 @@ func TestObserveExposure(t *testing.T) {
 
 	for name, test := range tests {
 		got, err := observePublicPorts(t.Context(),
-			checks.Host{Machine: checkstest.FakeMachine{Links: test.links, Sockets: sockets}},
+			checks.Host{Files: checkstest.FakeFiles(nil), Machine: checkstest.FakeMachine{Links: test.links, Sockets: sockets}},
 			checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
 

@@ -269,7 +269,7 @@ var exposedPortsCheck = &checks.Check{
 		"limit. From outside only mail, webmail, Chats, the address book and video are needed; the admin panel " +
 		"on 6071 belongs behind a VPN.",
 	Manual:  "ip -br addr\nss -ltnup",
-	Remedy:  checks.RunHere("ufw status     # close the internal ports for the public address").Repeatable(),
+	Remedy:  checks.Fixf("Close the internal ports at the public address, in the node's firewall or in one in front of it."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{publicPortsProbe},
