@@ -71,17 +71,6 @@ func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr check
 	return check.CouldNotCheck(s, wholeMeshTargetName, "%s", requestErr).CausedBy(cause)
 }
 
-// remedyWithAdminToken returns a remedy that runs command with the administration token, on a server that holds the
-// token.
-func (s meshState) remedyWithAdminToken(command string) checks.Remedy {
-	command = "export CONSUL_HTTP_TOKEN=$(gpg -qdo - " + credentialsPath + " | tar xOf - " + aclSecretFileName +
-		" | jq .SecretID -r)\n" + command
-	if len(s.servers) == 0 {
-		return checks.Run(command)
-	}
-	return checks.RunOn(s.servers[0].Node(), command)
-}
-
 // formatCount returns a number with its noun, such as "1 peer" or "3 peers", for use in a message.
 func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
 

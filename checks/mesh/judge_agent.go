@@ -10,8 +10,11 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-const diagnoseRateLimitCommand = `ss -Htnp state established 'dport = :8500' | awk '{print $NF}' | cut -d, -f1,2 | sort | uniq -c     # all services of a node share 200 connections
-grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover`
+var diagnoseRateLimitRemedy = checks.Fixf(
+	"Find the program that holds the most connections to the agent. By default, all programs of a node share 200.").
+	RunHere("ss -tnp state established 'dport = :8500'\n" +
+		"grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover").
+	Repeatable()
 
 // judgeAgent returns the finding on this node's agent. If the agent's report cannot be used to judge the rest of
 // the mesh, unusableReason explains why.
@@ -24,7 +27,8 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 	case s.Contact.State == peer.AcceptsButSilent:
 		finding = agentCheck.Fail(s, node, "the mesh agent of this node %s", s.Contact).
 			Got("no response on %s", agentAddress).
-			Want("a response")
+			Want("a response").
+			WithRemedy(checks.Fixf("Restart the mesh agent, which hangs.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
 		return finding, "the mesh agent of this node does not respond"
 
 	case s.Contact != peer.Contact{}:
@@ -42,7 +46,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		finding = agentCheck.Fail(s, node, "the mesh agent of this node turns requests away: a limit is reached").
 			Got("%s", rateLimitErr).
 			Want("a response").
-			WithRemedy(checks.RunHere(diagnoseRateLimitCommand).Repeatable())
+			WithRemedy(diagnoseRateLimitRemedy)
 		return finding, "the mesh agent of this node turns requests away"
 
 	case !s.looksLikeConsul():
@@ -145,11 +149,12 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 		}
 	}
 
-	remedy := checks.RunHere(
-		"journalctl -u service-discover -n 50     # it needs 8300/tcp, 8301/tcp and 8301/udp of the servers, and their gossip key\n" +
-			showAdvertisedAddressCommand).Repeatable()
+	remedy := checks.Fixf("Read the agent's log, and check its address. " +
+		"It needs 8300/tcp, 8301/tcp and 8301/udp of the servers, and their gossip key.").
+		RunHere(agentLogCommand + "\n" + showAdvertisedAddressCommand).
+		Repeatable()
 	if !s.summary.someNodeSeesLeader {
-		remedy = remedy.Then(checks.Advise("or the mesh servers are down: run carbonio-check mesh on them"))
+		remedy = remedy.Then(checks.Fixf(`Run "carbonio-check mesh" on the mesh servers too, because they may be down.`))
 	}
 
 	return finding.
@@ -168,16 +173,16 @@ func (s meshState) judgeUnknownAgentToken() checks.Finding {
 	}
 	policy := cmp.Or(s.preferredMemberOfNode(s.Vantage).Name, rolePrefix+strings.ReplaceAll(s.Vantage, ".", "-"))
 
-	command := "token=$(consul acl token create -policy-name " + policy + " | awk '/^SecretID/ {print $2}')\n" +
-		`consul acl set-agent-token default "${token:?}"`
-	remedy := checks.Advise("with the administration token in CONSUL_HTTP_TOKEN (carbonio-check explain mesh.token):").
-		Then(checks.RunHere(command))
+	remedy := checks.Fixf("Give the agent a new token. "+
+		`First put the administration token into CONSUL_HTTP_TOKEN, as "carbonio-check explain mesh.token" shows.`).
+		RunHere(`token=$(consul acl token create -policy-name %s | awk '/^SecretID/ {print $2}')
+consul acl set-agent-token default "${token:?}"`, policy)
 
 	return agentCheck.Fail(s, s.Vantage,
 		"the mesh does not know the token of this node's agent: it refuses every request that has none of its own").
 		Got("ACL not found").
 		Want("a token with the policy %s", policy).
-		WithRemedy(remedy, policy)
+		WithRemedy(remedy)
 }
 
 // findingsWithoutAgent returns the findings of the checks that cannot be judged because the agent is unusable.

@@ -37,11 +37,11 @@ func (s meshState) judgeAutopilot() checks.Finding {
 	case len(s.awaitingVote) > 0 && health.Healthy:
 		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
 			"the mesh has %s and can lose none before %s has its vote", serverCount, joinServerNames(s.awaitingVote)).
-			WithRemedy(s.remedyWithAdminToken(recheckPeersCommand).Repeatable())
+			WithRemedy(s.awaitVoteRemedy())
 
 	case !health.Healthy || health.FailureTolerance < 1:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName, "the mesh has %s and can lose none", serverCount).
-			WithRemedy(s.remedyWithAdminToken(listPeersAndMembersCommand).Repeatable())
+			WithRemedy(s.listPeersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.classifyVotersByHealth().No).
 			CausedBy(raftPeersCheck.Ref(wholeMeshTargetName))
 
@@ -81,8 +81,7 @@ func (s meshState) unhealthyServersRemedy() checks.Remedy {
 		}
 	}
 
-	return cluster.RunOnEach(dead, restartAgentCommand).
-		Then(cluster.RunOnEach(lagging, inspectAgentCommand).Repeatable())
+	return recoverServersRemedy(dead, lagging)
 }
 
 // judgeAdminToken returns a finding on whether the administration token was found and Consul accepted it for reading

@@ -47,12 +47,15 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 			// of the smaller part report the split.
 			continue
 		}
+
+		remedy := checks.Fixf("Find out why this node's mesh has not joined the other one.").
+			RunHere("consul members\n" + inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName,
 			"there are two meshes: this node and %s report different leaders and different peers",
 			strings.Join(otherMesh, ", ")).
 			Got("%s", leaders).
 			Want("one leader").
-			WithRemedy(checks.RunHere("consul members\n" + diagnoseElectionCommand).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	}
 
 	return leaderCheck.Pass(s, wholeMeshTargetName,
@@ -64,16 +67,18 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 func (s meshState) judgeMissingLeader() checks.Finding {
 	reply, _ := s.findNoLeaderReply()
 	if s.summary.someNodeSeesLeader {
+		remedy := checks.Fixf("Find out why this node does not reach the leader on ports 8300 and 8301.").
+			RunHere(inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName, "this node sees no leader, although others do").
 			Got("%s", reply).
 			Want(`"IP:8300"`).
-			WithRemedy(checks.RunHere(diagnoseElectionCommand).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	}
 
 	finding := leaderCheck.Fail(s, wholeMeshTargetName, "the mesh has no leader").
 		Got("%s", reply).
 		Want(`"IP:8300"`).
-		WithRemedy(cluster.RunOnEach(s.servers, diagnoseElectionCommand).Repeatable()).
+		WithRemedy(runOnServers(diagnoseElectionAdvice, s.servers, inspectAgentCommand).Repeatable()).
 		AsOutage()
 	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
@@ -90,10 +95,12 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 	finding := leaderCheck.Unknown(s, wholeMeshTargetName,
 		"%s is named as the leader, but did not answer a request", leader)
 	if requestErr.Code == codeLeaderNotInGossip || requestErr.Code == codeNoServer {
+		remedy := checks.Fixf("Find out why the leader does not respond on ports 8300 and 8301.").
+			RunOn(serverName(leader).host(), inspectAgentCommand)
 		finding = leaderCheck.Fail(s, wholeMeshTargetName,
 			"%s is named as the leader, but requests do not reach it", leader).
 			Want("a response of the leader").
-			WithRemedy(checks.RunOn(leader, diagnoseElectionCommand).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	}
 	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader))
 }
@@ -151,9 +158,4 @@ func nodesWithPeers(states []meshState, peers []string) []string {
 	return cluster.NodeNames(xslices.Filter(states, func(state meshState) bool {
 		return state.Peers.succeeded() && slices.Equal(state.Peers.Value, peers)
 	}))
-}
-
-// electionLogRemedy returns the command that shows the recent elections on each server.
-func (s meshState) electionLogRemedy() checks.Remedy {
-	return cluster.RunOnEach(s.servers, grepRecentLogCommand+" leader").Repeatable()
 }

@@ -60,12 +60,8 @@ func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
 func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Finding {
 	remedy := s.forceLeaveRemedy(member.Name)
 	if member.Status == memberStatusAlive {
-		if _, err := netip.ParseAddr(member.Addr); err == nil {
-			remedy = checks.Advise("add its node to the inventory; or:").
-				Then(checks.RunOn(member.Addr, "systemctl disable --now service-discover"), remedy)
-		} else {
-			remedy = checks.Advise("add its node to the inventory, or disable service-discover there")
-		}
+		remedy = checks.Fixf("Add the node at %s to the inventory. If it is retired, disable service-discover there.",
+			member.Addr)
 	}
 
 	return membersCheck.Warn(s, member.Name,
@@ -104,22 +100,23 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 		return withMemberAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
 
 	case failures[member.Name] >= minFlappingFailures:
-		command := grepRecentLogCommand + "E 'probe|refute'     # look for 8301/udp, load or address translation"
+		remedy := checks.Fixf("Look for a blocked 8301/udp, high load or address translation.").
+			RunOn(name, grepRecentLogCommand+"E 'probe|refute'")
 		return membersCheck.Warn(s, name,
 			"%s is flapping: it was lost %d times within the last hour", name, failures[member.Name]).
 			Got("alive now, lost %d times", failures[member.Name]).
 			Want("alive all the time").
-			WithRemedy(checks.RunOn(name, command).Repeatable())
+			WithRemedy(remedy.Repeatable())
 
 	case s.hasInventory() && member.isServer() != node.Has(platform.ComponentMesh):
 		wantRole := formatServerOrAgent(node.Has(platform.ComponentMesh))
-		remedy := checks.Advise(
-			"correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on " + name + " as " + wantRole)
+		remedy := checks.Fixf(
+			"Correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on %s as %s.", name, wantRole)
 		return membersCheck.Fail(s, name,
 			"%s runs as %s, but is %s in the inventory", name, formatServerOrAgent(member.isServer()), wantRole).
 			Got("%s", member.Name).
 			Want("%s", wantRole).
-			WithRemedy(remedy, name)
+			WithRemedy(remedy)
 
 	case s.hasUnexpectedAddress(node, member):
 		finding := membersCheck.Warn(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
@@ -137,11 +134,13 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 		return membersCheck.Skip(s, node, "%s is joining the platform: Carbonio is not installed there yet", node)
 	}
 
+	remedy := checks.Fixf("Find out whether the node's mesh agent runs and was set up.").
+		RunOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
 	return membersCheck.Fail(s, node, "%s is not in the mesh", node).
 		Got("no member").
 		Want("alive").
 		CausedBy(unreachableNodeCauses(node)...).
-		WithRemedy(checks.RunOn(node, "systemctl status service-discover\npending-setups -a"))
+		WithRemedy(remedy.Repeatable())
 }
 
 // judgeDeadMember returns the failure for a node whose Consul member is not alive.
@@ -153,20 +152,24 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive
 	})
 	if len(dissenters) > 0 {
+		remedy := checks.Fixf("Find out why only some members reach the node. "+gossipPortsHint).
+			RunOn(node, grepRecentLogCommand+" probe")
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
-			WithRemedy(checks.RunOn(node, grepRecentLogCommand+" probe"+gossipPortsHint).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	}
 
 	// If the probing node sees no quorum, it may itself be cut off from a working mesh. Restarting a server that only
 	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
 	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.classifyVotersByHealth().Yes) < s.quorum()
 	if member.isServer() && lacksQuorum {
-		return finding.WithRemedy(checks.RunOn(node,
-			"systemctl start service-discover\njournalctl -u service-discover -n 50"+gossipPortsHint))
+		return finding.WithRemedy(checks.Fixf("Start the mesh server. "+gossipPortsHint).RunOn(node, startAgentCommand))
 	}
-	return finding.WithRemedy(checks.RunOn(node,
-		restartAgentCommand+gossipPortsHint+"\n"+showAdvertisedAddressCommand+"     # if it stays away: is this its address?"))
+
+	restart := checks.Fixf("Restart the node's mesh agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
+	checkAddress := checks.Fixf("If it does not rejoin, check that it advertises its own address.").
+		RunOn(node, showAdvertisedAddressCommand)
+	return finding.WithRemedy(restart.Then(checkAddress))
 }
 
 // unreachableNodeCauses returns the findings that would explain why a node is not alive in the mesh.
@@ -177,12 +180,13 @@ func unreachableNodeCauses(node string) []checks.FindingRef {
 // withMemberAddressRemedy adds to the finding the member's address, and commands that show where that address is
 // configured.
 func withMemberAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
-	command := "getent ahosts $(hostname -f)   # must show its own address and no other\n" +
-		showAdvertisedAddressCommand + "   # correct it there, and restart service-discover"
+	remedy := checks.Fixf("Make the node's name and the agent's configuration give only the node's own address, "+
+		"and then restart service-discover. These commands show both.").
+		RunOn(finding.Target, "getent ahosts $(hostname -f)\n"+showAdvertisedAddressCommand)
 	return finding.
 		Got("%s %s", member.Name, member.Addr).
 		Want("the address of the node").
-		WithRemedy(checks.RunOn(finding.Target, command).Repeatable())
+		WithRemedy(remedy.Repeatable())
 }
 
 // isUnreachableFromLeader reports whether the leader has marked the member's serfHealth check as failing.
@@ -255,11 +259,11 @@ func (s meshState) judgeFlapping() []checks.Finding {
 
 // forceLeaveRemedy returns the command that makes the mesh forget a member.
 func (s meshState) forceLeaveRemedy(memberName string) checks.Remedy {
-	if !checks.IsShellSafe(memberName) {
-		return s.remedyWithAdminToken("consul members     # this name has special characters: quote it for consul force-leave").
-			Repeatable()
-	}
-	return s.remedyWithAdminToken("consul force-leave " + memberName)
+	advice := checks.Fixf("Remove the dead member from the mesh.")
+	fallback := checks.Fixf(`Find the dead member in the list, and remove it with "consul force-leave".`)
+
+	return s.runWithAdminToken(advice, "consul force-leave %s", memberName).
+		Or(s.runWithAdminToken(fallback, "consul members").Repeatable())
 }
 
 func formatMemberStatus(status int) string {

@@ -2,18 +2,12 @@ package mesh
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
-)
-
-const (
-	listPeersAndMembersCommand = "consul operator raft list-peers; consul members"
-	recheckPeersCommand        = "consul operator raft list-peers     # in a minute"
 )
 
 // judgePeers returns a finding on whether the Raft peers are exactly the mesh servers, and all have a vote.
@@ -36,7 +30,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
 			"the mesh has %s: Carbonio uses 1 or 3 mesh servers", formatCount(len(peers), "peer")).
 			Got("%s", peerList).
-			WithRemedy(s.remedyWithAdminToken(listPeersAndMembersCommand).Repeatable())
+			WithRemedy(s.listPeersRemedy())
 
 	case len(foreign) > 0 && !s.Members.succeeded():
 		// These Raft peers have addresses that are not in the inventory, but they may be inventory nodes with a second
@@ -56,7 +50,8 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			WithRemedy(s.fixPeersRemedy(missing, foreign))
 
 	case len(s.nonVoters) > len(s.awaitingVote):
-		remedy := s.remedyWithAdminToken("consul operator autopilot get-config; consul operator raft list-peers")
+		advice := checks.Fixf("Find out why autopilot does not give the server a vote.")
+		remedy := s.runWithAdminToken(advice, "consul operator autopilot get-config\n"+listPeersCommand)
 		return raftPeersCheck.Fail(s, wholeMeshTargetName, "without a vote: %s", joinServerNames(s.nonVoters)).
 			Got("%s", peerList).
 			Want("every peer with a vote").
@@ -68,7 +63,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			joinServerNames(s.awaitingVote)).
 			Got("%s", peerList).
 			Want("every peer with a vote").
-			WithRemedy(s.remedyWithAdminToken(recheckPeersCommand).Repeatable())
+			WithRemedy(s.awaitVoteRemedy())
 	}
 
 	for _, other := range witnesses {
@@ -79,31 +74,28 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 				Got("%s: %s; %s: %s",
 					s.Vantage, strings.Join(s.Peers.Value, ", "), other.Vantage, strings.Join(other.Peers.Value, ", ")).
 				Want("the same peers").
-				WithRemedy(s.remedyWithAdminToken("consul operator raft list-peers").Repeatable())
+				WithRemedy(s.listPeersRemedy())
 		}
 	}
 	return raftPeersCheck.Pass(s, wholeMeshTargetName,
 		"the mesh has %s", formatCount(len(peers), "peer")).Got("%s", peerList)
 }
 
-// fixPeersRemedy returns commands that restart the missing servers and deal with the Raft peers that the inventory does
-// not list as servers. A peer that is known only by its address is removed. Any other peer must be added to the
-// inventory, or must leave the mesh.
+// fixPeersRemedy returns the remedy for missing servers, and for Raft peers that should not be servers.
+// Removing a peer can cost the mesh its quorum, so that step is advice, and not a command to paste.
 func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
-	// A server that is alive may have rejoined a moment ago, and the leader adds it to the peers by itself.
 	alive := xslices.Filter(missing, s.isAliveServer)
 	dead := xslices.Filter(missing, func(server serverName) bool { return !s.isAliveServer(server) })
 
-	remedy := cluster.RunOnEach(dead, restartAgentCommand).Then(cluster.RunOnEach(alive, inspectAgentCommand).Repeatable())
-	for _, peer := range foreign {
-		name := peer.Node()
-		if _, err := netip.ParseAddrPort(name); err == nil {
-			remedy = remedy.Then(
-				s.remedyWithAdminToken("consul operator raft remove-peer -address=" + name + "     # if it will not come back"))
-		} else if checks.IsShellSafe(name) {
-			remedy = remedy.Then(
-				checks.Advise("add "+name+" to [serviceDiscoverServers] in the inventory; or:"),
-				checks.RunOn(name, "consul leave"))
+	remedy := recoverServersRemedy(dead, alive)
+	for _, server := range foreign {
+		if server.host() != server.Node() {
+			advice := checks.Fixf("Find out which server had the address %s. Only if it will never return, remove it with "+
+				`"consul operator raft remove-peer -address=%[1]s".`, server)
+			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).Repeatable())
+		} else {
+			remedy = remedy.Then(checks.Fixf("Add %s to [serviceDiscoverServers] in the inventory. "+
+				`If it should not be a server, run "consul leave" there, which takes its services out of the mesh too.`, server))
 		}
 	}
 	return remedy

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 )
 
@@ -17,6 +18,8 @@ const (
 	// health check tests whether a PostgreSQL node still has the role (leader or replica) with which it last
 	// registered.
 	patroniServiceName = "carbonio-psql-cluster"
+
+	listUnitsCommand = "systemctl list-units --all 'carbonio-*'"
 )
 
 // serviceInstance is a Consul service on one node. If the service name is empty, it stands for the node itself.
@@ -95,7 +98,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
 		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
-		WithRemedy(checks.RunOn(instance.node, "systemctl list-units 'carbonio-*'").Repeatable())
+		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
 
 	if instance.service == patroniServiceName {
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
@@ -103,7 +106,8 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 			finding = serviceHealthCheck.Warn(s, instance.String(),
 				"PostgreSQL on %s does not have the role with which Patroni last registered it", instance.node).
 				Got("%s", lines[0]).
-				Want("passing")
+				Want("passing").
+				WithRemedy(finding.Remedy)
 		}
 		finding = finding.CausedBy(checks.PatroniRefs(instance.node)...)
 	}
@@ -112,24 +116,18 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	if isSidecar && xslices.All(failing, healthCheck.isSidecarAlias) {
 		finding = finding.CausedBy(serviceHealthCheck.Ref(serviceInstance{service: service, node: instance.node}.String()))
 	}
-
-	if unit := unitForService(instance.service); unit != "" {
-		command := fmt.Sprintf("systemctl status %s\njournalctl -u %[1]s -n 50", unit)
-		finding = finding.WithRemedy(checks.RunOn(instance.node, command).Repeatable())
-	}
 	return finding
 }
 
 // endMaintenanceRemedy returns the command that ends maintenance mode for a service, or for the whole node if
 // serviceID is empty.
 func endMaintenanceRemedy(node, serviceID string) checks.Remedy {
-	switch {
-	case serviceID == "":
-		return checks.RunOn(node, "consul maint -disable")
-	case checks.IsShellSafe(serviceID):
-		return checks.RunOn(node, "consul maint -disable -service="+serviceID)
+	advice := checks.Fixf("End maintenance mode, if the work is finished.")
+	if serviceID == "" {
+		return advice.RunOn(node, "consul maint -disable")
 	}
-	return checks.RunOn(node, "consul maint     # lists what is in maintenance mode").Repeatable()
+	return advice.RunOn(node, "consul maint -disable -service=%s", serviceID).
+		Or(checks.Fixf("List what is in maintenance mode.").RunOn(node, "consul maint").Repeatable())
 }
 
 // isSidecarAlias reports whether this is a sidecar's alias check, which fails whenever the service's check does.
@@ -137,28 +135,40 @@ func (c healthCheck) isSidecarAlias() bool {
 	return strings.HasPrefix(c.Name, "Connect Sidecar Aliasing")
 }
 
-// unitOverridesByService maps a Consul service to its systemd unit, if the two names differ. On Ubuntu 22.04 and RHEL
-// 8, zmcontrol manages Carbonio's services instead, and systemctl prints a note to that effect.
-var unitOverridesByService = map[string]string{
-	"carbonio-mailbox": "carbonio-appserver.target",
-	"carbonio-mta":     "carbonio-mta.target",
-	"carbonio-proxy":   "carbonio-proxy.target",
-	patroniServiceName: "patroni.service",
+// isDatabase reports whether the instance stands for a PostgreSQL database, as carbonio-files-db does. Such a service
+// has no unit. Its health check only connects to 127.0.0.1:5432 (package/carbonio-files-db.hcl in carbonio-files-db).
+func (i serviceInstance) isDatabase() bool {
+	return strings.HasPrefix(i.service, "carbonio-") && strings.HasSuffix(i.service, "-db")
 }
 
-// unitForService returns the systemd unit of a Consul service, or "" if the service is not Carbonio's.
-// For an empty service name, which stands for the node itself, it returns the agent's unit.
-func unitForService(service string) string {
-	name, isSidecar := strings.CutSuffix(service, sidecarSuffix)
+// unitOverridesByService lists the Consul services that a unit of another product or service runs.
+var unitOverridesByService = map[string]string{
+	patroniServiceName:                    "patroni",
+	"carbonio-prometheus-rabbit-exporter": "carbonio-message-broker",
+}
+
+// zmcontrolUnits are the units of Consul services that do not exist where zmcontrol starts the mail services.
+var zmcontrolUnits = []string{
+	"carbonio-appserver", "carbonio-postfix", "carbonio-antivirus", "carbonio-nginx", "carbonio-memcached",
+}
+
+// inspectInstanceRemedy returns the commands that show why the program behind a service instance does not work.
+func (s meshState) inspectInstanceRemedy(instance serviceInstance) checks.Remedy {
+	node := instance.node
+	unit := cmp.Or(unitOverridesByService[instance.service], checks.UnitOfMeshService(instance.service))
+	system := cmp.Or(s.scope.Vantage(node).OS, s.scope.Vantage(s.Vantage).OS)
+
 	switch {
-	case service == "":
-		return "service-discover"
-	case !strings.HasPrefix(name, "carbonio-") || !checks.IsShellSafe(name):
-		return ""
-	case isSidecar:
-		return name + "-sidecar.service"
+	case instance.isDatabase():
+		return checks.Fixf("Find out why neither PostgreSQL nor HAProxy accepts connections on port 5432.").
+			RunOn(node, "systemctl list-units --all 'postgresql*' 'patroni*' 'haproxy*'\nss -ltnp 'sport = :5432'")
+	case instance.service != "" && !strings.HasPrefix(instance.service, "carbonio-"):
+		return checks.Fixf("Check the program that registered the service %s on %s.", instance.service, node)
+	case system.UsesZmcontrol() && slices.Contains(zmcontrolUnits, unit):
+		return checks.Fixf("Find out which mail service is stopped.").RunOn(node, "%s", fix.AsZextras("zmcontrol status"))
 	}
-	return cmp.Or(unitOverridesByService[name], name+".service")
+	return checks.Fixf("Find out why %s does not work.", unit).
+		RunOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit)
 }
 
 // judgeMissingSidecars returns a warning for each service instance that lacks a sidecar proxy although the same service
@@ -175,13 +185,14 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 			}
 
 			sidecar := serviceInstance{service: service + sidecarSuffix, node: s.nodeOfMember(memberName)}
+			remedy := checks.Fixf("Run the pending setups, which register the sidecar. "+
+				"The command asks for the cluster credential password.").
+				RunOn(sidecar.node, "pending-setups -a")
 			finding := serviceHealthCheck.Warn(s, sidecar.String(),
 				"%s has no sidecar on %s, but has one on other nodes", service, sidecar.node).
 				Got("no sidecar").
-				Want("%s%s", service, sidecarSuffix)
-			if unit := unitForService(sidecar.service); unit != "" {
-				finding = finding.WithRemedy(checks.RunOn(sidecar.node, "systemctl restart "+unit+"\npending-setups -a"))
-			}
+				Want("%s%s", service, sidecarSuffix).
+				WithRemedy(remedy)
 			findings = append(findings, finding)
 		}
 	}

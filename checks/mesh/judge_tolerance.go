@@ -127,13 +127,14 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 		return failureToleranceCheck.Warn(s, wholeMeshTargetName,
 			"the mesh can lose no server before %s has its vote", joinServerNames(s.awaitingVote)).
 			Got("%s", got).
-			WithRemedy(s.remedyWithAdminToken(recheckPeersCommand).Repeatable())
+			WithRemedy(s.awaitVoteRemedy())
 	}
 
 	notWorking := s.classifyVotersByHealth().No
+	advice := checks.Fixf("Find out why a mesh server does not work.")
 	finding := failureToleranceCheck.Fail(s, wholeMeshTargetName, "the mesh will stop if one more server is lost").
 		Got("%s", got).
-		WithRemedy(cluster.RunOnEach(notWorking, inspectAgentCommand).Repeatable())
+		WithRemedy(runOnServers(advice, notWorking, inspectAgentCommand).Repeatable())
 	return cluster.CausedByMembers(finding, membersCheck, notWorking).
 		CausedBy(raftPeersCheck.Ref(wholeMeshTargetName), autopilotCheck.Ref(wholeMeshTargetName))
 }

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -19,7 +20,9 @@ type consulDaemonMode struct {
 
 var consulDaemonModePattern = regexp.MustCompile(`(?m)^ExecStart=\S*/service-discoverd (agent|server)\b`)
 
-const removeServerFromLDAPCommand = "su - zextras -c 'zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover' && systemctl start service-discover"
+var removeServerFromLDAPRemedy = checks.Fixf("Remove this node from the mesh servers in LDAP, and start its agent.").
+	RunHere("%s", fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover")).
+	Do(fix.StartUnit{Unit: agentUnit})
 
 // ldapTargets lists what the LDAP probe examines: a single item for the local node. The item records whether the node's
 // systemd unit starts a Consul server or a client agent. The inventory is not trusted for this, because it may omit a
@@ -63,7 +66,7 @@ func judgeLDAPServerEntry(result checks.ProbeResult[consulDaemonMode, []string])
 			node).
 			Got("zimbraServiceEnabled: %s", enabledText).
 			Want("no service-discover").
-			WithRemedy(checks.RunHere(removeServerFromLDAPCommand))
+			WithRemedy(removeServerFromLDAPRemedy)
 	case isAgent:
 		return ldapServerEntryCheck.Pass(result, node,
 			"%s has a mesh agent, and the directory does not list it as a server", node)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -48,20 +49,6 @@ const (
 	agentTimeout = 12 * time.Second
 	// ldapTimeout is the time limit for the LDAP probe. It is long because the query starts a JVM.
 	ldapTimeout = time.Minute
-)
-
-// These commands are the building blocks of the remedies.
-const (
-	restartAgentCommand = "systemctl restart service-discover"
-	inspectAgentCommand = "systemctl status service-discover; journalctl -u service-discover -n 50"
-	// grepRecentLogCommand searches the last hour of the agent's log. The caller appends the pattern.
-	grepRecentLogCommand = "journalctl -u service-discover --since -1h | grep -i"
-	// showAdvertisedAddressCommand prints the address that a node advertises to the other members.
-	showAdvertisedAddressCommand = "grep -rE '(bind|advertise)_addr' /etc/zextras/service-discover"
-	// diagnoseElectionCommand shows why the servers do not elect a leader.
-	diagnoseElectionCommand = "systemctl status service-discover\njournalctl -u service-discover -n 50     # most mesh servers must run and reach each other on ports 8300 and 8301"
-
-	gossipPortsHint = "     # 8301/tcp and 8301/udp must be open in both directions, without address translation"
 )
 
 var meshTokenSetting = checks.SecretSetting("logins.mesh_token",
@@ -107,8 +94,8 @@ var agentCheck = &checks.Check{
 	Why: "Every service of the node finds the others through its own agent. Without it they cannot reach the " +
 		"others, and the others cannot find them.",
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
-	Remedy: checks.RunHere(`systemctl restart service-discover
-journalctl -u service-discover -n 50     # it does not start while LDAP is down`),
+	Remedy: checks.Fixf("Start the mesh agent, and read its log. It does not start while LDAP is down.").
+		RunHere(startAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
 	Probes:  agentProbeList,
@@ -120,7 +107,7 @@ var leaderCheck = &checks.Check{
 	Why: "Without a leader nothing can be registered or looked up, no database leader is elected, and " +
 		"Carbonio's services stop one by one. Two leaders mean two separate meshes.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
-	Remedy: checks.Run(diagnoseElectionCommand),
+	Remedy: diagnoseElectionAdvice.Run(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2"),
@@ -136,7 +123,7 @@ var raftPeersCheck = &checks.Check{
 		"fails; a peer that will not come back still counts towards the majority.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/peers\n" +
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
-	Remedy: checks.Run(restartAgentCommand + "     # on the server that is missing or has no vote"),
+	Remedy: checks.Fixf("Read the log on the server that is missing or has no vote.").Run(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("three for quorum"),
 		platform.SourceInstallPlaybook.WithDetail("consul_checks"),
@@ -151,7 +138,7 @@ var membersCheck = &checks.Check{
 	Why: "Services on a node that is not alive in the mesh cannot be found. A flapping node takes its services " +
 		"with it each time.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
-	Remedy:  checks.Run(restartAgentCommand + gossipPortsHint),
+	Remedy:  checks.Fixf("Read the log on the node that is not alive. " + gossipPortsHint).Run(inspectAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
@@ -162,7 +149,7 @@ var autopilotCheck = &checks.Check{
 	Title:  "The mesh reports itself healthy, and can lose a server",
 	Why:    "Autopilot is the mesh's own view of its servers: alive, caught up with the leader, stable.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
-	Remedy: checks.Run(restartAgentCommand + "     # on the unhealthy server"),
+	Remedy: checks.Fixf("Read the log on the unhealthy server.").Run(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceConsulDocs.WithDetail("operator/autopilot"),
 		platform.SourceManualScenarioHA,
@@ -177,7 +164,7 @@ var serviceHealthCheck = &checks.Check{
 	Why: "The mesh sends no traffic to a service whose check is critical, whatever systemctl says: the service " +
 		"is as good as stopped.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/health/state/critical",
-	Remedy: checks.Run("systemctl list-units 'carbonio-*'     # on that node"),
+	Remedy: checks.Fixf("Look for a stopped unit on the node of the service.").Run(listUnitsCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceCoreRepo.WithDetail("the .hcl files of the services"),
@@ -193,7 +180,7 @@ var failureToleranceCheck = &checks.Check{
 	Why: "The mesh works while more than half of its servers do. Without it PostgreSQL accepts no writes after " +
 		"30 seconds, and services cannot find each other.",
 	Manual: "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
-	Remedy: checks.Run(restartAgentCommand + "     # on the mesh server that is down"),
+	Remedy: checks.Fixf("Start service-discover on the mesh server that is down.").Run(startAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
@@ -209,7 +196,8 @@ var adminTokenCheck = &checks.Check{
 	Why: "Only with this token does the mesh report which servers have a vote and what autopilot says about " +
 		"them. Members and services are visible without it, because each agent has its own token.",
 	Manual: "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
-	Remedy: checks.Advise("run carbonio-check as root on a mesh server, which holds the token, or name a file with the token under logins.mesh_token in the configuration"),
+	Remedy: checks.Fixf("Run carbonio-check as root on a mesh server, which holds the token, " +
+		"or name a file with the token under logins.mesh_token in the configuration."),
 	Sources: []platform.Source{
 		platform.SourceManualTroubleshooting.WithDetail("mesh"),
 		platform.SourceServiceDiscoverRepo,
@@ -225,7 +213,8 @@ var ldapServerEntryCheck = &checks.Check{
 		"there, nor on an agent that is: the next reboot takes the node out of the mesh. Setting up a second " +
 		"directory master is known to remove the entry.",
 	Manual: "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
-	Remedy: checks.RunHere("su - zextras -c 'zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover'"),
+	Remedy: checks.Fixf("List this node as a mesh server in LDAP.").RunHere("%s", fix.AsZextras(
+		"zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover")),
 	Sources: []platform.Source{
 		platform.SourceManualRedundantStatus,
 		platform.SourceServiceDiscoverRepo,
@@ -241,7 +230,8 @@ var pendingSetupsCheck = &checks.Check{
 	Why: "A package that was installed or upgraded leaves its registration in the mesh to a script. Until that " +
 		"has run, the service has no credentials, cannot be found, or keeps its old settings.",
 	Manual: "ls /etc/zextras/pending-setups.d",
-	Remedy: checks.RunHere("pending-setups -a     # as root; asks for the cluster credential password"),
+	Remedy: checks.Fixf("Run the waiting scripts. The command asks for the cluster credential password.").
+		RunHere("pending-setups -a"),
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"),
 		platform.SourceManualPendingSetups,

@@ -145,5 +145,26 @@ func TestSetting(t *testing.T) {
 func TestOddNames(t *testing.T) {
 	require.NotContains(t, meshState{servers: []serverName{"$(reboot)"}}.forceLeaveRemedy("$(reboot)").String(),
 		"reboot")
-	require.Empty(t, unitForService("carbonio-$(reboot)"))
+	require.True(t, meshState{}.inspectInstanceRemedy(serviceInstance{"carbonio-$(reboot)", "a"}).IsRefused())
+}
+
+func TestRemediesNameOnlyUnitsThatExist(t *testing.T) {
+	tests := []struct{ service, ubuntuVersion, want string }{
+		{"carbonio-files", "24.04", "systemctl status carbonio-files\n"},
+		{"carbonio-files-db", "24.04", "'postgresql*'"},
+		{"carbonio-files-db-sidecar-proxy", "24.04", "systemctl status carbonio-files-db-sidecar\n"},
+		{"carbonio-mailbox-admin", "24.04", "systemctl status carbonio-appserver\n"},
+		{"carbonio-clamav", "24.04", "systemctl status carbonio-antivirus\n"},
+		{"carbonio-clamav", "22.04", "zmcontrol status"},
+		{"carbonio-files", "22.04", "systemctl status carbonio-files\n"},
+		{"grafana", "24.04", "Check the program"},
+	}
+
+	for _, test := range tests {
+		state := meshState{scope: checkstest.Scope(checkstest.Node("a", ""))}
+		state.scope.Vantages[0].OS.Version = test.ubuntuVersion
+
+		remedy := state.inspectInstanceRemedy(serviceInstance{service: test.service, node: "a"})
+		require.Contains(t, remedy.String(), test.want, test)
+	}
 }

@@ -3,6 +3,7 @@ package mesh
 import (
 	"cmp"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -60,6 +61,14 @@ type serverName string
 
 // Node returns the server's name as a string. It implements [cluster.Member].
 func (n serverName) Node() string { return string(n) }
+
+// host returns the machine on which to run commands for the server: its node, or its address without the port.
+func (n serverName) host() string {
+	if address, err := netip.ParseAddrPort(string(n)); err == nil {
+		return address.Addr().String()
+	}
+	return string(n)
+}
 
 func joinServerNames(servers []serverName) string {
 	return strings.Join(cluster.NodeNames(servers), ", ")

@@ -1,0 +1,85 @@
+package mesh
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+)
+
+const (
+	// agentUnit is the systemd unit of Consul, on servers and client agents alike.
+	agentUnit = "service-discover"
+
+	restartAgentCommand = "systemctl restart " + agentUnit
+	agentLogCommand     = "journalctl -u " + agentUnit + " -n 50"
+	inspectAgentCommand = "systemctl status " + agentUnit + "\n" + agentLogCommand
+	startAgentCommand   = "systemctl start " + agentUnit + "\n" + agentLogCommand
+	// grepRecentLogCommand searches the last hour of the agent's log. The caller appends the pattern.
+	grepRecentLogCommand = "journalctl -u " + agentUnit + " --since -1h | grep -i"
+	// showAdvertisedAddressCommand prints the address that a node advertises to the other members.
+	showAdvertisedAddressCommand = "grep -rE '(bind|advertise)_addr' /etc/zextras/service-discover"
+	listPeersCommand             = "consul operator raft list-peers"
+
+	// exportAdminTokenCommand is the manual's command for loading the administration token. It prompts for a password.
+	exportAdminTokenCommand = "export CONSUL_HTTP_TOKEN=$(gpg -qdo - " + credentialsPath +
+		" | tar xOf - " + aclSecretFileName + " | jq .SecretID -r)"
+
+	gossipPortsHint = "8301/tcp and 8301/udp must be open in both directions, without address translation."
+)
+
+var diagnoseElectionAdvice = checks.Fixf(
+	"Find out why no leader is elected. Most mesh servers must run, and reach each other on ports 8300 and 8301.")
+
+// runOnServers returns the advice followed by the same commands for each server, or nil if there is no server.
+func runOnServers(advice checks.Remedy, servers []serverName, commands shell.Format) checks.Remedy {
+	if len(servers) == 0 {
+		return nil
+	}
+
+	remedy := advice
+	for _, server := range servers {
+		remedy = remedy.RunOn(server.host(), commands)
+	}
+	return remedy
+}
+
+// runWithAdminToken returns the advice followed by commands that need the administration token.
+// They run on a server, because only servers hold the token.
+func (s meshState) runWithAdminToken(advice checks.Remedy, format shell.Format, args ...any) checks.Remedy {
+	commands := shell.Lines(shell.Commandf(exportAdminTokenCommand), shell.Commandf(format, args...))
+	if len(s.servers) == 0 {
+		return advice.Run("%s", commands)
+	}
+
+	firstAlive := max(slices.IndexFunc(s.servers, s.isAliveServer), 0)
+	return advice.RunOn(s.servers[firstAlive].host(), "%s", commands)
+}
+
+// recoverServersRemedy returns commands that restart the dead servers, and that inspect those that are alive.
+// A server that is alive may have rejoined a moment ago, and then recovers by itself.
+func recoverServersRemedy(dead, alive []serverName) checks.Remedy {
+	restart := checks.Fixf("Restart service-discover on the server that has dropped out of the mesh.")
+	inspect := checks.Fixf("Find out why a server that is alive does not follow the leader.")
+
+	return runOnServers(restart, dead, restartAgentCommand).
+		Then(runOnServers(inspect, alive, inspectAgentCommand).Repeatable())
+}
+
+// listPeersRemedy returns the commands that show the Raft peers and the gossip members.
+func (s meshState) listPeersRemedy() checks.Remedy {
+	advice := checks.Fixf("Compare the Raft peers with the members, to find the server that is missing or extra.")
+	return s.runWithAdminToken(advice, listPeersCommand+"\nconsul members").Repeatable()
+}
+
+// awaitVoteRemedy returns the command that shows whether a server that has just rejoined has got its vote.
+func (s meshState) awaitVoteRemedy() checks.Remedy {
+	advice := checks.Fixf("Wait a minute, and confirm that every server is a voter.")
+	return s.runWithAdminToken(advice, listPeersCommand).Repeatable()
+}
+
+// electionLogRemedy returns the command that shows the recent elections on each server.
+func (s meshState) electionLogRemedy() checks.Remedy {
+	advice := checks.Fixf("Check again in a minute. If the leader keeps changing, read the logs of the elections.")
+	return runOnServers(advice, s.servers, grepRecentLogCommand+" leader").Repeatable()
+}
