@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 )
@@ -24,6 +25,11 @@ type mailDaemon struct {
 	script string
 }
 
+var (
+	clamdDaemon     = mailDaemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"}
+	freshclamDaemon = mailDaemon{name: "freshclam", unit: "carbonio-freshclam", script: "zmfreshclamctl"}
+)
+
 // isStarting reports whether systemd is still starting the daemon.
 // The pause before a restart after a crash does not count as starting.
 func (d mailDaemon) isStarting(ctx context.Context, host checks.Host) bool {
@@ -34,13 +40,18 @@ func (d mailDaemon) isStarting(ctx context.Context, host checks.Host) bool {
 	return err == nil && units[0].Active == "activating" && units[0].Sub != "auto-restart"
 }
 
-// restartRemedy returns the command that restarts the daemon, or nil if its unit is unknown.
-func (d mailDaemon) restartRemedy() checks.Remedy {
+// restartRemedy returns the command that restarts the daemon on a node with the given system.
+// It returns nil if the daemon's unit is unknown.
+func (d mailDaemon) restartRemedy(system checks.OS) checks.Remedy {
 	if d.unit == "" {
 		return nil
 	}
-	return checks.RunHere(
-		"systemctl restart " + d.unit + "     # Ubuntu 22.04, RHEL 8: " + wrapCommandAsZextras(d.script+" restart"))
+
+	advice := checks.Fixf("Restart %s.", d.name)
+	if system.UsesZmcontrol() {
+		return advice.RunHere("%s", fix.AsZextras("%s restart", d.script))
+	}
+	return advice.RunHere("systemctl restart %s", d.unit)
 }
 
 // handshakeFunc performs the first exchange of a protocol on an open connection, and returns the outcome.

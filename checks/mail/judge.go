@@ -17,10 +17,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeLDAPLookup(scope, result))
 	}
 	for result := range filtersProbe.Results(observations) {
-		findings = append(findings, judgeFilters(result)...)
+		findings = append(findings, judgeFilters(scope, result)...)
 	}
 	for result := range unixSocketProbe.Results(observations) {
-		findings = append(findings, judgeUnixSocket(result))
+		findings = append(findings, judgeUnixSocket(scope, result))
 	}
 	for result := range antivirusProbe.Results(observations) {
 		findings = append(findings, judgeAntivirus(scope, result))
@@ -31,8 +31,5 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range mailFlowProbe.Results(observations) {
 		findings = append(findings, judgeMailFlow(result))
 	}
-	return append(findings, judgeOpenRelays(observations)...), nil
+	return append(findings, judgeOpenRelays(scope, observations)...), nil
 }
-
-// wrapCommandAsZextras returns a shell command that runs command as the user zextras.
-func wrapCommandAsZextras(command string) string { return "su - zextras -c '" + command + "'" }

@@ -8,6 +8,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
+const clamdLogCommand = "tail /opt/zextras/log/clamd.log"
+
 // judgeAntivirus returns a finding on whether clamd responds and has current signatures.
 func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) checks.Finding {
 	mta := result.Target.Name
@@ -19,7 +21,9 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 	case clamd.Running:
 		return antivirusCheck.Warn(result, mta,
 			"clamd runs, but does not listen yet: after a start it loads its signatures for up to a minute").
-			WithRemedy(checks.RunHere("tail /opt/zextras/log/clamd.log").Repeatable())
+			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd still does not listen.").
+				RunHere(clamdLogCommand).
+				Repeatable())
 	case clamd.Disabled:
 		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
 	case clamd.EnabledErr != checks.ProbeError{}:
@@ -27,7 +31,9 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 			"nothing listens on port %s, and the virus scanner may or may not be enabled on this node: %s",
 			strconv.Itoa(clamdPort), clamd.EnabledErr)
 	case clamd.State != peer.Open:
-		return antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).Want("PONG")
+		return antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
+			Want("PONG").
+			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).RunHere(clamdLogCommand))
 	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":
 		return antivirusCheck.Unknown(result, mta, "the virus scanner responds, but does not report its version")
 	}
@@ -40,8 +46,9 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	clamd, _ := result.Data()
 
 	// A restart is enough, because freshclam downloads new signatures when it starts.
-	updateRemedy := checks.RunHere(
-		"systemctl restart carbonio-freshclam     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmfreshclamctl restart'\ntail /opt/zextras/log/freshclam.log")
+	updateRemedy := freshclamDaemon.restartRemedy(scope.Vantage(mta).OS).
+		Then(checks.Fixf("Check in its log that it has downloaded new signatures.").
+			RunHere("tail /opt/zextras/log/freshclam.log"))
 	if clamd.Signatures.IsZero() {
 		return antivirusCheck.Fail(result, mta, "the virus scanner has no daily signatures").
 			Got("%s", clamd.Version).

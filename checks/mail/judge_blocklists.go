@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -120,28 +122,19 @@ func formatBlocklistReplies(lists []blocklist) checks.TextLines {
 	})
 }
 
-// shellSafeBlocklistPattern matches a configured blocklist that is safe to put inside shell quotes.
-// It does not match a blocklist whose secret subscription key was redacted.
-var shellSafeBlocklistPattern = regexp.MustCompile(`^\w[\w.-]*(=[\d.;\[\]]+)?(\*\d+)?$`)
-
 // removeBlocklistsRemedy returns commands that remove the blocklists from Carbonio's global configuration, which is
-// where the admin panel stores them. It returns nil if a blocklist cannot be quoted safely for the shell.
+// where the admin panel stores them. The remedy is refused for a list whose secret subscription key was redacted.
 func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
-	var commands []string
-	for _, list := range lists {
-		isSafe := shellSafeBlocklistPattern.MatchString(list.Entry) &&
-			(list.Restriction == "" || checks.IsShellSafe(list.Restriction))
-		if !isSafe {
-			return nil
+	commands := xslices.Map(lists, func(list blocklist) shell.Command {
+		if strings.Contains(list.Entry, "…") {
+			return shell.Refused
 		}
-
-		command := `carbonio prov mcf -zimbraMtaPostscreenDnsblSites "` + list.Entry + `"`
-		if list.Restriction != "" {
-			command = `carbonio prov mcf -zimbraMtaRestriction "` + list.Restriction + " " + list.Entry + `"`
+		if list.Restriction == "" {
+			return fix.AsZextras("carbonio prov mcf -zimbraMtaPostscreenDnsblSites %s", list.Entry)
 		}
-		commands = append(commands, wrapCommandAsZextras(command))
-	}
+		return fix.AsZextras("carbonio prov mcf -zimbraMtaRestriction %s", list.Restriction+" "+list.Entry)
+	})
 
-	return checks.Advise("until the list answers properly, do without it, on all MTAs:").
-		Then(checks.RunOn(node, strings.Join(commands, "\n")))
+	return checks.Fixf("Stop using the list on all MTAs, until it answers properly.").
+		RunOn(node, "%s", shell.Lines(commands...))
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // judgeFilters returns a finding for each filter that Postfix uses on an MTA.
-func judgeFilters(result checks.LocalResult[[]mailFilter]) []checks.Finding {
+func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) []checks.Finding {
 	node := result.Target.Name
 	filters, ok := result.Data()
 	if !ok {
@@ -24,7 +24,7 @@ func judgeFilters(result checks.LocalResult[[]mailFilter]) []checks.Finding {
 
 	var findings []checks.Finding
 	for _, filter := range filters {
-		finding := judgeFilter(result, node, filter)
+		finding := judgeFilter(result, scope.Vantage(node).OS, node, filter)
 		if unit := filter.daemon().unit; unit != "" {
 			finding = finding.CausedBy(checks.UnitRef(unit, node)).CausedBy(earlierPortsByUnit[unit]...)
 			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))
@@ -35,7 +35,7 @@ func judgeFilters(result checks.LocalResult[[]mailFilter]) []checks.Finding {
 }
 
 // judgeFilter returns a finding on whether one filter responds in its protocol.
-func judgeFilter(basis checks.Basis, node string, filter mailFilter) checks.Finding {
+func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailFilter) checks.Finding {
 	target := checks.ServiceTarget(filter.Address, node)
 	daemon := filter.daemon()
 
@@ -58,5 +58,5 @@ func judgeFilter(basis checks.Basis, node string, filter mailFilter) checks.Find
 	if filter.State == peer.WrongProtocol {
 		return finding
 	}
-	return finding.WithRemedy(daemon.restartRemedy())
+	return finding.WithRemedy(daemon.restartRemedy(system))
 }

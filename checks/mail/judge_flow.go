@@ -28,8 +28,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 			Got("%s", delivery.Refusal).
 			Want("250 Ok")
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
-		remedy := checks.Advise(
-			"delete the message with the subject \"" + testMessageSubject + "\" from the test mailbox")
+		remedy := checks.Fixf(`Delete the message with the subject "%s" from the test mailbox.`, testMessageSubject)
 		return mailFlowCheck.Warn(result, mta,
 			"a message through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID).
@@ -50,9 +49,10 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 			WithEvidence("message", "%s", messageID).
 			Want("it arrives within seconds").
 			CausedBy(queueCheck.Ref(mta)).
-			WithRemedy(traceMessageRemedy(mta, delivery.ID), mta, delivery.ID)
+			WithRemedy(traceMessageRemedy(mta, delivery.ID))
 	case delivery.Folder != inboxFolder:
-		remedy := checks.RunOn(mta, "grep 'amavis' /var/log/carbonio.log | tail     # what made it spam")
+		remedy := checks.Fixf("Look up which tests made amavis take the message for spam.").
+			RunOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,
 			"a message through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy.Repeatable())
@@ -60,9 +60,9 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 	return mailFlowCheck.Pass(result, mta, "a message through %s arrived after %s, and was removed", mta, transitTime)
 }
 
-// traceMessageRemedy returns a command that prints the MTA's log lines for the message with the given Message-ID.
+// traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.
 func traceMessageRemedy(mta, messageID string) checks.Remedy {
-	command := "for id in $(sed -n 's/.*: \\([0-9A-Za-z]*\\): message-id=<" + messageID +
-		"@.*/\\1/p' /var/log/carbonio.log); do grep \"$id\" /var/log/carbonio.log; done"
-	return checks.RunOn(mta, command).Repeatable()
+	return checks.Fixf("Find the message in the log. Further lines with its queue ID show where it went.").
+		RunOn(mta, "grep -F -A 10 %s %s", messageID, mailLogPath).
+		Repeatable()
 }

@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 )
@@ -23,13 +25,13 @@ var rfc5737ExampleAddresses = []netip.Addr{
 // judgeOpenRelays returns findings on whether each MTA lets outsiders relay mail. It judges Postfix's list of trusted
 // networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
 // A test is conclusive only if it came from outside mynetworks, because an MTA relays for those networks by design.
-func judgeOpenRelays(observations checks.Observations) []checks.Finding {
+func judgeOpenRelays(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 
 	networksByMTA := map[string]mynetworksData{}
 	for result := range mynetworksProbe.Results(observations) {
 		networksByMTA[result.Target.Name], _ = result.Data()
-		findings = append(findings, judgeMynetworks(result))
+		findings = append(findings, judgeMynetworks(scope, result))
 	}
 
 	for result := range openRelayProbe.Results(observations) {
@@ -40,7 +42,7 @@ func judgeOpenRelays(observations checks.Observations) []checks.Finding {
 
 // judgeMynetworks returns a failure if Postfix's mynetworks lets outsiders relay mail.
 // It never returns a pass, because other Postfix parameters can open the relay too.
-func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
+func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksData]) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -54,18 +56,47 @@ func judgeMynetworks(result checks.LocalResult[mynetworksData]) checks.Finding {
 			Got("%s", mynetworks)
 	}
 
-	finding := openRelayCheck.Fail(result, mta, "%s is an open relay: its mynetworks includes outside addresses", mta).
+	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add any other machine that must relay mail.")
+	return openRelayCheck.Fail(result, mta, "%s is an open relay: its mynetworks includes outside addresses", mta).
 		Got("%s", mynetworks).
-		Want("the platform's own networks only")
+		Want("the platform's own networks only").
+		WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks))
+}
 
-	// Collect the networks that should stay in Postfix's mynetworks. The suggested command puts them in shell quotes.
-	// That is safe only for IP addresses and networks, whose only shell metacharacters are the brackets of IPv6.
-	remaining := xslices.Filter(data.Networks, func(entry string) bool { return !networkIncludesOutsiders(entry) })
-	if !xslices.All(remaining, isAddressOrCIDR) {
-		return finding
+// correctMynetworksRemedy returns the advice with a command that replaces each faulty entry of mynetworks by the
+// addresses of the known nodes in it, so that these nodes can still send mail.
+// It returns nil if mynetworks has a file, a table or an exclusion, whose meaning depends on the order of the entries.
+func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta string, entries []string) checks.Remedy {
+	if !xslices.All(entries, isAddressOrCIDR) {
+		return nil
 	}
-	command := "carbonio prov ms " + mta + ` zimbraMtaMyNetworks "` + strings.Join(remaining, " ") + `"`
-	return finding.WithRemedy(checks.RunOn(mta, wrapCommandAsZextras(command)), mta)
+
+	faulty := mynetworksData{Networks: xslices.Filter(entries, networkIncludesOutsiders)}
+	corrected := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
+		return !slices.Contains(faulty.Networks, entry)
+	})}
+
+	// Amavis and the node's own programs submit mail from the loopback address.
+	clients := []netip.Addr{netip.MustParseAddr("127.0.0.1")}
+	for _, node := range scope.Topology.Nodes {
+		clients = append(clients, node.Address)
+	}
+	for _, client := range clients {
+		if faulty.includesClient(client) == cluster.Yes && corrected.includesClient(client) != cluster.Yes {
+			corrected.Networks = append(corrected.Networks, formatMynetworksEntry(netip.PrefixFrom(client, client.BitLen())))
+		}
+	}
+
+	return advice.RunOn(mta, "%s",
+		fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(corrected.Networks, " ")))
+}
+
+// formatMynetworksEntry returns a network as Postfix spells it, with an IPv6 address in brackets.
+func formatMynetworksEntry(network netip.Prefix) string {
+	if network.Addr().Is6() {
+		return fmt.Sprintf("[%s]/%d", network.Addr(), network.Bits())
+	}
+	return network.String()
 }
 
 // networkIncludesOutsiders reports whether a network in Postfix's mynetworks is too wide.
@@ -98,13 +129,13 @@ func judgeOpenRelayAttempt(
 			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
 
 	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
-		command := wrapCommandAsZextras(carbonio.PostconfPath+" smtpd_relay_restrictions") +
-			"     # must contain reject_unauth_destination"
+		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions, whose value this command shows.").
+			RunOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
 		return openRelayCheck.Fail(result, mta,
 			"%s is an open relay: it accepts a message from %s to another domain", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
-			WithRemedy(checks.RunOn(mta, command).Repeatable())
+			WithRemedy(remedy.Repeatable())
 	case attempt.Accepted:
 		return openRelayCheck.Skip(result, mta,
 			"%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it is an open relay",

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -45,8 +46,8 @@ const (
 	clamdPort     = 3310
 	clamdAddress  = "127.0.0.1:3310"
 	postqueuePath = "/opt/zextras/common/sbin/postqueue"
-	postsuperPath = "/opt/zextras/common/sbin/postsuper"
 	spoolDir      = "/opt/zextras/data/postfix/spool"
+	mailLogPath   = "/var/log/carbonio.log"
 )
 
 var (
@@ -203,7 +204,9 @@ var queueCheck = &checks.Check{
 		"is a failure when port 25 of other servers cannot be reached, or when a mailstore, a filter or the " +
 		"relay has taken none for an hour.",
 	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
-	Remedy: checks.RunHere("su - zextras -c '" + postqueuePath + " -p' | grep '(' | sort | uniq -c | sort -rn | head   # why it waits").Repeatable(),
+	Remedy: checks.Fixf("List the waiting messages, with the reason why each one waits.").
+		RunHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")).
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourcePostfixDocs.WithDetail("postqueue.1.html"),
@@ -220,9 +223,11 @@ var ldapLookupsCheck = &checks.Check{
 	Title: "Postfix can query the directory",
 	Why: "Postfix looks up every recipient there. When it cannot, it still runs and greets, and its queue is " +
 		"empty: each sender is told \"451 Temporary lookup failure\", and gives up after some days.",
-	Manual: wrapCommandAsZextras(ldapLookupCommand) + "     # prints nothing",
-	Remedy: checks.RunHere(wrapCommandAsZextras(ldapLookupCommand) + "     # says why: password, certificate or network\n" +
-		"systemctl restart carbonio-postfix     # writes its tables anew from the local configuration; Ubuntu 22.04, RHEL 8: su - zextras -c 'zmmtactl restart'"),
+	Manual: fix.AsZextras(ldapLookupCommand).String() + "     # prints nothing",
+	Remedy: checks.Fixf("Repeat the query, to see whether the password, the certificate or the network is at fault.").
+		RunHere("%s", fix.AsZextras(ldapLookupCommand)).
+		Repeatable().
+		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix, which then rewrites its tables.")),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
 		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
@@ -237,8 +242,11 @@ var filtersCheck = &checks.Check{
 	Title: "The filters that Postfix passes mail through answer",
 	Why: "While amavis, OpenDKIM or a milter does not answer, mail waits in the queue or is turned away. Each " +
 		"may be switched off, so those are asked that the configuration of Postfix names with a TCP port.",
-	Manual: wrapCommandAsZextras(carbonio.PostconfPath+" -n; "+carbonio.PostconfPath+" -P") + " | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
-	Remedy: checks.RunHere("ss -ltnp; grep -iE 'amavis|milter' /var/log/carbonio.log | tail").Repeatable(),
+	Manual: fix.AsZextras("%s -n; %[1]s -P", carbonio.PostconfPath).String() +
+		" | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
+	Remedy: checks.Fixf("Find out which program listens on the filter's port, and read the filter's log.").
+		RunHere("ss -ltnp\ngrep -iE 'amavis|milter' %s | tail", mailLogPath).
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("MTA"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
@@ -255,7 +263,9 @@ var unixSocketsCheck = &checks.Check{
 		"removed while the server runs, and stays when it is killed: only an answer shows that it works.",
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
-	Remedy: checks.RunHere("ss -lxp | grep /run/carbonio; ls -l /run/carbonio").Repeatable(),
+	Remedy: checks.Fixf("Compare the sockets that listen with their files.").
+		RunHere("ss -lxp | grep /run/carbonio\nls -l /run/carbonio").
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("ClamAV, MariaDB"),
 		platform.SourceCoreRepo.WithDetail("clamd.conf.in"),
@@ -272,8 +282,7 @@ var antivirusCheck = &checks.Check{
 	Why: "Without a scanner that responds, mail with attachments waits or is delivered unscanned. With old " +
 		"signatures the scanner finds yesterday's viruses only, and everything looks healthy.",
 	Manual: "echo PING | nc 127.0.0.1 3310\necho VERSION | nc 127.0.0.1 3310\ntail /opt/zextras/log/freshclam.log",
-	Remedy: checks.RunHere(`systemctl restart carbonio-antivirus     # Ubuntu 22.04, RHEL 8: su - zextras -c 'zmclamdctl restart'
-tail /opt/zextras/log/clamd.log`),
+	Remedy: checks.Fixf("Read the virus scanner's log.").RunHere(clamdLogCommand).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("ClamAV"),
 		platform.SourceClamAVDocs,
@@ -291,7 +300,10 @@ var openRelayCheck = &checks.Check{
 		"then blocked everywhere.",
 	Manual: "# on a machine whose address is not in mynetworks: the answer to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
-	Remedy: checks.Run("su - zextras -c '" + carbonio.PostconfPath + " mynetworks smtpd_relay_restrictions'\nsu - zextras -c 'carbonio prov gs $(zmhostname) zimbraMtaMyNetworks'     # on the MTA; only the platform's own networks belong there"),
+	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks may relay mail.").
+		Run("%s\n%s",
+			fix.AsZextras("%s mynetworks smtpd_relay_restrictions", carbonio.PostconfPath),
+			fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaMyNetworks")),
 	Sources: []platform.Source{
 		platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"),
 		platform.SourceBootstrapScript.WithDetail("zimbraMtaMyNetworks"),
@@ -300,7 +312,9 @@ var openRelayCheck = &checks.Check{
 	Probes: []checks.AnyProbe{mynetworksProbe, openRelayProbe},
 }
 
-var useLocalDNSResolverRemedy = checks.Advise("give the MTA a resolver that forwards to no public one (unbound, BIND), or subscribe to the list; remove a list that has closed down")
+var useLocalDNSResolverRemedy = checks.Fixf(
+	"Give the MTA a resolver that forwards to no public one, such as unbound or BIND, or subscribe to the list. " +
+		"Remove a list that has closed down.")
 
 var blocklistsCheck = &checks.Check{
 	ID:    "mail.blocklists",
@@ -329,7 +343,8 @@ var mailFlowCheck = &checks.Check{
 		"test\n" +
 		"' | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
-	Remedy:     checks.Run("grep 'status=' /var/log/carbonio.log | grep carbonio-check | tail     # on the MTA: where the message went, and what was answered"),
+	Remedy: checks.Fixf("On the MTA, look up where the test message went, and what the reply was.").
+		Run("grep 'status=' %s | grep carbonio-check | tail", mailLogPath),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,

@@ -33,9 +33,13 @@ const (
 	maxReportedDeferralReasons = 3
 	// maxTrackedDeferralReasons is how many different deferral reasons are held in memory while counting.
 	maxTrackedDeferralReasons = 5000
-	maxDeferralReasonBytes    = 300
-	maxQueueNames             = 10
-	maxCorruptMessages        = 1000
+	// maxReportedHeldSenders and maxTrackedHeldSenders are the same limits for the senders of held messages.
+	maxReportedHeldSenders = 3
+	maxTrackedHeldSenders  = 5000
+
+	maxDeferralReasonBytes = 300
+	maxQueueNames          = 10
+	maxCorruptMessages     = 1000
 
 	// mailProviderDialTimeout limits the test connection to a large mail provider. It allows for two lost SYN packets.
 	mailProviderDialTimeout = 5 * time.Second
@@ -47,6 +51,8 @@ type queueData struct {
 	Queues map[string]messageTally `json:"waiting"`
 	// Reasons lists why messages are deferred, with the most frequent reason first.
 	Reasons []deferralReason `json:"reasons,omitempty"`
+	// HeldSenders lists who sent the most messages in the hold queue, with the most frequent sender first.
+	HeldSenders []heldSender `json:"held_senders,omitempty"`
 	// Corrupt is the number of files in the corrupt queue, which postqueue does not list.
 	Corrupt    int               `json:"corrupt,omitempty"`
 	CorruptErr checks.ProbeError `json:"unread,omitzero"`
@@ -79,6 +85,12 @@ type deferralReason struct {
 	Text     string    `json:"words"`
 	Messages int       `json:"messages"`
 	Oldest   time.Time `json:"oldest,omitzero"`
+}
+
+// heldSender is an envelope sender, with the number of its messages that are on hold.
+type heldSender struct {
+	Address  string `json:"address"`
+	Messages int    `json:"messages"`
 }
 
 // observeQueue returns a summary of the local Postfix queues.
@@ -128,11 +140,13 @@ func dialMailProvider(ctx context.Context, network checks.Network) peer.Contact 
 func parseQueueListing(listing string) (queueData, error) {
 	data := queueData{Queues: map[string]messageTally{}}
 	reasons := map[string]messageTally{}
+	heldBySender := map[string]int{}
 
 	for line := range strings.Lines(listing) {
 		var message struct {
 			Queue      string `json:"queue_name"`
 			Arrival    int64  `json:"arrival_time"`
+			Sender     string `json:"sender"`
 			Recipients []struct {
 				Reason string `json:"delay_reason"`
 			} `json:"recipients"`
@@ -140,6 +154,7 @@ func parseQueueListing(listing string) (queueData, error) {
 		err := json.Unmarshal([]byte(line), &message)
 		if err != nil || message.Queue == "" || len(data.Queues) > maxQueueNames {
 			data.Reasons = mostFrequentReasons(reasons)
+			data.HeldSenders = mostFrequentSenders(heldBySender)
 			return data, fmt.Errorf("postqueue printed a line that cannot be read: %s",
 				checks.TruncateErrorDetail(strings.TrimSpace(line)))
 		}
@@ -150,16 +165,34 @@ func parseQueueListing(listing string) (queueData, error) {
 			reason := normalizeDeferralReason(message.Recipients[0].Reason)
 			reasons[reason] = reasons[reason].withMessage(arrival)
 		}
+		if message.Queue == holdQueueName && message.Sender != "" {
+			heldBySender[checks.TruncateErrorDetail(message.Sender)]++
+		}
 
-		// To bound memory, drop the deferral reasons that occurred only once.
-		// Any frequent reason has occurred at least twice by now.
+		// To bound memory, drop the deferral reasons and senders that occurred only once.
+		// Any frequent one has occurred at least twice by now.
+		if len(heldBySender) > maxTrackedHeldSenders {
+			maps.DeleteFunc(heldBySender, func(_ string, messages int) bool { return messages == 1 })
+		}
 		if len(reasons) > maxTrackedDeferralReasons {
 			maps.DeleteFunc(reasons, func(_ string, tally messageTally) bool { return tally.Messages == 1 })
 		}
 	}
 
 	data.Reasons = mostFrequentReasons(reasons)
+	data.HeldSenders = mostFrequentSenders(heldBySender)
 	return data, nil
+}
+
+// mostFrequentSenders returns up to maxReportedHeldSenders senders, by descending count and then alphabetically.
+func mostFrequentSenders(messagesBySender map[string]int) []heldSender {
+	var senders []heldSender
+	for _, address := range slices.Sorted(maps.Keys(messagesBySender)) {
+		senders = append(senders, heldSender{Address: address, Messages: messagesBySender[address]})
+	}
+
+	slices.SortStableFunc(senders, func(a, b heldSender) int { return b.Messages - a.Messages })
+	return senders[:min(len(senders), maxReportedHeldSenders)]
 }
 
 var emailAddressPattern = regexp.MustCompile(`[^\s<>()]+@[^\s<>()]+`)

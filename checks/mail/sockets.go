@@ -25,7 +25,7 @@ type unixSocketDaemon struct {
 
 var unixSocketDaemons = []unixSocketDaemon{
 	{
-		mailDaemon:    mailDaemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"},
+		mailDaemon:    clamdDaemon,
 		component:     platform.ComponentMTA,
 		configPath:    "/opt/zextras/conf/clamd.conf",
 		socketPattern: regexp.MustCompile(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
@@ -126,7 +126,7 @@ func mariaDBHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) 
 }
 
 // judgeUnixSocket returns a finding on whether a daemon responds on its Unix socket.
-func judgeUnixSocket(result checks.LocalResult[unixSocketData]) checks.Finding {
+func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketData]) checks.Finding {
 	server := findUnixSocketDaemon(result.Target.Name)
 	node := result.Target.Node
 	target := checks.ServiceTarget(server.name, node)
@@ -147,7 +147,7 @@ func judgeUnixSocket(result checks.LocalResult[unixSocketData]) checks.Finding {
 		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.name)
 	case data.State == peer.Refused:
 		finding = unixSocketsCheck.Fail(result, target, "%s does not listen on %s", server.name, data.Path).
-			WithRemedy(server.restartRemedy())
+			WithRemedy(server.restartRemedy(scope.Vantage(node).OS))
 	default:
 		finding = unixSocketsCheck.Fail(result, target, "%s on %s %s", server.name, data.Path, data.Contact)
 	}
