@@ -84,10 +84,14 @@ func inventoryPublicAddresses(inventory *platform.Inventory) map[string]string {
 
 func judgeMissingConfig(result checks.LocalResult[janusConfig]) []checks.Finding {
 	node := result.Vantage
+	remedy := checks.Fixf("Run the pending setups, which write the file. " +
+		"The command asks for the cluster credential password.").
+		RunHere("pending-setups -a")
+
 	return []checks.Finding{
 		publicAddressCheck.Fail(result, node, "%s is missing", janusConfigPath).
 			Want("made by the setup of the video server").
-			WithRemedy(checks.RunHere("pending-setups -a")),
+			WithRemedy(remedy),
 		udpPortRangeCheck.Skip(result, node, "%s is missing", janusConfigPath).CausedBy(publicAddressCheck.Ref(node)),
 	}
 }
@@ -131,7 +135,7 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 			"%s still runs with the public address that it was started with", s.Vantage).
 			Got("%s", cmp.Or(strings.Join(running.PublicAddresses, ", "), "none")).
 			Want("%s", first).
-			WithRemedy(checks.RunHere(restartJanusCommand))
+			WithRemedy(restartJanusRemedy)
 	case !isPublicAddress(first) && s.inventoryAddress == "":
 		return publicAddressCheck.Warn(s, s.Vantage,
 			"%s announces a private address: calls work only inside the network", s.Vantage).
@@ -151,8 +155,7 @@ func (s videoServer) publicAddressFailure(format string, args ...any) checks.Fin
 		return finding
 	}
 
-	command := setConfigValueCommand("nat_1_1_mapping", s.config.PublicAddress, s.inventoryAddress)
-	return finding.WithRemedy(checks.RunHere(command), s.inventoryAddress)
+	return finding.WithRemedy(setValueRemedy("nat_1_1_mapping", s.config.PublicAddress, s.inventoryAddress))
 }
 
 // judgePortRange checks that the server's UDP ports are forwarded, and that no other server behind the same public
@@ -165,7 +168,7 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 	withFix := func(finding checks.Finding) checks.Finding {
 		return finding.Got("rtp_port_range = %s", quoteConfigValue(s.config.PortRange)).
 			Want("%s", suggested).
-			WithRemedy(checks.RunHere(setConfigValueCommand("rtp_port_range", s.config.PortRange, suggested)))
+			WithRemedy(setValueRemedy("rtp_port_range", s.config.PortRange, suggested))
 	}
 
 	first, last, valid := parsePortRange(valueOrEmpty(s.config.PortRange))
@@ -243,17 +246,6 @@ func parsePortRange(text string) (first, last int, ok bool) {
 
 	first, last = min(first, last), max(first, last)
 	return first, last, first > 0 && last <= 65535
-}
-
-// setConfigValueCommand returns the shell commands that set a key in janus.jcfg and restart Janus. The commands replace
-// the key's current line, because the file's parser (libconfig) rejects a key that is set twice. If the key is not set,
-// they replace the first commented-out line for that key.
-func setConfigValueCommand(key string, current *string, value string) string {
-	edit := `sed -i 's/^[ \t]*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`
-	if current == nil {
-		edit = `grep -q '^\s*%[1]s *[=:]' %[3]s || sed -i '0,/^[ \t]*#[# \t]*%[1]s *=.*/s//\t%[1]s = "%[2]s"/' %[3]s`
-	}
-	return fmt.Sprintf(edit, key, value, janusConfigPath) + "\n" + restartJanusCommand
 }
 
 func valueOrEmpty(value *string) string {

@@ -21,8 +21,9 @@ var (
 )
 
 const (
-	janusConfigPath     = "/etc/janus/janus.jcfg"
-	restartJanusCommand = "systemctl restart carbonio-videoserver   # this ends the calls on it"
+	janusConfigPath = "/etc/janus/janus.jcfg"
+	// restartJanusAdvice ends a remedy in which a person edits the configuration.
+	restartJanusAdvice = "Then restart carbonio-videoserver, which ends the calls on it."
 )
 
 var (
@@ -37,8 +38,8 @@ var publicAddressCheck = &checks.Check{
 		"where outgoing connections leave by another address it is the wrong one. Calls then connect, without " +
 		"sound or picture.",
 	Manual: "grep nat_1_1_mapping " + janusConfigPath + "\ncurl -s http://127.0.0.1:8088/janus/info | grep public-ip",
-	Remedy: checks.Advise("in " + janusConfigPath + ", the address at which users reach this node: nat_1_1_mapping = \"…\"").
-		Then(checks.RunHere(restartJanusCommand)),
+	Remedy: checks.Fixf("Set nat_1_1_mapping in %s to the address at which users reach this node. "+restartJanusAdvice,
+		janusConfigPath),
 	Sources: []platform.Source{
 		platform.SourceVideoServerRepo.WithDetail("PKGBUILD"),
 		platform.SourceManualVideoAddress,
@@ -51,11 +52,13 @@ var publicAddressCheck = &checks.Check{
 }
 
 var janusRespondsCheck = &checks.Check{
-	ID:         "video.ports",
-	Title:      "The video server responds to Carbonio",
-	Why:        "Chats asks Janus on its own node for each call. The mesh only sees that something listens there.",
-	Manual:     "curl -s http://127.0.0.1:8088/janus/info",
-	Remedy:     checks.RunHere("systemctl status carbonio-videoserver; journalctl -u carbonio-videoserver -n 50").Repeatable(),
+	ID:     "video.ports",
+	Title:  "The video server responds to Carbonio",
+	Why:    "Chats asks Janus on its own node for each call. The mesh only sees that something listens there.",
+	Manual: "curl -s http://127.0.0.1:8088/janus/info",
+	Remedy: checks.Fixf("Find out why the video server does not respond.").
+		RunHere("systemctl status carbonio-videoserver\njournalctl -u carbonio-videoserver -n 50").
+		Repeatable(),
 	Sources:    []platform.Source{platform.SourceVideoServerRepo.WithDetail("janus.transport.http.jcfg")},
 	Phases:     healthPhaseList,
 	Components: videoComponents,
@@ -68,8 +71,8 @@ var udpPortRangeCheck = &checks.Check{
 	Why: "Sound and picture use ports from a range. Two servers behind one public address need a half each: a " +
 		"load balancer cannot know which of them a port belongs to, and every second call stays silent.",
 	Manual: "grep rtp_port_range " + janusConfigPath + "   # on each video server",
-	Remedy: checks.Advise("in " + janusConfigPath + ": rtp_port_range = \"20000-40000\"").
-		Then(checks.RunHere(restartJanusCommand)),
+	Remedy: checks.Fixf(`Set rtp_port_range in %s to "20000-40000", or to this server's share of it. `+restartJanusAdvice,
+		janusConfigPath),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"),
 		platform.SourceManualRequirements.WithDetail("network"),

@@ -1,0 +1,37 @@
+package video
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+)
+
+// restartJanusRemedy uses try-restart, which leaves a video server stopped if somebody has stopped it.
+var restartJanusRemedy = checks.Fixf("Restart the video server at a quiet time, because that ends the calls on it.").
+	RunHere("systemctl try-restart carbonio-videoserver")
+
+// setValueRemedy returns the remedy that sets a key in janus.jcfg and restarts Janus.
+// The argument current is nil if the key is not set.
+func setValueRemedy(key string, current *string, value string) checks.Remedy {
+	return checks.Fixf(`Set %s = "%s" in %s.`, key, value, janusConfigPath).
+		Do(setConfigValue{key: key, value: value, isSet: current != nil}).
+		Then(restartJanusRemedy)
+}
+
+// setConfigValue is the action that sets a key in janus.jcfg.
+//
+// It replaces the key's current line, because the file's parser (libconfig) rejects a key that is set twice.
+// If the key is not set, it replaces the first commented-out line for that key, which is in the right section.
+type setConfigValue struct {
+	key, value string
+	isSet      bool
+}
+
+// Command implements [checks.Action].
+func (a setConfigValue) Command() shell.Command {
+	if a.isSet {
+		return shell.Commandf(`sed -i --follow-symlinks 's/^\s*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`,
+			a.key, a.value, janusConfigPath)
+	}
+	return shell.Commandf(`grep -q '^\s*%[1]s *[=:]' %[3]s ||
+  sed -i --follow-symlinks '0,/^\s*#[# \t]*%[1]s *=.*/s//\t%[1]s = "%[2]s"/' %[3]s`, a.key, a.value, janusConfigPath)
+}
