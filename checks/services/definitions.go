@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 )
 
 const (
@@ -54,7 +55,7 @@ func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
 		}
 
 		// A full disk can leave a definition file empty. The file's name still shows which service should exist.
-		if strings.TrimSpace(content) == "" && checks.IsShellSafe(name) {
+		if strings.TrimSpace(content) == "" && shell.IsPlain(name) {
 			definitions = append(definitions, meshServiceDefinition{Name: name})
 		} else {
 			definitions = append(definitions, parseMeshDefinitions(content)...)
@@ -108,7 +109,7 @@ func parseMeshDefinitions(content string) []meshServiceDefinition {
 		}
 	}
 
-	return slices.DeleteFunc(definitions, func(d meshServiceDefinition) bool { return !checks.IsShellSafe(d.Name) })
+	return slices.DeleteFunc(definitions, func(d meshServiceDefinition) bool { return !shell.IsPlain(d.Name) })
 }
 
 // setAttribute stores the value of an HCL attribute if it is the service's name or the address of a health check.

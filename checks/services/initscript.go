@@ -57,26 +57,27 @@ func needsInitScript(scope checks.Scope, node string) bool {
 }
 
 // initScriptFaults returns the reasons why the init script would not run at boot, and the commands that fix them.
-func (d unitsData) initScriptFaults() (faults, commands []string) {
+func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
 	unit, _ := d.findUnit(initScriptUnit)
 	if unit.File == "enabled" {
 		return nil, nil // The administrator has replaced the init script with a real unit.
 	}
 
-	const linkCommand = "ln -sf " + initScriptPath + " /etc/rc3.d/S99carbonio && systemctl daemon-reload"
+	const linkCommands = "ln -sf " + initScriptPath + " /etc/rc3.d/S99carbonio\nsystemctl daemon-reload"
 	switch d.Init {
 	case initScriptMissing:
 		faults = []string{initScriptPath + " is missing"}
-		commands = []string{"install -m 755 /opt/zextras/libexec/carbonio " + initScriptPath + " && " + linkCommand}
+		remedy = checks.Fixf("Restore Carbonio's init script, and link it into the boot sequence.").
+			RunHere("install -m 755 /opt/zextras/libexec/carbonio " + initScriptPath + "\n" + linkCommands)
 	case initScriptUnlinked:
 		faults = []string{"no link in /etc/rc*.d starts " + initScriptPath}
-		commands = []string{linkCommand}
+		remedy = checks.Fixf("Link Carbonio's init script into the boot sequence.").RunHere(linkCommands)
 	case initScriptLinked:
 	}
 
 	if unit.Load == "masked" {
 		faults = append(faults, initScriptUnit+" is masked")
-		commands = append(commands, "systemctl unmask "+initScriptUnit)
+		remedy = remedy.Then(unmaskRemedy([]string{initScriptUnit}))
 	}
-	return faults, commands
+	return faults, remedy
 }

@@ -2,12 +2,13 @@ package services
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -141,7 +142,7 @@ func (r redundantComponent) judgeSettingDifferences(
 			"%s %s between %s and %s", settings, verb, strings.Join(nodes[:last], ", "), nodes[last]).
 			Got("%s", got).
 			Want("the same on all of them").
-			WithRemedy(r.reconfigureRemedy(nodes[0], nodes[1], nodes), nodes...)
+			WithRemedy(r.reconfigureRemedy(nodes[0], nodes[1], nodes))
 	}
 
 	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
@@ -149,21 +150,26 @@ func (r redundantComponent) judgeSettingDifferences(
 		"%s is not configured like the other %s: %s", strings.Join(outliers, " and "), r.pluralName, settings).
 		Got("%s", got).
 		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
-		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers), nodes...)
+		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers))
 }
 
-// reconfigureRemedy returns commands that fix the component's configuration on each of nodesToFix. If the component has
-// a command for comparing two nodes, the remedy first runs it for the nodes named by reference and outlier.
+// reconfigureRemedy returns commands that compare the nodes named by reference and outlier, and that rewrite the
+// component's configuration on each of nodesToFix.
 func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
-	var remedy checks.Remedy
-	for i, node := range nodesToFix {
-		commands := r.fixCommands
-		if i == 0 && r.diffFormat != "" {
-			commands = fmt.Sprintf(r.diffFormat, reference, outlier) + commands
-		}
-		remedy = remedy.Then(checks.RunOn(node, commands))
+	if r.rewriteCommands == (shell.Command{}) {
+		return checks.Fixf("Correct the settings in %s on %s. Then restart the service there, which ends its sessions.",
+			r.configPath, nodesToFix)
 	}
-	return remedy
+
+	showServer := func(node string) shell.Command { return fix.AsZextras("carbonio prov -l gs %s", node) }
+	compare := checks.Fixf("Compare the servers in LDAP, and correct what differs without need.").
+		RunOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
+
+	rewrite := checks.Fixf("Then write the configuration anew from LDAP, which replaces changes made by hand.")
+	for _, node := range nodesToFix {
+		rewrite = rewrite.RunOn(node, "%s", r.rewriteCommands)
+	}
+	return compare.Then(rewrite)
 }
 
 // settingDifference is a setting whose value is not the same on all nodes of one component.

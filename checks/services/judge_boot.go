@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/xslices"
 )
@@ -18,19 +19,18 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 	}
 
 	active := xslices.Filter(data.Units, n.isRunningSystemdDaemon)
-	var notAtBoot, unitsToEnable []string
+	var notAtBoot []string
 	for _, unit := range active {
 		if !data.startsAtBoot(unit.Name) {
 			notAtBoot = append(notAtBoot, unit.Name)
-			unitsToEnable = append(unitsToEnable, data.findUnitToEnable(unit.Name))
 		}
 	}
-	unitsToEnable = xslices.SortedUnique(unitsToEnable)
 
 	affected := slices.Clone(notAtBoot)
-	var gotLines, initScriptCommands []string
+	var gotLines []string
+	var initScriptRemedy checks.Remedy
 	if usesInitScript {
-		gotLines, initScriptCommands = data.initScriptFaults()
+		gotLines, initScriptRemedy = data.initScriptFaults()
 		if len(gotLines) > 0 {
 			affected = append(affected, "the mail services")
 		}
@@ -41,13 +41,11 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 
 	switch {
 	case len(affected) > 0:
-		remedy := enableUnitsRemedy(n.Node, unitsToEnable).
-			Then(checks.RunOn(n.Node, strings.Join(initScriptCommands, "\n")))
 		return startAtBootCheck.Fail(n.units, n.Node,
 			"would not run after a reboot of %s: %s", n.Node, strings.Join(affected, ", ")).
 			Got("%s", strings.Join(gotLines, "\n")).
 			Want("started at boot").
-			WithRemedy(remedy, unitsToEnable...)
+			WithRemedy(data.startAtBootRemedy(notAtBoot).Then(initScriptRemedy))
 	case len(active) == 0:
 		return startAtBootCheck.Skip(n.units, n.Node, "systemd runs nothing of Carbonio on %s", n.Node)
 	case usesInitScript && data.Init == "":
@@ -64,11 +62,29 @@ func (n *nodeServices) isRunningSystemdDaemon(unit systemd.UnitDetails) bool {
 	return unit.Active == "active" && unit.Type != "oneshot" && unit.Name != initScriptUnit && !isStartedByZmcontrol
 }
 
-// enableUnitsRemedy returns the commands that make the units start at boot.
-func enableUnitsRemedy(node string, units []string) checks.Remedy {
-	commands := xslices.Map(units, func(unit string) string { return systemd.SystemctlIfExists("enable", unit) })
-	return checks.RunOn(node, strings.Join(commands, "\n")).
-		Automatable("systemctl is-enabled " + strings.Join(units, " "))
+// startAtBootRemedy returns the commands that make the units start at boot.
+func (d unitsData) startAtBootRemedy(units []string) checks.Remedy {
+	var allToEnable, allMasked []string
+	for _, unit := range units {
+		toEnable, masked := d.findUnitToEnable(unit)
+		if len(masked) == 0 {
+			allToEnable = append(allToEnable, toEnable)
+		}
+		allMasked = append(allMasked, masked...)
+	}
+
+	var remedy checks.Remedy
+	if len(allToEnable) > 0 {
+		remedy = checks.Fixf("Enable what must start at boot.")
+	}
+	for _, unit := range xslices.SortedUnique(allToEnable) {
+		remedy = remedy.Automate(fix.EnableUnit{Unit: unit})
+	}
+
+	if len(allMasked) > 0 {
+		remedy = remedy.Then(unmaskRemedy(xslices.SortedUnique(allMasked)))
+	}
+	return remedy
 }
 
 // startsAtBoot reports whether systemd starts the unit at boot. It follows WantedBy and RequiredBy from the unit up to
@@ -99,22 +115,24 @@ func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
 // It climbs from the named unit to a Carbonio unit that wants it, and so on, and returns the last unit that it reaches.
 // It never climbs above a systemd target of the mail services, because zmcontrol tests whether those targets are
 // enabled.
-func (d unitsData) findUnitToEnable(name string) string {
-	// Take at most one step for each unit, because systemd units may want each other in a cycle.
-	for range d.Units {
-		if slices.Contains(mailTargetUnits, name) {
+//
+// It also returns the masked units on the way. While there is one, enabling either fails or has no effect.
+func (d unitsData) findUnitToEnable(name string) (toEnable string, masked []string) {
+	chain := []string{name}
+	for !slices.Contains(mailTargetUnits, name) {
+		// Units may want each other in a cycle, so none is visited twice.
+		parents := xslices.Filter(d.Units, func(parent systemd.UnitDetails) bool {
+			return !slices.Contains(chain, parent.Name) && d.isWantedBy(name, parent.Name)
+		})
+		if len(parents) == 0 {
 			break
 		}
 
-		i := slices.IndexFunc(d.Units, func(parent systemd.UnitDetails) bool {
-			return parent.Name != name && d.isWantedBy(name, parent.Name)
-		})
-		if i < 0 {
-			break
-		}
-		name = d.Units[i].Name
+		firstUnmasked := slices.IndexFunc(parents, func(parent systemd.UnitDetails) bool { return !d.isMasked(parent.Name) })
+		name = parents[max(firstUnmasked, 0)].Name
+		chain = append(chain, name)
 	}
-	return name
+	return name, xslices.Filter(chain, d.isMasked)
 }
 
 // isWantedBy reports whether parent wants or requires the named unit.

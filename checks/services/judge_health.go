@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -58,8 +59,12 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	}
 	unit := checks.UnitOfMeshService(service)
 	unitRef := checks.UnitRef(unit, node)
-	inspectService := checks.RunHere("curl -si " + url + "\njournalctl -u " + unit + " -n 50").Repeatable()
-	inspectDependencies := checks.RunHere("curl -si " + url + "\n" + listUnitsCommand).Repeatable()
+	inspectService := checks.Fixf("Query the service, and read its log.").
+		RunHere("curl -si %s\n%s", url, showLogCommand(scope.Vantage(node).OS, unit)).
+		Repeatable()
+	inspectDependencies := checks.Fixf("Query the service, and look for the stopped unit that it needs.").
+		RunHere("curl -si %s\n"+listUnitsCommand, url).
+		Repeatable()
 
 	switch {
 	case (reply.State != peer.Open || isErrorStatus) && nodes.isInTransition(unitRef):
@@ -67,7 +72,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	case reply.State != peer.Open:
 		return judgeUnresponsiveService(result, target, reply.Contact).
 			CausedBy(unitRef).
-			WithRemedy(inspectService, url, service)
+			WithRemedy(inspectService)
 
 	case len(requiredDown) > 0:
 		return healthCheck.Fail(result, target, "%s on %s is not ready: it needs %s, which it reports as down",
@@ -75,38 +80,39 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			Got("%s: down", strings.Join(requiredDown, ", ")).
 			Want("all that it requires").
 			CausedBy(nodes.dependencyFailureCauses(requiredDown)...).
-			WithRemedy(inspectDependencies, url)
+			WithRemedy(inspectDependencies)
 
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
-		command := "curl -si " + url + "\ngrep -E 'FATAL|PSQLException' " + mailboxLogPath + " | tail"
+		remedy := checks.Fixf("Query the Auth module, and look for its errors in the mailbox log.").
+			RunHere("curl -si %s\n"+grepModuleErrorsCommand, url)
 		return healthCheck.Fail(result, target,
 			"the Auth module on %s is not ready, so logins fail: it has not started, or does not reach its database",
 			node).
 			Got("%s", status).
 			Want("HTTP 200").
 			CausedBy(unitRef, checks.PostgresLeaderRef()).
-			WithRemedy(checks.RunHere(command).Repeatable(), url)
+			WithRemedy(remedy.Repeatable())
 
 	case reply.Status == http.StatusTooManyRequests:
 		// carbonio-preview uses HTTP status 429 to report that it works with a dependency missing.
 		return healthCheck.Warn(result, target, "%s on %s works, but reports that something is missing", service, node).
 			Got("%s", status).
 			Want("HTTP 200").
-			WithRemedy(inspectService, url, service)
+			WithRemedy(inspectService)
 
 	case isErrorStatus:
 		return healthCheck.Fail(result, target, "%s on %s reports that it is not healthy", service, node).
 			Got("%s", status).
 			Want("HTTP 200").
 			CausedBy(unitRef).
-			WithRemedy(inspectService, url, service)
+			WithRemedy(inspectService)
 
 	case len(optionalDown) > 0:
 		return healthCheck.Warn(result, target,
 			"%s on %s works, but without %s", service, node, strings.Join(optionalDown, " and ")).
 			Got("%s: down", strings.Join(optionalDown, ", ")).
 			Want("all that it uses").
-			WithRemedy(inspectDependencies, url)
+			WithRemedy(inspectDependencies)
 
 	case path.Base(url) == "live":
 		return healthCheck.Pass(result, target, "%s on %s is alive; it was not asked whether it is ready", service, node)
@@ -117,6 +123,21 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		finding = finding.Got("dependencies that are up: %d", len(up))
 	}
 	return finding
+}
+
+// grepModuleErrorsCommand shows why a module of Carbonio Advanced has not started.
+const grepModuleErrorsCommand = "grep -E 'FATAL|PSQLException' " + mailboxLogPath + " | tail"
+
+// showLogCommand returns the command that prints the end of a service's log.
+// Where zmcontrol starts the mail services, they have no unit and so no journal.
+func showLogCommand(system checks.OS, unit string) shell.Command {
+	switch {
+	case unit == "carbonio-appserver":
+		return shell.Commandf("tail -n 50 " + mailboxLogPath)
+	case system.UsesZmcontrol() && serviceForUnit(unit).isMailService():
+		return shell.Commandf("tail -n 50 " + mailLogPath)
+	}
+	return shell.Commandf("journalctl -u %s -n 50", unit)
 }
 
 // judgeUnresponsiveService returns the failure for a service whose health endpoint sent no HTTP response.

@@ -54,9 +54,11 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 		newFinding, consequence = meshRegistrationCheck.Warn, "Prometheus does not find it"
 	}
 
+	showSetupLogs := checks.Fixf("If the service is still missing, look for a setup script that has failed.").
+		RunHere("ls %s /etc/zextras/pending-setups.d", pendingSetupsLogDir)
 	return newFinding(basis, checks.ServiceTarget(service.Name, node),
 		"%s is installed on %s, but not registered in the mesh: %s", service.Name, node, consequence).
 		Got("not registered").
 		Want("registered").
-		WithRemedy(checks.RunHere(pendingSetupsCommand + "\nls /etc/zextras/pending-setups.d /var/log/pending-setups"))
+		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs.Repeatable()))
 }

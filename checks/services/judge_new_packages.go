@@ -25,8 +25,8 @@ func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []che
 					continue
 				}
 
-				remedy := checks.Advise("run the playbook carbonio_upgrade of " + vantage.Release.Series().String() +
-					": it installs new packages and sets them up")
+				remedy := checks.Fixf("Run the playbook carbonio_upgrade of %s, which installs new packages and sets them up.",
+					vantage.Release.Series())
 				finding := packagesCheck.Warn(result, checks.ServiceTarget(newPackage.Name, result.Vantage),
 					"%s lacks %s, which the playbooks install from %s on", result.Vantage, newPackage.Name, change.Release).
 					WithRemedy(remedy).

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -91,13 +92,12 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 
 		switch {
 		case node.Has(component) && !isInstalled:
-			remedy := checks.Advise(
-				"run the playbook carbonio_install again, or take " + node.Name + " out of [" + string(component) + "]")
+			remedy := checks.Fixf("Run the playbook carbonio_install again, or take %s out of [%s].", node.Name, component)
 			finding := packagesCheck.Fail(result, target,
 				"%s is in [%s] of the inventory, but %s is not installed there", node.Name, component, packageName).
 				Got("not installed").
 				Want("%s", packageName).
-				WithRemedy(remedy, node.Name)
+				WithRemedy(remedy)
 			findings = append(findings, finding)
 
 		case !node.Has(component) && isInstalled:
@@ -105,7 +105,7 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 				"%s is installed on %s, which is not in %s of the inventory", packageName, node.Name, groups).
 				Got("%s", packageName).
 				Want("in the inventory, or not installed").
-				WithRemedy(checks.Advise("add "+node.Name+" to "+groups+" of the inventory"), node.Name)
+				WithRemedy(checks.Fixf("Add %s to %s of the inventory.", node.Name, groups))
 			findings = append(findings, finding)
 		}
 	}
@@ -152,8 +152,10 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		}
 	}
 
-	remedy := checks.Advise("on the nodes that are behind, in the order of the release notes:").
-		Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"))
+	// A plain upgrade by apt or dnf is no command to paste, because it may bring a new release of Carbonio.
+	remedy := checks.Fixf("Upgrade the nodes that are behind, in the order of the release notes. "+
+		"On each of them, this command lists what would be upgraded.").
+		Run("%s", shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf check-update")))
 	finding := packagesCheck.Warn(basis, allNodesTargetName,
 		"not all nodes have %s %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(gotLines, "\n")).

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/xslices"
 )
 
 // judgeServiceManager returns a finding on whether the mail services are managed by the right tool, systemd or
@@ -43,10 +45,18 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 			"no target of Carbonio is enabled on %s: zmcontrol would start services beside those of systemd", n.Node).
 			Got("%s disabled", strings.Join(targets, " ")).
 			Want("enabled").
-			WithRemedy(checks.RunOn(n.Node, "systemctl enable "+strings.Join(targets, " "))).
+			WithRemedy(data.enableTargetsRemedy(targets)).
 			CausedBy(startAtBootCheck.Ref(n.Node))
 	}
 	return serviceManagerCheck.Pass(n.units, n.Node, "systemd starts the mail services of %s", n.Node)
+}
+
+// enableTargetsRemedy returns the command that enables the targets, or that unmasks them if any is masked.
+func (d unitsData) enableTargetsRemedy(targets []string) checks.Remedy {
+	if masked := xslices.Filter(targets, d.isMasked); len(masked) > 0 {
+		return unmaskRemedy(masked)
+	}
+	return checks.Fixf("Enable the targets of the mail services.").RunHere("systemctl enable %s", targets)
 }
 
 // judgeZmcontrolNode returns a failure if systemd manages any mail service on a system that uses zmcontrol.
@@ -55,21 +65,24 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 
 	if len(enabledTargets) > 0 {
 		targets := strings.Join(enabledTargets, " ")
+		remedy := checks.Fixf("Disable the targets, so that only zmcontrol starts the mail services.").
+			RunHere("systemctl disable %s", enabledTargets)
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"systemd's targets for Carbonio are enabled on %s, where zmcontrol starts the services: %s", n.Node, targets).
 			Got("%s: %s enabled", system, targets).
 			Want("zmcontrol alone").
-			WithRemedy(checks.RunOn(n.Node, "systemctl disable "+targets), enabledTargets...)
+			WithRemedy(remedy)
 	}
 
 	if len(activeServices) > 0 {
 		services := strings.Join(activeServices, ", ")
-		command := "systemctl stop " + strings.Join(activeServices, " ") + " && su - zextras -c 'zmcontrol start'"
+		remedy := checks.Fixf("Hand the services over to zmcontrol at a quiet time, because that interrupts them.").
+			RunHere("systemctl stop %s\n%s", activeServices, fix.AsZextras("zmcontrol start"))
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"services on %s were started with systemctl, though zmcontrol starts them there: %s", n.Node, services).
 			Got("%s: %s active", system, services).
 			Want("zmcontrol alone").
-			WithRemedy(checks.RunOn(n.Node, command), activeServices...)
+			WithRemedy(remedy)
 	}
 
 	return serviceManagerCheck.Pass(n.units, n.Node,

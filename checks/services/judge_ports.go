@@ -1,7 +1,6 @@
 package services
 
 import (
-	"fmt"
 	"slices"
 
 	"carbonio-check/checks"
@@ -72,28 +71,30 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult) che
 	}
 
 	var finding checks.Finding
-	command := fmt.Sprintf("ss -ltnp 'sport = :%d'", protocol.Port)
+	remedy := checks.Fixf("Find out why the program on the port does not respond.")
 	switch contact.State {
 	case peer.Refused:
 		finding = portsCheck.Fail(result, target, "nothing listens on %s (%s)", target, protocol.Name).
 			Got("refused").
 			CausedBy(causes...)
-		command = fmt.Sprintf("systemctl --failed; ss -ltnp | grep -w %d", protocol.Port)
+		remedy = checks.Fixf("Look for a failed unit, or a program that listens on another address.").
+			RunHere("systemctl --failed")
 	case peer.WrongProtocol:
 		finding = portsCheck.Fail(result, target, "what listens on %s is not a server for %s", target, protocol.Name).
 			Got("%s", contact.Words)
-		command += "     # another program has taken the port"
+		remedy = checks.Fixf("Find the other program that has taken the port.")
 	case peer.AcceptsButSilent:
 		finding = portsCheck.Fail(result, target, "%s accepts connections but does not answer (%s)", target, protocol.Name).
 			Got("no answer").
 			CausedBy(causes...)
-		command += "     # what listens, and hangs"
 	default:
 		finding = portsCheck.Fail(result, target, "%s %s (%s)", target, contact, protocol.Name).
 			Got("%s", contact).
 			CausedBy(causes...)
 	}
-	return finding.Want("%s", protocol.Name).WithRemedy(checks.RunHere(command).Repeatable())
+
+	remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", protocol.Port)
+	return finding.Want("%s", protocol.Name).WithRemedy(remedy.Repeatable())
 }
 
 // portFailureCauses returns the findings, mostly about systemd units, that would explain why a port does not respond.

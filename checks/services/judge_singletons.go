@@ -82,17 +82,17 @@ func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string
 		return singletonCheck.Fail(basis, s.name, "%s is installed on no node: %s", s.name, s.impact).
 			Got("none").
 			Want("one node").
-			WithRemedy(checks.Advise("run the playbook carbonio_install again"))
+			WithRemedy(checks.Fixf("Install %s on one node, as the playbook carbonio_install does.", s.packageName))
 	case 1:
 		return singletonCheck.Pass(basis.AcceptPartial(), s.name, "%s is only on %s: %s", s.name, nodes[0], s.impact).
 			Got("%s", nodes[0])
 	}
 
-	remedy := checks.Advise("on one of " + strings.Join(nodes, ", ") + ":").
-		Then(checks.Run("systemctl disable --now " + s.packageName))
+	remedy := checks.Fixf("Find out which of %s is in use, and disable %s on the others. "+
+		"Stopping the one in use interrupts the service.", nodes, s.packageName)
 	return singletonCheck.Warn(basis, s.name,
 		"%s is installed on %s, though there can be only one: was it moved?", s.name, strings.Join(nodes, " and ")).
 		Got("%s", strings.Join(nodes, ", ")).
 		Want("one node").
-		WithRemedy(remedy, nodes...)
+		WithRemedy(remedy)
 }

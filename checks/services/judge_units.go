@@ -2,12 +2,10 @@ package services
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -77,16 +75,11 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		format = "nothing of Carbonio runs on %s: %d units are down"
 	}
 
-	command := "systemctl start service-discover.target carbonio.target"
-	if n.zmcontrol != nil {
-		command = "su - zextras -c 'zmcontrol start'"
-	}
-
 	units := xslices.Map(down, func(service serviceStatus) string { return service.unit })
 	return unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
 		Want("all of them running").
-		WithRemedy(checks.RunHere(command))
+		WithRemedy(n.startAllRemedy(down))
 }
 
 // blockingServiceRefs finds the services that are in a restart loop and may therefore keep the waiting service from
@@ -117,7 +110,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		"%s on %s %s%s", service.unit, n.Node, service.problem, service.restartHistory).
 		Got("%s", service.reportedState).
 		Want("running").
-		WithRemedy(n.startRemedy(service), service.unit)
+		WithRemedy(n.startRemedy(service))
 	if service.impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.impact)
 	}
@@ -135,50 +128,4 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding = finding.CausedBy(checks.MeshLDAPRef(n.Node))
 	}
 	return finding
-}
-
-// startRemedy returns the commands that start a service, with zmcontrol or systemd as the node requires.
-func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
-	unit := service.unit
-	if n.zmcontrol != nil && service.zmcontrolNames != "" && unit != meshAgentUnit {
-		return checks.RunHere(
-			"su - zextras -c 'zmcontrol start'     # starts what is stopped\ntail -n 50 /var/log/carbonio.log")
-	}
-
-	showLog := "journalctl -u " + unit + " -n 50"
-	switch service.problem {
-	case problemMasked:
-		return checks.RunHere("systemctl unmask " + unit + " && systemctl start " + unit)
-	case problemNoMeshToken:
-		return checks.RunHere(pendingSetupsCommand + "\nsystemctl start " + unit)
-	case problemDisabled:
-		return service.startViaUnitRemedy("enable --now", service.unitToEnable)
-	case problemStopped:
-		return service.startViaUnitRemedy("start", unit).Then(checks.RunHere(showLog).Repeatable())
-	}
-	return checks.RunHere(
-		"systemctl status " + unit + "\n" + showLog + "     # says why; then systemctl restart " + unit,
-	).
-		Repeatable()
-}
-
-// clusteredUnitPattern matches the systemd units that are unsafe to start without knowing the state of the other nodes.
-// Such a unit is a cluster member, starts one, or runs a service that another node may have taken over.
-var clusteredUnitPattern = regexp.MustCompile(
-	`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|memcached|^carbonio\.target`)
-
-// startViaUnitRemedy returns a remedy that starts the service by running systemctl on the given unit. That unit is the
-// service's own unit, or a unit that pulls the service in.
-// The remedy is marked as safe to automate, unless the given unit or the service's own unit matches
-// clusteredUnitPattern.
-func (s serviceStatus) startViaUnitRemedy(verb, unit string) checks.Remedy {
-	if !checks.IsShellSafe(unit) {
-		return nil
-	}
-
-	remedy := checks.RunHere(systemd.SystemctlIfExists(verb, unit))
-	if clusteredUnitPattern.MatchString(unit) || clusteredUnitPattern.MatchString(s.unit) {
-		return remedy
-	}
-	return remedy.Automatable("systemctl is-enabled " + unit + "; systemctl is-active " + s.unit)
 }

@@ -45,19 +45,22 @@ const (
 type serviceStatus struct {
 	serviceDescription
 	state serviceRunState
+	// unitFile is the name of the systemd unit with its suffix. It is empty if zmcontrol reported the state.
+	unitFile string
 	// problem completes the sentence "UNIT on NODE …" for a service that is down or in transition.
 	problem string
 	// restartHistory describes the restarts of a service in a restart loop.
 	restartHistory checks.Text
 	// reportedState is the state in the words of systemd or zmcontrol.
 	reportedState string
-	// unitToEnable is the unit that must be enabled so that the service starts at boot.
-	unitToEnable string
 	// stoppedTarget is the systemd target that should start the service, if that target is stopped too.
 	stoppedTarget string
 	// onlyWarns is set if a stop of this service is reported as a warning instead of a failure.
 	onlyWarns bool
 }
+
+// isFromZmcontrol reports whether zmcontrol reported the state. The service may then have no systemd unit.
+func (s serviceStatus) isFromZmcontrol() bool { return s.unitFile == "" }
 
 // indexOfUnit returns the index of the service with the given unit, or -1.
 func indexOfUnit(services []serviceStatus, unit string) int {
@@ -200,8 +203,8 @@ func (n *nodeServices) servicesInState(state serviceRunState) []serviceStatus {
 func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 	service := serviceStatus{
 		serviceDescription: serviceForUnit(unit.Name),
+		unitFile:           unit.Name,
 		reportedState:      fmt.Sprintf("%s (%s)", unit.Active, unit.Sub),
-		unitToEnable:       d.findUnitToEnable(unit.Name),
 	}
 	if unit.Result != "" && unit.Result != "success" {
 		service.reportedState += ", result " + unit.Result

@@ -24,6 +24,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
@@ -70,7 +71,7 @@ func FuzzParseDefinitions(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, definition := range parseMeshDefinitions(text) {
-			require.True(t, checks.IsShellSafe(definition.Name))
+			require.True(t, shell.IsPlain(definition.Name))
 		}
 	})
 }

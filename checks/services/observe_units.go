@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/xslices"
 )
@@ -98,5 +99,5 @@ func isCarbonioUnitFile(name string) bool {
 	return packages.IsCarbonioName(strings.TrimSuffix(name, extension)) &&
 		slices.Contains([]string{".service", ".target", ".timer", ".path", ".socket"}, extension) &&
 		!strings.Contains(name, "@") &&
-		checks.IsShellSafe(name)
+		shell.IsPlain(name)
 }

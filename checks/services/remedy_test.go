@@ -4,6 +4,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/fix"
+	"carbonio-check/fixtures/carbonio"
 )
 
 func TestNoPlaybookStartsWhatAnotherNodeMayHaveTakenOver(t *testing.T) {
@@ -18,10 +24,45 @@ func TestNoPlaybookStartsWhatAnotherNodeMayHaveTakenOver(t *testing.T) {
 	}
 
 	for unit, wantAutomated := range tests {
-		status := serviceStatus{serviceDescription: serviceForUnit(unit)}
-		assert.Equal(t, wantAutomated, status.startViaUnitRemedy("start", unit)[0].State != "", unit)
-		assert.Equal(t, wantAutomated, status.startViaUnitRemedy("enable --now", "carbonio-other.target")[0].State != "",
-			unit)
-		assert.Empty(t, status.startViaUnitRemedy("enable --now", "carbonio.target")[0].State)
+		assert.Equal(t, wantAutomated, isStartAutomated(unit), unit)
+		assert.Equal(t, wantAutomated, isStartAutomated(unit, "carbonio-other.target"), unit)
+		assert.False(t, isStartAutomated(unit, "carbonio.target"), unit)
+	}
+}
+
+func isStartAutomated(units ...string) bool {
+	return automateUnlessClustered(checks.Fixf("Start it."), fix.StartUnit{Unit: units[0]}, units...)[0].Automation != nil
+}
+
+func TestMaskedUnitsAreNeverEnabled(t *testing.T) {
+	const masked = "LoadState=masked\nUnitFileState=masked"
+	target := unitInState("switched-off", "carbonio-mta.target", masked)
+	scope := checkstest.Scope(checkstest.Node("a", ""))
+
+	tests := map[string]struct {
+		check *checks.Check
+		units []string
+	}{
+		"a running service of a masked target": {
+			startAtBootCheck, []string{target, carbonio.RunningUnit("carbonio-postfix.service", "carbonio-mta.target")},
+		},
+		"a service that was masked while it ran": {
+			startAtBootCheck, []string{carbonio.RunningUnit("carbonio-postfix.service", "multi-user.target", masked)},
+		},
+		"a stopped service of a masked target": {
+			unitsCheck,
+			[]string{target, unitInState("switched-off", "carbonio-postfix.service", "WantedBy=carbonio-mta.target")},
+		},
+		"the only target is masked": {serviceManagerCheck, []string{target}},
+	}
+
+	for name, test := range tests {
+		findings, _ := runCheck(t, test.check, scope, hostWithUnits(nil, test.units...))
+		require.Len(t, findings, 1, name)
+
+		remedy := findings[0].Remedy
+		assert.Contains(t, remedy.String(), "systemctl unmask", name)
+		assert.NotContains(t, remedy.String(), "systemctl enable", name)
+		assert.Nil(t, remedy[0].Automation, name)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -11,8 +13,6 @@ const (
 	postfixConfigPath = "/opt/zextras/common/conf/main.cf"
 	nginxConfigPath   = "/opt/zextras/conf/nginx.conf"
 	janusConfigPath   = "/etc/janus/janus.jcfg"
-
-	diffServersCommandFormat = "diff <(su - zextras -c 'carbonio prov -l gs %s') <(su - zextras -c 'carbonio prov -l gs %s')     # correct first what differs here without need\n"
 )
 
 // redundantComponent is a component whose nodes take over from each other, and so should be configured alike.
@@ -23,11 +23,9 @@ type redundantComponent struct {
 	// configPath is the main configuration file, which may include others.
 	configPath   string
 	readSettings func(context.Context, checks.Host) (settingValueCounts, error)
-	// diffFormat is the format string of a shell command that shows why two nodes differ, with a %s for each node.
-	// It may be empty.
-	diffFormat string
-	// fixCommands regenerate or correct the configuration, and reload it.
-	fixCommands string
+	// rewriteCommands regenerate the configuration from LDAP, and reload it without ending connections.
+	// They are empty if the configuration is edited by hand.
+	rewriteCommands shell.Command
 }
 
 var redundantComponents = []redundantComponent{
@@ -36,25 +34,24 @@ var redundantComponents = []redundantComponent{
 		pluralName:   "MTAs",
 		configPath:   postfixConfigPath,
 		readSettings: readPostfixSettings,
-		diffFormat:   diffServersCommandFormat,
-		fixCommands:  "su - zextras -c '/opt/zextras/libexec/configrewrite mta'\n/opt/zextras/common/sbin/postfix reload",
+		rewriteCommands: shell.Lines(
+			fix.AsZextras("/opt/zextras/libexec/configrewrite mta"),
+			shell.Commandf("/opt/zextras/common/sbin/postfix reload")),
 	},
 	{
 		component:    platform.ComponentProxy,
 		pluralName:   "proxies",
 		configPath:   nginxConfigPath,
 		readSettings: readNginxSettings,
-		diffFormat:   diffServersCommandFormat,
-		fixCommands: "su - zextras -c '/opt/zextras/libexec/configrewrite proxy'\nsu - zextras -c '/opt/zextras/common/sbin/nginx -c " +
-			nginxConfigPath + " -s reload'",
+		rewriteCommands: shell.Lines(
+			fix.AsZextras("/opt/zextras/libexec/configrewrite proxy"),
+			fix.AsZextras("/opt/zextras/common/sbin/nginx -c %s -s reload", nginxConfigPath)),
 	},
 	{
 		component:    platform.ComponentVideo,
 		pluralName:   "video servers",
 		configPath:   janusConfigPath,
 		readSettings: readJanusSettings,
-		fixCommands: "grep -vE '^[[:space:]]*#|_secret' " + janusConfigPath +
-			"     # correct what differs, then:\nsystemctl restart carbonio-videoserver     # this ends the calls on it",
 	},
 }
 

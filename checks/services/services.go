@@ -110,10 +110,10 @@ var (
 	serviceStateProbes = []checks.AnyProbe{unitsProbe, zmcontrolProbe}
 )
 
-const (
-	listUnitsCommand     = "systemctl list-units --all 'carbonio*' 'service-discover*'"
-	pendingSetupsCommand = "pending-setups -a     # as root; asks for the cluster credential password"
-)
+const listUnitsCommand = "systemctl list-units --all 'carbonio*' 'service-discover*'"
+
+var pendingSetupsRemedy = checks.Fixf("Run the pending setups. The command asks for the cluster credential password.").
+	RunHere("pending-setups -a")
 
 var unitsCheck = &checks.Check{
 	ID:    checks.ServicesUnitsID,
@@ -122,7 +122,9 @@ var unitsCheck = &checks.Check{
 		"dies every few seconds is found active by every look, and does its work only in between. A service " +
 		"that is still starting is no failure: a mailbox takes minutes.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
-	Remedy: checks.RunHere("systemctl --failed\njournalctl -u carbonio-appserver -n 50"),
+	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
+		RunHere(listUnitsCommand).
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"),
@@ -138,7 +140,9 @@ var serviceManagerCheck = &checks.Check{
 	Why: "On Ubuntu 22.04 and RHEL 8 zmcontrol starts the services of mail, on newer systems the targets of " +
 		"systemd do. Where both start them, two of one kind use the same data.",
 	Manual: "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
-	Remedy: checks.RunHere("systemctl list-unit-files 'carbonio*.target'").Repeatable(),
+	Remedy: checks.Fixf("Enable Carbonio's targets on Ubuntu 24.04 and RHEL 9, and disable them on older systems.").
+		RunHere("systemctl list-unit-files 'carbonio*.target'").
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceCoreUtilsRepo.WithDetail("Systemd.pm"),
@@ -154,7 +158,9 @@ var startAtBootCheck = &checks.Check{
 		"failure at night.",
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
-	Remedy: checks.RunHere("systemctl enable carbonio.target"),
+	Remedy: checks.Fixf("Enable the units that must start at boot. This command shows which ones are enabled.").
+		RunHere("systemctl list-unit-files 'carbonio*' 'service-discover*'").
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceReleaseNotes.WithDetail("CO-3709, CO-3531"),
@@ -172,7 +178,7 @@ var healthCheck = &checks.Check{
 	Manual: "curl -si http://127.0.0.1:8080/service/health     # mailbox\n" +
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
-	Remedy: checks.RunHere(listUnitsCommand).Repeatable(),
+	Remedy: checks.Fixf("Look for a stopped unit that the service needs.").RunHere(listUnitsCommand).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceMailboxRepo.WithDetail("health"),
 		platform.SourceFilesRepo.WithDetail("health"),
@@ -188,7 +194,7 @@ var meshRegistrationCheck = &checks.Check{
 	Why: "Other services find only what is registered. What never was has no health check, so no list of " +
 		"critical checks shows it.",
 	Manual: "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
-	Remedy: checks.RunHere(pendingSetupsCommand),
+	Remedy: pendingSetupsRemedy,
 	Sources: []platform.Source{
 		platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"),
 		platform.SourceManualPendingSetups,
@@ -204,7 +210,7 @@ var portsCheck = &checks.Check{
 	Why: "A service may run, accept connections and answer nobody; or another program may have taken its port. " +
 		"POP3, IMAP, plain HTTP and the virus scanner are skipped where the directory has them switched off.",
 	Manual: "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
-	Remedy: checks.RunHere("ss -ltnp").Repeatable(),
+	Remedy: checks.Fixf("Find out which program listens on the port.").RunHere("ss -ltnp").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
@@ -221,8 +227,9 @@ var packagesCheck = &checks.Check{
 	Title: "Each node has the packages of its components, in the same versions as the other nodes",
 	Why: "What the inventory puts on a node and was not installed is missing from the platform. Nodes with " +
 		"different versions of one service do not understand each other.",
-	Manual:  "dpkg -l 'carbonio*' 'service-discover*'     # on each node",
-	Remedy:  checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade"),
+	Manual: "dpkg -l 'carbonio*' 'service-discover*'     # on each Ubuntu node\n" +
+		"rpm -qa 'carbonio*' 'service-discover*'     # on each RHEL node",
+	Remedy:  checks.Fixf("Install or upgrade the packages with Carbonio's playbooks, so that the nodes match."),
 	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("vars")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
@@ -233,8 +240,9 @@ var singletonCheck = &checks.Check{
 	Title: "What can run only once does, on a node that is known",
 	Why: "The message broker, the message dispatcher and memcached have no second instance, however redundant " +
 		"the platform is. The loss of their node stops them; two of them do not know of each other.",
-	Manual: "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each node",
-	Remedy: checks.Run("systemctl disable --now carbonio-message-broker     # on all nodes but one"),
+	Manual: "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each Ubuntu node\n" +
+		"rpm -q carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each RHEL node",
+	Remedy: checks.Fixf("Keep the service on the node that the others use, and disable it on all other nodes."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioRedundant,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3"),
@@ -250,7 +258,7 @@ var configConsistencyCheck = &checks.Check{
 		"that only one of them has shows when users are moved to the other: large messages bounce, uploads " +
 		"break off. Names, addresses and the ports for calls are each node's own.",
 	Manual: "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
-	Remedy: checks.Run("su - zextras -c '/opt/zextras/libexec/configrewrite mta proxy'     # writes both again from what the directory has for the server"),
+	Remedy: checks.Fixf("Compare the servers' settings in LDAP, and correct those that differ without need."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceCoreUtilsRepo.WithDetail("configd.cf, configrewrite"),
@@ -281,7 +289,10 @@ var fileDescriptorsCheck = &checks.Check{
 	Why: "Each client takes a file descriptor, a mailbox several for each. A service without any left accepts " +
 		"connections and serves none, and its log says \"Too many open files\".",
 	Manual: "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
-	Remedy: checks.RunHere("cat /etc/security/limits.d/10-carbonio.conf     # nofile 524288 for zextras; in a unit LimitNOFILE").Repeatable(),
+	Remedy: checks.Fixf("Raise the limit of open files. Carbonio sets 524288 for the user zextras in this file, " +
+		"and a systemd unit sets it with LimitNOFILE.").
+		RunHere("cat /etc/security/limits.d/10-carbonio.conf").
+		Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("10-carbonio.conf"),
 		platform.SourceManPages.WithDetail("proc_pid_limits(5)"),
@@ -295,8 +306,10 @@ var logsCheck = &checks.Check{
 	Title: "The logs show no fault whose cause is known",
 	Why: "Some faults of Carbonio have one cause each, and a line that only the log shows. Of each log the last " +
 		"hour is read, or its end.",
-	Manual:  "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
-	Remedy:  checks.RunHere("journalctl -u service-discover --since -1h").Repeatable(),
+	Manual: "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
+	Remedy: checks.Fixf("Read the log around the line that shows the fault.").
+		RunHere("journalctl -u service-discover --since -1h").
+		Repeatable(),
 	Sources: []platform.Source{platform.SourceManualTroubleshooting, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{logProbe},

@@ -2,6 +2,8 @@ package services
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -22,7 +24,7 @@ const (
 	slapdJournal        = "carbonio-openldap"
 	mailboxLogPath      = "/opt/zextras/log/mailbox.log"
 	pendingSetupsLogDir = "/var/log/pending-setups"
-	restartMeshCommand  = "systemctl restart service-discover"
+	mailLogPath         = "/var/log/carbonio.log"
 )
 
 // componentsByJournal maps a systemd unit to the components on whose nodes its journal is read.
@@ -41,8 +43,13 @@ const (
 )
 
 var (
-	findKafkaDataRemedy     = checks.RunHere("grep ^log.dirs /opt/kafka/config/server.properties; findmnt --real     # see that its disk is mounted before you format anything").Repeatable()
-	compareClusterIDsRemedy = checks.RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue     # compare with the other brokers; if all fail so, ZooKeeper has lost its data").Repeatable()
+	findKafkaDataRemedy = checks.Fixf("Check that the disk of Kafka's data directory is mounted, before you format anything.").
+				RunHere("grep ^log.dirs /opt/kafka/config/server.properties\nfindmnt --real").
+				Repeatable()
+	compareClusterIDsRemedy = checks.Fixf(
+		"Compare the cluster ID with that of the other brokers. If all of them fail, ZooKeeper has lost its data.").
+		RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue").
+		Repeatable()
 )
 
 // logSignatures lists the log texts that indicate known faults.
@@ -53,134 +60,166 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "refusing to rejoin cluster because server has been offline",
 		meaning: "this mesh server was away for too long, and does not join again by itself",
-		remedy:  checks.RunHere("rm /var/lib/service-discover/data/server_metadata.json\n" + restartMeshCommand),
-		source:  platform.SourceManualTroubleshooting.WithDetail("mesh, rejoin the cluster"),
+		remedy: checks.Fixf("If the server is still down, remove the record of when it last ran, and start it.").
+			RunHere("rm -f /var/lib/service-discover/data/server_metadata.json").
+			Do(fix.StartUnit{Unit: meshAgentUnit}),
+		source: platform.SourceManualTroubleshooting.WithDetail("mesh, rejoin the cluster"),
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "UDP probes failed, network may be misconfigured",
 		meaning: "8301/udp is blocked, or its addresses are translated, between this node and another",
-		remedy:  checks.RunHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'     # names the node; open 8301/udp in both directions").Repeatable(),
-		source:  platform.SourceConsulDocs,
+		remedy: checks.Fixf("Open 8301/udp in both directions between this node and the one that the log names.").
+			RunHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'").
+			Repeatable(),
+		source: platform.SourceConsulDocs,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "no ldap URLs defined in localconfig",
 		meaning: "the mesh agent does not start: the local configuration names no directory",
-		remedy:  checks.RunHere("su - zextras -c 'zmlocalconfig ldap_url'").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Set ldap_url in the local configuration to the LDAP servers. This command shows its value.").
+			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "failed to connect to ldap",
 		meaning: "the mesh agent does not start while the directory does not respond",
-		remedy:  checks.RunHere("su - zextras -c 'zmlocalconfig ldap_url'     # each of these must respond on port 389").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
+			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to query ldap: LDAP Result Code 49",
 		meaning: "the mesh agent does not start: the directory refuses this node's password",
-		remedy:  checks.RunHere("su - zextras -c 'zmlocalconfig -s zimbra_ldap_password' | sha256sum     # must be the same as on the directory master").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Compare this checksum of the password with the one on the LDAP master.").
+			RunHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")).
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to query ldap",
 		meaning: "the mesh agent does not start: it cannot search the directory",
-		remedy:  checks.RunHere("su - zextras -c 'carbonio prov -l gas service-discover'     # the same search").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Repeat the search, to see why it fails.").
+			RunHere("%s", fix.AsZextras("carbonio prov -l gas service-discover")).
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "server NOT present in ldap",
 		meaning: "the mesh agent does not start: the directory does not list this node as a mesh server",
-		remedy:  checks.RunHere("carbonio-check mesh.ldap     # prints the command that adds it").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Run the check that prints the command for adding the node.").
+			RunHere("carbonio-check mesh.ldap").
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "agent must NOT be present in ldap",
 		meaning: "the mesh agent does not start: the directory lists this node as a mesh server, which it is not",
-		remedy:  checks.RunHere("carbonio-check mesh.ldap     # prints the command that removes it").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Run the check that prints the command for removing the node.").
+			RunHere("carbonio-check mesh.ldap").
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to read ldap configuration",
 		meaning: "the mesh agent does not start: it cannot read localconfig.xml",
-		remedy:  checks.RunHere("ls -l /opt/zextras/conf/localconfig.xml     # carbonio-bootstrap writes it").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Check that the file exists and is readable. It is written by carbonio-bootstrap.").
+			RunHere("ls -l /opt/zextras/conf/localconfig.xml").
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "Failed to read input file",
 		meaning: "the mesh agent does not start: it cannot read main.json",
-		remedy:  checks.RunHere("ls -l /etc/zextras/service-discover/main.json     # service-discover setup writes it").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Check that the file exists and is readable. It is written by the setup of service-discover.").
+			RunHere("ls -l /etc/zextras/service-discover/main.json").
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "cannot find user 'service-discover'",
 		meaning: "the mesh agent does not start: its user does not exist",
-		remedy:  checks.RunHere("getent passwd service-discover; ls -lnd /var/lib/service-discover     # the user must have the ID that owns the data").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Restore the user service-discover, with the ID that owns its data.").
+			RunHere("getent passwd service-discover\nls -lnd /var/lib/service-discover").
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "consul execute failed",
 		meaning: "the mesh agent does not start: it cannot run /usr/bin/consul",
-		remedy:  checks.RunHere("ls -l /usr/bin/consul; dpkg -S /usr/bin/consul || rpm -qf /usr/bin/consul     # reinstall that package").Repeatable(),
-		source:  platform.SourceServiceDiscoverRepo,
+		remedy: checks.Fixf("Reinstall the package that owns /usr/bin/consul. This command names it.").
+			RunHere("%s /usr/bin/consul", shell.PerOS(shell.Commandf("dpkg -S"), shell.Commandf("rpm -qf"))).
+			Repeatable(),
+		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
 		log:     logSource{Unit: "carbonio-message-broker"},
 		pattern: `lacks permission 'key:write' on "rabbitmq/default/startup_lock"`,
 		meaning: "the message broker has lost its token for the mesh, and does not start",
-		remedy:  checks.RunHere("carbonio-message-broker setup"),
-		source:  platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
+		remedy: checks.Fixf("Give the broker a new token. The command asks for the cluster credential password.").
+			RunHere("carbonio-message-broker setup"),
+		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
 	},
 	{
 		log:     logSource{Unit: "carbonio-configd"},
 		pattern: "libbsd.so.0",
 		meaning: "netcat lacks a library, so that services which ask configd before they start do not start",
-		remedy:  checks.RunHere("dnf install -y libbsd"),
-		source:  platform.SourceReleaseNotes.WithDetail("known issues"),
+		remedy: checks.Fixf("Install the library.").
+			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
+		source: platform.SourceReleaseNotes.WithDetail("known issues"),
 	},
 	{
 		log:     logSource{File: mailboxLogPath},
 		pattern: "Connection to 127.78.0.25:20000 refused",
 		meaning: "the mailbox reaches no database: its sidecar, HAProxy or PostgreSQL does not respond",
-		remedy:  checks.RunHere("systemctl status 'carbonio-*sidecar' haproxy").Repeatable(),
-		source:  platform.SourceManualTroubleshooting.WithDetail("database"),
+		remedy: checks.Fixf("Check the sidecars, HAProxy and PostgreSQL.").
+			RunHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'").
+			Repeatable(),
+		source: platform.SourceManualTroubleshooting.WithDetail("database"),
 	},
 	{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Setup script failed, keeping it",
 		meaning: "the last run of pending-setups has failed for a service",
-		remedy:  checks.RunHere("ls -t /var/log/pending-setups | head -1     # why; then pending-setups -a").Repeatable(),
-		source:  platform.SourceManualPendingSetups,
+		remedy: checks.Fixf("Read the newest log in this directory, remove the cause, and run pending-setups again.").
+			RunHere("ls -lt " + pendingSetupsLogDir).
+			Repeatable(),
+		source: platform.SourceManualPendingSetups,
 	},
 	{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Cannot access to bootstrap token",
 		meaning: "the last run of pending-setups was given a wrong password of the cluster credentials",
-		remedy:  checks.RunHere("pending-setups -a"),
+		remedy:  pendingSetupsRemedy,
 		source:  platform.SourceManualPendingSetups,
 	},
 	{
 		log:     logSource{Unit: patroniJournal},
 		pattern: "has a collation version mismatch",
 		meaning: "indexes of PostgreSQL were built on a system that may sort text differently",
-		remedy:  checks.Advise("on the leader, REINDEX each database and then REFRESH its COLLATION VERSION; with logins.postgres set, postgres.collation gives the commands"),
-		source:  platform.SourceManualUpgrade.WithDetail("known issues"),
+		remedy: checks.Fixf("On the leader, REINDEX each database, and then REFRESH its COLLATION VERSION. " +
+			"The check postgres.collation gives the commands."),
+		source: platform.SourceManualUpgrade.WithDetail("known issues"),
 	},
 	{
 		log:     logSource{Unit: patroniJournal},
 		pattern: "system ID mismatch",
 		meaning: "Patroni does not start: the data of this node's PostgreSQL are of another cluster",
-		remedy:  checks.Advise("see with patronictl list that another node leads and has the data. Only then move this node's data directory aside and start patroni, which copies it anew"),
-		source:  platform.SourcePatroniDocs,
+		remedy: checks.Fixf("Confirm with patronictl that another node is the leader and has the data. " +
+			"Only then move this node's data directory aside and start Patroni, which copies the data anew."),
+		source: platform.SourcePatroniDocs,
 	},
 	{
 		log:     logSource{Unit: kafkaJournal},
@@ -214,7 +253,9 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: slapdJournal},
 		pattern: "Permission denied",
 		meaning: "the directory server was denied a file or a port: after a restore as root, its files are root's",
-		remedy:  checks.RunHere("find /opt/zextras/data/ldap ! -user zextras -ls     # give these back with chown zextras:zextras").Repeatable(),
-		source:  platform.SourceOpenLDAPDocs,
+		remedy: checks.Fixf("List the files with a wrong owner, and give them back to zextras:zextras with chown.").
+			RunHere("find /opt/zextras/data/ldap ! -user zextras -ls").
+			Repeatable(),
+		source: platform.SourceOpenLDAPDocs,
 	},
 }
