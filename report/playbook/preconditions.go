@@ -83,8 +83,7 @@ func (p *Play) writePreconditions(out *yamlWriter) {
   ansible.builtin.slurp:
     src: "{{ item }}"
   register: checked_files
-  failed_when: false  # A missing file counts as empty.
-  no_log: true`)
+  failed_when: checked_files is failed and 'file not found' not in checked_files.msg | lower`)
 	out.field(keywordIndent, "loop", checks.TaskList(xslices.SortedUnique(paths)))
 	out.blankLine()
 

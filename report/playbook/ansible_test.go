@@ -1,0 +1,151 @@
+package playbook
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/platform/text"
+)
+
+// A fileChange is an action on a file, with the file's content before and after it.
+type fileChange struct {
+	action        func(path string) checks.AutomatableAction
+	before, after string
+}
+
+var fileChanges = map[string]fileChange{
+	"replace": {
+		func(path string) checks.AutomatableAction {
+			return fix.ReplaceLine{Path: path, Old: "10.0.0.1 a.example a", New: "10.0.0.2 a.example 5%"}
+		},
+		"  10.0.0.1\ta.example  a # $5 {{ x }}\n10.0.0.1 a.example ab\n10.0.0.1 a-example a\n",
+		"10.0.0.2 a.example 5% # $5 {{ x }}\n10.0.0.1 a.example ab\n10.0.0.1 a-example a\n",
+	},
+	"comment out": {
+		func(path string) checks.AutomatableAction { return fix.CommentOutLine{Path: path, Line: "deb [a=b] x"} },
+		"deb [a=b] x\n\ndeb [a=b] x y\n",
+		"# deb [a=b] x\n\ndeb [a=b] x y\n",
+	},
+	"add": {
+		func(path string) checks.AutomatableAction {
+			return fix.AddLine{Path: path, Line: "/dev/b /opt ext4", Key: "/opt"}
+		},
+		"# /dev/c /opt ext4\n/dev/a /opt/a ext4",
+		"# /dev/c /opt ext4\n/dev/a /opt/a ext4\n/dev/b /opt ext4\n",
+	},
+	"write": {
+		func(path string) checks.AutomatableAction {
+			return fix.WriteFile{Path: path, Lines: []string{"[Mount]", "Options={{ a }}"}}
+		},
+		"",
+		"[Mount]\nOptions={{ a }}\n",
+	},
+	"odd character": {
+		func(path string) checks.AutomatableAction {
+			return fix.RepairEncoding{Path: path, Problem: text.EncodingProblem{Char: '\u00a0'}}
+		},
+		"a\u00a0b é\n",
+		"a b é\n",
+	},
+}
+
+// createFiles creates the file of each change, and a symbolic link to it. It returns the links by the change's name.
+func createFiles(t *testing.T) map[string]string {
+	t.Helper()
+	dir := t.TempDir()
+	links := map[string]string{}
+	for name, change := range fileChanges {
+		links[name] = filepath.Join(dir, name)
+		require.NoError(t, os.WriteFile(links[name]+".real", []byte(change.before), 0o644))
+		require.NoError(t, os.Symlink(name+".real", links[name]))
+	}
+	return links
+}
+
+func assertFiles(t *testing.T, links map[string]string, want func(fileChange) string) {
+	t.Helper()
+	for name, link := range links {
+		content, err := os.ReadFile(link + ".real")
+		require.NoError(t, err)
+		assert.Equal(t, want(fileChanges[name]), string(content), name)
+
+		_, err = os.Readlink(link)
+		assert.NoError(t, err, "%s: the link was replaced", name)
+	}
+}
+
+func contentBefore(change fileChange) string { return change.before }
+func contentAfter(change fileChange) string  { return change.after }
+
+func TestCommandsOfActions(t *testing.T) {
+	links := createFiles(t)
+	for range 2 {
+		for name, change := range fileChanges {
+			command := change.action(links[name]).Command().String()
+			output, err := exec.CommandContext(t.Context(), "bash", "-ec", command).CombinedOutput()
+			require.NoError(t, err, "%s\n%s", command, output)
+		}
+		assertFiles(t, links, contentAfter)
+	}
+}
+
+// The real Ansible makes the same changes as the commands, shows them first, and stops if a file has changed since.
+func TestSlowTasksOfActions(t *testing.T) {
+	if _, err := exec.LookPath("ansible-playbook"); err != nil {
+		t.Skip("Ansible is not installed")
+	}
+
+	links := createFiles(t)
+	var play Play
+	play.StartProblem("a problem")
+	for name, change := range fileChanges {
+		// The tasks get no link, because Ansible cannot back up a file through one on ext4.
+		nodeFix := fixOn("localhost")
+		nodeFix.Steps = []checks.Automation{change.action(links[name] + ".real").Automation()}
+		play.AddFix(nodeFix)
+	}
+
+	var playbook strings.Builder
+	require.NoError(t, play.Write(&playbook, "an introduction"))
+	path := filepath.Join(t.TempDir(), "fix.yml")
+	require.NoError(t, os.WriteFile(path, []byte(playbook.String()), 0o600))
+
+	runPlaybook := func(args ...string) (string, error) {
+		args = append(args, "-i", "localhost,", "-c", "local", "-e", "ansible_become=false",
+			"-e", "ansible_python_interpreter={{ansible_playbook_python}}", path)
+		ansible := exec.CommandContext(t.Context(), "ansible-playbook", args...)
+		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1")
+		output, err := ansible.CombinedOutput()
+		return string(output), err
+	}
+
+	output, err := runPlaybook("--check", "--diff")
+	require.NoError(t, err, output)
+	assert.Equal(t, len(fileChanges), strings.Count(output, "\n+++ after"), output)
+	assertFiles(t, links, contentBefore)
+
+	output, err = runPlaybook()
+	require.NoError(t, err, output)
+	assertFiles(t, links, contentAfter)
+	backups, _ := filepath.Glob(filepath.Join(filepath.Dir(links["add"]), "*~"))
+	assert.Len(t, backups, len(fileChanges))
+
+	output, err = runPlaybook()
+	require.NoError(t, err, output)
+	assert.Contains(t, output, "changed=0")
+
+	require.NoError(t, os.WriteFile(links["add"], []byte("/dev/other /opt xfs\n"), 0o644))
+	require.NoError(t, os.WriteFile(links["replace"], []byte(fileChanges["replace"].before), 0o644))
+	output, err = runPlaybook()
+	require.Error(t, err, output)
+	assert.Contains(t, output, "has changed since the check, so check again. Expected: it has no other line for /opt")
+	assert.Contains(t, output, "changed=0")
+}
