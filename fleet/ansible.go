@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -28,9 +29,13 @@ const (
 
 // preparePlaybook writes the playbook's entry file and variables to dir, and returns the command that runs it.
 func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.Cmd, error) {
-	program, err := exec.LookPath("ansible-playbook")
+	searchPath := p.SearchPath
+	if searchPath == nil {
+		searchPath = filepath.SplitList(os.Getenv("PATH"))
+	}
+	program, err := findAnsiblePlaybook(searchPath)
 	if err != nil {
-		return nil, ErrNoAnsible
+		return nil, err
 	}
 
 	playbookPath := filepath.Join(dir, playbook+".yml")
@@ -45,6 +50,7 @@ func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.
 
 	cmd := exec.CommandContext(ctx, program, append(args, p.Ansible...)...)
 	cmd.Env = append(os.Environ(),
+		"PATH="+strings.Join(searchPath, string(filepath.ListSeparator)),
 		p.runIDEnvironmentVariable(),
 		"ANSIBLE_STDOUT_CALLBACK=carbonio.check.progress",
 		"ANSIBLE_NOCOLOR=1",
@@ -55,9 +61,20 @@ func (p Play) preparePlaybook(ctx context.Context, dir, playbook string) (*exec.
 	cmd.Stdin = os.Stdin // Ansible needs standard input, because it prompts for a password with --ask-pass.
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = interruptGracePeriod
+	cmd.SysProcAttr = interruptWhenParentDies()
 
 	entry := []byte("- import_playbook: carbonio.check." + playbook + "\n")
 	return cmd, errors.Join(p.writeVariables(dir), os.WriteFile(playbookPath, entry, 0o600))
+}
+
+// findAnsiblePlaybook returns the path of ansible-playbook. It ignores relative directories, as [exec.LookPath] does.
+func findAnsiblePlaybook(searchPath []string) (string, error) {
+	for _, dir := range searchPath {
+		if program, err := exec.LookPath(filepath.Join(dir, "ansible-playbook")); err == nil && filepath.IsAbs(dir) {
+			return program, nil
+		}
+	}
+	return "", ErrNoAnsible
 }
 
 // runPlaybook runs ansible-playbook until it exits, and passes each of its events to handleEvent.
@@ -72,6 +89,10 @@ func (p Play) runPlaybook(ctx context.Context, cmd *exec.Cmd, handleEvent func(t
 
 	exited := make(chan error, 1)
 	go func() {
+		// Linux takes the end of the thread that started a process for the death of its parent.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+
 		exited <- cmd.Run()
 		stdoutWriter.Close()
 	}()

@@ -66,6 +66,9 @@ type Play struct {
 	Listen bool
 	// Ansible holds additional arguments for ansible-playbook.
 	Ansible []string
+	// SearchPath lists the directories in which ansible-playbook is looked up, and becomes its PATH.
+	// If it is nil, the PATH of this process is used.
+	SearchPath []string
 }
 
 // A Watcher receives the progress of a [Play].

@@ -109,6 +109,11 @@ func TestRunWithoutAnyHost(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoAnsible)
 }
 
+func TestAnsibleComesOnlyFromTheSearchPath(t *testing.T) {
+	_, _, err := runFakePlaybook(t, t.Context(), Play{Playbook: PlaybookObserve, SearchPath: []string{t.TempDir()}}, "", nil)
+	require.ErrorIs(t, err, ErrNoAnsible)
+}
+
 // An interrupted run cleans up with the passwords that the user typed, and names the hosts that it could not clean.
 func TestRunInterrupted(t *testing.T) {
 	const script = `case $1 in

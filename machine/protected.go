@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/user"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -145,4 +146,21 @@ func usernameForUID(uid string) string {
 		return account.Username
 	}
 	return uid
+}
+
+// InheritedSearchPath returns the directories of this process's PATH in which programs are looked up. They are needed
+// to find the administrator's own Ansible, which is often in a virtual environment. For root, it leaves out each
+// directory to which another user could add a program.
+func InheritedSearchPath() []string {
+	dirs := filepath.SplitList(os.Getenv("PATH"))
+	if os.Getuid() != 0 {
+		return dirs
+	}
+
+	return slices.DeleteFunc(dirs, func(dir string) bool {
+		// The directory's mode is tested as well, because VerifyProtected accepts a sticky directory such as /tmp, to
+		// which anyone may add a program.
+		info, err := os.Stat(dir)
+		return err != nil || isWritableByOthers(info.Mode().Perm()) || VerifyProtected(dir) != nil
+	})
 }

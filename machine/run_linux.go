@@ -19,7 +19,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
 )
 
 const (
@@ -52,7 +51,7 @@ type runEnvironment struct {
 // runCommand is the checks.Command that runs a program on this machine, as the current user.
 func runCommand(ctx context.Context, name string, args ...string) (string, error) {
 	environment := runEnvironment{
-		searchPath:     append(inheritedSearchPath(), systemBinDirs...),
+		searchPath:     append(InheritedSearchPath(), systemBinDirs...),
 		env:            []string{"LC_ALL=C", "HOME=/"},
 		maxOutputBytes: maxCommandOutputBytes,
 	}
@@ -60,23 +59,6 @@ func runCommand(ctx context.Context, name string, args ...string) (string, error
 		environment.env = append(environment.env, sshAgentVariable+"="+agentSocket)
 	}
 	return findAndRun(ctx, environment, name, args)
-}
-
-// inheritedSearchPath returns the directories of this process's PATH in which probes look for programs. They are needed
-// to find the administrator's own Ansible, which is often in a virtual environment. For root, it leaves out each
-// directory to which another user could add a program.
-func inheritedSearchPath() []string {
-	dirs := filepath.SplitList(os.Getenv("PATH"))
-	if os.Getuid() != 0 {
-		return dirs
-	}
-
-	return xslices.Filter(dirs, func(dir string) bool {
-		// The directory's mode is tested as well, because VerifyProtected accepts a sticky directory such as /tmp, to
-		// which anyone may add a program.
-		info, err := os.Stat(dir)
-		return err == nil && !isWritableByOthers(info.Mode().Perm()) && VerifyProtected(dir) == nil
-	})
 }
 
 // findAndRun looks the program up in the environment's search path, runs it, and returns its standard output.

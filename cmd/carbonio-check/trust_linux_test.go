@@ -136,7 +136,26 @@ func TestCommandsEndWhenTheRunIsKilled(t *testing.T) {
 	config := fmt.Sprintf("site: [{name: hangs, command: [sh, -c, %q], nodes: [localhost]}]", script)
 	require.NoError(t, os.WriteFile("site.yaml", []byte(config), 0o600))
 
-	run := exec.CommandContext(t.Context(), "carbonio-check", strings.Fields("site -c site.yaml"+onThisNode)...)
+	requireNothingOutlivesAKill(t, "site -c site.yaml"+onThisNode)
+}
+
+func TestAnsibleEndsWhenFleetIsKilled(t *testing.T) {
+	dir := enterSharedDir(t)
+	require.NoError(t, syscall.Mkfifo("pipe", 0o600))
+
+	script := "#!/bin/sh\nexec > " + dir + "/pipe; echo started; exec sleep 60\n"
+	require.NoError(t, os.WriteFile("ansible-playbook", []byte(script), 0o700))
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("TMPDIR", dir)
+
+	requireNothingOutlivesAKill(t, "fleet -i inventory hosts")
+}
+
+// requireNothingOutlivesAKill starts the program, and kills it when one of its children has written "started" to the
+// named pipe "pipe". All processes that hold the pipe open must then end.
+func requireNothingOutlivesAKill(t *testing.T, arguments string) {
+	t.Helper()
+	run := exec.CommandContext(t.Context(), "carbonio-check", strings.Fields(arguments)...)
 	require.NoError(t, run.Start())
 	pipe, err := os.Open("pipe")
 	require.NoError(t, err)

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 	"carbonio-check/s3bench"
@@ -117,16 +118,17 @@ func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s
 	mailstores := request.Inventory.Topology().NodesWith(platform.ComponentMailstore)
 
 	return fleet.Play{
-		Playbook:  fleet.PlaybookBenchmark,
-		Inventory: opts.InventoryPaths,
-		Hosts:     xslices.Map(mailstores, func(node platform.Node) string { return node.Name }),
-		Program:   request.Program.Path,
-		ID:        request.RunID,
-		Brief:     request,
-		Options:   workloadArgs(workload.WithDefaults()),
-		Time:      2*workload.MaxRunTime() + fleetrun.DefaultDeadline,
-		Nodes:     len(mailstores),
-		Ansible:   opts.AnsibleArgs,
+		Playbook:   fleet.PlaybookBenchmark,
+		Inventory:  opts.InventoryPaths,
+		Hosts:      xslices.Map(mailstores, func(node platform.Node) string { return node.Name }),
+		Program:    request.Program.Path,
+		ID:         request.RunID,
+		Brief:      request,
+		Options:    workloadArgs(workload.WithDefaults()),
+		Time:       2*workload.MaxRunTime() + fleetrun.DefaultDeadline,
+		Nodes:      len(mailstores),
+		Ansible:    opts.AnsibleArgs,
+		SearchPath: machine.InheritedSearchPath(),
 	}
 }
 

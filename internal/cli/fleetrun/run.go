@@ -25,6 +25,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
+	"carbonio-check/machine"
 	"carbonio-check/runner"
 )
 
@@ -135,18 +136,19 @@ func newObservePlay(opts Options, request *fleetproto.Request, selection runner.
 	}
 
 	return fleet.Play{
-		Playbook:  fleet.PlaybookObserve,
-		Inventory: opts.Probes.InventoryPaths,
-		Program:   request.Program.Path,
-		ID:        request.RunID,
-		Brief:     request,
-		Options:   nodeObserveArgs(opts.Probes),
-		Subjects:  subjects,
-		Time:      cmp.Or(opts.Probes.Deadline, DefaultDeadline),
-		Nodes:     len(request.Inventory.Topology().Nodes),
-		Keep:      opts.KeepProgram,
-		Listen:    opts.Listen,
-		Ansible:   opts.AnsibleArgs,
+		Playbook:   fleet.PlaybookObserve,
+		Inventory:  opts.Probes.InventoryPaths,
+		Program:    request.Program.Path,
+		ID:         request.RunID,
+		Brief:      request,
+		Options:    nodeObserveArgs(opts.Probes),
+		Subjects:   subjects,
+		Time:       cmp.Or(opts.Probes.Deadline, DefaultDeadline),
+		Nodes:      len(request.Inventory.Topology().Nodes),
+		Keep:       opts.KeepProgram,
+		Listen:     opts.Listen,
+		Ansible:    opts.AnsibleArgs,
+		SearchPath: machine.InheritedSearchPath(),
 	}
 }
 
