@@ -51,8 +51,8 @@ const (
 	AptPinsCommand = "exec apt-cache policy -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::Etc::sourcelist=/dev/null " +
 		"-o Dir::Etc::sourceparts=/dev/null -o Dir::State::status=/dev/null -o APT::Default-Release= 2>&1"
 
-	// missingSemicolonRegexp matches an option in apt.conf that lacks its semicolon. It is valid for Go and for "sed -E".
-	missingSemicolonRegexp = `^(\s*[[:alpha:]]\S*\s+"[^"]*")\s*$`
+	// missingSemicolonRegexp matches an option in apt.conf that lacks its semicolon. It is also a [substitution]'s pattern.
+	missingSemicolonRegexp = `^(\s*[A-Za-z]\S*\s+"[^"\n]*")\s*$`
 )
 
 var (

@@ -1,137 +1,246 @@
 package repository
 
+// The actions in this file edit the package manager's files. They find a line by its content and not by its number,
+// because another remedy may have moved the lines, or the same command may have run before.
+//
+// They resemble those of package fix, which cannot serve here: the faulty line of a source list often has quotation
+// marks or other stray characters, and the parts of it that may be secret were not recorded.
+
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
+	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
-	"carbonio-check/platform/text"
 )
 
-// The commands in this file find a line by its content and not by its number, because another remedy may have moved
-// the lines, or the same command may have run before. A function returns "" if its command would not be safe to paste.
-
-// A shellSafeText is a part of a shell command that this package has built or escaped itself, so it is inserted without
-// validation.
-type shellSafeText string
-
-// A singleQuotedAptLine is a one-line apt entry that is inserted between single quotes in a shell command.
-type singleQuotedAptLine string
-
-// These are the characters from a file that are safe to paste into a shell, unquoted or between single quotes.
-const (
-	shellSafeWordCharacters   = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._:-"
-	shellSafeQuotedCharacters = shellSafeWordCharacters + " []=,+@~"
-)
-
-// formatSafeCommand is like fmt.Sprintf, but returns "" if a string argument is redacted or is not safe to paste into a
-// shell. A finding with an empty remedy shows the general remedy from the catalogue.
-func formatSafeCommand(format string, args ...any) string {
-	for _, arg := range args {
-		var value, allowed string
-		switch arg := arg.(type) {
-		case string:
-			value, allowed = arg, shellSafeWordCharacters
-		case singleQuotedAptLine:
-			value, allowed = string(arg), shellSafeQuotedCharacters
-		}
-
-		if strings.Trim(value, allowed) != "" || strings.Contains(value, platform.RedactionMarker) {
-			return ""
-		}
-	}
-	return fmt.Sprintf(format, args...)
+// A substitution replaces the first match of a pattern in each line of a file. The zero value is a refused action.
+//
+// Its patterns are regular expressions that mean the same to "sed -E" and to Python. They use \s only outside brackets.
+type substitution struct {
+	// taskName is the name of the playbook's task.
+	taskName string
+	path     string
+	pattern  string
+	// replacement refers to the groups of the pattern as \1, \2 and so on.
+	replacement string
+	// resultPattern matches the changed line. If it is empty, the substitution is right for any content of the file.
+	resultPattern string
 }
 
-// sedLiteral returns a regular expression for sed that matches s. It is safe between single quotes and with "|" as the
-// delimiter. The parts of s that were redacted or truncated match any text.
-func sedLiteral(s string) string {
-	// Text that resembles a shell script is written entirely in hexadecimal, so that nobody mistakes it for a command.
-	resemblesScript := strings.ContainsAny(s, "`;|\n")
+// Command implements [checks.Action].
+func (s substitution) Command() shell.Command {
+	if s.pattern == "" {
+		return shell.Refused
+	}
+	return sedCommand(s.path, "s%"+escapeSedDelimiter(s.pattern)+"%"+escapeSedDelimiter(s.replacement)+"%")
+}
+
+// groupReferencePattern matches a reference to a group in a replacement.
+var groupReferencePattern = regexp.MustCompile(`\\(\d)`)
+
+// Automation implements [checks.AutomatableAction].
+func (s substitution) Automation() checks.Automation {
+	// Python would read a digit after \1 as a part of the group's number.
+	replacement := groupReferencePattern.ReplaceAllString(s.replacement, `\g<$1>`)
+
+	automation := checks.Automation{
+		Tasks: []checks.Task{fix.ReplaceTask(s.taskName, s.path, pythonPattern(s.pattern), replacement)},
+	}
+	if s.resultPattern != "" {
+		automation.Preconditions = []checks.Precondition{{
+			Path:     s.path,
+			Pattern:  pythonPattern(s.pattern + "|" + s.resultPattern),
+			Expected: "its entry is as it was observed, or already corrected",
+		}}
+	}
+	return automation
+}
+
+// pythonPattern returns a pattern that stays within one line, although Ansible searches the whole file at once.
+func pythonPattern(pattern string) string { return strings.ReplaceAll(pattern, `\s`, `[^\S\n]`) }
+
+func escapeSedDelimiter(script string) string { return strings.ReplaceAll(script, "%", `\%`) }
+
+func sedCommand(file, script string) shell.Command {
+	return shell.Commandf("sed -E -i --follow-symlinks %s %s", shell.Quote(script), file)
+}
+
+// textPattern returns a pattern that matches recorded text in its file.
+//
+// The pattern has no shell syntax. Parts that were not recorded match any text. So does everything after a character
+// that could start a command, which keeps the command out of the remedy.
+func textPattern(recorded string) string {
+	recorded = strings.ReplaceAll(recorded, platform.RedactionMarker, omissionMark)
 
 	var pattern strings.Builder
-	for _, r := range strings.ReplaceAll(s, platform.RedactionMarker, omissionMark) {
+	for _, r := range recorded {
 		switch {
-		case r == '…', r == utf8.RuneError:
+		case r == '\t':
+			pattern.WriteString(`\s`)
+		case strings.ContainsRune(`'"<>`, r):
+			pattern.WriteString(".")
+		case r > unicode.MaxASCII, !unicode.IsPrint(r):
 			pattern.WriteString(".*")
-		case strings.ContainsRune(`[*.^$\`, r):
-			pattern.WriteString(`\` + string(r))
-		case r == ']', !resemblesScript && strings.ContainsRune(shellSafeQuotedCharacters+`<>"()`, r):
-			pattern.WriteRune(r)
+		case !shell.IsHarmless(string(r)):
+			fmt.Fprintf(&pattern, `[\x%02x].*`, r)
+			return pattern.String()
 		default:
-			for _, b := range []byte(string(r)) {
-				fmt.Fprintf(&pattern, `\x%02x`, b)
-			}
+			pattern.WriteString(regexp.QuoteMeta(string(r)))
 		}
 	}
 	return pattern.String()
 }
 
-// sedLineAddress returns a sed address that selects a one-line entry, with or without a trailing comment.
-func sedLineAddress(raw string) shellSafeText {
-	return shellSafeText(`\|^\s*` + sedLiteral(truncateQuotedText(raw)) + `\s*\(#.*\)\?$|`)
+// endOfEntryPattern is one group that matches from the last word of a one-line entry to its comment, or to the end of
+// its line.
+const endOfEntryPattern = `(\s*(#|$))`
+
+// linePattern returns a pattern for a line of a .list file. Its first group is [endOfEntryPattern].
+func linePattern(raw string) string {
+	return `^\s*` + textPattern(truncateQuotedText(raw)) + endOfEntryPattern
 }
 
-// sedCommand returns a command that edits file in place, if the file still exists. format gives sed's arguments.
-func sedCommand(file, format string, args ...any) string {
-	sedArguments := formatSafeCommand(format, args...)
-	if sedArguments == "" {
+// isWritable reports whether a remedy may write the text into a file: it is harmless, and no part of it was left out.
+func isWritable(text string) bool {
+	return text != "" && shell.IsHarmless(text) && !strings.Contains(text, omissionMark)
+}
+
+// replaceLine returns the action that replaces a line of a .list file. It keeps the comment at the end of the line.
+func replaceLine(file, raw, newLine string) substitution {
+	if !isWritable(newLine) {
+		return substitution{}
+	}
+	return substitution{
+		taskName:      "Correct the repository's entry",
+		path:          file,
+		pattern:       linePattern(raw),
+		replacement:   newLine + `\1`,
+		resultPattern: linePattern(newLine),
+	}
+}
+
+// replaceSuite returns the action that changes the suite in the one-line entries for the same URL and suite as entry.
+func replaceSuite(entry repoEntry, suite string) substitution {
+	url := entry.urlPattern()
+	if url == "" || !isWritable(suite) || !isWritable(entry.Suites[0]) {
+		return substitution{}
+	}
+	return substitution{
+		taskName:      "Correct the repository's entry",
+		path:          entry.File,
+		pattern:       `(` + url + `\s+)` + textPattern(entry.Suites[0]) + `(\s)`,
+		replacement:   `\1` + suite + `\2`,
+		resultPattern: url + `\s+` + textPattern(suite),
+	}
+}
+
+// replaceKeyring returns the action that changes the option signed-by in the one-line entries for the same URL and key
+// as entry.
+func replaceKeyring(entry repoEntry, keyringPath string) substitution {
+	url, signedBy := entry.urlPattern(), entry.options["signed-by"]
+	if url == "" || !isWritable(signedBy) || !strings.Contains(entry.Raw, "signed-by="+signedBy) {
+		return substitution{}
+	}
+	return substitution{
+		taskName:      "Correct the repository's entry",
+		path:          entry.File,
+		pattern:       `signed-by=` + textPattern(signedBy) + `((\s|\]).*` + url + `\s)`,
+		replacement:   `signed-by=` + keyringPath + `\1`,
+		resultPattern: `signed-by=` + textPattern(keyringPath) + `.*` + url,
+	}
+}
+
+// urlPattern returns a pattern for the host and path in a one-line entry. It leaves out the login, which was not
+// recorded. It returns "" for any other format, and if the file spells the URL in an unusual way.
+func (e repoEntry) urlPattern() string {
+	if !isOneLineList(e.File) || len(e.URIs) != 1 {
 		return ""
 	}
-	return formatSafeCommand("[ ! -e %s ] || sed -i %s %[1]s", file, shellSafeText(sedArguments))
-}
 
-// commentOutCommand returns a command that turns the line raw of the file into a comment.
-// raw may contain redacted words, and the command matches any text in their place. The function returns "" if so much
-// of an entry is redacted that the command could match other lines too.
-func commentOutCommand(file, raw string) string {
-	isEntry := isListEntry(raw)
-	hasOmissions := strings.Contains(raw, omissionMark) && len(raw) < maxQuoteBytes
-
-	switch {
-	case hasOmissions && !isEntry:
-		// The command comments out every line that is not an entry, a comment or blank. apt rejects all of those.
-		return sedCommand(file, `-E '/^\s*(deb(-src)?\s|#|$)/!s/^/# /'`)
-	case hasOmissions && (strings.HasSuffix(raw, omissionMark) || !strings.Contains(raw, "://")):
+	location := stripSchemeAndLogin(e.URIs[0])
+	if !isWritable(location) || !slices.ContainsFunc(strings.Fields(e.Raw), func(word string) bool {
+		return strings.HasSuffix(word, location)
+	}) {
 		return ""
 	}
-	return sedCommand(file, "'%ss/^/# /'", sedLineAddress(raw))
+	return textPattern(location)
 }
 
-// commentOutDuplicatesCommand returns a command that turns every occurrence of the given line but the first into a
-// comment.
-func commentOutDuplicatesCommand(file, raw string) string {
-	return sedCommand(file, "'0,%sb; %[1]ss/^/# /'", sedLineAddress(raw))
+// replaceWord returns the action that replaces a whole word, such as a URL, in all lines of a file.
+func replaceWord(file, oldWord, newWord string) substitution {
+	if !isWritable(newWord) {
+		return substitution{}
+	}
+	return substitution{
+		taskName:      "Correct the repository's entry",
+		path:          file,
+		pattern:       `(\s|[=:,"])` + textPattern(oldWord) + `(\s|[,"]|$)`,
+		replacement:   `\1` + newWord + `\2`,
+		resultPattern: textPattern(newWord),
+	}
 }
 
-// replaceLineCommand returns a command that replaces the given line of the file with newLine.
-func replaceLineCommand(file, raw, newLine string) string {
-	return sedCommand(file, "'%sc %s'", sedLineAddress(raw), singleQuotedAptLine(newLine))
+// replaceURLSegment returns the action that replaces one segment in the path of an entry's URL, such as "rc".
+// It is refused if the file spells the URL up to that segment differently, for example with a variable.
+func (n nodeSources) replaceURLSegment(entry repoEntry, oldSegment, newSegment string) substitution {
+	for _, uri := range entry.URIs {
+		parent, _, isFound := strings.Cut(stripSchemeAndLogin(uri)+"/", "/"+oldSegment+"/")
+		oldPath, newPath := parent+"/"+oldSegment, parent+"/"+newSegment
+
+		if isFound && isWritable(newPath) && n.fileContains(entry.File, oldPath) {
+			return substitution{
+				taskName:      "Correct the repository's URL",
+				path:          entry.File,
+				pattern:       textPattern(oldPath) + `\b`,
+				replacement:   newPath,
+				resultPattern: textPattern(newPath),
+			}
+		}
+	}
+	return substitution{}
 }
 
-// replaceWordCommand returns a command that replaces a whole word, such as a URL.
-func replaceWordCommand(file, oldWord, newWord string) string {
-	return sedCommand(file,
-		`'s|\([[:space:]=:,"]\)%s\([[:space:],"].*\)\?$|\1%s\2|'`, shellSafeText(sedLiteral(oldWord)), newWord)
+// replaceField returns the action that replaces a value of a field in all stanzas of a .sources file.
+func replaceField(file, field, oldValue, newValue string) substitution {
+	if !isWritable(newValue) {
+		return substitution{}
+	}
+
+	// apt ignores the case of a field's name, but sed and Python have no common flag for that.
+	name := "^((" + field + "|" + strings.ToLower(field) + `):\s*)`
+	oldWords := strings.ReplaceAll(textPattern(truncateQuotedText(oldValue)), " ", `\s+`)
+
+	return substitution{
+		taskName:      "Correct the repository's entry",
+		path:          file,
+		pattern:       name + oldWords + `(\s*)$`,
+		replacement:   `\1` + newValue + `\3`,
+		resultPattern: name + textPattern(newValue),
+	}
 }
 
-// rewriteEntryCommand returns a command that replaces a one-line entry with a copy that the function modify has
-// changed.
-// It returns "" for any other format, and if a part of the entry is redacted or not safe to paste.
-func rewriteEntryCommand(entry repoEntry, modify func(*repoEntry)) string {
+// rewriteEntry returns the action that replaces a one-line entry with a copy that the function modify has changed.
+// It is refused for any other format.
+func rewriteEntry(entry repoEntry, modify func(*repoEntry)) substitution {
 	if !isOneLineList(entry.File) || len(entry.URIs) != 1 {
-		return ""
+		return substitution{}
 	}
 
 	entry.options = maps.Clone(entry.options)
 	modify(&entry)
 
 	fields := []string{"deb"}
+	if entry.SourceOnly {
+		fields = []string{"deb-src"}
+	}
 	if len(entry.options) > 0 {
 		options := xslices.Map(slices.Sorted(maps.Keys(entry.options)), func(name string) string {
 			return name + "=" + entry.options[name]
@@ -140,7 +249,7 @@ func rewriteEntryCommand(entry repoEntry, modify func(*repoEntry)) string {
 	}
 	fields = slices.Concat(fields, entry.URIs, entry.Suites, entry.Components)
 
-	return replaceLineCommand(entry.File, entry.Raw, strings.Join(fields, " "))
+	return replaceLine(entry.File, entry.Raw, strings.Join(fields, " "))
 }
 
 // limitToAMD64 changes an entry's options to select amd64, the only architecture for which Carbonio has packages.
@@ -155,71 +264,86 @@ func limitToAMD64(entry *repoEntry) {
 	entry.options["arch"] = "amd64"
 }
 
-// disableFileCommand returns a command that renames a file so that the package manager ignores it.
+// commentOutLine returns the action that turns a line of a .list file into a comment.
+// It is refused if so little of an entry was recorded that it could match other lines too.
+func commentOutLine(file, raw string) substitution {
+	hasOmissions := strings.Contains(raw, omissionMark) && len(raw) < maxQuoteBytes
+	if hasOmissions && (strings.HasSuffix(raw, omissionMark) || !strings.Contains(raw, "://")) {
+		return substitution{}
+	}
+
+	entry := textPattern(truncateQuotedText(raw))
+	return substitution{
+		taskName:      "Comment out the repository's entry",
+		path:          file,
+		pattern:       `^\s*(` + entry + `)` + endOfEntryPattern,
+		replacement:   `# \1\2`,
+		resultPattern: `^#\s*` + entry,
+	}
+}
+
+// commentOutStrayLines turns every line of a .list file into a comment that is not an entry, a comment or blank.
+// apt rejects all of those.
+type commentOutStrayLines struct{ path string }
+
+// Command implements [checks.Action].
+func (a commentOutStrayLines) Command() shell.Command {
+	return sedCommand(a.path, `/^\s*(deb(-src)?\s+[^# ]|#|$)/! s/^/# /`)
+}
+
+// commentOutRepetitions turns all occurrences of a line in a .list file but one into comments.
+type commentOutRepetitions struct{ path, raw string }
+
+// Command implements [checks.Action].
+func (a commentOutRepetitions) Command() shell.Command {
+	if !isWritable(a.raw) {
+		return shell.Refused
+	}
+
+	// The empty pattern stands for the previous one.
+	return sedCommand(a.path, `0,\%`+escapeSedDelimiter(linePattern(a.raw))+`% b; // s/^/# /`)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a commentOutRepetitions) Automation() checks.Automation {
+	line := pythonPattern(linePattern(a.raw))
+	isRepeatedLater := line + `(?=[\s\S]*` + line + `)`
+
+	return checks.Automation{
+		Tasks: []checks.Task{fix.ReplaceTask("Comment out a repeated entry", a.path, isRepeatedLater, `# \g<0>`)},
+	}
+}
+
+// commentOutCopy turns a line of a .list file into a comment, because another file has the same line.
+type commentOutCopy struct {
+	substitution
+	original repoEntry
+}
+
+// Automation implements [checks.AutomatableAction]. An outdated playbook must not disable the last entry.
+func (a commentOutCopy) Automation() checks.Automation {
+	automation := a.substitution.Automation()
+	automation.Preconditions = append(automation.Preconditions, checks.Precondition{
+		Path:     a.original.File,
+		Pattern:  pythonPattern(linePattern(a.original.Raw)),
+		Expected: "it still has the entry that is to stay",
+	})
+	return automation
+}
+
+// disableFile renames a file so that the package manager ignores it.
 // A file that was disabled earlier is kept as a numbered backup.
-func disableFileCommand(file string) string {
-	return formatSafeCommand("[ ! -e %s ] || mv --backup=numbered %[1]s %[1]s.disabled", file)
+type disableFile struct{ path string }
+
+// Command implements [checks.Action].
+func (a disableFile) Command() shell.Command {
+	return shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", a.path, a.path+".disabled")
 }
 
-// removeEncodingFlawCommand returns a command that removes an invisible character or an encoding problem from a file.
-// The command edits all lines of the file, which is safe because no line needs such a character.
-func removeEncodingFlawCommand(file string, flaw text.EncodingProblem) string {
-	command := flaw.FixCommand(file)
-	if command == "" {
-		return ""
-	}
-	return formatSafeCommand("[ ! -e %s ] || %s", file, shellSafeText(command))
-}
+// setDNFOption saves an option in the section of a repository.
+type setDNFOption struct{ repoID, option, value string }
 
-// downloadKeyCommand returns a command that downloads a key to file, and converts it if binary is set.
-// The old file is replaced only if a valid key has arrived.
-func downloadKeyCommand(url, file string, binary bool) string {
-	var convert shellSafeText
-	if binary {
-		convert = " | gpg --dearmor"
-	}
-
-	return formatSafeCommand(
-		"wget -O- -T 20 -t 2 \"%s\"%s > %s.new &&\ngpg --show-keys %[3]s.new && chmod 644 %[3]s.new && mv %[3]s.new %[3]s",
-		shellSafeText(url), convert, file)
-}
-
-// commandIfNoRepoEntry returns a command that runs commands only if file still has no repository entry.
-func commandIfNoRepoEntry(file, commands string) string {
-	if commands == "" {
-		return ""
-	}
-	return fmt.Sprintf("grep -qsE '^(deb |baseurl)' %s || (%s)", file, commands)
-}
-
-// manualRemedy returns a remedy that a person must approve, because it discards configuration or chooses a source.
-func (s packageSystem) manualRemedy(command string) checks.Remedy {
-	return s.withPackageListRefresh(checks.RunHere(command))
-}
-
-// automaticRemedy returns a remedy that runs command, and marks the remedy as safe for an Ansible playbook to apply. It
-// is meant for a change to the given files that needs no decision by a person.
-func (s packageSystem) automaticRemedy(command string, files ...string) checks.Remedy {
-	if !checks.IsShellSafe(files...) {
-		return s.manualRemedy(command)
-	}
-	return s.withPackageListRefresh(checks.RunHere(command).Automatable("cat " + strings.Join(files, " ")))
-}
-
-// withPackageListRefresh returns the remedy followed by a refresh of the package lists, or nil for an empty remedy.
-// The refresh is not marked for automatic use in a playbook, because the refresh fails as long as any other source list
-// is wrong.
-func (s packageSystem) withPackageListRefresh(remedy checks.Remedy) checks.Remedy {
-	if remedy == nil {
-		return nil
-	}
-	return remedy.Then(checks.RunHere(s.refreshCommand).Repeatable())
-}
-
-// remedyOrFallback returns preferred, or fallback if preferred is empty.
-func remedyOrFallback(preferred, fallback checks.Remedy) checks.Remedy {
-	if preferred == nil {
-		return fallback
-	}
-	return preferred
+// Command implements [checks.Action].
+func (a setDNFOption) Command() shell.Command {
+	return shell.Commandf("dnf config-manager --save --setopt=%s", a.repoID+"."+a.option+"="+a.value)
 }

@@ -101,6 +101,11 @@ func (e repoEntry) isCarbonio() bool {
 	return !e.isPostgres() && (e.mentionsAnyKeyword("zextras") || isNamedAfterCarbonio(e.File))
 }
 
+// isOfSameVendor reports whether both entries are Carbonio's, both PostgreSQL's, or both neither.
+func (e repoEntry) isOfSameVendor(other repoEntry) bool {
+	return e.isCarbonio() == other.isCarbonio() && e.isPostgres() == other.isPostgres()
+}
+
 // providesPackages reports whether the entry is enabled and is meant for binary packages.
 func (e repoEntry) providesPackages() bool { return !e.Disabled && !e.SourceOnly }
 

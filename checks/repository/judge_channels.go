@@ -27,7 +27,9 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 		return channelCheck.Warn(n, entry.String(), "RC is not for production").
 			Got("%s", urls).
 			Want("the release channel").
-			WithRemedy(n.manualRemedy(sedCommand(entry.File, "'s|/rc/|/release/|'")))
+			WithRemedy(n.propose(
+				checks.Fixf("Replace rc with release in the URL in %s. Installed packages keep their versions.", entry.File),
+				n.replaceURLSegment(entry, channelRC, channelRelease)))
 
 	case len(unknownChannels) > 0:
 		return channelCheck.Warn(n, entry.String(), "%s is neither RELEASE nor RC", truncateQuotedText(unknownChannels[0])).
@@ -109,64 +111,6 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 		Got("%s", strings.Join(evidence[:min(len(evidence), maxEvidenceLines)], "\n")).
 		Want("one entry").
 		WithRemedy(n.keepOneEntryRemedy())
-}
-
-// keepOneEntryRemedy returns a remedy that disables all Carbonio entries but the best one.
-// A playbook may apply it only if the entries are identical lines, because then there is nothing to choose.
-func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
-	best := slices.MaxFunc(n.carbonioEntries, func(a, b repoEntry) int { return n.rankEntry(a) - n.rankEntry(b) })
-
-	var commands, files []string
-	for _, entry := range n.carbonioEntries {
-		if entry.String() == best.String() {
-			continue
-		}
-
-		command := disableEntryCommand(entry, best)
-		if command == "" {
-			return nil
-		}
-		commands = append(commands, command)
-		files = append(files, entry.File)
-	}
-	script := strings.Join(slices.Compact(commands), "\n")
-
-	if xslices.All(n.carbonioEntries, func(e repoEntry) bool { return isOneLineList(e.File) && e.Raw == best.Raw }) {
-		return n.automaticRemedy(script, slices.Compact(files)...)
-	}
-	return n.manualRemedy(script)
-}
-
-// rankEntry returns a higher number for an entry that is more worth keeping.
-// The release channel matters most, then the right suite, then the file name that the manual uses.
-func (n nodeSources) rankEntry(entry repoEntry) int {
-	rank := 0
-	if slices.Equal(entry.channels(), []string{channelRelease}) {
-		rank += 4
-	}
-	if slices.Equal(entry.Suites, []string{n.osRelease}) {
-		rank += 2
-	}
-	if entry.File == n.standardPath {
-		rank++
-	}
-	return rank
-}
-
-// disableEntryCommand returns a command that disables one repository entry without affecting the entry to keep, or ""
-// if there is no such command.
-func disableEntryCommand(entry, kept repoEntry) string {
-	switch {
-	case entry.ID != "":
-		return formatSafeCommand("dnf config-manager --save --setopt=%s.enabled=0", entry.ID)
-	case isOneLineList(entry.File) && entry.File == kept.File && entry.Raw == kept.Raw:
-		return commentOutDuplicatesCommand(entry.File, entry.Raw)
-	case isOneLineList(entry.File):
-		return commentOutCommand(entry.File, entry.Raw)
-	case entry.File != kept.File && isNamedAfterCarbonio(entry.File):
-		return disableFileCommand(entry.File)
-	}
-	return ""
 }
 
 // compareChannels returns the finding on whether all nodes use the same channel, or nil if there is nothing to compare.

@@ -40,7 +40,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 		if !hasError[file.Path] {
 			findings = append(findings, syntaxCheck.Warn(n, file.Path,
 				"it has %s, so %s may ignore what it says", file.Flaw.String(), n.managerName()).
-				WithRemedy(n.automaticRemedy(removeEncodingFlawCommand(file.Path, file.Flaw), file.Path)))
+				WithRemedy(n.repairEncodingRemedy(file.Path, file.Flaw)))
 		}
 	}
 	return findings
@@ -61,7 +61,7 @@ func (n nodeSources) judgeManagerQueryProblems(target string, config managerConf
 
 	finding := syntaxCheck.Warn(n, target, "dnf ignores a part of it").
 		WithEvidence("dnf", "%s", strings.Join(warnings, "\n")).
-		WithRemedy(checks.RunHere("dnf repolist     # correct what it names"))
+		WithRemedy(n.showConfigErrorsRemedy())
 	return []checks.Finding{finding}
 }
 
@@ -77,23 +77,33 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 	file, manager := configErr.Path, n.managerName()
 
 	if configErr.LacksSemicolon {
-		addSemicolon := sedCommand(file, `-E 's/%s/\1;/'`, shellSafeText(missingSemicolonRegexp))
+		addSemicolon := substitution{
+			taskName:    "End each of apt's options with a semicolon",
+			path:        file,
+			pattern:     missingSemicolonRegexp,
+			replacement: `\1;`,
+		}
 		return syntaxCheck.Fail(n, target, "a line does not end with a semicolon, and apt therefore ends with an error").
 			WithEvidence("apt", "%s", configErr.Message).
-			WithRemedy(n.automaticRemedy(addSemicolon, file))
+			WithRemedy(n.automate(checks.Fixf("End each option in %s with a semicolon.", file), addSemicolon))
 	}
 
 	if configErr.Flaw != (text.EncodingProblem{}) {
 		return syntaxCheck.Fail(n, target, "it has %s, and %s ends with an error", configErr.Flaw.String(), manager).
 			WithEvidence(manager, "%s", configErr.Message).
-			WithRemedy(n.automaticRemedy(removeEncodingFlawCommand(file, configErr.Flaw), file))
+			WithRemedy(n.repairEncodingRemedy(file, configErr.Flaw))
 	}
 
-	validate := "dnf repolist"
-	if n.usesApt {
-		validate = "apt-get update --print-uris >/dev/null && apt-cache policy >/dev/null"
-	}
 	return syntaxCheck.Fail(n, target, "%s ends with an error", manager).
 		Got("%s", configErr.Message).
-		WithRemedy(checks.RunHere(validate + "     # correct what it names, and paste this again"))
+		WithRemedy(n.showConfigErrorsRemedy())
+}
+
+// showConfigErrorsRemedy returns the remedy for a mistake in the configuration that only a person can correct.
+func (s packageSystem) showConfigErrorsRemedy() checks.Remedy {
+	sentence := checks.Fixf("Correct what %s reports, and repeat this until it reports nothing.", s.managerName())
+	if s.usesApt {
+		return sentence.RunHere("apt-get update --print-uris >/dev/null\napt-cache policy >/dev/null")
+	}
+	return sentence.RunHere("dnf repolist >/dev/null")
 }

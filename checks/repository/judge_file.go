@@ -19,18 +19,17 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
 
 	case file.ReadErr.Code != "":
-		moveAway := formatSafeCommand("[ -f %s ] || mv --backup=numbered %[1]s %[1]s.bad\n", file.Path)
 		return sourceFileCheck.Fail(n, file.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
 			Got("%s", file.ReadErr).
 			Want("a regular file").
-			WithRemedy(n.manualRemedy(moveAway + n.configureCarbonioRepoCommand()))
+			WithRemedy(n.unreadableFileRemedy(file.Path))
 
 	case isEmpty && len(n.carbonioEntries) > 0:
 		return sourceFileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.carbonioEntries[0].File)
 
 	case isEmpty:
 		return sourceFileCheck.Fail(n, file.Path, "it is empty, and the playbook will write one for RELEASE instead").
-			WithRemedy(n.addRepositoryRemedy())
+			WithRemedy(n.addCarbonioRemedy())
 	}
 	return sourceFileCheck.Pass(n, file.Path, "it exists and is readable")
 }
@@ -52,15 +51,16 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 		ignored := n.IgnoredPaths[:min(len(n.IgnoredPaths), maxListedNames)]
 		finding = finding.Got("only %s, which the package manager does not read", strings.Join(ignored, ", "))
 	}
-	return finding.Want("%s", n.standardPath).WithRemedy(n.addRepositoryRemedy())
+	return finding.Want("%s", n.standardPath).WithRemedy(n.addCarbonioRemedy())
 }
 
-// addRepositoryRemedy returns a remedy that configures Carbonio's repository on a node that has none.
-// On an installed node a person must decide, because the node may use another channel or be meant to get no updates.
-func (n nodeSources) addRepositoryRemedy() checks.Remedy {
-	command := commandIfNoRepoEntry(n.standardPath, n.writeEntryCommand(" >> "))
-	if n.node.Phase == checks.Health {
-		return n.manualRemedy(command)
+// unreadableFileRemedy returns the remedy for a source file that is no regular file, such as a directory.
+func (n nodeSources) unreadableFileRemedy(file string) checks.Remedy {
+	remedy := checks.Fixf("Move %s out of the way, unless it is a regular file.", file).
+		RunHere("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".bad")
+
+	if len(n.carbonioEntries) == 0 && n.isSupportedRelease() {
+		remedy = remedy.Then(n.restoreCarbonioRemedy(file))
 	}
-	return n.automaticRemedy(command, n.standardPath)
+	return n.withRefresh(remedy)
 }

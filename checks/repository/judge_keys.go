@@ -2,7 +2,6 @@ package repository
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -35,7 +34,7 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 				findings = append(findings,
 					signingKeyCheck.Warn(n, entry.String(), "the key in the entry is not the one that the manual names").
 						Want("key %s", zextrasKeyID).
-						WithRemedy(n.manualRemedy(n.reconfigureCommand(entry))))
+						WithRemedy(n.replaceFileRemedy(entry.File)))
 			}
 
 			if keyPath := keyFilePath(key); !isJudged[keyPath] {
@@ -68,19 +67,17 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 
 	switch {
 	case entry.Unsigned && n.usesApt:
-		_, keyringPath := entry.vendorKeyURLAndPath()
 		return signingKeyCheck.Warn(n, target, "trusted=yes: apt installs packages without checking who signed them").
-			Want("signed-by=%s", keyringPath).
-			WithRemedy(n.addSignedByRemedy(entry))
+			Want("signed-by=%s", entry.vendor().keyringPath).
+			WithRemedy(n.useVendorKeyRemedy(entry))
 
 	case entry.Unsigned:
 		return signingKeyCheck.Pass(n, target, "dnf does not need a key, as in the playbook's own file")
 
 	case !n.usesApt:
-		setKey := formatSafeCommand("dnf config-manager --save --setopt=%s.gpgkey="+zextrasDNFKeyURL, entry.ID)
 		return signingKeyCheck.Warn(n, target, "dnf is configured to check signatures, but has no key for it").
 			Want("gpgkey=%s", zextrasDNFKeyURL).
-			WithRemedy(checks.RunHere(setKey))
+			WithRemedy(dnfKeyRemedy(entry))
 	}
 
 	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
@@ -90,41 +87,7 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 		"the entry names no key, and the system-wide keyring does not contain that of Zextras").
 		Got("no signed-by").
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
-		WithRemedy(n.addSignedByRemedy(entry))
-}
-
-// vendorKeyURLAndPath returns the URL of the key that signs the entry's repository, and the path where the manual
-// stores it.
-func (e repoEntry) vendorKeyURLAndPath() (url, keyringPath string) {
-	if e.isPostgres() {
-		return postgresKeyURL, postgresKeyringPath
-	}
-	return zextrasKeyURL, zextrasKeyringPath
-}
-
-// installVendorKeyRemedy returns a remedy that runs command, which installs the vendor's key for the entry.
-// A playbook may apply it only for apt and the vendor's own host, because a mirror may sign with its own key.
-func (n nodeSources) installVendorKeyRemedy(entry repoEntry, command string, files ...string) checks.Remedy {
-	if !n.usesApt || !entry.mentionsAnyKeyword("//repo.zextras.io/", "//apt.postgresql.org/") {
-		return n.manualRemedy(command)
-	}
-	return n.automaticRemedy(command, files...)
-}
-
-// addSignedByRemedy returns a remedy that downloads the vendor's key and makes the entry use it.
-func (n nodeSources) addSignedByRemedy(entry repoEntry) checks.Remedy {
-	url, keyringPath := entry.vendorKeyURLAndPath()
-
-	rewrite := rewriteEntryCommand(entry, func(e *repoEntry) {
-		delete(e.options, "trusted")
-		e.options["signed-by"] = keyringPath
-	})
-	if rewrite == "" {
-		return nil
-	}
-
-	command := downloadKeyCommand(url, keyringPath, true) + " &&\n(" + rewrite + ")"
-	return n.installVendorKeyRemedy(entry, command, keyringPath, entry.File)
+		WithRemedy(n.useVendorKeyRemedy(entry))
 }
 
 // findSystemKeyringWithZextrasKey returns the file of apt's system-wide keyring that has Zextras' key, or "".
@@ -151,24 +114,22 @@ func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) check
 		"the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
 		Got("%s", fingerprint).
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
-		WithRemedy(n.addSignedByRemedy(entry))
+		WithRemedy(n.useVendorKeyRemedy(entry))
 }
 
 // judgeKeyFile returns the finding on a key file that the entry names.
 func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Finding {
-	i := slices.IndexFunc(n.Keys, func(key keyFile) bool { return key.Path == keyPath })
-	if i < 0 {
+	key, isRecorded := n.findKeyFile(keyPath)
+	if !isRecorded {
 		return signingKeyCheck.Unknown(n, keyPath, "the key of %s was not examined", entry)
 	}
-	key := n.Keys[i]
-	replaceKey := cmp.Or(redownloadKeyCommand(keyPath, entry), n.importKeyCommand())
 
 	if fault := key.findFault(n.usesApt); fault.message != "" {
 		return signingKeyCheck.Fail(n, keyPath, "%s", fault.message).
 			Got("%s", fault.got).
 			Want("%s", fault.want).
 			WithEvidence("for", "%s", entry).
-			WithRemedy(remedyOrFallback(fault.remedy, n.installVendorKeyRemedy(entry, replaceKey, keyPath)))
+			WithRemedy(n.keyFileRemedy(key, entry))
 	}
 
 	if key.ReadErr.Code != "" {
@@ -178,42 +139,14 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 		return signingKeyCheck.Warn(n, keyPath, "the key is not the one that the manual names").
 			Want("key %s", zextrasKeyID).
 			WithEvidence("for", "%s", entry).
-			WithRemedy(checks.RunHere(replaceKey))
+			WithRemedy(withoutAutomation(n.keyFileRemedy(key, entry)))
 	}
 	return signingKeyCheck.Pass(n, keyPath, "the key exists, is readable and has the right format")
-}
-
-// importKeyCommand returns the command that imports Zextras' signing key for dnf, whichever key the repository entry
-// names. It returns "" for apt, which has no such command.
-func (s packageSystem) importKeyCommand() string {
-	if s.usesApt {
-		return ""
-	}
-	return "rpm --import " + zextrasDNFKeyURL
-}
-
-// redownloadKeyCommand returns a command that downloads the entry's key again, in the format that the file name calls
-// for. It returns "" if the file name implies no format.
-func redownloadKeyCommand(keyPath string, entry repoEntry) string {
-	url, _ := entry.vendorKeyURLAndPath()
-	extension := path.Ext(keyPath)
-
-	switch {
-	case isRepoFile(entry.File) && entry.isPostgres():
-		return "dnf -y reinstall pgdg-redhat-repo"
-	case isRepoFile(entry.File):
-		return downloadKeyCommand(zextrasDNFKeyURL, keyPath, false)
-	case extension == ".asc", extension == ".gpg":
-		return downloadKeyCommand(url, keyPath, extension == ".gpg")
-	}
-	return ""
 }
 
 // A keyFileFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
 type keyFileFault struct {
 	message, got, want string
-	// remedy repairs the key file. It is nil if the right repair is to download the key again.
-	remedy checks.Remedy
 }
 
 // findFault returns the first reason why the package manager cannot use the key file.
@@ -228,7 +161,6 @@ func (k keyFile) findFault(usesApt bool) keyFileFault {
 			message: "apt's own user _apt cannot enter the directory of the key",
 			got:     k.ClosedDir + " is closed to other users",
 			want:    "mode 0755",
-			remedy:  checks.RunHere(formatSafeCommand("chmod 755 %s", k.ClosedDir)),
 		}
 
 	case k.Mode == 0:
@@ -239,12 +171,10 @@ func (k keyFile) findFault(usesApt bool) keyFileFault {
 		return keyFileFault{message: "the key is not a regular file", got: k.Mode.Type().String(), want: "a regular file"}
 
 	case usesApt && k.Mode.Perm()&0o004 == 0:
-		makeReadable := formatSafeCommand("[ ! -e %s ] || chmod 644 %[1]s", k.Path)
 		return keyFileFault{
 			message: "apt's own user _apt cannot read the key",
 			got:     fmt.Sprintf("mode %04o", k.Mode.Perm()),
 			want:    "mode 0644",
-			remedy:  checks.RunHere(makeReadable).Automatable("stat -Lc %a " + k.Path),
 		}
 
 	case k.Size == 0:
@@ -259,21 +189,29 @@ func (k keyFile) findFault(usesApt bool) keyFileFault {
 // publicKeyPacketTags are the possible first bytes of a binary OpenPGP public key.
 var publicKeyPacketTags = []byte{0x98, 0x99, 0xc6}
 
+func (k keyFile) isKeybox() bool { return len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf" }
+
+func (k keyFile) isBinary() bool {
+	return len(k.Head) > 0 && slices.Contains(publicKeyPacketTags, k.Head[0])
+}
+
+func (k keyFile) isArmoured() bool {
+	return bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
+}
+
 // findFormatFault returns the reason why the file's content is not a key that the package manager accepts.
 // apt reads binary keys from .gpg files, armoured keys from .asc files, and no other files (is_supported_keyring in
 // apt-key).
 func (k keyFile) findFormatFault(usesApt bool) keyFileFault {
 	extension := path.Ext(k.Path)
-	isKeybox := len(k.Head) > 12 && string(k.Head[8:12]) == "KBXf"
-	isBinary := len(k.Head) > 0 && slices.Contains(publicKeyPacketTags, k.Head[0])
-	isArmoured := bytes.HasPrefix(bytes.TrimSpace(k.Head), []byte("-----BEGIN PGP"))
+	isBinary, isArmoured := k.isBinary(), k.isArmoured()
 
 	wrongContent := func(message, want string) keyFileFault {
 		return keyFileFault{message: message, got: fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)]), want: want}
 	}
 
 	switch {
-	case isKeybox:
+	case k.isKeybox():
 		return wrongContent("the key is in GnuPG's keybox format, which no package manager accepts",
 			"the output of gpg --export")
 	case !isArmoured && !isBinary:

@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -43,8 +42,7 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 		}
 		return pgdgCheck.Fail(n, pgdgTarget, "%s is not understood: %s", entry, description).
 			Got("%s", truncateQuotedText(entry.Raw)).
-			CausedBy(syntaxCheck.Ref(entry.File)).
-			WithRemedy(n.manualRemedy(n.configurePGDGCommand()))
+			CausedBy(syntaxCheck.Ref(entry.File))
 	}
 
 	if n.incompleteReason != "" {
@@ -61,10 +59,6 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 // A component such as "15" holds only the packages that "main" no longer has.
 func (n nodeSources) judgeAptPGDG() checks.Finding {
 	wantSuite := n.osRelease + "-pgdg"
-	rewriteRemedy := func(entry repoEntry, modify func(*repoEntry)) checks.Remedy {
-		rewrite := n.automaticRemedy(rewriteEntryCommand(entry, modify), entry.File)
-		return remedyOrFallback(rewrite, n.manualRemedy(n.configurePGDGCommand()))
-	}
 
 	for _, entry := range n.postgresEntries {
 		hasSuite := slices.ContainsFunc(entry.Suites, func(suite string) bool { return strings.HasPrefix(suite, wantSuite) })
@@ -72,7 +66,7 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 			return pgdgCheck.Fail(n, pgdgTarget, "%s is for another release of the operating system", entry).
 				Got("%s", truncateQuotedText(strings.Join(entry.Suites, " "))).
 				Want("%s", wantSuite).
-				WithRemedy(rewriteRemedy(entry, func(e *repoEntry) { e.Suites = []string{wantSuite} }))
+				WithRemedy(n.correctSuiteRemedy(entry, wantSuite))
 		}
 	}
 
@@ -81,13 +75,16 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 		return slices.Contains(entry.Components, "main") && entry.includesAMD64()
 	})
 	if first.mentionsAnyKeyword("-pgdg") && !providesServers {
+		addMain := rewriteEntry(first, func(e *repoEntry) {
+			limitToAMD64(e)
+			if !slices.Contains(e.Components, "main") {
+				e.Components = slices.Concat([]string{"main"}, e.Components)
+			}
+		})
 		return pgdgCheck.Fail(n, pgdgTarget, "%s does not take the component main for amd64, in which PostgreSQL 16 is", first).
 			Got("%s", truncateQuotedText(first.Raw)).
 			Want("%s main", wantSuite).
-			WithRemedy(rewriteRemedy(first, func(e *repoEntry) {
-				limitToAMD64(e)
-				e.Components = []string{"main"}
-			}))
+			WithRemedy(n.automate(checks.Fixf("Make the entry in %s take the component main for amd64.", first.File), addMain))
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "%s", first)
 }
@@ -95,8 +92,6 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 // judgeDNFPGDG returns the finding on whether the repository for PostgreSQL 16 is enabled and RHEL's own module
 // "postgresql" is disabled. On RHEL 8, that module's default stream overrides PGDG.
 func (n nodeSources) judgeDNFPGDG() checks.Finding {
-	const disableModule = "dnf -qy module disable postgresql"
-
 	moduleState := ""
 	if sections, _, _ := parseINI(n.PostgresModule); len(sections) > 0 {
 		moduleState = sections[len(sections)-1].options["state"]
@@ -107,48 +102,37 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 		return pgdgCheck.Fail(n, pgdgTarget, "it is configured, but not enabled for PostgreSQL 16").
 			Got("%s", truncateQuotedText(n.postgresEntries[0].Raw)).
 			Want("[pgdg16] with enabled=1").
-			WithRemedy(checks.RunHere("dnf config-manager --set-enabled pgdg16"))
+			WithRemedy(checks.Fixf("Enable the repository for PostgreSQL 16.").RunHere("dnf config-manager --set-enabled pgdg16"))
 
 	case moduleState == "enabled":
 		return pgdgCheck.Fail(n, pgdgTarget, "the system's own postgresql module is enabled and overrides this repository").
 			Got("state=%s", moduleState).
 			Want("state=disabled in %s", postgresModulePath).
-			WithRemedy(checks.RunHere(disableModule))
+			WithRemedy(disableModuleRemedy)
 
 	case moduleState != "disabled" && n.osRelease == "8":
 		return pgdgCheck.Warn(n, pgdgTarget,
 			"the system's own postgresql module is not disabled, and its default stream overrides this repository: the playbook disables the module, but a manual installation must do so itself").
 			Want("state=disabled in %s", postgresModulePath).
-			WithRemedy(checks.RunHere(disableModule))
+			WithRemedy(disableModuleRemedy)
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "%s", n.postgresEntries[0])
 }
 
+var disableModuleRemedy = checks.Fixf("Disable the system's own module postgresql.").RunHere("dnf -qy module disable postgresql")
+
 // addPGDGRemedy returns a remedy that configures PostgreSQL's repository on a node that has none.
-// On an installed node a person must decide, because the next update would install another build of PostgreSQL.
 func (n nodeSources) addPGDGRemedy() checks.Remedy {
-	if !n.usesApt || !n.isSupportedRelease() || n.node.Phase == checks.Health {
-		return n.manualRemedy(n.configurePGDGCommand())
+	if n.usesApt {
+		action := n.addAptRepository(postgres, pgdgListPath, pgdgAptLineFormat)
+		return n.addRepositoryRemedy(checks.Fixf("Add PostgreSQL's repository.%s", keyNote(action.key)), action)
+	}
+	if !n.isSupportedRelease() {
+		return nil
 	}
 
-	downloadKey := downloadKeyCommand(postgresKeyURL, postgresKeyringPath, true)
-	appendEntry := fmt.Sprintf(`printf '\n%%s\n' '`+pgdgAptLineFormat+`' >> `+pgdgListPath, n.osRelease)
-	return n.automaticRemedy(commandIfNoRepoEntry(pgdgListPath, downloadKey+" &&\n"+appendEntry), pgdgListPath)
-}
-
-// configurePGDGCommand returns the manual's commands for PostgreSQL's repository, or "" on an unsupported system.
-func (s packageSystem) configurePGDGCommand() string {
-	if !s.isSupportedRelease() {
-		return ""
-	}
-
-	if s.usesApt {
-		writeEntry := fmt.Sprintf(`echo "`+pgdgAptLineFormat+`" > `+pgdgListPath, s.osRelease)
-		return downloadKeyCommand(postgresKeyURL, postgresKeyringPath, true) + " &&\n" + writeEntry
-	}
-
-	installRepo := fmt.Sprintf(
-		"dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm",
-		s.osRelease)
-	return installRepo + "\ndnf -qy module disable postgresql"
+	return n.withRefresh(checks.Fixf("Add PostgreSQL's repository.").
+		RunHere("dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm",
+			n.osRelease).
+		Then(disableModuleRemedy))
 }

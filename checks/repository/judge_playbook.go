@@ -62,11 +62,10 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 			failures = append(failures, n.missingRepositoryFailure(findings))
 
 		case isUpgrade, n.dnfOutputMentionsZextras():
-			const advice = "serve the mirror under a host name or a path with zextras in it, and use that URL on every node"
 			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
 				"the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
 				Got("%s", truncateQuotedText(strings.Join(n.carbonioEntries[0].URIs, " "))).
-				WithRemedy(checks.Advise(advice)))
+				WithRemedy(checks.Fixf("Serve the mirror under a host name or a path with zextras in it, and use that URL on every node.")))
 
 		default:
 			url := n.installerDefaultURL()

@@ -3,6 +3,7 @@ package repository
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -22,7 +23,7 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 			"Carbonio %s has no packages for %s", n.node.Release, cmp.Or(n.node.OS.Pretty, n.osRelease)).
 			Got("%s", n.osRelease).
 			Want("%s", want).
-			WithRemedy(checks.Advise("reinstall the node with " + want)).
+			WithRemedy(checks.Fixf("Reinstall the node with %s.", want)).
 			WithSources(platform.SourceManualRequirements).
 			CausedBy(checks.SupportedOSRef(n.Vantage))
 		return []checks.Finding{finding}
@@ -42,27 +43,24 @@ func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 		return osSuiteCheck.Pass(n, entry.String(), "%s, like the system", suites)
 	}
 
-	finding := osSuiteCheck.Fail(n, entry.String(), "the suite is not the one for this system").
+	return osSuiteCheck.Fail(n, entry.String(), "the suite is not the one for this system").
 		Got("%s", truncateQuotedText(suites)).
-		Want("%s", n.osRelease)
+		Want("%s", n.osRelease).
+		WithRemedy(n.correctSuiteRemedy(entry, n.osRelease))
+}
 
-	if isOneLineList(entry.File) {
-		command := cmp.Or(
-			rewriteEntryCommand(entry, func(e *repoEntry) { e.Suites = []string{n.osRelease} }),
-			sedCommand(entry.File, "'%ss| %s | %s |'", sedLineAddress(entry.Raw), suites, n.osRelease),
-		)
-		return finding.WithRemedy(
-			remedyOrFallback(n.automaticRemedy(command, entry.File), n.manualRemedy(n.reconfigureCommand(entry))))
-	}
+// correctSuiteRemedy returns the remedy that gives an apt entry another suite.
+func (n nodeSources) correctSuiteRemedy(entry repoEntry, suite string) checks.Remedy {
+	action := cmp.Or(replaceSuite(entry, suite), rewriteEntry(entry, func(e *repoEntry) { e.Suites = []string{suite} }))
 
-	// The suggested command replaces every "Suites:" line that has this value, even in another vendor's entry. So the
-	// command is offered only for a file that is named after Carbonio.
-	if isNamedAfterCarbonio(entry.File) {
-		suitesPattern := shellSafeText(strings.ReplaceAll(sedLiteral(truncateQuotedText(suites)), " ", `\s\+`))
-		command := sedCommand(entry.File, "'s|^Suites:\\s*%s\\s*$|Suites: %s|I'", suitesPattern, n.osRelease)
-		return finding.WithRemedy(n.automaticRemedy(command, entry.File))
+	// In a .sources file the field is replaced in every stanza that has this value. No other vendor's may have it.
+	isUnaffected := func(other repoEntry) bool {
+		return other.isOfSameVendor(entry) || !slices.Equal(other.Suites, entry.Suites)
 	}
-	return finding
+	if !isOneLineList(entry.File) && n.hasOnlyEntriesOf(entry.File, isUnaffected) {
+		action = replaceField(entry.File, "Suites", strings.Join(entry.Suites, " "), suite)
+	}
+	return n.automate(checks.Fixf("Change the suite of the entry in %s to %s.", entry.File, suite), action)
 }
 
 // rhelVersionInURLPattern captures a path segment such as "rhel9" in a URL, and the version number in that segment.
@@ -82,5 +80,6 @@ func (n nodeSources) judgeRHELVersionInURL(entry repoEntry) checks.Finding {
 	return osSuiteCheck.Fail(n, entry.String(), "the repository is for another release of the operating system").
 		Got("%s", segment).
 		Want("rhel%s", n.osRelease).
-		WithRemedy(n.automaticRemedy(sedCommand(entry.File, "'s|/%s|/rhel%s|'", segment, n.osRelease), entry.File))
+		WithRemedy(n.automate(checks.Fixf("Replace %s with rhel%s in the URL in %s.", segment, n.osRelease, entry.File),
+			n.replaceURLSegment(entry, segment, "rhel"+n.osRelease)))
 }

@@ -41,7 +41,7 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 	}
 	return syntaxCheck.Fail(n, file.Path, "it has no enabled entry, only comments or disabled ones").
 		Want("%s", n.sampleCarbonioEntry()).
-		WithRemedy(n.manualRemedy(n.enableEntryCommand(file)))
+		WithRemedy(n.enableEntryRemedy(file))
 }
 
 // findEntryMistake returns the finding for a Carbonio entry that is well-formed but will not work as intended.
@@ -57,22 +57,23 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 			entry.ConflictsWith).
 			Got("%s", truncateQuotedText(entry.Raw)).
 			Want("one entry").
-			WithRemedy(n.manualRemedy(n.removeEntryCommand(entry.ConflictsWith))), true
+			WithRemedy(n.disableKeylessRivalRemedy(entry)), true
 
 	case !entry.includesAMD64():
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d is not for amd64, the only architecture that Carbonio has", entry.Line).
 			Got("%s", truncateQuotedText(strings.Join(entry.Arches, ", "))).
 			Want("amd64").
-			WithRemedy(n.automaticRemedy(rewriteEntryCommand(entry, limitToAMD64), entry.File)), true
+			WithRemedy(n.automate(checks.Fixf("Set the architecture of the entry in %s to amd64.", entry.File),
+				rewriteEntry(entry, limitToAMD64))), true
 
 	case entry.mentionsAnyKeyword("repo.zextras.io") && lacksMain:
-		command := rewriteEntryCommand(entry, func(e *repoEntry) { e.Components = []string{"main"} })
+		useMain := rewriteEntry(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d does not name the component main, the only one that Carbonio has", entry.Line).
 			Got("%s", truncateQuotedText(strings.Join(entry.Components, " "))).
 			Want("main").
-			WithRemedy(n.automaticRemedy(command, entry.File)), true
+			WithRemedy(n.automate(checks.Fixf("Set the component of the entry in %s to main.", entry.File), useMain)), true
 	}
 	return n.judgeURLs(syntaxCheck, entry.File, entry)
 }
@@ -185,10 +186,10 @@ func (n nodeSources) managerReactionClause(problem entryProblem) string {
 	return ""
 }
 
-// withRejectionRemedy returns the finding with a remedy that repairs the rejected entry if possible, or else removes it.
+// withRejectionRemedy returns the finding with a remedy that repairs the rejected entry if possible, or else disables it.
 func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected rejectedSourceList) checks.Finding {
 	file := rejected.Path
-	remove := n.manualRemedy(n.removeRejectedCommand(rejected))
+	disable := n.disableRejectedRemedy(rejected)
 
 	repairedLine := repairAptListLine(rejected.Raw)
 	isRepairable := isOneLineList(file) && rejected.Line > 0 && repairedLine != "" &&
@@ -196,23 +197,23 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 
 	switch {
 	case rejected.Flaw != text.EncodingProblem{}:
-		return finding.WithRemedy(n.automaticRemedy(removeEncodingFlawCommand(file, rejected.Flaw), file))
+		return finding.WithRemedy(n.repairEncodingRemedy(file, rejected.Flaw))
 
 	case rejected.Code == problemNoDownloadMethod:
-		return finding.WithRemedy(remedyOrFallback(n.automaticRemedy(n.correctSchemeCommand(rejected), file), remove))
+		return finding.WithRemedy(n.correctSchemeRemedy(rejected).Or(disable))
 
 	case isRepairable:
-		repair := n.automaticRemedy(replaceLineCommand(file, rejected.Raw, repairedLine), file)
-		return finding.Want("%s", repairedLine).WithRemedy(remedyOrFallback(repair, remove))
+		repair := checks.Fixf("Correct the line in %s.", file).Automate(replaceLine(file, rejected.Raw, repairedLine))
+		return finding.Want("%s", repairedLine).WithRemedy(n.withRefresh(repair).Or(disable))
 
 	case n.isCarbonioFile(file):
-		return finding.Want("%s", n.sampleCarbonioEntry()).WithRemedy(remove)
+		return finding.Want("%s", n.sampleCarbonioEntry()).WithRemedy(disable)
 	}
-	return finding.WithRemedy(remove)
+	return finding.WithRemedy(disable)
 }
 
-// correctSchemeCommand returns a command that corrects a mistyped URL scheme in the rejected entry, or "".
-func (n nodeSources) correctSchemeCommand(rejected rejectedSourceList) string {
+// correctSchemeRemedy returns the remedy that corrects a mistyped URL scheme in the rejected entry, or nil.
+func (n nodeSources) correctSchemeRemedy(rejected rejectedSourceList) checks.Remedy {
 	urls := parseAptListLine(rejected.Raw).URIs
 	for _, entry := range n.entries {
 		if entry.File == rejected.Path && entry.Line == rejected.Line {
@@ -222,71 +223,14 @@ func (n nodeSources) correctSchemeCommand(rejected rejectedSourceList) string {
 
 	for _, url := range urls {
 		if corrected := correctURL(url); corrected != "" {
-			return replaceWordCommand(rejected.Path, url, corrected)
+			return n.correctURLRemedy(rejected.Path, url, corrected)
 		}
 	}
-	return ""
+	return nil
 }
 
 func (n nodeSources) isCarbonioFile(path string) bool {
 	return slices.ContainsFunc(n.carbonioFiles, func(file parsedFile) bool { return file.Path == path })
-}
-
-// removeRejectedCommand returns commands that disable the line or file that the package manager rejects. If that would
-// leave the node without Carbonio's repository, the commands also add the repository as the Carbonio manual describes.
-func (n nodeSources) removeRejectedCommand(rejected rejectedSourceList) string {
-	file := rejected.Path
-	isConflict := rejected.Code == problemConflictingOptions
-
-	disable := disableFileCommand(file)
-	if isOneLineList(file) && rejected.Line > 0 {
-		disable = commentOutCommand(file, rejected.Raw)
-	}
-
-	switch {
-	case file == "" || rejected.Code == problemNotReadByManager || disable == "":
-		return ""
-	case isConflict && file == n.standardPath:
-		// Of two conflicting entries, keep the one in the source file that the Carbonio manual names, and remove the
-		// other.
-		return n.removeEntryCommand(rejected.ConflictsWith)
-	case !n.isCarbonioFile(file) || isConflict || len(n.carbonioEntries) > 0:
-		return disable
-	case n.configureCarbonioRepoCommand() == "":
-		return ""
-	case file == n.standardPath:
-		return n.configureCarbonioRepoCommand()
-	}
-	return disable + "\n" + n.configureCarbonioRepoCommand()
-}
-
-// removeEntryCommand returns a command that comments out the one-line entry at location.
-// For an entry in any other format, it returns the commands that rewrite Carbonio's standard file instead.
-func (n nodeSources) removeEntryCommand(location string) string {
-	for _, entry := range n.entries {
-		if entry.String() != location || !isOneLineList(entry.File) {
-			continue
-		}
-		if command := commentOutCommand(entry.File, entry.Raw); command != "" {
-			return command
-		}
-	}
-	return n.configureCarbonioRepoCommand()
-}
-
-// enableEntryCommand returns a command that enables the file's disabled Carbonio entry, or else writes a new entry.
-func (n nodeSources) enableEntryCommand(file parsedFile) string {
-	for _, entry := range file.entries {
-		if !entry.isCarbonio() || !entry.Disabled {
-			continue
-		}
-
-		if entry.ID != "" {
-			return formatSafeCommand("dnf config-manager --save --setopt=%s.enabled=1", entry.ID)
-		}
-		return sedCommand(file.Path, "'s/^[Ee]nabled:.*/Enabled: yes/'")
-	}
-	return n.configureCarbonioRepoCommand()
 }
 
 var (

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -44,28 +43,28 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: there must be a blank between the closing bracket and the URL" + noList,
 			},
-			fix: "|c " + strings.TrimSpace(jammyLine) + "' /etc/apt/sources.list.d/zextras.list",
+			fix: "%" + strings.TrimSpace(jammyLine) + `\1%' /etc/apt/sources.list.d/zextras.list`,
 		},
 		"no space before the bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the entry does not begin with deb or deb-src but with deb[arch=amd64" + noList,
 			},
-			fix: "|c " + strings.TrimSpace(jammyLine),
+			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"an option without a value": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the option arch is not of the form name=value" + noList,
 			},
-			fix: "zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main\" > /etc/apt/sources.list.d/zextras.list\napt update",
+			fix: "zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' >> /etc/apt/sources.list.d/zextras.list\n",
 		},
 		"a path with a component": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "jammy/", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the suite jammy/ ends with a slash, which makes it a path, and a path has no components" + noList,
 			},
-			fix: "|c " + strings.TrimSpace(jammyLine),
+			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"apt-bom-list": {
 			files: map[string]string{zextrasList: "\ufeff" + jammyLine},
@@ -100,14 +99,14 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: line 1: the entry does not begin with deb or deb-src but with https://download.docker.com/linux/ubuntu" + noList,
 			},
-			fix: "|s/^/# /' /etc/apt/sources.list.d/docker.list",
+			fix: `%# \1\2%' /etc/apt/sources.list.d/docker.list`,
 		},
 		"garbage in sources.list": {
 			files: map[string]string{
 				"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n",
 			},
 			want: []string{"fail repository.syntax [/etc/apt/sources.list]: line 2: the entry does not begin with deb"},
-			fix:  "|s/^/# /' /etc/apt/sources.list",
+			fix:  "/! s/^/# /' /etc/apt/sources.list",
 		},
 		"somebody's stanza without a type": {
 			files: map[string]string{
@@ -125,7 +124,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList,
 			},
-			fix: "|s/^/# /' /etc/apt/sources.list.d/zextras2.list",
+			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras2.list`,
 		},
 		"apt-signed-by-conflict, in the order in which apt refuses it": {
 			files: map[string]string{
@@ -134,7 +133,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList,
 			},
-			fix: "|s/^/# /' /etc/apt/sources.list.d/zextras2.list",
+			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras2.list`,
 		},
 		"apt-signed-by-conflict, in the order in which apt takes it": {
 			files: map[string]string{
@@ -145,7 +144,7 @@ func TestRealWorldLists(t *testing.T) {
 				"warn repository.key",
 				"warn repository.mixed [db1.example.com]: the same repository is configured more than once",
 			},
-			fix: "|s/^/# /' /etc/apt/sources.list.d/zextras-old.list",
+			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras-old.list`,
 		},
 		"somebody's two keys for one archive": {
 			files: map[string]string{
@@ -155,7 +154,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: line 1: another entry for the same URL and suite",
 			},
-			fix: "|s/^/# /' /etc/apt/sources.list.d/b.list",
+			fix: `%# \1\2%' /etc/apt/sources.list.d/b.list`,
 		},
 		"disabled by another word": {
 			files: map[string]string{
@@ -200,7 +199,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system",
 			},
-			fix: "|c deb [signed-by=/etc/apt/keyrings/zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' /etc/apt/sources.list.d/zextras.list",
+			fix: `'s%(repo\.zextras\.io/release/ubuntu\s+)focal(\s)%\1jammy\2%'`,
 		},
 		"a login in the URL and another suite": {
 			files: map[string]string{
@@ -230,14 +229,14 @@ func TestRealWorldLists(t *testing.T) {
 		"all but this architecture": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64", "arch-=amd64", 1)},
 			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1 is not for amd64"},
-			fix:   "|c " + strings.TrimSpace(jammyLine),
+			fix:   "%" + strings.TrimSpace(jammyLine),
 		},
 		"apt-pgdg-without-main": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},
 			want: []string{
 				"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 does not take the component main for amd64, in which PostgreSQL 16 is",
 			},
-			fix: "|c " + strings.TrimSpace(jammyPGDG) + "' /etc/apt/sources.list.d/pgdg.list",
+			fix: "%" + strings.TrimSpace(jammyPGDG) + ` 15\1%' /etc/apt/sources.list.d/pgdg.list`,
 		},
 		"PGDG that apt does not understand": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
@@ -245,7 +244,7 @@ func TestRealWorldLists(t *testing.T) {
 				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: line 1: there must be a blank",
 				"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 is not understood: there must be a blank",
 			},
-			fix: "|c " + strings.TrimSpace(jammyPGDG),
+			fix: "%" + strings.TrimSpace(jammyPGDG),
 		},
 		"a fingerprint that apt's keyring lacks": {
 			files: map[string]string{
@@ -255,7 +254,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the entry names its key by its fingerprint",
 			},
-			fix: "wget -O-",
+			fix: "%signed-by=/usr/share/keyrings/zextras.gpg",
 		},
 		"a fingerprint that it has": {
 			files: map[string]string{
@@ -278,7 +277,7 @@ func TestRealWorldLists(t *testing.T) {
 		"a name with a colon": {
 			files: map[string]string{"etc/apt/sources.list.d/a:b.list": "x"},
 			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"},
-			fix:   "/!s/^/# /' /etc/apt/sources.list.d/a:b.list",
+			fix:   "/! s/^/# /' /etc/apt/sources.list.d/a:b.list",
 		},
 	}
 
@@ -310,7 +309,7 @@ func TestRealWorldLists(t *testing.T) {
 				if i == 0 && test.fix != "" {
 					remedy := f.Remedy.ForVantage(f.Vantage).String()
 					require.Contains(t, remedy, test.fix)
-					require.True(t, strings.HasPrefix(remedy, "# on db1.example.com\n"))
+					require.Contains(t, remedy, ".\n# on db1.example.com\n")
 				}
 			}
 		})
@@ -322,7 +321,6 @@ func applyRemediesUntilClean(t *testing.T, files map[string]string) {
 	t.Helper()
 
 	disk := checkstest.NewDisk(t, files)
-	require.NoError(t, os.WriteFile(filepath.Join(string(disk), "usr/share/fetched"), []byte(binary), 0o600))
 
 	var problems []checks.Finding
 	for range 4 { // One round is not enough, because apt reads no list until all are valid.
@@ -335,15 +333,7 @@ func applyRemediesUntilClean(t *testing.T, files map[string]string) {
 		for _, finding := range problems {
 			require.NotRegexp(t, `sed [^']*'[1-9]`, finding.Remedy.String(), "a line is named by its number")
 
-			disk.RunRemedy(t, finding.Remedy.String(), "wget() { cat /usr/share/fetched; }", "gpg() { cat; }")
-
-			for _, step := range finding.Remedy {
-				if step.State != "" && !strings.Contains(step.Run, "wget") {
-					disk.RunRemedy(t, `before=$(`+step.State+")\n"+step.Run+"\n"+`[ "$before" = "$(`+step.State+`)" ]`)
-					// The remedy must also be harmless if the file is gone.
-					checkstest.NewDisk(t, nil).RunRemedy(t, step.Run)
-				}
-			}
+			pasteRemedy(t, disk, finding.Remedy)
 		}
 	}
 

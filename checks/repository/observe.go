@@ -36,6 +36,8 @@ type sourcesData struct {
 	// DNFDefaults holds the signature options in dnf.conf, which apply to a repository that does not set them.
 	DNFDefaults map[string]string `json:"main,omitempty"`
 	Keys        []keyFile         `json:"keys,omitempty"`
+	// LacksGPG is set if the node has apt but not gpg, which the remedies for keys need.
+	LacksGPG bool `json:"lacks_gpg,omitempty"`
 	// PostgresModule is the content of dnf's state file for the module "postgresql". It is empty without that file.
 	PostgresModule string `json:"module,omitempty"`
 }
@@ -83,6 +85,7 @@ func observeSources(ctx context.Context, host checks.Host, _ checks.Target[check
 
 	data.queryPackageManagers(ctx, host, aptLists)
 	data.Keys = readKeyFiles(host, data.Files)
+	data.LacksGPG = lacksGPG(host)
 	errs = append(errs, data.readDNFSettings(host))
 
 	if err := errors.Join(errs...); err != nil {

@@ -24,7 +24,9 @@ type keyFile struct {
 	// Head holds the file's first bytes, which show its format.
 	Head []byte `json:"head,omitempty"`
 	// HasZextrasID is set if the file contains the ID of Zextras' signing key.
-	HasZextrasID bool              `json:"zextras,omitempty"`
+	HasZextrasID bool `json:"zextras,omitempty"`
+	// Fingerprints identifies the first few primary keys in the file. Release 0.3.0 did not record them.
+	Fingerprints []string          `json:"fingerprints,omitempty"`
 	ReadErr      checks.ProbeError `json:"unseen,omitzero"`
 }
 
@@ -48,6 +50,7 @@ var zextrasKeyIDBytes = []byte{0x52, 0xfd, 0x40, 0x24, 0x3e, 0x58, 0x4a, 0x21}
 
 // readKeyFiles returns every key file that an entry names.
 // If a Carbonio entry names no key, or names it by a fingerprint, the files of apt's system-wide keyring are included.
+// So are the keyrings that the manual names, if they exist, because a remedy must know what they hold.
 func readKeyFiles(host checks.Host, files []sourceFile) []keyFile {
 	var keys []keyFile
 	add := func(keyPath string) {
@@ -74,7 +77,20 @@ func readKeyFiles(host checks.Host, files []sourceFile) []keyFile {
 			}
 		}
 	}
+
+	for _, vendor := range []vendor{zextras, postgres} {
+		if exists, _ := host.Exists(vendor.keyringPath); exists {
+			add(vendor.keyringPath)
+		}
+	}
 	return keys
+}
+
+// lacksGPG reports whether the machine is known to have apt but not gpg, as minimal images of Ubuntu do.
+func lacksGPG(host checks.Host) bool {
+	hasApt, _ := host.Exists("usr/bin/apt-get")
+	hasGPG, err := host.Exists("usr/bin/gpg")
+	return hasApt && !hasGPG && err == nil
 }
 
 // keyFilePath returns the local file that a value of signed-by or gpgkey names.
@@ -110,6 +126,7 @@ func readKeyFile(host checks.Host, keyPath string) keyFile {
 
 	key.Head = []byte(content[:min(len(content), keyHeadBytes)])
 	key.HasZextrasID = containsZextrasKeyID(content)
+	key.Fingerprints = primaryFingerprints(dearmor(content))
 	return key
 }
 

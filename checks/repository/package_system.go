@@ -19,8 +19,7 @@ type packageSystem struct {
 	// supportedReleases lists the values of osRelease for which Carbonio has packages.
 	supportedReleases []string
 	// standardPath is the source file that the Carbonio manual and the playbook write.
-	standardPath   string
-	refreshCommand string
+	standardPath string
 }
 
 // packageSystemFor returns the node's package system, or the zero value if the node is neither Ubuntu nor RHEL.
@@ -37,7 +36,6 @@ func packageSystemFor(node checks.Vantage) packageSystem {
 			osRelease:         node.OS.Codename,
 			supportedReleases: codenames,
 			standardPath:      aptSourcesDir + "/zextras.list",
-			refreshCommand:    "apt update",
 		}
 
 	case "rhel":
@@ -47,7 +45,6 @@ func packageSystemFor(node checks.Vantage) packageSystem {
 			osRelease:         major,
 			supportedReleases: []string{"8", "9"},
 			standardPath:      dnfReposDir + "/zextras.repo",
-			refreshCommand:    "dnf makecache",
 		}
 	}
 	return packageSystem{}
@@ -63,8 +60,10 @@ func (s packageSystem) isSupportedRelease() bool {
 
 // managerName returns "apt" or "dnf".
 func (s packageSystem) managerName() string {
-	name, _, _ := strings.Cut(s.refreshCommand, " ")
-	return name
+	if s.usesApt {
+		return "apt"
+	}
+	return "dnf"
 }
 
 // readsFile reports whether a source file belongs to this package manager and not to the other one.
@@ -79,37 +78,7 @@ func (s packageSystem) sampleCarbonioEntry() string {
 	}
 
 	if s.usesApt {
-		return fmt.Sprintf(zextrasAptLineFormat, channelRelease, release)
+		return fmt.Sprintf(zextrasAptLineFormat, zextras.keyringPath, release)
 	}
 	return "[zextras]\nname=zextras\nbaseurl=https://repo.zextras.io/release/rhel" + release + "\nenabled=1"
-}
-
-// configureCarbonioRepoCommand returns the manual's commands that configure Carbonio's repository, overwriting the
-// standard file.
-// It returns "" on an unsupported system.
-func (s packageSystem) configureCarbonioRepoCommand() string { return s.writeEntryCommand(" > ") }
-
-// writeEntryCommand returns commands that write Carbonio's entry to the standard file with the given shell redirection.
-func (s packageSystem) writeEntryCommand(redirect string) string {
-	switch {
-	case !s.isSupportedRelease():
-		return ""
-	case s.usesApt:
-		downloadKey := downloadKeyCommand(zextrasKeyURL, zextrasKeyringPath, true)
-		return downloadKey + " &&\n" + `echo "` + s.sampleCarbonioEntry() + `"` + redirect + s.standardPath
-	}
-	return fmt.Sprintf(zextrasRepoPrintfCommandFormat, s.osRelease) + redirect + s.standardPath
-}
-
-// reconfigureCommand returns commands that replace an entry for repo.zextras.io with the manual's entry.
-// It returns "" for a mirror.
-func (s packageSystem) reconfigureCommand(entry repoEntry) string {
-	disable := disableFileCommand(entry.File)
-	switch {
-	case !entry.mentionsAnyKeyword("repo.zextras.io"), disable == "":
-		return ""
-	case entry.File == s.standardPath:
-		return s.configureCarbonioRepoCommand()
-	}
-	return disable + "\n" + s.configureCarbonioRepoCommand()
 }

@@ -166,13 +166,13 @@ func TestRepairListLine(t *testing.T) {
 }
 
 func TestCommandsQuoteNothingUnsafe(t *testing.T) {
-	assert.Empty(t,
-		formatSafeCommand("'%s'", singleQuotedAptLine("deb https://"+platform.RedactionMarker+"@a/ noble main")))
-	assert.Equal(t, `\x61\x3b\x62`, sedLiteral("a;b"))
+	assert.Zero(t, replaceLine("/a.list", "deb", "deb https://"+platform.RedactionMarker+"@a/ noble main"))
+	assert.Zero(t, replaceLine("/a.list", "deb", "deb https://a/ noble "+omissionMark))
+	assert.Equal(t, `.a\. b[\x3b].*`, textPattern("'a. b; reboot"))
 	assert.Empty(t, keyFilePath("file:///etc/pki/key-$releasever"))
 }
 
-func TestRewriteEntryCommand(t *testing.T) {
+func TestRewriteEntry(t *testing.T) {
 	unchanged := func(*repoEntry) {}
 
 	entry := repoEntry{
@@ -183,13 +183,13 @@ func TestRewriteEntryCommand(t *testing.T) {
 		Components: []string{"main"},
 	}
 
-	assert.Contains(t, rewriteEntryCommand(entry, unchanged), "c deb http://a/ noble main'")
+	assert.Equal(t, `deb http://a/ noble main\1`, rewriteEntry(entry, unchanged).replacement)
 
 	stanza := entry
 	stanza.File = "a.sources"
-	assert.Empty(t, rewriteEntryCommand(stanza, unchanged))
+	assert.Zero(t, rewriteEntry(stanza, unchanged))
 
 	withoutURI := entry
 	withoutURI.URIs = nil
-	assert.Empty(t, rewriteEntryCommand(withoutURI, unchanged))
+	assert.Zero(t, rewriteEntry(withoutURI, unchanged))
 }

@@ -9,11 +9,13 @@
 // in apt's words, and an entry that only a newer apt understands is unknown. Without apt or dnf the grammar decides
 // alone. The tests in fixtures/real compare the parsers with the real programs.
 //
-// Each check has a file judge_*.go, and edit.go builds the shell commands for remedies. Start reading at judge.go.
+// Each check has a file judge_*.go. The files remedy*.go choose the remedies, whose actions are mostly in edit.go and
+// install_key.go. Start reading at judge.go.
 package repository
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -43,9 +45,9 @@ var sourceFileCheck = &checks.Check{
 	Title: "Carbonio's repository is configured, and root can read it",
 	Why: "The playbook becomes root and looks for carbonio packages. If it finds none (no file, or one that is unreadable or empty) " +
 		"it silently writes a file for the RELEASE channel: a platform meant for another channel, or for a mirror, ends up mixed.",
-	Manual: "cat /etc/apt/sources.list.d/zextras.list   # RHEL: /etc/yum.repos.d/zextras.repo\n" +
-		"apt list 2>/dev/null | grep -c ^carbonio   # RHEL: dnf list available",
-	Remedy: checks.Advise("configure the repository as the manual says under Preliminaries, Repositories"),
+	Manual: "# On Ubuntu:\ncat /etc/apt/sources.list.d/zextras.list\napt list 'carbonio*'\n" +
+		"# On RHEL:\ncat /etc/yum.repos.d/zextras.repo\ndnf list available 'carbonio*'",
+	Remedy: checks.Fixf("Configure the repository as the manual says under Preliminaries, Repositories."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA, repositoriesManualSection,
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
@@ -58,8 +60,9 @@ var syntaxCheck = &checks.Check{
 	Title: "apt or dnf understands Carbonio's entry, no other file stops it, and the entry is enabled",
 	Why: "A single malformed line in any list, in apt.conf or in a pin stops apt altogether, dnf leaves out a " +
 		"malformed file, and both ignore a disabled entry: Carbonio is not found.",
-	Manual:  "apt-get update --print-uris; apt-cache policy   # RHEL: dnf repolist -v zextras",
-	Remedy:  checks.Advise("write the entry as the manual says under Preliminaries, Repositories: for Ubuntu in zextras.list, for RHEL in zextras.repo"),
+	Manual: "# On Ubuntu:\napt-get update --print-uris\napt-cache policy\n# On RHEL:\ndnf repolist -v zextras",
+	Remedy: checks.Fixf("Write the entry in %s as the manual says under Preliminaries, Repositories.",
+		shell.PerOS(shell.Sentencef("zextras.list"), shell.Sentencef("zextras.repo"))),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("sources.list(5), dnf.conf(5)")},
 	Needs:   []*checks.Check{sourceFileCheck},
 	Probes:  allProbes,
@@ -72,7 +75,8 @@ var osSuiteCheck = &checks.Check{
 		"missing.",
 	Manual: ". /etc/os-release; echo $VERSION_CODENAME $VERSION_ID\n" +
 		"grep -rE 'zextras' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null",
-	Remedy:  checks.Advise("put the codename of this system (Ubuntu), or rhel8 or rhel9 (RHEL), in the repository's entry"),
+	Remedy: checks.Fixf("Put %s in the repository's entry.",
+		shell.PerOS(shell.Sentencef("the codename of this system"), shell.Sentencef("rhel8 or rhel9, like this system,"))),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManualRequirements},
 	Probes:  allProbes,
 	Lines:   true,
@@ -84,7 +88,7 @@ var channelCheck = &checks.Check{
 	Why: "RC is updated continuously, untested and uncertified: the manual says that it is not suitable for " +
 		"production.",
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
-	Remedy:  checks.Advise("for production, replace rc with release in the repository's URL on every node, then run apt update (RHEL: dnf makecache)"),
+	Remedy:  checks.Fixf("For production, use the channel release in the repository's URL on every node."),
 	Sources: []platform.Source{repositoriesManualSection.WithDetail("the channels"), platform.SourceManualScenarioHA},
 	Probes:  allProbes,
 	Lines:   true,
@@ -95,8 +99,9 @@ var signingKeyCheck = &checks.Check{
 	Title: "The key that signs the repository exists, and apt can read it",
 	Why: "apt reads keys as its own user, _apt. If the key is readable only by root, empty or in the wrong " +
 		"format, apt ignores the repository.",
-	Manual:  "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
-	Remedy:  checks.RunHere(downloadKeyCommand(zextrasKeyURL, zextrasKeyringPath, true)),
+	Manual: "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
+	Remedy: checks.Fixf("Install the key as the manual says under Preliminaries, Repositories, and compare its fingerprint with %s.",
+		zextrasFingerprint),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("apt-key(8)")},
 	Probes:  allProbes,
 	Lines:   true,
@@ -107,8 +112,10 @@ var pgdgCheck = &checks.Check{
 	Title: "PostgreSQL's own repository is configured",
 	Why: "Carbonio needs PostgreSQL 16, and the distributions ship another version. The playbook configures the " +
 		"repository itself; a manual installation fails without it.",
-	Manual: "apt-cache policy postgresql-16\ndnf -q module list --enabled postgresql   # RHEL: none",
-	Remedy: checks.Advise("configure apt.postgresql.org (Ubuntu), or install pgdg-redhat-repo and run dnf -qy module disable postgresql (RHEL), as the manual says under Preliminaries"),
+	Manual: "# On Ubuntu:\napt-cache policy postgresql-16\n# On RHEL, this must list nothing:\ndnf -q module list --enabled postgresql",
+	Remedy: checks.Fixf("%s, as the manual says under Preliminaries.", shell.PerOS(
+		shell.Sentencef("Configure apt.postgresql.org"),
+		shell.Sentencef("Install pgdg-redhat-repo and disable the module postgresql"))),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("PostgreSQL"),
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
@@ -124,7 +131,7 @@ var mixedChannelsCheck = &checks.Check{
 		"mixture that nobody has tested. From 26.9 on the playbooks that install and upgrade also stop unless " +
 		"all nodes have one and the same URL; they count only those with zextras in them.",
 	Manual: "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
-	Remedy: checks.Advise("keep one entry for Carbonio on each node, with one URL, the same on all of them"),
+	Remedy: checks.Fixf("Keep one entry for Carbonio on each node, with the same URL on all of them."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceInstallPlaybookGates,
@@ -139,14 +146,9 @@ var repositoriesManualSection = platform.SourceManualPreliminaries.WithDetail("R
 // These are the URLs, paths and entries that the Carbonio manual uses to configure the repositories.
 const (
 	zextrasDNFKeyURL = "https://repo.zextras.io/repomd.xml.key"
-	postgresKeyURL   = "https://www.postgresql.org/media/keys/ACCC4CF8.asc"
-	zextrasKeyURL    = "https://keyserver.ubuntu.com/pks/lookup?op=get&search=0x5dc7680bc4378c471a7fa80f52fd40243e584a21"
+	pgdgListPath     = aptSourcesDir + "/pgdg.list"
 
-	zextrasKeyringPath  = "/usr/share/keyrings/zextras.gpg"
-	postgresKeyringPath = "/usr/share/keyrings/postgres.gpg"
-	pgdgListPath        = aptSourcesDir + "/pgdg.list"
-
-	zextrasAptLineFormat           = "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://repo.zextras.io/%s/ubuntu %s main"
-	pgdgAptLineFormat              = "deb [signed-by=/usr/share/keyrings/postgres.gpg] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
-	zextrasRepoPrintfCommandFormat = `printf '%%s\n' '[zextras]' 'name=zextras' 'baseurl=https://repo.zextras.io/release/rhel%s' 'enabled=1' 'repo_gpgcheck=1' 'gpgcheck=0' 'gpgkey=` + zextrasDNFKeyURL + `'`
+	// The verbs of these formats stand for the keyring and the codename.
+	zextrasAptLineFormat = "deb [arch=amd64 signed-by=%s] https://repo.zextras.io/release/ubuntu %s main"
+	pgdgAptLineFormat    = "deb [signed-by=%s] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
 )

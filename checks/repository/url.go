@@ -159,8 +159,13 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 	finding := report(n, target, "%s %s", truncateQuotedText(first.url), first.reason)
 
 	if startsLikeComment(first.url) {
-		removeComment := sedCommand(entry.File, `-E '/^baseurl/s/\s+[#;].*//'`)
-		return finding.WithRemedy(n.automaticRemedy(removeComment, entry.File)), true
+		removeComment := substitution{
+			taskName:    "Remove the comment after the repository's URL",
+			path:        entry.File,
+			pattern:     `^(baseurl[^#;\n]*[^#; \t\n])\s+[#;].*`,
+			replacement: `\1`,
+		}
+		return finding.WithRemedy(n.automate(checks.Fixf("Remove the comment after the URL in %s.", entry.File), removeComment)), true
 	}
 	if first.corrected == "" {
 		return finding, true
@@ -168,9 +173,13 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 
 	finding = finding.Want("%s", truncateQuotedText(first.corrected))
 	if n.fileContains(entry.File, first.url) {
-		finding = finding.WithRemedy(n.automaticRemedy(replaceWordCommand(entry.File, first.url, first.corrected), entry.File))
+		finding = finding.WithRemedy(n.correctURLRemedy(entry.File, first.url, first.corrected))
 	}
 	return finding, true
+}
+
+func (s packageSystem) correctURLRemedy(file, url, corrected string) checks.Remedy {
+	return s.automate(checks.Fixf("Correct the URL in %s.", file), replaceWord(file, url, corrected))
 }
 
 // fileContains reports whether a source file contains url literally, and not in a form with variables or quotes.

@@ -3,6 +3,7 @@ package storage
 import (
 	"io/fs"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -29,7 +30,7 @@ func judgeOptWithFstab(t *testing.T, fstab string) checks.Finding {
 func repairFstab(t *testing.T, fstab string, finding checks.Finding) string {
 	t.Helper()
 	disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": fstab})
-	disk.RunRemedy(t, finding.Remedy.String())
+	disk.RunRemedy(t, strings.TrimSuffix(finding.Remedy.String(), "systemctl daemon-reload"))
 
 	repaired, _ := fs.ReadFile(disk.Files(), "etc/fstab")
 	return string(repaired)

@@ -1,0 +1,156 @@
+package repository
+
+import (
+	"path"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+)
+
+// A vendor is the publisher of an apt repository that Carbonio needs.
+type vendor struct {
+	name string
+	// host serves the vendor's own repository. Any other host is a mirror.
+	host string
+	// fingerprint identifies the key that signs the repository.
+	fingerprint string
+	// keyURL is the address of the armoured key, as one word of a command.
+	keyURL shell.Command
+	// keyringPath is the file in which the Carbonio manual keeps the key.
+	keyringPath string
+}
+
+var (
+	// zextras has the fingerprint that the Carbonio manual names, in source/_includes/_installation/_repo/key-zx.rst of
+	// https://github.com/zextras/tech-doc.
+	zextras = vendor{
+		name:        "Zextras",
+		host:        "repo.zextras.io",
+		fingerprint: zextrasFingerprint,
+		keyURL: shell.Commandf("'https://keyserver.ubuntu.com/pks/lookup?op=get&search=0x%s'",
+			strings.ToLower(zextrasFingerprint)),
+		keyringPath: "/usr/share/keyrings/zextras.gpg",
+	}
+
+	// postgres has the fingerprint of /usr/share/postgresql-common/pgdg/apt.postgresql.org.asc in Debian's package
+	// postgresql-common.
+	postgres = vendor{
+		name:        "PostgreSQL",
+		host:        "apt.postgresql.org",
+		fingerprint: "B97B0AFCAA1A47F044F244A07FCC7D46ACCC4CF8",
+		keyURL:      shell.Commandf("https://www.postgresql.org/media/keys/ACCC4CF8.asc"),
+		keyringPath: "/usr/share/keyrings/postgres.gpg",
+	}
+)
+
+const zextrasFingerprint = "5DC7680BC4378C471A7FA80F" + zextrasKeyID
+
+// spareKeyringPath returns the file for the vendor's key on a node where keyringPath holds other keys.
+func (v vendor) spareKeyringPath() string {
+	const keyIDLength = 16
+	keyID := v.fingerprint[len(v.fingerprint)-keyIDLength:]
+	return strings.TrimSuffix(v.keyringPath, ".gpg") + "-" + keyID + ".gpg"
+}
+
+// installKey downloads a vendor's key for apt, and writes it to a keyring.
+//
+// It changes nothing unless the vendor's key is the only one in the download and in the present keyring. So it neither
+// trusts an unknown key, nor removes one. It downloads with apt's own helper, which uses apt's proxy and certificates.
+type installKey struct {
+	vendor vendor
+	// path is the keyring. apt expects an armoured key if its name ends in ".asc", and otherwise a binary one.
+	path string
+	// exists is set if the keyring was observed. It is then written in place, because it may be a symbolic link.
+	exists bool
+}
+
+// primaryFingerprintsFilter reduces the output of "gpg --with-colons" to the fingerprints of the primary keys.
+// The first record "fpr" after a key holds its fingerprint, in the tenth field (doc/DETAILS of GnuPG).
+const primaryFingerprintsFilter = `awk -F: '/^(pub|sec)/ {key=1} key && /^fpr/ {print $10; key=0}'`
+
+// Command implements [checks.Action].
+func (a installKey) Command() shell.Command {
+	name := strings.ToLower(a.vendor.name)
+
+	// apt's helper runs as the user _apt, who may write only to this directory. The key is therefore examined in a
+	// directory of root.
+	download := "/var/cache/apt/archives/partial/" + name + ".asc"
+	candidate := "/var/cache/apt/" + name + ".key"
+
+	write := shell.Commandf("install -D -m 644 %s %s", candidate, a.path)
+	if a.exists {
+		write = shell.Commandf("cp %s %s", candidate, a.path)
+	}
+
+	return allOrNothing(
+		shell.Commandf("rm -f %s", download),
+		shell.Commandf("/usr/lib/apt/apt-helper download-file %s %s", a.vendor.keyURL, download),
+		shell.Commandf("%s < %s > %s", a.converter(), download, candidate),
+		shell.Commandf("gpg --show-keys %s", candidate),
+		shell.Commandf("gpg --show-keys --with-colons %s %s 2>/dev/null |\n  "+
+			primaryFingerprintsFilter+" | uniq |\n  diff - <(echo %s)", candidate, a.path, a.vendor.fingerprint),
+		write,
+	)
+}
+
+// converter returns the filter that turns the download into the format of the keyring.
+func (a installKey) converter() shell.Command {
+	if path.Ext(a.path) == ".asc" {
+		return shell.Commandf("cat")
+	}
+	return shell.Commandf("gpg --dearmor")
+}
+
+// installKeyScript is the playbook's form of the action. No module of Ansible compares a fingerprint and writes a
+// keyring, apart from the deprecated apt_key. In check mode the script writes only to its temporary directory.
+const installKeyScript = `set -e
+keyring=$(readlink -m %s)
+fingerprint=%s
+export GNUPGHOME=$(mktemp -d)
+trap 'rm -rf "$GNUPGHOME"' EXIT
+cd "$GNUPGHOME"
+/usr/lib/apt/apt-helper download-file %s "$PWD/download"
+%s < download > key
+gpg --show-keys key
+found=$(gpg --show-keys --with-colons key "$keyring" 2>/dev/null |
+  ` + primaryFingerprintsFilter + ` | uniq)
+if [ "$found" != "$fingerprint" ]; then
+  echo "Refused: the download and $keyring may hold only the key $fingerprint, but hold" $found >&2
+  exit 1
+fi
+cmp -s key "$keyring" && exit
+[ "$CHECK_MODE" = True ] || install -D -m 644 --backup=numbered key "$keyring"
+echo "changed: $keyring"`
+
+// Automation implements [checks.AutomatableAction]. It needs no precondition, because the script examines the keyring.
+func (a installKey) Automation() checks.Automation {
+	script := shell.Commandf(installKeyScript, a.path, a.vendor.fingerprint, a.vendor.keyURL, a.converter())
+
+	return checks.Automation{Tasks: []checks.Task{{
+		Name:   "Install the signing key of " + a.vendor.name + " if its fingerprint is right",
+		Module: "ansible.builtin.shell",
+		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText(script.String())},
+		Keywords: map[string]checks.TaskValue{
+			"check_mode":   checks.TaskFlag(false),
+			"environment":  checks.TaskExpression("{{ {'CHECK_MODE': ansible_check_mode | string} }}"),
+			"register":     checks.TaskExpression("signing_key"),
+			"changed_when": checks.TaskExpression("signing_key.stdout is search('(?m)^changed: ')"),
+		},
+	}}}
+}
+
+// makeReadable lets all users read a keyring.
+type makeReadable struct{ path string }
+
+// Command implements [checks.Action].
+func (a makeReadable) Command() shell.Command { return shell.Commandf("chmod 644 %s", a.path) }
+
+// Automation implements [checks.AutomatableAction].
+func (a makeReadable) Automation() checks.Automation {
+	return checks.Automation{Tasks: []checks.Task{{
+		Name:   "Let apt read the signing key",
+		Module: "ansible.builtin.file",
+		Args:   map[string]checks.TaskValue{"path": checks.TaskText(a.path), "mode": checks.TaskText("0644")},
+	}}}
+}

@@ -1,0 +1,66 @@
+package repository
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform/text"
+)
+
+// allOrNothing returns the commands joined so that each runs only if the previous one has succeeded. A terminal would
+// otherwise go on after a failure.
+func allOrNothing(commands ...shell.Command) shell.Command { return shell.Join(" &&\n", commands...) }
+
+// A sequence is a list of actions of which each depends on the previous one.
+type sequence []checks.AutomatableAction
+
+// Command implements [checks.Action].
+func (s sequence) Command() shell.Command {
+	return allOrNothing(xslices.Map(s, checks.AutomatableAction.Command)...)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (s sequence) Automation() checks.Automation {
+	var all checks.Automation
+	for _, action := range s {
+		automation := action.Automation()
+		all.Tasks = slices.Concat(all.Tasks, automation.Tasks)
+		all.Preconditions = slices.Concat(all.Preconditions, automation.Preconditions)
+	}
+	return all
+}
+
+// withRefresh returns the remedy followed by a refresh of the package lists, or nil for an empty remedy.
+// The refresh is no task of the playbook, because it fails as long as any other source list is wrong.
+func (s packageSystem) withRefresh(remedy checks.Remedy) checks.Remedy {
+	if len(remedy) == 0 {
+		return nil
+	}
+
+	refresh := checks.Fixf("Then refresh the package lists.")
+	if s.usesApt {
+		return remedy.Then(refresh.RunHere("apt update").Repeatable())
+	}
+	return remedy.Then(refresh.RunHere("dnf makecache").Repeatable())
+}
+
+// automate returns the sentence with an action that needs no decision, or the sentence alone if the action is refused.
+func (s packageSystem) automate(sentence checks.Remedy, action checks.AutomatableAction) checks.Remedy {
+	return s.withRefresh(sentence.Automate(action).Or(sentence))
+}
+
+// propose is like automate for an action that a person must approve, because it discards configuration or chooses a
+// source.
+func (s packageSystem) propose(sentence checks.Remedy, action checks.Action) checks.Remedy {
+	return s.withRefresh(sentence.Do(action).Or(sentence))
+}
+
+// repairEncodingRemedy returns the remedy for an invisible character or a wrong encoding in a file.
+// It edits all lines of the file, which is safe because no line needs such a character.
+func (s packageSystem) repairEncodingRemedy(file string, flaw text.EncodingProblem) checks.Remedy {
+	return s.automate(checks.Fixf("Make %s plain UTF-8 text, without the characters that %s misreads.", file, s.managerName()),
+		fix.RepairEncoding{Path: file, Problem: flaw})
+}

@@ -1,0 +1,190 @@
+package repository
+
+import (
+	"cmp"
+	"path"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+)
+
+// keyNote returns the sentence that explains the commands of [installKey], with a leading space. It is empty if there
+// are no such commands.
+func keyNote(install sequence) shell.Command {
+	if len(install) == 0 {
+		return shell.Command{}
+	}
+	return shell.Sentencef(" The commands stop if they meet any key but the one with the known fingerprint.")
+}
+
+// keyringDirs are the directories that exist for apt's public keys.
+var keyringDirs = []string{"/usr/share/keyrings", "/etc/apt/keyrings", aptTrustedDir}
+
+// vendor returns the publisher of the entry's packages.
+func (e repoEntry) vendor() vendor {
+	if e.isPostgres() {
+		return postgres
+	}
+	return zextras
+}
+
+// findKeyFile returns the key file with the given path, or false if the probe has not recorded it.
+func (n nodeSources) findKeyFile(keyPath string) (keyFile, bool) {
+	i := slices.IndexFunc(n.Keys, func(key keyFile) bool { return key.Path == keyPath })
+	if i < 0 {
+		return keyFile{}, false
+	}
+	return n.Keys[i], true
+}
+
+// holdsOnlyKeyOf reports whether the file has the vendor's key and no other.
+func (k keyFile) holdsOnlyKeyOf(vendor vendor) bool {
+	if len(k.Fingerprints) > 0 {
+		return slices.Equal(k.Fingerprints, []string{vendor.fingerprint})
+	}
+
+	// Release 0.3.0 recorded no fingerprints. Guessing is safe, because the commands of installKey examine the file.
+	isLikelyVendorKey := vendor == zextras && k.HasZextrasID || vendor == postgres && k.Path == postgres.keyringPath
+	return isLikelyVendorKey && (k.isBinary() || k.isArmoured())
+}
+
+// canReceiveKeyOf reports whether the vendor's key can be written to the file without a loss, and apt can then use it.
+func (k keyFile) canReceiveKeyOf(vendor vendor) bool {
+	extension := path.Ext(k.Path)
+
+	switch {
+	case k.ClosedDir != "", extension != ".gpg" && extension != ".asc":
+		return false
+	case k.Missing:
+		return true
+	case !k.Mode.IsRegular(), k.ReadErr.Code != "":
+		return false
+	case k.Size == 0, k.holdsOnlyKeyOf(vendor):
+		return true
+	}
+
+	// What a failed download leaves may be replaced. Elsewhere, a file named .gpg may be somebody's encrypted data.
+	holdsKeys := k.isKeybox() || k.isBinary() || k.isArmoured() || len(k.Fingerprints) > 0
+	return !holdsKeys && slices.Contains(keyringDirs, path.Dir(k.Path))
+}
+
+// provideKey returns a keyring that is for the vendor's key alone, and the actions that put the key there.
+// There are no actions if the key is there already.
+func (n nodeSources) provideKey(vendor vendor) (keyringPath string, actions sequence) {
+	key, isRecorded := n.findKeyFile(vendor.keyringPath)
+
+	switch {
+	case !isRecorded:
+		key = keyFile{Path: vendor.keyringPath, Missing: true}
+	case key.holdsOnlyKeyOf(vendor) && key.findFault(n.usesApt) == keyFileFault{}:
+		return key.Path, nil
+	case !key.canReceiveKeyOf(vendor):
+		key = keyFile{Path: vendor.spareKeyringPath(), Missing: true}
+	}
+	return key.Path, n.installKeyActions(vendor, key)
+}
+
+func (n nodeSources) installKeyActions(vendor vendor, key keyFile) sequence {
+	install := installKey{vendor: vendor, path: key.Path, exists: !key.Missing}
+	if n.LacksGPG {
+		return sequence{fix.InstallPackage{Name: "gpg"}, install}
+	}
+	return sequence{install}
+}
+
+// keyFileRemedy returns the remedy for a key file that the entry names, and that is unusable or lacks the right key.
+func (n nodeSources) keyFileRemedy(key keyFile, entry repoEntry) checks.Remedy {
+	if !n.usesApt {
+		return dnfKeyRemedy(entry)
+	}
+
+	// A wrong path may name a private file or a private directory, such as /root. Those must stay closed.
+	isForPublicKeys := slices.Contains(keyringDirs, path.Dir(key.Path))
+	isUnreadable := key.ClosedDir == "" && key.Mode.IsRegular() && !key.Missing && key.Mode.Perm()&0o004 == 0
+
+	switch {
+	case key.ClosedDir != "" && isForPublicKeys && !key.Missing:
+		return checks.Fixf("Let apt's user enter %s.", key.ClosedDir).RunHere("chmod 755 %s", key.ClosedDir)
+
+	case isUnreadable && (isForPublicKeys || len(key.Fingerprints) > 0):
+		return checks.Fixf("Let apt's user read the key.").Automate(makeReadable{key.Path})
+
+	case key.canReceiveKeyOf(entry.vendor()):
+		install := n.installKeyActions(entry.vendor(), key)
+		sentence := shell.Sentencef("Install the signing key of %s in %s.%s", entry.vendor().name, key.Path, keyNote(install))
+		return n.vendorKeyRemedy(entry, sentence, install)
+	}
+	return n.useVendorKeyRemedy(entry)
+}
+
+// useVendorKeyRemedy returns the remedy that makes an apt entry name a keyring with only its vendor's key.
+func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
+	vendor := entry.vendor()
+	keyringPath, install := n.provideKey(vendor)
+
+	actions := slices.Clone(install)
+	for _, other := range n.entriesOfSameArchive(entry) {
+		if action := n.setSignedBy(other, keyringPath); !slices.Contains(actions, checks.AutomatableAction(action)) {
+			actions = append(actions, action)
+		}
+	}
+	if !actions.Command().IsRefused() {
+		sentence := shell.Sentencef("Make the entry use a keyring with only the key of %s, %s.%s",
+			vendor.name, keyringPath, keyNote(install))
+		return n.vendorKeyRemedy(entry, sentence, actions)
+	}
+
+	edit := checks.Fixf("Set signed-by to %s in each entry for this repository, and remove the option trusted.", keyringPath)
+	if len(install) == 0 {
+		return n.withRefresh(edit)
+	}
+	return n.withRefresh(
+		checks.Fixf("Install the signing key of %s.%s", vendor.name, keyNote(install)).Do(install).Then(edit))
+}
+
+// setSignedBy returns the action that makes apt verify an entry with the keys in one file.
+func (n nodeSources) setSignedBy(entry repoEntry, keyringPath string) substitution {
+	rewrite := rewriteEntry(entry, func(e *repoEntry) {
+		delete(e.options, "trusted")
+		e.options["signed-by"] = keyringPath
+	})
+	signedBy := entry.options["signed-by"]
+
+	switch {
+	case entry.Unsigned:
+		return rewrite
+	case isOneLineList(entry.File):
+		return cmp.Or(replaceKeyring(entry, keyringPath), rewrite)
+	case isWritable(signedBy) && n.hasOnlyEntriesOf(entry.File, entry.isOfSameVendor):
+		return replaceField(entry.File, "Signed-By", signedBy, keyringPath)
+	}
+	return substitution{}
+}
+
+// vendorKeyRemedy returns a remedy whose actions make an apt entry rely on its vendor's key.
+// A playbook may apply it only for the vendor's own host, because a mirror may sign with a key of its own.
+func (n nodeSources) vendorKeyRemedy(entry repoEntry, sentence shell.Command, actions sequence) checks.Remedy {
+	if entry.mentionsAnyKeyword("//" + entry.vendor().host + "/") {
+		return n.automate(checks.Fixf("%s", sentence), actions)
+	}
+	return n.propose(checks.Fixf("%s If your mirror signs with a key of its own, use that key instead.", sentence), actions)
+}
+
+// dnfKeyRemedy returns the remedy for a dnf entry whose key is missing or wrong. It downloads and overwrites no key:
+// dnf fetches the key itself, and shows its fingerprint before it trusts it.
+func dnfKeyRemedy(entry repoEntry) checks.Remedy {
+	if entry.isPostgres() {
+		return checks.Fixf("Reinstall the package that holds PostgreSQL's keys.").RunHere("dnf reinstall pgdg-redhat-repo")
+	}
+
+	return checks.Fixf("Name the key that the Carbonio manual names, unless your mirror signs with a key of its own.").
+		Do(setDNFOption{repoID: entry.ID, option: "gpgkey", value: zextrasDNFKeyURL}).
+		Then(confirmDNFKeyRemedy)
+}
+
+// confirmDNFKeyRemedy makes dnf fetch Zextras' key. The manual gives a fingerprint only for Ubuntu.
+var confirmDNFKeyRemedy = checks.Fixf(
+	"Then let dnf fetch the key. If it shows a fingerprint other than %s, ask Zextras before you accept it.",
+	zextrasFingerprint).RunHere("dnf makecache")
