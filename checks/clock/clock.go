@@ -55,9 +55,8 @@ var timeServiceCheck = &checks.Check{
 	Title:  "One time service runs on the node",
 	Why:    "Without one the clock drifts by seconds a week; two of them work against each other.",
 	Manual: "timedatectl | grep 'NTP service'\nps -eo comm= | grep -E 'chronyd|ntpd|timesyn'",
-	Remedy: checks.RunHere("timedatectl set-ntp true     # where timedatectl shows NTP service: n/a, instead:\n" +
-		"# apt-get install -y chrony && systemctl enable --now chrony\n" +
-		"# dnf install -y chrony && systemctl enable --now chronyd     # RHEL"),
+	Remedy: checks.Fixf("Start one time service, such as chrony or systemd-timesyncd. " +
+		"It may set the clock at once, so compare the clock first if Carbonio is running."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show NTP service: active")},
 	Probes:  clockStateProbeList,
 }
@@ -67,9 +66,7 @@ var timeSourcesCheck = &checks.Check{
 	Title:  "The node has time servers, and they respond",
 	Why:    "A time service whose servers do not respond leaves the clock uncorrected, and does not report it.",
 	Manual: "chronyc sources     # chrony\nntpq -p             # ntpd\ntimedatectl timesync-status",
-	Remedy: checks.Advise("allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond:\n" +
-		"chrony: server ntp.ubuntu.com iburst in /etc/chrony/chrony.conf (RHEL: /etc/chrony.conf), then: systemctl restart chronyd\n" +
-		"timesyncd: NTP=ntp.ubuntu.com in /etc/systemd/timesyncd.conf, then: systemctl restart systemd-timesyncd"),
+	Remedy: checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronised"),
@@ -84,9 +81,7 @@ var synchronizedCheck = &checks.Check{
 	Why: "When clocks differ, external LDAP and AD authentication fails, directory masters order changes " +
 		"wrongly, and certificates are rejected as expired or not yet valid.",
 	Manual: "timedatectl | grep synchronized",
-	Remedy: checks.RunHere("timedatectl set-ntp true\n" +
-		"timedatectl                # until it shows System clock synchronized: yes\n" +
-		"chronyc makestep           # chrony: step at once"),
+	Remedy: checks.Fixf("Find out why the time service does not synchronise the clock.").RunHere("timedatectl").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes"),
 	},
@@ -104,9 +99,8 @@ var offsetCheck = &checks.Check{
 	Title: "The clock is right, and the same on every node",
 	Why: "LDAP replication orders changes by the masters' clocks, Kerberos rejects a difference of five " +
 		"minutes, S3 one of fifteen, and the logs of several nodes cannot be correlated.",
-	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # only asks",
-	Remedy: checks.RunHere("chronyc makestep                          # chrony\n" +
-		"systemctl restart systemd-timesyncd       # timesyncd"),
+	Manual:  "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # only asks",
+	Remedy:  checks.Fixf("Let the time service correct the clock. A jump in time can harm a running Carbonio, so stop it first."),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail: the manual gives no number")},
 	Needs:   []*checks.Check{timeSourcesCheck},
 	Probes:  clockStateAndServerProbes,
@@ -119,7 +113,7 @@ var rtcCheck = &checks.Check{
 	Why: "In local time it is off by an hour or more when the machine boots after a change to or from daylight " +
 		"saving time.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
-	Remedy:  checks.RunHere("timedatectl set-local-rtc 0").Automatable("timedatectl show -p LocalRTC"),
+	Remedy:  checks.Fixf("Keep the hardware clock in UTC.").Automate(setHardwareClockToUTC{}),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show RTC in local TZ: no")},
 	Probes:  clockStateProbeList,
 }
@@ -130,7 +124,7 @@ var timezoneCheck = &checks.Check{
 	Why: "carbonio-bootstrap takes the time zone of the default class of service from the system; logs in " +
 		"different time zones are hard to compare.",
 	Manual: "timedatectl | grep 'Time zone'",
-	Remedy: checks.RunHere("timedatectl set-timezone Etc/UTC     # or yours: the same on every node"),
+	Remedy: checks.Fixf("Set the same time zone on every node, with timedatectl set-timezone."),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript,
 		platform.SourcePolicy.WithDetail("the same on every node"),

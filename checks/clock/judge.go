@@ -28,6 +28,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var toCompare []nodeClock
 	for _, node := range nodes {
 		offsetFinding := limits.judgeOffset(node)
+		node.hasConfirmedTime = offsetFinding.Status == checks.Pass
 		if offsetFinding.Status != checks.Fail && offsetFinding.Status != checks.Warn {
 			node.offsetUnknown = offsetFinding.Status == checks.Unknown
 			toCompare = append(toCompare, node)
@@ -52,6 +53,8 @@ type nodeClock struct {
 	name     string
 	address  netip.Addr
 	osFamily string
+	// isInstalled is set if Carbonio is installed, so that a jump of the clock could harm it.
+	isInstalled bool
 
 	machine clockStateData
 	// basis identifies the probe result with the node's clock state, on which the findings about the node rest.
@@ -67,6 +70,8 @@ type nodeClock struct {
 	outliers []timeServerResult
 	// offsetUnknown is set if the node's clock offset could not be measured.
 	offsetUnknown bool
+	// hasConfirmedTime is set if the clock agrees with its time sources, so that a time service would hardly move it.
+	hasConfirmedTime bool
 }
 
 // Node returns the node's name.
@@ -123,11 +128,12 @@ func collectNodeClocks(scope checks.Scope, observations checks.Observations, tol
 	for result := range clockStateProbe.Results(observations) {
 		machine, ok := result.Data()
 		node := nodeClock{
-			name:     result.Vantage,
-			osFamily: scope.Vantage(result.Vantage).OS.Family(),
-			machine:  machine,
-			basis:    result.Proof(),
-			servers:  byName[result.Vantage].servers,
+			name:        result.Vantage,
+			osFamily:    scope.Vantage(result.Vantage).OS.Family(),
+			isInstalled: scope.Vantage(result.Vantage).Phase != checks.Preinstall,
+			machine:     machine,
+			basis:       result.Proof(),
+			servers:     byName[result.Vantage].servers,
 		}
 		if !ok {
 			node.machineErr = result.ProbeError().String()

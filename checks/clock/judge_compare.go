@@ -53,17 +53,8 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	common := zones[0]
 
 	var differences []string
-	var remedy checks.Remedy
 	for _, zone := range zones[1:] {
 		differences = append(differences, fmt.Sprintf("%s is in %s", strings.Join(nodesByZone[zone], ", "), zone))
-		for _, name := range nodesByZone[zone] {
-			remedy = remedy.Then(checks.RunOn(name, "timedatectl set-timezone "+shellSafeTimeZone(common)))
-		}
-	}
-
-	// The remedy may be automated only if most nodes share a time zone. Otherwise a person must choose the zone.
-	if 2*len(nodesByZone[common]) > len(nodes) && checks.IsShellSafe(common) {
-		remedy = remedy.Automatable("timedatectl show -p Timezone")
 	}
 
 	basis := combinedProvenance(nodes)
@@ -74,7 +65,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 			common).
 			Got("%s", strings.Join(differences, "\n")).
 			Want("%s", common).
-			WithRemedy(remedy.Then(checks.Advise("or another zone, the same on every node")))
+			WithRemedy(alignTimeZonesRemedy(nodes, common))
 	case len(unknown) > 0:
 		finding = timezoneCheck.Unknown(basis, allNodesTargetName,
 			"%d nodes are in %s; the time zone of %s is unknown", knownCount, common, strings.Join(unknown, ", "))
@@ -108,7 +99,7 @@ func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 		"the clocks cannot be compared: %d groups of nodes have no time server in common", len(groups)).
 		Got("%s", lines).
 		Want("a time server that all nodes use").
-		WithRemedy(checks.Advise("configure the same time servers on every node, best three or more"))
+		WithRemedy(checks.Fixf("Configure the same time servers on every node, preferably three or more."))
 	return []checks.Finding{finding}
 }
 
@@ -158,6 +149,8 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 	var remedy checks.Remedy
 	for _, node := range nodes {
 		if node.name == farthest {
+			// The clock agrees with the node's own time servers, but not with the other nodes.
+			node.hasConfirmedTime = false
 			remedy = node.stepClockRemedy().OnNode(node.name)
 		}
 	}

@@ -43,7 +43,7 @@ func judgeTimeService(node nodeClock) checks.Finding {
 			"%s run side by side and work against each other", strings.Join(competing, " and ")).
 			Got("%s", strings.Join(competing, ", ")).
 			Want("only one of them").
-			WithRemedy(checks.RunHere("systemctl disable --now " + competing[len(competing)-1]))
+			WithRemedy(node.keepOneServiceRemedy(competing))
 	case len(machine.Services) > 0:
 		return timeServiceCheck.Pass(node.basis, node.name, "%s is running", strings.Join(machine.Services, " with "))
 	case machine.Timedatectl["NTP"] == "yes":
@@ -56,7 +56,7 @@ func judgeTimeService(node nodeClock) checks.Finding {
 	return timeServiceCheck.Fail(node.basis, node.name, "no time service is running").
 		Got("no process of chronyd, systemd-timesyncd or ntpd").
 		Want("NTP service: active").
-		WithRemedy(node.startServiceRemedy().Automatable("systemctl is-active chrony chronyd ntp ntpd systemd-timesyncd"))
+		WithRemedy(node.startServiceRemedy())
 }
 
 func judgeSynchronized(node nodeClock) checks.Finding {
@@ -75,11 +75,12 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 		Got("System clock synchronized: no").
 		Want("System clock synchronized: yes")
 	if machine.Container != "" {
-		return finding.WithRemedy(checks.Advise("on the host of the container " + node.name).
-			Then(checks.Run("timedatectl set-ntp true   # where timedatectl shows \"NTP service: n/a\", install chrony")))
+		return finding.WithRemedy(checks.Fixf("Start a time service on the host of the container %s. "+
+			"It may set the clock of all its containers at once.", node.name))
 	}
-	return finding.WithRemedy(node.stepClockRemedy().
-		Then(checks.RunHere("timedatectl                # until it shows System clock synchronized: yes").Repeatable()))
+
+	watch := checks.Fixf("Then wait until the system clock is shown as synchronized.").RunHere("timedatectl").Repeatable()
+	return finding.WithRemedy(node.stepClockRemedy().Then(watch))
 }
 
 func isKernelSynchronized(kernel checks.Clock) bool {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -83,7 +84,7 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 
 	return offsetCheck.Warn(basis, node.name, "could not check the clock: the time servers disagree").
 		Got("%s", checks.JoinTexts(readings, ", ")).
-		WithRemedy(checks.Advise("configure at least three time servers: when two differ, neither can be trusted"))
+		WithRemedy(checks.Fixf("Configure at least three time servers, because neither of two that differ can be trusted."))
 }
 
 // hasAccurateClock reports whether the node's clock agrees with its trusted time servers.
@@ -121,20 +122,21 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong",
 		server.Node(), roundDuration(server.Best.Offset.Abs()))
 
-	compareCommand := "date -u   # compare with a clock that is known to be right"
+	compare := checks.Fixf("Compare the clock with one that is known to be right.").RunHere("date -u")
 	if i := slices.IndexFunc(nodes, l.hasAccurateClock); i >= 0 {
 		otherServer := nodes[i].trusted[0].Node()
 		finding = finding.WithEvidence("others", "%s agrees with another server, %s", nodes[i].name, otherServer)
 
-		isPlainHostname := checks.IsShellSafe(otherServer) && !strings.Contains(otherServer, ":")
+		isPlainHostname := shell.IsPlain(otherServer) && !strings.Contains(otherServer, ":")
 		if slices.Contains(node.machine.Services, "chronyd") && isPlainHostname {
-			compareCommand = "chronyd -Q 'server " + otherServer + " iburst'   # only asks how wrong the clock is"
+			compare = checks.Fixf("Measure the clock against %s, without changing it.", otherServer).
+				RunHere("chronyd -Q 'server %s iburst'", otherServer)
 		}
 	}
 
-	return finding.WithRemedy(checks.RunHere(compareCommand).Repeatable().Then(
-		checks.Advise("if the clock is right, correct the time server, or replace it in "+node.timeSourcesFilePath()),
-		checks.Advise("only if the clock is wrong: "+node.stepClockRemedy().String()),
+	return finding.WithRemedy(compare.Repeatable().Then(
+		checks.Fixf("If the clock is right, correct the time server, or replace it in %s.", node.timeSourcesFilePath()),
+		checks.Fixf(`Only if the clock is wrong, %srun "%s".`, node.stopCarbonioClause(), node.stepClockCommand()),
 	))
 }
 

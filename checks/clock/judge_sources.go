@@ -1,12 +1,12 @@
 package clock
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 )
 
@@ -65,11 +65,11 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 
 	for _, server := range node.outliers {
 		name := server.Node()
-		remedy := checks.Advise(fmt.Sprintf("replace %s in %s, or correct its clock", name, node.timeSourcesFilePath()))
+		remedy := checks.Fixf("Replace %s in %s, or correct its clock.", name, node.timeSourcesFilePath())
 		findings = append(findings, timeSourcesCheck.Warn(server, name,
 			"%s disagrees with the majority of the time servers", name).
 			Got("according to %s the clock is %s", name, formatOffset(server.Best.Offset)).
-			WithRemedy(remedy, name))
+			WithRemedy(remedy))
 	}
 	return findings, usable, reasons
 }
@@ -126,7 +126,6 @@ func (c *timeServiceConfig) hasErrors() bool {
 func (n nodeClock) judgeConfigErrors() checks.Finding {
 	config := n.machine.Config
 	missing := strings.Join(config.MissingDevices, ", ")
-	unit, file := n.serviceUnitAndFile()
 
 	verdict, consequence := timeSourcesCheck.Fail, "cannot start"
 	if slices.Contains(n.machine.Services, config.Service) {
@@ -135,12 +134,9 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 
 	switch {
 	case config.SyntaxError != "":
-		command := fmt.Sprintf(
-			"chronyd -p -f %s >/dev/null && systemctl restart %s   # it names the line: correct it, and paste this again",
-			file, unit)
 		return verdict(n.basis, n.name, "%s %s: it cannot read its configuration", config.Service, consequence).
 			Got("%s", config.SyntaxError).
-			WithRemedy(checks.RunHere(command))
+			WithRemedy(n.correctSyntaxRemedy())
 	case len(config.MissingDevices) > 0 && config.NoDevices:
 		return timeSourcesCheck.Unknown(n.basis, n.name,
 			"could not check whether %s of %s exists: this root has no devices", missing, config.File)
@@ -174,20 +170,23 @@ func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 	if config.SyntaxError != "" {
 		finding = finding.Got("%s refuses it: %s", config.Service, config.SyntaxError)
 	}
-	return finding.WithRemedy(n.editConfigRemedy(config.FlawedFile, config.Flaw.FixCommand(config.FlawedFile)),
-		config.FlawedFile)
+
+	repair := checks.Fixf("Repair the characters in %s.", config.FlawedFile).
+		Automate(fix.RepairEncoding{Path: config.FlawedFile, Problem: config.Flaw})
+	return finding.WithRemedy(repair.Then(n.restartServiceRemedy()))
 }
 
 // judgeUnverifiedConfigLine returns a finding with the status unknown for a line of chrony.conf that may be invalid.
 // The finding replaces a pass if chronyd could not be run to validate the line.
 func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 	_, file := n.serviceUnitAndFile()
-	command := "chronyd -p -f " + file + " >/dev/null   # it says nothing where it takes the file"
+	remedy := checks.Fixf("Let chronyd check its configuration. It prints nothing if the file is valid.").
+		RunHere("chronyd -p -f %s >/dev/null", file).Repeatable()
 
 	return timeSourcesCheck.Unknown(n.basis, n.name,
 		"chronyd may refuse %s, and could not be asked", n.machine.Config.SuspectLine).
 		Want("a directive of chrony.conf(5), with no comment after it").
-		WithRemedy(checks.RunHere(command).Repeatable())
+		WithRemedy(remedy)
 }
 
 // unusableReason returns why the time server cannot be used, or an empty text if it can.

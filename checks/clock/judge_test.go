@@ -24,12 +24,12 @@ func TestTimeZoneRemedyIsAutomatedOnlyForASafeMajority(t *testing.T) {
 			var nodes []nodeClock
 			for _, zone := range test.zones {
 				nodes = append(nodes,
-					nodeClock{name: "node", basis: checks.Inferred("node"), machine: clockStateData{Zone: zone}})
+					nodeClock{name: "node", basis: checks.Inferred("node"), machine: clockStateData{Timedatectl: map[string]string{"Timezone": zone}}})
 			}
 
 			remedy := compareTimeZones(nodes)[0].Remedy
 			require.Equal(t, test.want,
-				slices.ContainsFunc(remedy, func(step checks.Step) bool { return step.State != "" }))
+				slices.ContainsFunc(remedy, func(step checks.Step) bool { return step.Automation != nil }))
 		})
 	}
 }

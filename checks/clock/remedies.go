@@ -1,113 +1,168 @@
 package clock
 
+// A time service may step the clock whenever it starts. On an installed node that reorders LDAP's changes and upsets
+// the databases, so every remedy that starts or restarts one goes through guardAgainstStep.
+
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/systemd"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// startServiceRemedy returns a remedy that starts a time service. It uses timedatectl only if timedatectl's property
-// CanNTP shows that systemd knows a time service. Otherwise it enables the configured ntpd, or installs chrony.
-func (n nodeClock) startServiceRemedy() checks.Remedy {
-	unit, _ := n.serviceUnitAndFile()
-	switch {
-	case n.machine.Timedatectl["CanNTP"] == "yes":
-		return checks.RunHere("timedatectl set-ntp true").Repeatable()
-	case n.machine.Config.Service == "ntpd":
-		return checks.RunHere(systemd.SystemctlIfExists("enable --now", unit))
-	case n.osFamily == "rhel":
-		return checks.RunHere("dnf install -y chrony && systemctl enable --now chronyd")
+// guardAgainstStep returns the remedy, whose command may step the clock. On an installed node whose time is not
+// confirmed, it returns advice instead, which names the command and its risk.
+func (n nodeClock) guardAgainstStep(remedy checks.Remedy, command shell.Command) checks.Remedy {
+	if !n.isInstalled || n.hasConfirmedTime {
+		return remedy
 	}
-	return checks.RunHere("apt-get install -y chrony && systemctl enable --now chrony")
+
+	return checks.Fixf("Compare the clock with one that is known to be right.").RunHere("date -u").Repeatable().
+		Then(checks.Fixf("The next command may make the clock jump, which harms LDAP replication and the databases. "+
+			`If the clocks differ, stop Carbonio on this node first. Then run "%s".`, command))
 }
 
-// stepClockRemedy returns a remedy that makes the running time service correct the clock at once.
-// If no time service is running, the remedy starts one.
-func (n nodeClock) stepClockRemedy() checks.Remedy {
+// stopCarbonioClause returns the words that precede a command which steps the clock.
+func (n nodeClock) stopCarbonioClause() string {
+	if n.isInstalled {
+		return "stop Carbonio on this node, because the clock will jump, and "
+	}
+	return ""
+}
+
+// startServiceAction returns the action that starts a time service. It uses timedatectl only if timedatectl's property
+// CanNTP shows that systemd knows a time service. Otherwise it enables the configured ntpd, or installs chrony.
+func (n nodeClock) startServiceAction() startTimeService {
+	switch {
+	case n.machine.Timedatectl["CanNTP"] == "yes":
+		return startTimeService{}
+	case n.machine.Config.Service == "ntpd":
+		return startTimeService{Unit: n.unitOf("ntpd")}
+	}
+	return startTimeService{Package: "chrony", Unit: n.unitOf("chronyd")}
+}
+
+// startServiceRemedy returns a remedy that starts a time service. It is automated only if the clock will hardly move.
+func (n nodeClock) startServiceRemedy() checks.Remedy {
+	action := n.startServiceAction()
+	if n.hasConfirmedTime {
+		return checks.Fixf("Start a time service.").Automate(action)
+	}
+	return n.guardAgainstStep(checks.Fixf("Start a time service, which will set the clock.").Do(action), action.Command())
+}
+
+// stepClockCommand returns the command that makes the time service correct the clock at once.
+// If no time service is running, the command starts one.
+func (n nodeClock) stepClockCommand() shell.Command {
 	running := n.machine.Services
 	switch {
 	case slices.Contains(running, "chronyd"):
-		return checks.RunHere("chronyc makestep")
+		return shell.Commandf("chronyc makestep")
 	case slices.Contains(running, "systemd-timesyncd"):
-		return checks.RunHere("systemctl restart systemd-timesyncd")
+		return shell.Commandf("systemctl restart systemd-timesyncd")
 	case slices.Contains(running, "ntpd"):
-		unit, _ := n.serviceUnitAndFile()
-		return checks.RunHere("systemctl stop " + unit + " && ntpd -gq; systemctl start " + unit)
+		// The distributions start ntpd with -g, which allows one step of any size.
+		return shell.Commandf("systemctl restart %s", n.unitOf("ntpd"))
 	}
-	return n.startServiceRemedy()
+	return n.startServiceAction().Command()
 }
 
-// serviceUnitAndFile returns the systemd unit and the main configuration file of the node's time service.
-// Both names depend on the distribution.
-func (n nodeClock) serviceUnitAndFile() (unit, file string) {
-	service := n.machine.Config.Service
-	isUbuntu := n.osFamily == "ubuntu"
-
-	switch {
-	case service == "systemd-timesyncd":
-		return service, "/etc/systemd/timesyncd.conf"
-	case service == "ntpd" && isUbuntu:
-		return "ntp", "/etc/ntp.conf"
-	case service == "ntpd":
-		return "ntpd", "/etc/ntp.conf"
-	case isUbuntu:
-		return "chrony", "/etc/chrony/chrony.conf"
-	}
-	return "chronyd", "/etc/chrony.conf"
+func (n nodeClock) stepClockRemedy() checks.Remedy {
+	command := n.stepClockCommand()
+	return n.guardAgainstStep(checks.Fixf("Let the time service set the clock now.").RunHere("%s", command), command)
 }
 
-// replaceMissingRefclocksRemedy returns a remedy that replaces each missing reference clock with a public time server.
-func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
-	var commands []string
-	for _, device := range n.machine.Config.MissingDevices {
-		if checks.IsShellSafe(device) {
-			commands = append(commands,
-				fmt.Sprintf(`sed -i '\#%s# s/^[ \t]*refclock .*/server ntp.ubuntu.com iburst/I' %s`, device, n.timeSourcesFilePath()))
-		}
-	}
-
+// restartServiceRemedy returns the step that makes the time service read its configuration again.
+func (n nodeClock) restartServiceRemedy() checks.Remedy {
 	unit, _ := n.serviceUnitAndFile()
-	return checks.RunHere(strings.Join(append(commands, "systemctl restart "+unit), "\n"))
+	command := shell.Commandf("systemctl restart %s", unit)
+	return n.guardAgainstStep(checks.Fixf("Then restart the time service.").RunHere("%s", command), command)
 }
 
-// insertTimeSectionSedScript is a sed script that inserts a [Time] header before server settings outside that section.
-const insertTimeSectionSedScript = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
-
-// addTimeSectionRemedy returns a remedy that moves the lines that systemd-timesyncd ignores into a [Time] section.
-func (n nodeClock) addTimeSectionRemedy() checks.Remedy {
-	var files []string
-	var remedy checks.Remedy
-	for _, location := range n.machine.Config.IgnoredLines {
-		file, _, _ := strings.Cut(location, ":")
-		if checks.IsShellSafe(file) && !slices.Contains(files, file) {
-			files = append(files, file)
-			remedy = remedy.Then(n.editConfigRemedy(file, "sed -i -E '"+insertTimeSectionSedScript+"' "+file))
-		}
+// keepOneServiceRemedy returns a remedy that stops all of the time services but the first.
+func (n nodeClock) keepOneServiceRemedy(services []string) checks.Remedy {
+	remedy := checks.Fixf("Keep only %s running.", services[0])
+	for _, service := range services[1:] {
+		remedy = remedy.Do(fix.DisableUnit{Unit: n.unitOf(service)})
 	}
 	return remedy
 }
 
-// editConfigRemedy returns a remedy that runs the command and restarts the time service if the file has changed.
-// It returns nil if the command is empty.
-func (n nodeClock) editConfigRemedy(file, command string) checks.Remedy {
-	if command == "" {
-		return nil
+// unitOf returns the systemd unit of a time service, which depends on the distribution.
+func (n nodeClock) unitOf(service string) string {
+	switch {
+	case service == "ntpd" && n.osFamily == "ubuntu":
+		return "ntp"
+	case service == "chronyd" && n.osFamily == "ubuntu":
+		return "chrony"
 	}
+	return service
+}
 
-	unit, _ := n.serviceUnitAndFile()
-	script := fmt.Sprintf("if was=$(cksum %s); then %s\n"+`[ "$was" = "$(cksum %[1]s)" ] || systemctl restart %[3]s; fi`,
-		file, command, unit)
-	return checks.RunHere(script).Automatable("cat " + file)
+// serviceUnitAndFile returns the systemd unit and the main configuration file of the node's time service.
+func (n nodeClock) serviceUnitAndFile() (unit, file string) {
+	switch service := n.machine.Config.Service; {
+	case service == "systemd-timesyncd":
+		return service, "/etc/systemd/timesyncd.conf"
+	case service == "ntpd":
+		return n.unitOf(service), "/etc/ntp.conf"
+	case n.osFamily == "ubuntu":
+		return n.unitOf("chronyd"), "/etc/chrony/chrony.conf"
+	}
+	return n.unitOf("chronyd"), "/etc/chrony.conf"
+}
+
+// publicTimeServer returns the time server that the node's distribution uses by default.
+func (n nodeClock) publicTimeServer() string {
+	if n.osFamily == "rhel" {
+		return "2.rhel.pool.ntp.org"
+	}
+	return "ntp.ubuntu.com"
+}
+
+// correctSyntaxRemedy returns a remedy for a configuration that chronyd rejects. It must not restart a running chronyd
+// before the file is valid.
+func (n nodeClock) correctSyntaxRemedy() checks.Remedy {
+	unit, file := n.serviceUnitAndFile()
+	restart := shell.Commandf("chronyd -p -f %s >/dev/null && systemctl restart %s", file, unit)
+
+	return checks.Fixf("Correct the line that chronyd rejects.").Then(n.guardAgainstStep(
+		checks.Fixf("Then restart chronyd, if it accepts the file.").RunHere("%s", restart), restart))
+}
+
+// replaceMissingRefclocksRemedy returns a remedy that replaces each missing reference clock with a public time server.
+func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
+	file, server := n.timeSourcesFilePath(), n.publicTimeServer()
+
+	remedy := checks.Fixf("Comment out the missing reference clock, and use %s instead.", server)
+	for _, device := range n.machine.Config.MissingDevices {
+		remedy = remedy.RunHere(`sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
+	}
+	return remedy.Do(fix.AddLine{Path: file, Line: "server " + server + " iburst"}).Then(n.restartServiceRemedy())
+}
+
+// addTimeSectionRemedy returns a remedy that moves the lines that systemd-timesyncd ignores into a [Time] section.
+func (n nodeClock) addTimeSectionRemedy() checks.Remedy {
+	files := xslices.Map(n.machine.Config.IgnoredLines, func(location string) string {
+		file, _, _ := strings.Cut(location, ":")
+		return file
+	})
+
+	remedy := checks.Fixf("Insert the line [Time] above the time servers.")
+	for _, file := range xslices.SortedUnique(files) {
+		remedy = remedy.Automate(insertTimeSection{Path: file})
+	}
+	return remedy.Then(n.restartServiceRemedy())
 }
 
 // timeSourcesFilePath returns the file that names the time sources, for use in a remedy. The path can come from an
 // include directive, so the service's main file is returned instead if the path is not safe to paste into a shell.
 func (n nodeClock) timeSourcesFilePath() string {
-	if file := n.machine.Config.File; checks.IsShellSafe(file) {
+	if file := n.machine.Config.File; shell.IsPlain(file) {
 		return file
 	}
 	_, mainFile := n.serviceUnitAndFile()
@@ -116,31 +171,55 @@ func (n nodeClock) timeSourcesFilePath() string {
 
 func (n nodeClock) unusableServerRemedy(server timeServerResult) checks.Remedy {
 	if server.ResolveErr != "" && platform.IsValidFQDN(server.Node()) {
-		return checks.RunHere("getent ahosts " + server.Node() +
-			"; cat /etc/resolv.conf; resolvectl status   # the resolvers have to resolve it, or name another server in " +
-			n.timeSourcesFilePath()).Repeatable()
+		return checks.Fixf("Find out why %s does not resolve, or name another server in %s.", server.Node(), n.timeSourcesFilePath()).
+			RunHere("getent ahosts %s\ncat /etc/resolv.conf", server.Node()).Repeatable()
 	}
 	return n.addServerRemedy()
 }
 
 // addServerRemedy returns a remedy that adds a public time server to the node's time service.
+// It returns only advice if that server is known to be unusable too.
 func (n nodeClock) addServerRemedy() checks.Remedy {
-	unit, file := n.serviceUnitAndFile()
-	commands := fmt.Sprintf(
-		"grep -q '^server ntp.ubuntu.com' %s || echo 'server ntp.ubuntu.com iburst' >> %[1]s\nsystemctl restart %s",
-		file, unit)
-	if unit == "systemd-timesyncd" {
-		commands = "mkdir -p /etc/systemd/timesyncd.conf.d\nprintf '[Time]\\nNTP=ntp.ubuntu.com\\n' > /etc/systemd/timesyncd.conf.d/carbonio.conf\nsystemctl restart systemd-timesyncd"
+	if n.machine.Config.Service == "" && n.machine.Config.File == "" {
+		return checks.Fixf("Install a time service, such as chrony. Its package comes with time servers.")
 	}
 
-	return checks.Advise("allow outgoing 123/udp to the time servers in the firewall, or name one that responds:").
-		Then(checks.RunHere(commands))
+	public := n.publicTimeServer()
+	if slices.ContainsFunc(n.servers, func(server timeServerResult) bool { return server.Node() == public && !server.isUsable() }) {
+		return checks.Fixf("Allow outgoing 123/udp in the firewall, or name a time server that responds in %s.", n.timeSourcesFilePath())
+	}
+
+	unit, file := n.serviceUnitAndFile()
+	var addServer checks.Action = fix.AddLine{Path: file, Line: "server " + public + " iburst"}
+	if unit == "systemd-timesyncd" {
+		addServer = fix.WriteFile{
+			Path:            "/etc/systemd/timesyncd.conf.d/carbonio.conf",
+			Lines:           []string{"[Time]", "NTP=" + public},
+			CreateDirectory: true,
+		}
+	}
+
+	return checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or add a server that responds.").
+		Do(addServer).
+		Then(n.restartServiceRemedy())
 }
 
-// shellSafeTimeZone returns the zone name if it is safe to paste into a shell, and "Etc/UTC" otherwise.
-func shellSafeTimeZone(zone string) string {
-	if checks.IsShellSafe(zone) {
-		return zone
+// alignTimeZonesRemedy returns a remedy that moves all nodes into the most common time zone.
+// It is automated only if most nodes are in that zone. Otherwise a person must choose the zone.
+func alignTimeZonesRemedy(nodes []nodeClock, common string) checks.Remedy {
+	isAligned := func(node nodeClock) bool { return canonicalTimeZone(node.timeZone()) == common }
+	hasMajority := 2*len(xslices.Filter(nodes, isAligned)) > len(nodes)
+	action := setTimeZone{Zone: common}
+
+	remedy := checks.Fixf("Set the time zone to %s, or choose another one for all nodes.", common)
+	for _, node := range nodes {
+		switch {
+		case isAligned(node) || node.timeZone() == "":
+		case hasMajority && node.machine.Timedatectl["Timezone"] != "":
+			remedy = remedy.Automate(action).OnNode(node.name)
+		default:
+			remedy = remedy.DoOn(node.name, action)
+		}
 	}
-	return "Etc/UTC"
+	return remedy
 }

@@ -19,9 +19,8 @@ func TestTimeSectionRemedyIsIdempotent(t *testing.T) {
 		file: "# added since\nNTP=a\nNTP=b\n[time]\nFallbackNTP=c\n[Time]\nNTP=d\n",
 	})
 
-	disk.RunRemedy(t, script+"\n[ $restarted ]", "systemctl() { restarted=yes; }")
-	disk.RunRemedy(t, script, "systemctl() { false; }")
-	checkstest.NewDisk(t, nil).RunRemedy(t, script, "systemctl() { false; }")
+	disk.RunRemedy(t, script)
+	disk.RunRemedy(t, script)
 
 	got, err := fs.ReadFile(disk.Files(), file)
 	require.NoError(t, err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 )
 
 // These are the exit statuses of a Nagios plugin.
@@ -136,8 +137,8 @@ func addConfiguredTexts(finding checks.Finding, entries []Entry) checks.Finding 
 	if reason := toSingleLine(entry.Reason); reason != "" {
 		finding = finding.WithEvidence("why", "%s", reason)
 	}
-	fallback := "run it by hand for its full output: see " + entry.Name + " under site: in the configuration"
-	return finding.WithRemedy(parseRemedy(cmp.Or(entry.Remedy, fallback)))
+	fallback := checks.Fixf("For the full output, run the command of the entry %s under site: in the configuration.", entry.Name)
+	return finding.WithRemedy(parseRemedy(entry.Remedy).Or(fallback))
 }
 
 // parseRemedy returns the steps of an entry's remedy. A line that starts with "$ " is a command, and any other is advice.
@@ -146,13 +147,22 @@ func parseRemedy(text string) checks.Remedy {
 	for line := range strings.Lines(text) {
 		step, isCommand := strings.CutPrefix(strings.TrimSpace(line), "$ ")
 		switch {
+		case isCommand && len(remedy) == 0:
+			remedy = checks.Fixf("Run the fix from the configuration.").RunHere(trustedFormat(step))
 		case isCommand:
-			remedy = remedy.Then(checks.RunHere(step))
+			// The advice before it stays a step of its own, because it may be less than a sentence.
+			remedy = remedy.Then(checks.Remedy{}.RunHere(trustedFormat(step)))
 		case step != "":
-			remedy = remedy.Then(checks.Advise(strings.TrimPrefix(step, "# ")))
+			remedy = remedy.Then(checks.Fixf(trustedFormat(strings.TrimPrefix(step, "# "))))
 		}
 	}
 	return remedy
+}
+
+// trustedFormat returns a line of the configuration as a format without arguments. The line is neither quoted nor
+// refused, because the administrator wrote it as shell text. Observed text must never be passed here.
+func trustedFormat(line string) shell.Format {
+	return shell.Format(strings.ReplaceAll(line, "%", "%%"))
 }
 
 // judgeCommandsNotRun returns findings for the configured commands that a node did not run. If no command is configured

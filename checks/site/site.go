@@ -57,7 +57,7 @@ var commandCheck = &checks.Check{
 		"rule. Each Nagios plugin or script under site: in the configuration is a target of this check. One " +
 		"that names another user needs root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
-	Remedy:  checks.Advise("run the command by hand for its full output: it is under site: in the configuration"),
+	Remedy:  checks.Fixf("Run the command by hand for its full output. It is under site: in the configuration."),
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Probes:  []checks.AnyProbe{commandProbe},
 	Wants:   siteCommandsSetting,

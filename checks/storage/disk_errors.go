@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -142,34 +141,36 @@ func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {
 	target := cmp.Or(filesystem.Point, filesystem.Source)
 	return diskErrorsCheck.Warn(basis, target, "the kernel has found errors on the file system of %s", target).
 		Got("errors: %d%s", filesystem.Count, lastError).
-		WithRemedy(checks.RunHere(filesystem.repairCommand()))
+		WithRemedy(filesystem.repairRemedy())
 }
 
 func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding {
 	name := array.Name
 	if array.Rebuilding {
 		return diskErrorsCheck.Warn(basis, name, "the array %s is being rebuilt: until then it cannot lose another disk", name).
-			WithRemedy(checks.RunHere("cat /proc/mdstat     # how long it takes").Repeatable())
+			WithRemedy(checks.Fixf("Wait until the array is rebuilt.").RunHere("cat /proc/mdstat").Repeatable())
 	}
 
 	// Format the number of missing disks as a string. When findings of two runs are compared, numeric arguments of a
 	// message are ignored. With a string, the loss of another disk counts as a change.
 	missing := strconv.Itoa(array.Missing)
-	command := "mdadm --detail /dev/" + name + "     # then replace the disk: mdadm /dev/" + name + " --add /dev/sdX1"
+	remedy := checks.Fixf("Find the failed disk, replace it, and add the new one with mdadm --add.").
+		RunHere("mdadm --detail /dev/%s", name).Repeatable()
 	return diskErrorsCheck.Fail(basis, name, "the array %s lacks %s of its %d disks", name, missing, array.Disks).
-		WithRemedy(checks.RunHere(command), name)
+		WithRemedy(remedy)
 }
 
-// repairCommand returns a command that checks the file system, which also clears its error count.
-// The root file system can be checked only during a boot.
-func (e ext4Errors) repairCommand() string {
-	switch {
-	case e.Point == "/":
-		return "systemctl reboot     # it is checked at the start, because of its errors"
-	case e.Point == "" || !checks.IsShellSafe(e.Point, e.Source):
-		return ""
+// kernelErrorsCommand shows the errors that the kernel has logged.
+const kernelErrorsCommand = "dmesg --ctime --level=emerg,alert,crit,err"
+
+// repairRemedy returns the remedy for a file system with errors. A check of the file system also clears its error count.
+// That check is only advice, because it needs downtime and may discard damaged files.
+func (e ext4Errors) repairRemedy() checks.Remedy {
+	remedy := checks.Fixf("Find out from the kernel's log whether the disk is failing.").RunHere(kernelErrorsCommand).Repeatable()
+	if e.Point == "/" {
+		return remedy.Then(checks.Fixf("After a backup, reboot the node. The boot checks the file system, and may discard damaged files."))
 	}
 
-	return fmt.Sprintf("umount %s && e2fsck -fy %s && mount %s     # after stopping what uses it: fuser -vm %s",
-		e.Point, e.Source, e.Point, e.Point)
+	return remedy.Then(checks.Fixf("After a backup, stop what uses the file system, unmount it, and run e2fsck -f %s. "+
+		"The repair may discard damaged files.", e.Source))
 }

@@ -3,7 +3,6 @@ package storage
 import (
 	"io/fs"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -30,7 +29,7 @@ func judgeOptWithFstab(t *testing.T, fstab string) checks.Finding {
 func repairFstab(t *testing.T, fstab string, finding checks.Finding) string {
 	t.Helper()
 	disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": fstab})
-	disk.RunRemedy(t, strings.TrimSuffix(finding.Remedy.String(), "systemctl daemon-reload"))
+	disk.RunRemedy(t, finding.Remedy.String())
 
 	repaired, _ := fs.ReadFile(disk.Files(), "etc/fstab")
 	return string(repaired)

@@ -68,8 +68,8 @@ func TestAddToFstabIsAutomatable(t *testing.T) {
 		return mountedVolume{mount, boot}.addToFstabRemedy()
 	}
 
-	assert.NotEmpty(t, remedy("/opt", "/", nextBootMount{UUID: "0c6d"})[0].State)
-	assert.NotEmpty(t, remedy("/opt", "/opt", nextBootMount{BindSource: "/srv/opt"})[0].State)
-	assert.Empty(t, remedy("/opt", "/", nextBootMount{})[0].State)
-	assert.Empty(t, remedy("/var/log", "/", nextBootMount{UUID: "0c6d"})[0].State)
+	assert.NotNil(t, remedy("/opt", "/", nextBootMount{UUID: "0c6d"})[0].Automation)
+	assert.NotNil(t, remedy("/opt", "/opt", nextBootMount{BindSource: "/srv/opt"})[0].Automation)
+	assert.Nil(t, remedy("/opt", "/", nextBootMount{})[0].Automation)
+	assert.Nil(t, remedy("/var/log", "/", nextBootMount{UUID: "0c6d"})[0].Automation)
 }

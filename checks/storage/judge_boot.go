@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/systemd"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform/text"
 )
 
@@ -63,12 +63,12 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 			"%s is a separate mount; could not check whether it is mounted at boot: %s", point, boot.ReadErr)
 
 	case volume.isBindMount() && boot.BindSource == "":
-		commands := "findmnt -o SOURCE " + point +
-			"     # shows the DIRECTORY in brackets\nvi /etc/fstab     # add: DIRECTORY " + point + " none bind 0 0"
+		remedy := checks.Fixf("Add the bind mount to /etc/fstab. This command shows its source directory in brackets.").
+			RunHere("findmnt -o SOURCE %s", point).Repeatable()
 		return check.Fail(l, point, "%s is a bind mount now, but not after a reboot: it is not in /etc/fstab", point).
 			Got("%s", volume.Mount).
 			Want("DIRECTORY %s none bind 0 0", point).
-			WithRemedy(checks.RunHere(commands), point)
+			WithRemedy(remedy)
 	}
 
 	return check.Fail(l, point, "%s is mounted now, but not after a reboot: it is not in /etc/fstab", point).
@@ -88,16 +88,16 @@ func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 		return check.Fail(l, point,
 			"%s is for another directory than its name says: systemd does not mount %s", boot.Unit, point).
 			Want("Where=%s", point).
-			WithRemedy(volume.configChangeRemedy(volume.writeDropInCommand("Where", point)))
+			WithRemedy(volume.changeSettingRemedy(pointSetting, point, byPlaybook))
 
 	case unitFaultNoDevice:
 		return check.Fail(l, point, "%s does not say what to mount: systemd does not mount %s", boot.Unit, point).
 			Want("What=%s", volume.preferredFstabSource()).
-			WithRemedy(checks.RunHere(volume.writeDropInCommand("What", volume.preferredFstabSource())))
+			WithRemedy(volume.changeSettingRemedy(deviceSetting, volume.preferredFstabSource(), byHand))
 	}
 
 	unit := pathToUnitName(point, ".mount")
-	remedy := checks.RunHere("systemctl unmask " + quoteUnitName(unit))
+	remedy := unmaskRemedy(point, ".mount")
 	if boot.Fstab == nil {
 		remedy = remedy.Then(volume.addToFstabRemedy())
 	}
@@ -111,7 +111,8 @@ func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 // corrupts.
 func (l mountLayout) judgeFstabEncodingFlaw(volume mountedVolume) checks.Finding {
 	point, flaw := volume.Mount.Point, volume.Boot.Flaw
-	remedy := checks.RunHere(flaw.FixCommandForKey(fstabPath, point) + daemonReloadLine).Automatable("cat " + fstabPath)
+	repair := fix.RepairEncoding{Path: fstabPath, Problem: flaw, Key: point}
+	remedy := changeConfig(checks.Fixf("Repair the characters in /etc/fstab."), repair, byPlaybook)
 	return volume.responsibleCheck().Fail(l, point, "%s", flaw.DescribeMisreading(fstabPath, "the next boot")).WithRemedy(remedy)
 }
 
@@ -133,14 +134,11 @@ func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding 
 	check := volume.responsibleCheck()
 	point, boot := volume.Mount.Point, volume.Boot
 
-	mountUnit := quoteUnitName(pathToUnitName(point, ".mount"))
-	enableMount := checks.RunHere(systemd.SystemctlIfExists("add-wants local-fs.target", mountUnit)).
-		Automatable("ls /etc/systemd/system/local-fs.target.wants")
+	enableMount := checks.Fixf("Mount %s at boot.", point).Automate(mountAtBoot{Point: point})
 
 	switch {
 	case boot.AutofsMap != "":
-		enableAutofs := checks.RunHere(systemd.SystemctlIfExists("enable", "autofs")).
-			Automatable("systemctl is-enabled autofs")
+		enableAutofs := checks.Fixf("Start autofs at boot.").Automate(fix.EnableUnit{Unit: "autofs"})
 		return check.Fail(l, point, "%s is mounted by autofs (%s), which is not started at boot", point, boot.AutofsMap).
 			WithRemedy(enableAutofs)
 
@@ -151,13 +149,13 @@ func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding 
 	case boot.Fstab.isAutomount():
 		automountUnit := pathToUnitName(point, ".automount")
 		return check.Fail(l, point, "%s is masked: nothing mounts %s after a reboot", automountUnit, point).
-			WithRemedy(checks.RunHere("systemctl unmask " + quoteUnitName(automountUnit)))
+			WithRemedy(unmaskRemedy(point, ".automount"))
 
 	case boot.Fstab.isNoAuto():
 		return check.Fail(l, point, "/etc/fstab has noauto for %s: it is not mounted at boot", point).
 			Got("%s", strings.Join(boot.Fstab.Options, ",")).
 			Want("no noauto").
-			WithRemedy(volume.configChangeRemedy(volume.replaceOptionsCommand(map[string]string{"noauto": "auto"})))
+			WithRemedy(volume.replaceOptionsRemedy(map[string]string{"noauto": "auto"}, byPlaybook))
 	}
 
 	return check.Fail(l, point,
@@ -184,21 +182,21 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 			"the next boot mounts %s on %s (%s), not %s, which is mounted now", entry.Spec, point, file, mount.Source).
 			Got("%s: %s", entry.Spec, boot.BootDevice).
 			Want("%s", volume.preferredFstabSource()).
-			WithRemedy(checks.RunHere(volume.setMountFieldCommand(fstabDeviceField, "What", volume.preferredFstabSource())))
+			WithRemedy(volume.changeSettingRemedy(deviceSetting, volume.preferredFstabSource(), byHand))
 
 	case !entry.acceptsFilesystemType(mount.Type):
 		return check.Fail(l, point, "the next boot mounts %s as %s (%s), but it is %s", point, entry.Type, file, mount.Type).
 			Got("%s", entry.Type).
 			Want("%s", mount.Type).
-			WithRemedy(volume.configChangeRemedy(volume.setMountFieldCommand(fstabTypeField, "Type", mount.Type)))
+			WithRemedy(volume.changeSettingRemedy(typeSetting, mount.Type, byPlaybook))
 
 	case wrongSubvolume != "":
-		command := volume.replaceOptionsCommand(map[string]string{wrongSubvolume: "subvol=" + mount.Root})
+		remedy := volume.replaceOptionsRemedy(map[string]string{wrongSubvolume: "subvol=" + mount.Root}, byHand)
 		return check.Fail(l, point,
 			"the next boot mounts another subvolume on %s (%s) than %s, which is mounted now", point, file, mount.Root).
 			Got("%s", wrongSubvolume).
 			Want("subvol=%s", mount.Root).
-			WithRemedy(checks.RunHere(command))
+			WithRemedy(remedy)
 
 	case boot.Automount && !boot.Enabled, boot.AutofsMap != "":
 		return check.Pass(l, point,

@@ -99,7 +99,7 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 	case unsuitableFilesystems[mount.Type] != "":
 		finding = optMountCheck.Fail(l, optDir,
 			"/opt is on %s, which %s: it cannot hold Carbonio", mount.Type, unsuitableFilesystems[mount.Type]).
-			WithRemedy(checks.RunHere(l.reformatOptCommand()))
+			WithRemedy(replaceFilesystemRemedy(optDir))
 
 	case mount.isInMemory():
 		finding = optMountCheck.Fail(l, optDir, "/opt is in memory (%s): it is empty after a reboot", mount.Type)
@@ -107,7 +107,7 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 	case mount.Type == "autofs":
 		finding = optMountCheck.Warn(l, optDir,
 			"/opt is an automount point with nothing mounted yet: could not check its file system").
-			WithRemedy(checks.RunHere("ls /opt >/dev/null; findmnt /opt     # then check again").Repeatable())
+			WithRemedy(checks.Fixf("Access /opt, so that it is mounted, and check again.").RunHere("ls /opt").Repeatable())
 
 	case afterBoot.Status == checks.Fail:
 		return afterBoot
@@ -149,7 +149,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 
 	case boot.Fault == unitFaultMasked && boot.Fstab != nil:
 		finding := l.judgeUnitFault(intended)
-		return finding.WithRemedy(finding.Remedy.Then(checks.RunHere("mount /opt")))
+		return finding.WithRemedy(finding.Remedy.Then(mountIfEmptyRemedy(optDir)))
 
 	case boot.Flaw != text.EncodingProblem{}:
 		return l.judgeFstabEncodingFlaw(intended)
@@ -158,7 +158,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 		return optMountCheck.Fail(l, optDir,
 			"/opt is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden",
 			boot.configFilePath()).
-			WithRemedy(checks.RunHere("ls -A /opt     # move what is there out of the way\nmount /opt"))
+			WithRemedy(mountIfEmptyRemedy(optDir))
 
 	case l.isOptOnRootDevice() && l.ZextrasMount.Device != l.RootMount.Device:
 		return optMountCheck.Warn(l, optDir,
@@ -166,7 +166,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 	}
 
 	return optMountCheck.Fail(l, optDir, "/opt is not a separate mount: it is part of %s (%s)", parent.Point, parent.Source).
-		WithRemedy(checks.RunHere(l.createOptVolumeCommand()))
+		WithRemedy(l.createOptVolumeRemedy())
 }
 
 // judgeDataDisks returns a finding for each disk below /opt or /var, whether it is mounted or missing.
@@ -196,16 +196,14 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 	}
 
 	file := boot.configFilePath()
-	mountCommands := "ls -A " + point + "     # move what is there out of the way\nmount " + point
-
 	finding := dataDisksCheck.Fail(l, point,
 		"%s is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", point, file).
-		WithRemedy(checks.RunHere(mountCommands), point)
+		WithRemedy(mountIfEmptyRemedy(point))
 	if boot.DiskMissing {
-		findDisk := "lsblk -f     # attach the disk, or correct its name in " + file
+		findDisk := checks.Fixf("Attach the disk, or correct its name in %s.", file).RunHere("lsblk -f").Repeatable()
 		finding = dataDisksCheck.Fail(l, point,
 			"%s is not mounted: %s mounts it from %s, which does not exist", point, file, entry.Spec).
-			WithRemedy(checks.RunHere(findDisk+"\n"+mountCommands), point, file)
+			WithRemedy(findDisk.Then(mountIfEmptyRemedy(point)))
 	}
 	return finding.Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)
 }

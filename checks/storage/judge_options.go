@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -27,7 +28,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 			"%s is on %s, which %s: it cannot hold Carbonio", dir, mount.Type, unsuitableFilesystems[mount.Type]).
 			Got("%s", mount).
 			Want("ext4 or xfs").
-			WithRemedy(checks.RunHere(l.reformatOptCommand())).
+			WithRemedy(replaceFilesystemRemedy(mount.Point)).
 			CausedBy(optMountCheck.Ref(dir))
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
@@ -35,22 +36,16 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 			"the next boot mounts %s %s (%s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
-			WithRemedy(volume.liftRestrictionsRemedy())
+			WithRemedy(volume.replaceOptionsRemedy(oppositeMountOptions, byPlaybook))
 
 	case len(restrictedNow) == 0:
 		return optMountOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid", dir)
 	}
 
-	remedy := remountRemedy(mount.Point, joinPermissiveOptions(restrictedNow))
-	if len(restrictedAtBoot) > 0 {
-		// The remedy edits the configuration before it remounts, because a remount takes its other options from fstab.
-		remedy = volume.liftRestrictionsRemedy().Then(remedy)
-	}
-
 	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted %s", dir, strings.Join(restrictedNow, ", ")).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
-		WithRemedy(remedy, mount.Point)
+		WithRemedy(l.liftRestrictionsRemedy(volume, restrictedNow, restrictedAtBoot))
 	if restrictedNow[0] == "ro" && strings.HasPrefix(mount.Type, "ext") {
 		finding = finding.WithEvidence("note", "the kernel makes a file system read-only after an error: see dmesg")
 	}
@@ -73,7 +68,27 @@ func joinPermissiveOptions(restrictions []string) string {
 	return strings.Join(xslices.Map(restrictions, func(option string) string { return oppositeMountOptions[option] }), ",")
 }
 
-// liftRestrictionsRemedy returns a remedy that replaces the restricting options in the volume's configuration.
-func (v mountedVolume) liftRestrictionsRemedy() checks.Remedy {
-	return v.configChangeRemedy(v.replaceOptionsCommand(oppositeMountOptions))
+// liftRestrictionsRemedy returns a remedy for a volume that is mounted with restrictions.
+// It edits the configuration before it remounts, because a remount takes its other options from fstab.
+func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []string) checks.Remedy {
+	point := volume.Mount.Point
+	if slices.Contains(now, "ro") && !slices.Contains(atBoot, "ro") {
+		return checks.Fixf("Look for disk errors, after which the kernel makes a file system read-only.").
+			RunHere(kernelErrorsCommand).Repeatable().
+			Then(checks.Fixf("If there are any, check the file system first, because writing could damage it further. "+
+				`Otherwise run "%s".`, remount{Point: point, Restrictions: now}.Command()))
+	}
+
+	// A remount fails while the entry in fstab is wrong, and a failed task would end the node's play.
+	action := remount{Point: point, Restrictions: now}
+	remedy := checks.Fixf("Remount %s with %s.", point, joinPermissiveOptions(now)).Automate(action)
+	isEntryWrong := volume.Boot.effectiveEntry() != nil && l.judgeMountAfterReboot(volume).Status == checks.Fail
+	if isEntryWrong {
+		remedy = checks.Fixf("Remount %s once its entry in %s is correct.", point, volume.Boot.configFilePath()).Do(action)
+	}
+
+	if len(atBoot) == 0 {
+		return remedy
+	}
+	return volume.replaceOptionsRemedy(oppositeMountOptions, !isEntryWrong).Then(remedy)
 }

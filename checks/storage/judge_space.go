@@ -1,13 +1,13 @@
 package storage
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -54,7 +54,7 @@ func judgeFreeSpace(scope checks.Scope, result filesystemResult, usage filesyste
 		minFreePercent: spaceFreeSetting.Value(scope),
 		isExhausted:    usage.Free < minFreeBytes,
 		summary:        checks.Textf("%s of %s free", formatBytes(usage.Free), formatBytes(usage.Total)),
-		duFormat:       "du -xh --max-depth=3 %s | sort -h | tail -20",
+		listLargest:    shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", result.Target.Name),
 	})
 
 	if result.Target.Name == bootDir && len(finding.Remedy) > 0 {
@@ -78,7 +78,7 @@ func judgeFreeInodes(scope checks.Scope, result filesystemResult, usage filesyst
 		minFreePercent: inodesFreeSetting.Value(scope),
 		isExhausted:    usage.InodesFree == 0,
 		summary:        checks.Textf("%d of %d inodes free", usage.InodesFree, usage.Inodes),
-		duFormat:       "du -x --inodes --max-depth=3 %s | sort -n | tail -20",
+		listLargest:    shell.Commandf("du -x --inodes --max-depth=3 %s | sort -n | tail -20", result.Target.Name),
 	})
 }
 
@@ -90,8 +90,8 @@ type spaceOrInodeUsage struct {
 	minFreePercent float64
 	isExhausted    bool
 	summary        checks.Text
-	// duFormat is the command that lists the largest consumers, with %s in place of the mount point.
-	duFormat string
+	// listLargest is the command that lists the directories which use the most.
+	listLargest shell.Command
 }
 
 // judgeSpaceOrInodes returns a failure if the resource is exhausted, and a warning if less than the minimum is free.
@@ -110,11 +110,12 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	}
 
 	usage, _ := result.Data()
-	remedy := checks.RunHere(usage.growCommand()).Then(checks.RunHere(fmt.Sprintf(resource.duFormat, point)))
+	remedy := usage.growRemedy().Then(
+		checks.Fixf("Find out what uses the %s of %s.", resource.name, point).RunHere("%s", resource.listLargest).Repeatable())
 	return finding.
 		Got("%s%s", summary, usage.spareSpaceNote()).
 		Want("%g %% free", resource.minFreePercent).
-		WithRemedy(remedy, point)
+		WithRemedy(remedy)
 }
 
 // A sizeRequirement is an amount of disk space that a node needs.
@@ -204,7 +205,7 @@ func (l mountLayout) judgeTotalSize(
 		Got("%s%s", formatBytes(totalBytes), mostGrowable.spareSpaceNote()).
 		Want("%g GB (%.0f GiB)", requiredGB, requiredGB*bytesPerGB/bytesPerGiB).
 		WithEvidence("sum", "%s", calculation).
-		WithRemedy(checks.RunHere(cmp.Or(l.createOptVolumeCommand(), mostGrowable.growCommand())))
+		WithRemedy(l.createOptVolumeRemedy().Or(mostGrowable.growRemedy()))
 }
 
 // sumRequirements returns the total size of the requirements, and a text that shows how the total was calculated.

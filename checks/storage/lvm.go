@@ -1,10 +1,11 @@
 package storage
 
 import (
-	"fmt"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 )
 
 const (
@@ -62,26 +63,38 @@ func (d filesystemData) spareSpaceNote() checks.Text {
 	return checks.Textf("; its volume group has %s left", formatBytes(d.SpareBytes))
 }
 
-// growCommand returns the command that extends the file system into its volume group's spare space, or "".
-func (d filesystemData) growCommand() string {
-	if !checks.IsShellSafe(d.LogicalVolume) {
-		return ""
+// growRemedy returns a remedy that extends the file system into its volume group's spare space, or nil.
+func (d filesystemData) growRemedy() checks.Remedy {
+	if !shell.IsPlain(d.LogicalVolume) {
+		return nil
 	}
-	return "lvextend --resizefs --extents +100%FREE /dev/mapper/" + d.LogicalVolume
+	return checks.Fixf("Extend the file system into all spare space of its volume group.").
+		RunHere("lvextend --resizefs --extents +100%%FREE /dev/mapper/%s", d.LogicalVolume)
 }
 
-// createOptVolumeCommand returns the commands that create a volume for /opt in the spare space of the system's volume
-// group. It returns "" except on a mailstore that has /opt on its root file system and is not installed yet.
-func (l mountLayout) createOptVolumeCommand() string {
+// createOptVolumeRemedy returns a remedy that creates a volume for /opt in the spare space of the system's volume
+// group. It returns nil except on a mailstore that has /opt on its root file system and is not installed yet.
+//
+// Each command runs only if the one before it has succeeded. So only a volume that has just been created is formatted,
+// and the mount hides no files.
+func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 	group := volumeGroupName(l.rootFilesystem.LogicalVolume)
-	if !l.isMailstore || l.isInstalled || !l.isOptOnRootDevice() || !checks.IsShellSafe(group) {
-		return ""
+	if !l.isMailstore || l.isInstalled || !l.isOptOnRootDevice() || !shell.IsPlain(group) {
+		return nil
 	}
 
-	return fmt.Sprintf("lvcreate --extents 100%%FREE --name opt %s &&     # the %s that its volume group has left\n"+
-		"mkfs.ext4 /dev/%[1]s/opt &&\necho '/dev/%[1]s/opt /opt ext4 defaults 0 2' >> /etc/fstab &&\n"+
-		"systemctl daemon-reload && mount /opt      # before anything is installed below /opt",
-		group, formatBytes(l.rootFilesystem.SpareBytes))
+	device := "/dev/" + group + "/opt"
+	commands := shell.Join(" &&\n",
+		isEmptyCommand(optDir),
+		shell.Commandf("lvcreate --extents 100%%FREE --name opt %s", group),
+		shell.Commandf("mkfs.ext4 %s", device),
+		shell.Commandf(`printf '\n%%s\n' %s >> %s`, device+" /opt ext4 defaults 0 2", fstabPath),
+		fix.ReloadSystemd{}.Command(),
+		shell.Commandf("mount /opt"),
+	)
+	return checks.Fixf("Create a volume for /opt from the %s that %s has left. This does nothing unless /opt is empty.",
+		formatBytes(l.rootFilesystem.SpareBytes), group).
+		RunHere("%s", commands)
 }
 
 // volumeGroupName returns the volume group in a device-mapper name: "ubuntu-vg" for "ubuntu--vg-ubuntu--lv".

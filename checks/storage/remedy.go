@@ -3,24 +3,16 @@ package storage
 import (
 	"cmp"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
 )
 
-// The functions in this file return an empty command or remedy if a value is not safe to paste into a shell.
-// The finding then shows the general remedy from the catalogue.
-
-// daemonReloadLine is appended to a command that changes fstab or a unit, so that systemd notices the change.
-const daemonReloadLine = "\nsystemctl daemon-reload"
-
-// These are the positions of two fields in a line of fstab, counted from 0.
-const (
-	fstabDeviceField = 0
-	fstabTypeField   = 2
-)
+// A remedy in this file is refused if a value is not safe to paste. Its fallback is advice, or the general remedy from
+// the catalogue.
 
 // preferredFstabSource returns the best name for the mounted file system in fstab. That is its UUID if known, because
 // /dev/sdb1 may be another disk after a reboot. For a bind mount it is the source directory.
@@ -68,161 +60,119 @@ func (v mountedVolume) fstabLine() string {
 
 // addToFstabRemedy returns a remedy that adds the current mount to /etc/fstab.
 func (v mountedVolume) addToFstabRemedy() checks.Remedy {
-	if !checks.IsShellSafe(v.preferredFstabSource(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
+	if !shell.IsPlain(v.preferredFstabSource(), v.Mount.Point, v.Mount.Type, v.Mount.Root) {
 		return nil
 	}
 
-	command := fmt.Sprintf(`! mountpoint -q %s || findmnt --fstab -M %[1]s || printf '\n%%s\n' '%s' >> /etc/fstab`,
-		v.Mount.Point, v.fstabLine())
-	remedy := checks.RunHere(command + daemonReloadLine)
-
 	// Only the fstab line for /opt may be added automatically, by a playbook.
 	// Any other disk may be attached only temporarily, and its line would then delay the boot.
-	if v.Mount.Point == optDir && v.hasStableFstabSource() {
-		remedy = remedy.Automatable("cat " + fstabPath)
-	}
-	return remedy.Then(checks.RunHere("findmnt --verify").Repeatable())
+	canAutomate := v.Mount.Point == optDir && v.hasStableFstabSource()
+	remedy := checks.Fixf("Add %s to /etc/fstab.", v.Mount.Point)
+	remedy = changeConfig(remedy, addFstabEntry{Point: v.Mount.Point, Line: v.fstabLine()}, canAutomate)
+
+	return remedy.Then(checks.Fixf("Then verify the file.").RunHere("findmnt --verify").Repeatable())
 }
 
-// configChangeRemedy returns a remedy that runs command, which edits the volume's configuration.
-// A playbook may apply a change to fstab or a unit, but not to an autofs map, because a map serves other mounts too.
-func (v mountedVolume) configChangeRemedy(command string) checks.Remedy {
+// The values of the parameter canAutomate. A change is made by hand if it needs a decision, such as which disk is right.
+const (
+	byPlaybook = true
+	byHand     = false
+)
+
+// changeConfig returns the remedy followed by an action on fstab or a unit, and the reload that makes systemd notice it.
+func changeConfig(remedy checks.Remedy, action checks.AutomatableAction, canAutomate bool) checks.Remedy {
+	if canAutomate && len(action.Automation().Tasks) > 0 {
+		return remedy.Automate(action).Automate(fix.ReloadSystemd{})
+	}
+	return remedy.Do(action).Do(fix.ReloadSystemd{})
+}
+
+// A mountSetting is one value in the configuration of a mount.
+type mountSetting struct {
+	// name is the word for the value in a sentence.
+	name string
+	// unitKey is its key in a mount unit.
+	unitKey string
+	// fstabField is its position in a line of fstab, counted from 0.
+	fstabField int
+}
+
+var (
+	deviceSetting  = mountSetting{name: "device", unitKey: "What", fstabField: 0}
+	pointSetting   = mountSetting{name: "mount point", unitKey: "Where", fstabField: 1}
+	typeSetting    = mountSetting{name: "type", unitKey: "Type", fstabField: 2}
+	optionsSetting = mountSetting{name: "options", unitKey: "Options", fstabField: 3}
+)
+
+// changeSettingRemedy returns a remedy that changes a value in the volume's configuration.
+// An autofs map gets only advice, because it serves other mounts too.
+func (v mountedVolume) changeSettingRemedy(setting mountSetting, value string, canAutomate bool) checks.Remedy {
+	advice := checks.Fixf("Correct the %s of %s in %s.", setting.name, v.Mount.Point, v.Boot.configFilePath())
+
 	switch {
 	case v.Boot.AutofsMap != "":
-		return checks.RunHere(command)
+		return checks.Fixf("Set the %s of %s to %s in %s, and then reload autofs.",
+			setting.name, v.Mount.Point, value, v.Boot.AutofsMap).Or(advice)
+
 	case v.Boot.Unit != "":
-		return checks.RunHere(command).Automatable("cat " + v.quotedDropInDir() + "/*")
+		// The drop-in's name begins with "zz-", so that systemd reads it last.
+		dropIn := fix.WriteFile{
+			Path: fmt.Sprintf("/etc/systemd/system/%s.d/zz-%s.conf",
+				pathToUnitName(v.Mount.Point, ".mount"), strings.ToLower(setting.unitKey)),
+			Lines:           []string{"[Mount]", setting.unitKey + "=" + value},
+			CreateDirectory: true,
+		}
+		sentence := checks.Fixf("Set %s=%s in the unit that mounts %s.", setting.unitKey, value, v.Mount.Point)
+		return changeConfig(sentence, dropIn, canAutomate).Or(advice)
 	}
-	return checks.RunHere(command).Automatable("cat " + fstabPath)
+
+	entry := v.Boot.Fstab
+	fields := []string{entry.Spec, cmp.Or(entry.WrittenPoint, v.Mount.Point), entry.Type, strings.Join(entry.Options, ",")}
+	sentence := checks.Fixf("In /etc/fstab, set the %s of %s to %s.", setting.name, v.Mount.Point, value)
+	return changeConfig(sentence, setFstabField{Fields: fields, Index: setting.fstabField, Value: value}, canAutomate).Or(advice)
 }
 
 // correctDeviceRemedy returns a remedy that replaces an unusable device name with the device that is mounted now.
 func (v mountedVolume) correctDeviceRemedy() checks.Remedy {
-	command := v.setMountFieldCommand(fstabDeviceField, "What", v.preferredFstabSource())
-	if !v.hasStableFstabSource() {
-		return checks.RunHere(command)
-	}
-	return v.configChangeRemedy(command)
+	return v.changeSettingRemedy(deviceSetting, v.preferredFstabSource(), v.hasStableFstabSource())
 }
 
-// editFstabLineCommand returns a command that runs a sed script on the volume's line in fstab.
-// The command finds the line by its content, because the line number may have changed before the command runs.
-func (v mountedVolume) editFstabLineCommand(script string) string {
-	entry := v.Boot.Fstab
-
-	point := cmp.Or(entry.WrittenPoint, v.Mount.Point)
-	if !checks.IsShellSafe(point) {
-		return ""
-	}
-
-	specPattern := `[^#[:space:]]\S*`
-	if checks.IsShellSafe(entry.Spec) {
-		specPattern = regexp.QuoteMeta(entry.Spec)
-	}
-
-	command := fmt.Sprintf(`sed -i -E '\!^\s*%s\s+%s(\s|$)!{%s}' /etc/fstab`, specPattern, regexp.QuoteMeta(point), script)
-	return command + daemonReloadLine
-}
-
-// setMountFieldCommand returns a command that sets a value in the volume's configuration.
-// fstabField is the value's position in a line of fstab, and unitKey is the name of the same value in a mount unit.
-func (v mountedVolume) setMountFieldCommand(fstabField int, unitKey, value string) string {
-	switch {
-	case !checks.IsShellSafe(value), v.hasUnsafeAutofsMapPath():
-		return ""
-	case v.Boot.Unit != "":
-		return v.writeDropInCommand(unitKey, value)
-	case v.Boot.AutofsMap != "":
-		return "vi " + v.Boot.AutofsMap + "\nsystemctl reload autofs"
-	}
-	return v.editFstabLineCommand(fmt.Sprintf(`s|^(\s*(\S+\s+){%d})\S+|\1%s|`, fstabField, value))
-}
-
-// hasUnsafeAutofsMapPath reports whether the volume has an autofs map whose path is not safe to paste into a shell.
-func (v mountedVolume) hasUnsafeAutofsMapPath() bool {
-	return v.Boot.AutofsMap != "" && !checks.IsShellSafe(v.Boot.AutofsMap)
-}
-
-// replaceOptionsCommand returns a command that replaces mount options in the volume's configuration.
+// replaceOptionsRemedy returns a remedy that replaces mount options in the volume's configuration.
 // replacements maps an old option to its new one.
-func (v mountedVolume) replaceOptionsCommand(replacements map[string]string) string {
-	options := slices.Clone(v.Boot.effectiveEntry().Options)
-
-	var substitutions, pastedValues []string
-	for i, option := range options {
-		replacement := replacements[option]
-		if replacement == "" {
-			continue
-		}
-
-		options[i] = replacement
-		pastedValues = append(pastedValues, option, replacement)
-		substitutions = append(substitutions,
-			fmt.Sprintf(`s!([[:space:],-])%s(,|[[:space:]]|$)!\1%s\2!`, option, replacement))
-	}
-	script := strings.Join(substitutions, "; ")
-
-	switch {
-	case !checks.IsShellSafe(pastedValues...), v.hasUnsafeAutofsMapPath():
-		return ""
-	case v.Boot.AutofsMap != "":
-		return fmt.Sprintf("sed -i -E '%s' %s\nsystemctl reload autofs", script, v.Boot.AutofsMap)
-	case v.Boot.Unit != "":
-		return v.writeDropInCommand("Options", strings.Join(options, ","))
-	}
-	return v.editFstabLineCommand(script)
+func (v mountedVolume) replaceOptionsRemedy(replacements map[string]string, canAutomate bool) checks.Remedy {
+	options := xslices.Map(v.Boot.effectiveEntry().Options, func(option string) string {
+		return cmp.Or(replacements[option], option)
+	})
+	return v.changeSettingRemedy(optionsSetting, strings.Join(options, ","), canAutomate)
 }
 
-// writeDropInCommand returns a command that overrides one setting of the volume's mount unit with a drop-in.
-// The drop-in's name begins with "zz-", so that systemd reads it last.
-func (v mountedVolume) writeDropInCommand(key, value string) string {
-	if !checks.IsShellSafe(value, strings.ReplaceAll(v.Boot.Unit, `\`, "")) {
-		return ""
-	}
-
-	command := fmt.Sprintf(`[ ! -e %s ] || { mkdir -p %s; printf '[Mount]\n%s=%s\n' > %[2]s/zz-%[5]s.conf; }`,
-		quoteUnitName(v.Boot.Unit), v.quotedDropInDir(), key, value, strings.ToLower(key))
-	return command + daemonReloadLine
+// unmaskRemedy returns a remedy that unmasks the unit of a mount point. The suffix is ".mount" or ".automount".
+func unmaskRemedy(point, suffix string) checks.Remedy {
+	return checks.Fixf("Unmask the unit that mounts %s.", point).RunHere("systemctl unmask %s", quotedUnitName(point, suffix))
 }
 
-func (v mountedVolume) quotedDropInDir() string {
-	return quoteUnitName("/etc/systemd/system/" + pathToUnitName(v.Mount.Point, ".mount") + ".d")
+// mountIfEmptyRemedy returns a remedy that mounts a configured file system, unless that would hide files.
+func mountIfEmptyRemedy(point string) checks.Remedy {
+	return checks.Fixf("Move what is in %s out of the way, and mount it. The second command does nothing until it is empty.", point).
+		RunHere("ls -A %s", point).
+		RunHere("%s && mount %s", isEmptyCommand(point), point)
 }
 
-// reformatOptCommand returns the commands that format the disk of /opt with ext4, if its file system is unsuitable.
-func (l mountLayout) reformatOptCommand() string {
-	device, fsType := l.OptMount.Source, l.OptMount.Type
-	if !strings.HasPrefix(device, "/dev/") || !checks.IsShellSafe(device) || unsuitableFilesystems[fsType] == "" {
-		return ""
-	}
+// isEmptyCommand returns a command that succeeds if the directory is empty.
+func isEmptyCommand(dir string) shell.Command { return shell.Commandf(`test -z "$(ls -A %s)"`, dir) }
 
-	deleteOldLine := ""
-	if l.OptBoot.Fstab != nil {
-		deleteOldLine = l.optVolume().editFstabLineCommand("d") + "\n"
-	}
-
-	return fmt.Sprintf(
-		"if findmnt -t %s -S %s -M /opt && umount /opt && mkfs.ext4 %[2]s; then     # it deletes what is there: copy that first\n"+
-			"%secho \"UUID=$(blkid -s UUID -o value %[2]s) /opt ext4 defaults 0 2\" >> /etc/fstab\n"+
-			"systemctl daemon-reload && mount /opt; fi",
-		fsType, device, deleteOldLine)
+// replaceFilesystemRemedy returns the remedy for a file system whose type cannot hold Carbonio.
+// It has no command that formats, because that would erase the disk.
+func replaceFilesystemRemedy(point string) checks.Remedy {
+	return checks.Fixf("Format the disk of %s with ext4 or XFS, and correct its line in /etc/fstab. "+
+		"Formatting erases the disk, so first copy what it holds.", point).
+		RunHere("ls -A %s", point).Repeatable()
 }
 
-// remountRemedy returns a remedy that changes a mount's options until the next boot.
-// A playbook must not remount read-write, because the kernel may have made the file system read-only after an error.
-func remountRemedy(point, options string) checks.Remedy {
-	remedy := checks.RunHere(fmt.Sprintf("! mountpoint -q %s || mount -o remount,%s %[1]s", point, options))
-	if strings.Contains(options, "rw") {
-		return remedy
+// quotedUnitName returns the name of a mount point's unit as one word. The name may have escapes such as \x2d.
+func quotedUnitName(point, suffix string) shell.Command {
+	if !shell.IsHarmless(point) {
+		return shell.Refused
 	}
-	return remedy.Automatable("findmnt -no OPTIONS " + point)
-}
-
-// quoteUnitName returns a unit's name or path, quoted for a shell if necessary.
-// The backslash is the only character in a unit name that is special to a shell.
-func quoteUnitName(unit string) string {
-	if checks.IsShellSafe(unit) {
-		return unit
-	}
-	return "'" + unit + "'"
+	return shell.Quote(pathToUnitName(point, suffix))
 }

@@ -18,7 +18,8 @@ func TestARemedyFindsItsLineOfFstab(t *testing.T) {
 	)
 
 	volume := mountedVolume{activeMount{Point: optDir}, nextBootMount{Fstab: &parseFstab(observed, path.Clean)[0]}}
-	remedy := volume.replaceOptionsCommand(oppositeMountOptions) + "\n" + volume.setMountFieldCommand(2, "Type", "ext4")
+	remedy := volume.replaceOptionsRemedy(oppositeMountOptions, byHand).
+		Then(volume.changeSettingRemedy(typeSetting, "ext4", byHand)).String()
 
 	tests := map[string]string{
 		others + observed: others + "LABEL=mail /opt/ ext4 exec 0 2\n",
@@ -34,4 +35,18 @@ func TestARemedyFindsItsLineOfFstab(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, string(got))
 	}
+}
+
+func TestLiftingReadOnlyKeepsTheOptionForErrors(t *testing.T) {
+	const observed = "UUID=\"0c6d\"\t/opt\text4\terrors=remount-ro,ro 0 2 # mail\n"
+	volume := mountedVolume{activeMount{Point: optDir}, nextBootMount{Fstab: &parseFstab(observed, path.Clean)[0]}}
+	disk := checkstest.NewDisk(t, map[string]string{"etc/fstab": observed})
+
+	for range 2 {
+		disk.RunRemedy(t, volume.replaceOptionsRemedy(oppositeMountOptions, byHand).String())
+	}
+
+	got, err := fs.ReadFile(disk.Files(), "etc/fstab")
+	require.NoError(t, err)
+	require.Equal(t, "UUID=\"0c6d\"\t/opt\text4\terrors=remount-ro,rw 0 2 # mail\n", string(got))
 }

@@ -3,7 +3,7 @@
 // Four probes run on every node:
 //
 //   - mountLayoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
-//     judge_mount.go and judge_options.go compare the two, and remedy.go writes the commands that repair a difference.
+//     judge_mount.go and judge_options.go compare the two, and remedy.go repairs a difference with actions.go.
 //   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go.
 //   - tmpProbe (tmp.go) records whether /tmp allows programs to run.
 //   - diskErrorsProbe (disk_errors.go) records the errors of ext4 and the state of RAID arrays.
@@ -123,9 +123,9 @@ var optMountCheck = &checks.Check{
 		"findmnt -T /opt\n" +
 		"grep /opt /etc/fstab\n" +
 		"systemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
-	Remedy: checks.RunHere("lsblk -f     # find the disk for the mail").Repeatable().Then(checks.Advise(
-		"if it is empty, format it with mkfs.ext4; add it to /etc/fstab: UUID=… /opt ext4 defaults 0 2\n" +
-			"then, before anything is installed below /opt: systemctl daemon-reload && mount /opt")),
+	Remedy: checks.Fixf("Give /opt a local disk with ext4 or XFS, and list it in /etc/fstab by its UUID. " +
+		"Move what is in /opt to that disk before you mount it.").
+		RunHere("lsblk -f").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("primary storage mounted on /opt"),
 		platform.SourceManualScenarioRedundant.WithDetail("primary storage mounted on /opt"),
@@ -142,7 +142,8 @@ var dataDisksCheck = &checks.Check{
 		"One that is missing, now or after a reboot, leaves its service without its data, or with an empty " +
 		"directory that it fills anew: what it writes there is hidden as soon as the disk is back.",
 	Manual: "findmnt -lo TARGET,SOURCE,FSTYPE,OPTIONS --real\nfindmnt --verify\ncat /etc/fstab",
-	Remedy: checks.RunHere("findmnt --verify     # then list each disk in /etc/fstab, by its UUID: lsblk -f").Repeatable(),
+	Remedy: checks.Fixf("List each disk in /etc/fstab by its UUID, and verify the file.").
+		RunHere("lsblk -f\nfindmnt --verify").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
 	},
@@ -157,8 +158,8 @@ var optMountOptionsCheck = &checks.Check{
 		"capabilities that let nginx and slapd open ports below 1024, and nothing can be installed on a " +
 		"read-only /opt.",
 	Manual: "findmnt -n -o OPTIONS -T /opt",
-	Remedy: checks.RunHere("mount -o remount,rw,exec,suid /opt         # now\n" +
-		"vi /etc/fstab                              # and permanently: remove ro, noexec and nosuid"),
+	Remedy: checks.Fixf("Remove the options ro, noexec, nosuid and user from the mount's configuration, and remount it.").
+		RunHere("findmnt -T /opt").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("postinst, setcap"),
 		platform.SourceCoreUtilsRepo.WithDetail("postinst, setcap"),
@@ -190,7 +191,7 @@ var diskErrorsCheck = &checks.Check{
 		"goes on, until the day on which it makes it read-only. An array goes on with one disk less in the same " +
 		"way, and without a word.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat",
-	Remedy:  checks.RunHere("dmesg -T | grep -iE 'i/o error|ext4-fs error'     # which disk it is; then smartctl -a /dev/sdX").Repeatable(),
+	Remedy:  checks.Fixf("Find the failing disk in the kernel's log.").RunHere(kernelErrorsCommand).Repeatable(),
 	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
 	Probes:  []checks.AnyProbe{diskErrorsProbe},
 }
@@ -207,7 +208,7 @@ var freeSpaceCheck = &checks.Check{
 		"100 MB. With /boot full the next kernel stays half installed, and every later installation of a " +
 		"package fails.",
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
-	Remedy: checks.RunHere("du -xh --max-depth=3 / | sort -h | tail -20     # find what fills it"),
+	Remedy: checks.Fixf("Find out what fills the file system, or enlarge it.").RunHere("df -h").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("space_free"),
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol, zimbra_disk_threshold (100 MB)"),
@@ -221,7 +222,7 @@ var freeInodesCheck = &checks.Check{
 	Title:   "The file systems have inodes left",
 	Why:     "Every message is a file: without inodes nothing can be delivered, however much space df shows.",
 	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
-	Remedy:  checks.RunHere("du -x --inodes --max-depth=3 / | sort -n | tail -20     # find what uses them"),
+	Remedy:  checks.Fixf("Find out what uses the inodes, or enlarge the file system.").RunHere("df -i").Repeatable(),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 }
@@ -234,7 +235,8 @@ var diskSizeCheck = &checks.Check{
 		"passes, because a file system keeps some space to itself. Ubuntu's installer gives the system half of " +
 		"the disk, and never more than 100 GiB: the rest is left in the volume group.",
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
-	Remedy: checks.RunHere("lsblk     # find the disk to enlarge; or agree on its size with Zextras, and set profiles, users and quota_gb in the configuration").Repeatable(),
+	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to what was agreed with Zextras.").
+		RunHere("lsblk").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("profiles, users, quota_gb"),
 		platform.SourceManualRequirements.WithDetail("the sizing example"),

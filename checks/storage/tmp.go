@@ -32,10 +32,10 @@ func judgeTmpMount(result checks.LocalResult[tmpMountData]) checks.Finding {
 		"/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
 		Got("noexec on %s", data.Point).
 		Want("exec").
-		WithRemedy(remountExecRemedy(data.Point), data.Point)
+		WithRemedy(remountExecRemedy(data.Point))
 }
 
 func remountExecRemedy(point string) checks.Remedy {
-	return remountRemedy(point, "exec").
-		Then(checks.Advise("this lasts until the next boot: run Carbonio's playbook before it"))
+	return checks.Fixf("Allow programs on %s until the next boot, and run Carbonio's playbook before then.", point).
+		Automate(remount{Point: point, Restrictions: []string{"noexec"}})
 }

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -18,8 +19,9 @@ var conflictingSoftwareCheck = &checks.Check{
 	Why: "Carbonio brings its own mail, web and database servers and needs the node for itself; other software " +
 		"takes its ports, at the latest after a reboot.",
 	Manual: "systemctl list-units --type=service,socket --state=running\n" +
-		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'",
-	Remedy: checks.Advise("remove its packages, or disable its service with systemctl disable --now"),
+		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'     # on Ubuntu\n" +
+		"rpm -qa | grep -E 'postfix|exim|httpd|nginx|cockpit|pgpool'        # on RHEL",
+	Remedy: checks.Fixf("Remove the packages of the program, or stop and disable its service."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("only Carbonio on a node"),
 		platform.SourceBootstrapScript,
@@ -85,6 +87,10 @@ func (p conflictingProgram) ownsPackage(name string) bool {
 
 func (p conflictingProgram) ownsProcess(name string) bool { return slices.Contains(p.processes, name) }
 
+func (p conflictingProgram) ownsListener(listener listenerData) bool {
+	return listener.Process != "" && (p.ownsProcess(listener.Process) || p.listener == listener.Process)
+}
+
 // observeConflictingPackages returns the names of the installed packages that belong to a conflicting program.
 func observeConflictingPackages(ctx context.Context, host checks.Host) ([]string, error) {
 	names, err := packages.InstalledNames(ctx, host)
@@ -116,19 +122,26 @@ func judgeConflictingSoftware(input judgeInput) []checks.Finding {
 		processResults[result.Vantage] = result
 	}
 
+	// The sockets only improve the remedy, so they may be missing.
+	listenersByNode := map[string][]listenerData{}
+	for result := range socketsProbe.Results(input.observations) {
+		listenersByNode[result.Vantage], _ = result.Data()
+	}
+
 	var findings []checks.Finding
 	for packageResult := range conflictingPackagesProbe.Results(input.observations) {
 		node := input.scope.Vantage(packageResult.Vantage)
-		installed, _ := packageResult.Data()
+		software := nodeSoftware{listeners: listenersByNode[node.Node]}
+		software.packages, _ = packageResult.Data()
 		processResult, hasProcessResult := processResults[packageResult.Vantage]
 
 		switch {
 		case isCarbonioInstalled(node):
-			findings = append(findings, judgeNodeConflicts(packageResult.Proof(), node, installed, nil)...)
+			findings = append(findings, judgeNodeConflicts(packageResult.Proof(), node, software)...)
 		case hasProcessResult:
-			running, _ := processResult.Data()
+			software.processes, _ = processResult.Data()
 			basis := checks.Combine(packageResult, processResult)
-			findings = append(findings, judgeNodeConflicts(basis, node, installed, running)...)
+			findings = append(findings, judgeNodeConflicts(basis, node, software)...)
 		default:
 			findings = append(findings,
 				conflictingSoftwareCheck.Unknown(packageResult, packageResult.Vantage, "the processes were not checked"))
@@ -137,13 +150,20 @@ func judgeConflictingSoftware(input judgeInput) []checks.Finding {
 	return findings
 }
 
+// nodeSoftware holds the names of a node's conflicting packages and processes, and its listening sockets.
+type nodeSoftware struct {
+	packages  []string
+	processes []string
+	listeners []listenerData
+}
+
 // judgeNodeConflicts returns a failure for each conflicting program that is running, and a warning for each one that
-// is only installed. Its arguments are the names of the installed packages and of the running processes.
-func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, installed, running []string) []checks.Finding {
+// is only installed.
+func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software nodeSoftware) []checks.Finding {
 	var findings []checks.Finding
 	for _, program := range conflictingPrograms {
-		packageNames := xslices.Filter(installed, program.ownsPackage)
-		processNames := xslices.Filter(running, program.ownsProcess)
+		packageNames := xslices.Filter(software.packages, program.ownsPackage)
+		processNames := xslices.Filter(software.processes, program.ownsProcess)
 		if len(packageNames) == 0 && len(processNames) == 0 {
 			continue
 		}
@@ -161,7 +181,7 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, installed,
 		findings = append(findings, finding.
 			Got("%s", strings.Join(evidence, "; ")).
 			Want("only Carbonio").
-			WithRemedy(removeProgramRemedy(node.OS, packageNames, processNames)))
+			WithRemedy(program.removalRemedy(software)))
 	}
 
 	switch {
@@ -174,15 +194,19 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, installed,
 	return findings
 }
 
-// disableUnitsPipeSuffix ends a shell pipeline that prints unit names. It disables and stops those units, if there are
-// any.
-const disableUnitsPipeSuffix = " | xargs -r systemctl disable --now"
-
-// removeProgramRemedy returns a remedy that removes a program's packages.
-// If the program has no packages, the remedy disables the units of its processes.
-func removeProgramRemedy(os checks.OS, packageNames, processNames []string) checks.Remedy {
-	if len(packageNames) > 0 {
-		return checks.RunHere(chooseByDistribution(os, "apt-get purge ", "dnf remove ") + strings.Join(packageNames, " "))
+// removalRemedy returns a remedy that removes the program's packages, or stops its service if it has none.
+// The packages are not purged, because that would delete Postfix's queue or a database.
+func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
+	if names := xslices.Filter(software.packages, p.ownsPackage); len(names) > 0 {
+		remove := shell.PerOS(shell.Commandf("apt-get remove %s", names), shell.Commandf("dnf remove %s", names))
+		return checks.Fixf("Remove %s, and read what else would be removed before you agree.", p.name).RunHere("%s", remove)
 	}
-	return preinstallOnlyRemedy(os, "ps -o unit= -C "+strings.Join(processNames, ",")+disableUnitsPipeSuffix)
+
+	if i := slices.IndexFunc(software.listeners, p.ownsListener); i >= 0 && software.listeners[i].Unit != "" {
+		return software.listeners[i].stopRemedy()
+	}
+
+	processes := strings.Join(xslices.Filter(software.processes, p.ownsProcess), ",")
+	return checks.Fixf("Find the service or container that runs %s, then stop and disable it.", p.name).
+		RunHere("ps -o unit,pid,args -C %s", processes).Repeatable()
 }

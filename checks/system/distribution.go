@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 )
 
 func isUbuntu(os checks.OS) bool { return os.ID == "ubuntu" }
@@ -25,10 +26,14 @@ func majorVersion(os checks.OS) string {
 	return major
 }
 
-// preinstallOnlyRemedy returns a remedy that runs command only if no Carbonio package is installed.
-// After the installation, the user, directories or processes that the command removes belong to Carbonio.
-func preinstallOnlyRemedy(os checks.OS, command string) checks.Remedy {
-	grepPackages := chooseByDistribution(os, `dpkg -l | grep -P '^[ih]\S+ +`, `rpm -qa | grep -P '^`)
-	guard := grepPackages + "(carbonio-(?!check)|service-discover)' ||     # unless Carbonio is installed by now\n  "
-	return checks.RunHere(guard + command)
+// unlessInstalled returns a command that does nothing if it is pasted after Carbonio has been installed. The user and
+// the directories that it changes then belong to Carbonio. Every node has the program service-discoverd.
+func unlessInstalled(format shell.Format, args ...any) shell.Command {
+	return shell.Commandf("test -e /usr/bin/service-discoverd || %s", shell.Commandf(format, args...))
 }
+
+// completePackagesRemedy completes an installation of packages that was interrupted.
+var completePackagesRemedy = checks.Fixf("Complete the interrupted installation of packages.").RunHere("%s", shell.PerOS(
+	shell.Commandf("dpkg --configure -a\napt-get -f install"),
+	shell.Commandf("dnf remove --duplicates"),
+))

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -20,11 +21,12 @@ var installationCheck = &checks.Check{
 	Why: "An installation that stopped half-way leaves services that do not start, or start with an empty " +
 		"configuration: what else is wrong on the node is a consequence. Packages come first, then " +
 		"carbonio-bootstrap, then pending-setups.",
-	Manual: "dpkg --audit\n" +
+	Manual: "dpkg --audit     # on Ubuntu\n" +
+		"dnf check        # on RHEL\n" +
 		"cat /opt/zextras/.version\n" +
 		"grep CONFIGURED /opt/zextras/.install_history | tail -1     # END: carbonio-bootstrap was completed\n" +
 		"ls /etc/zextras/pending-setups.d",
-	Remedy: checks.RunHere("dpkg --configure -a && apt-get -f install\ncarbonio-bootstrap\npending-setups -a"),
+	Remedy: checks.Fixf("Complete the installation: first the packages, then carbonio-bootstrap, then pending-setups."),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("setup.pl, getInstallStatus"),
 		platform.SourceCoreRepo.WithDetail("postinst"),
@@ -130,13 +132,13 @@ var bootstrappedComponents = []platform.Component{
 
 // judgeInstallation returns a failure for the first step of the installation that was not completed.
 func judgeInstallation(result nodeResult[installationData]) checks.Finding {
-	const bootstrapCommands = "carbonio-bootstrap\npending-setups -a"
-
 	node, data := result.Vantage, result.data
 	needsBootstrap := result.scope.Node(node).Has(bootstrappedComponents...)
-	stoppedHalfWay := func(reason, commands string) checks.Finding {
+	bootstrap := checks.Fixf("Configure the node, and then run the pending setups.").
+		RunHere("carbonio-bootstrap && pending-setups -a")
+	stoppedHalfWay := func(reason string, remedy checks.Remedy) checks.Finding {
 		return installationCheck.Fail(result, node, "the installation on %s stopped half-way: %s", node, reason).
-			WithRemedy(checks.RunHere(commands))
+			WithRemedy(remedy)
 	}
 
 	switch {
@@ -147,21 +149,23 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 
 	case len(data.Unfinished) > 0:
 		states := xslices.Map(data.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
-		return stoppedHalfWay(states[0], "dpkg --configure -a && apt-get -f install").
+		return stoppedHalfWay(states[0], completePackagesRemedy).
 			Got("%s", strings.Join(states, "\n")).
 			Want("installed")
 
 	case data.HasCore && !data.HasVersionFile:
-		reinstall := chooseByDistribution(result.node.OS, "apt-get install --reinstall carbonio-core",
-			"dnf reinstall carbonio-core")
+		reinstall := checks.Fixf("Reinstall carbonio-core.").RunHere("%s", shell.PerOS(
+			shell.Commandf("apt-get install --reinstall carbonio-core"),
+			shell.Commandf("dnf reinstall carbonio-core"),
+		))
 		return stoppedHalfWay("/opt/zextras/.version is missing, which comes with carbonio-core", reinstall)
 
 	case needsBootstrap && data.HasCore && data.Stage == "" && !data.HasServerName:
-		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrapCommands)
+		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrap)
 
 	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:
 		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateErrorDetail(data.Stage),
-			bootstrapCommands)
+			bootstrap)
 	}
 	return installationCheck.Pass(result, node, "the installation on %s was completed", node)
 }
@@ -195,16 +199,15 @@ func compareCarbonioEditions(input judgeInput) []checks.Finding {
 		}
 	}
 
-	var remedy checks.Remedy
+	install := shell.PerOS(shell.Commandf("apt-get install carbonio-advanced"), shell.Commandf("dnf install carbonio-advanced"))
+	remedy := checks.Fixf("Install carbonio-advanced on the mailstores that lack it, at a time when they may be restarted.")
 	for _, node := range withoutAdvanced {
-		os := input.scope.Vantage(node).OS
-		install := chooseByDistribution(os, "apt-get install carbonio-advanced", "dnf install carbonio-advanced")
-		remedy = remedy.Then(checks.RunOn(node, install))
+		remedy = remedy.RunOn(node, "%s", install)
 	}
 
 	finding := installationCheck.Fail(basis, target,
 		"carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(withoutAdvanced, ", ")).
-		WithRemedy(remedy, withoutAdvanced...).
+		WithRemedy(remedy).
 		CausedBy(xslices.Map(withoutAdvanced, installationCheck.Ref)...)
 	return []checks.Finding{finding}
 }

@@ -15,8 +15,9 @@ var sysctlConsistencyCheck = &checks.Check{
 	Title: "Nodes with the same components run the same kernel, with the same settings",
 	Why: "One of them takes over when another fails. A limit that was raised on one alone, or a kernel that was " +
 		"updated and never started, shows on the day when everything runs on the other.",
-	Manual:  "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
-	Remedy:  checks.Run("sysctl --system     # after the files in /etc/sysctl.d are the same on both; a new kernel needs a reboot"),
+	Manual: "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
+	Remedy: checks.Fixf("Make the files in /etc/sysctl.d the same on these nodes, and load them with sysctl --system. " +
+		"A new kernel needs a reboot, one node at a time."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Probes:  []checks.AnyProbe{sysctlProbe},
 }

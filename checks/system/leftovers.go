@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -18,7 +19,8 @@ var installLeftoversCheck = &checks.Check{
 	Why: "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and " +
 		"leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
 	Manual: "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
-	Remedy: checks.Advise("move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, or install the operating system anew"),
+	Remedy: checks.Fixf("Move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, " +
+		"or reinstall the operating system."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"),
 		platform.SourceServiceDiscoverRepo.WithDetail("setup"),
@@ -92,11 +94,12 @@ func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 		return installLeftoversCheck.Pass(result, result.Vantage, "no configuration of an earlier installation is left")
 	}
 
-	dirs := strings.Join(xslices.Filter(carbonioDataDirs, exists), " ")
-	moveAway := "for d in " + dirs + "; do [ ! -e $d ] || mv -T --backup=numbered $d $d.old; done"
-	remedy := checks.Advise(
-		"unless this node should keep its old data; first unmount what is mounted on or below these folders").
-		Then(preinstallOnlyRemedy(result.node.OS, moveAway))
+	moves := xslices.Map(xslices.Filter(carbonioDataDirs, exists), func(dir string) shell.Command {
+		return unlessInstalled("mv -T --backup=numbered %s %s", dir, dir+".old")
+	})
+	remedy := checks.Fixf("Rename the old directories, unless this node should keep its data or Carbonio is installed by now. "+
+		"First unmount any disk in them.").
+		RunHere("%s", shell.Lines(moves...))
 
 	return installLeftoversCheck.Fail(result, result.Vantage,
 		"an earlier installation of Carbonio has left its configuration").

@@ -3,7 +3,6 @@ package system
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -21,7 +20,7 @@ var localeCheck = &checks.Check{
 		"look for. From 26.12 on the installer also refuses another LANGUAGE, and another locale in its own " +
 		"login, to which ssh forwards that of the control node.",
 	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
-	Remedy: checks.RunHere("localectl set-locale LANG=en_US.utf8"),
+	Remedy: checks.Fixf("Set the system locale to en_US.UTF-8.").RunHere("localectl set-locale LANG=en_US.UTF-8"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("locale"),
 		platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale, from 26.12"),
@@ -183,59 +182,6 @@ func (d localeData) systemLocaleFiles(os checks.OS) []localeFile {
 		return slices.Concat(ubuntu, rhel)
 	}
 	return ubuntu
-}
-
-// remedy returns the commands that fix every problem with the system locale.
-func (d localeData) remedy(os checks.OS) checks.Remedy {
-	var commands []string
-
-	files := d.systemLocaleFiles(os)
-	if len(files) > 1 {
-		// Restore /etc/default/locale as a link to /etc/locale.conf.
-		// Somebody replaced the link with a file, and the next boot would restore the link anyway.
-		commands = append(commands, "ln -sf ../locale.conf "+ubuntuLocalePath)
-	}
-	commands = append(commands,
-		removeLocaleOverridesCommands(slices.Concat(files, d.filesWithPath(etcEnvironmentPath)))...)
-
-	if !slices.ContainsFunc(d.Generated, isUSEnglishUTF8) {
-		if d.NoGenerator && !isRHEL(os) {
-			commands = append(commands, "apt-get install -y locales")
-		}
-		generate := chooseByDistribution(os, "locale-gen en_US.UTF-8", "dnf install -y glibc-langpack-en")
-		commands = append(commands, "locale -a | grep -qx en_US.utf8 || "+generate)
-	}
-
-	if len(files) != 1 || !isUSEnglishUTF8(files[0].Vars["LANG"]) {
-		setLang := chooseByDistribution(os, "update-locale LANG=en_US.UTF-8", "localectl set-locale LANG=en_US.utf8")
-		commands = append(commands, setLang)
-	}
-	return automatableLocaleRemedy(commands)
-}
-
-// automatableLocaleRemedy returns a remedy that runs the commands, and marks the remedy as safe to automate.
-func automatableLocaleRemedy(commands []string) checks.Remedy {
-	showState := "locale -a; grep -E 'LANG|LC_' " + strings.Join(localeFilePaths, " ")
-	return checks.RunHere(strings.Join(commands, "\n")).Automatable(showState)
-}
-
-// removeLocaleOverridesCommands returns commands that edit the given files to delete any variable that overrides the
-// system locale.
-func removeLocaleOverridesCommands(files []localeFile) []string {
-	var commands []string
-	for _, file := range files {
-		keys := xslices.Filter(slices.Sorted(maps.Keys(file.Vars)), func(key string) bool {
-			isOverride := key != "LANG" || file.Path == etcEnvironmentPath
-			isSafeName := strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
-			return isNonUSLocale(key, file.Vars[key]) && isOverride && isSafeName
-		})
-
-		if len(keys) > 0 && slices.Contains(localeFilePaths, file.Path) {
-			commands = append(commands,
-				fmt.Sprintf(`sed -i --follow-symlinks -E '/^\s*(export )?(%s)=/d' %s`, strings.Join(keys, "|"), file.Path))
-		}
-	}
-	return commands
 }
 
 // isUSEnglishUTF8 reports whether value is en_US.UTF-8 in any spelling that glibc accepts, such as en_US.utf8.

@@ -67,7 +67,7 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 			return localeCheck.Warn(result, result.Vantage, "%s names another language"+refused, key).
 				Got("%s=%s in %s", key, file.Vars[key], file.Path).
 				Want("no %s, or one of en_US", key).
-				WithRemedy(automatableLocaleRemedy(removeLocaleOverridesCommands(files))).
+				WithRemedy(disableOverridesRemedy(files)).
 				WithSources(source)
 		}
 	}
@@ -77,9 +77,9 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 		return pass
 	}
 
-	remedy := checks.Advise(
-		"ssh forwards the locale of the machine that you come from; there, before you log in again or run the playbook:").
-		Then(checks.Run(`unset LANGUAGE "${!LC_@}"; export LANG=en_US.UTF-8`))
+	remedy := checks.Fixf("Reset the locale on the machine that you log in from, because ssh forwards it. " +
+		"Then log in again, or run the playbook from that shell.").
+		Run(`unset LANGUAGE "${!LC_@}"` + "\nexport LANG=en_US.UTF-8")
 	return localeCheck.Warn(result, result.Vantage, "this SSH login has another locale than the system"+refused).
 		Got("%s=%s", key, result.data.Login[key]).
 		Want("en_US.UTF-8").

@@ -247,7 +247,7 @@ func TestObserve(t *testing.T) {
 		"sockets": {
 			kind: "sockets",
 			host: checks.Host{Machine: checkstest.FakeMachine{Sockets: []checks.Listener{listener}}},
-			want: []checks.Listener{listener},
+			want: []listenerData{{Listener: listener}},
 		},
 		"cpu": {kind: "cpu", host: checks.Host{Machine: checkstest.FakeMachine{Cores: 4}}, want: 4},
 		"memory": {

@@ -17,7 +17,8 @@ var osCheck = &checks.Check{
 	Why: "Packages exist only for the supported distributions. The playbooks distinguish nodes by component, " +
 		"not by operating system, and expect the same one everywhere.",
 	Manual: "cat /etc/os-release",
-	Remedy: checks.Advise("reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8 or 9 (from Carbonio 25.6 on)"),
+	Remedy: checks.Fixf("Reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8, " +
+		"or from Carbonio 25.6 on RHEL 9."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,
 		platform.SourceReleaseNotes.WithDetail("25.6.0"),
@@ -31,7 +32,7 @@ var archCheck = &checks.Check{
 	Title:  "The machine is x86_64",
 	Why:    "The package repository holds amd64 packages only.",
 	Manual: "uname -m",
-	Remedy: checks.Advise("move the node to an x86_64 machine"),
+	Remedy: checks.Fixf("Move the node to an x86_64 machine."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements2025,
 		platform.SourceManualPreliminaries.WithDetail("arch=amd64"),
@@ -44,7 +45,8 @@ var minimizedUbuntuCheck = &checks.Check{
 	Title:  "Ubuntu Server is not minimized",
 	Why:    "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
 	Manual: "ls /etc/update-motd.d/60-unminimize",
-	Remedy: checks.RunHere("unminimize     # if it is not found: apt-get install unminimize"),
+	Remedy: checks.Fixf("Restore the full Ubuntu Server. If the command is missing, install the package unminimize.").
+		RunHere("unminimize"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_ubuntu_installation"),
@@ -98,7 +100,7 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 		finding = osCheck.Warn(result, node, "%s is not listed as supported, though the playbooks handle it", name)
 	default:
 		finding = osCheck.Fail(result, node, "%s is not supported by Carbonio %s", name, release).
-			WithRemedy(checks.Advise("reinstall "+node+" with "+want), node)
+			WithRemedy(checks.Fixf("Reinstall %s with %s.", node, want))
 	}
 	return finding.Got("%s", name).Want("%s", want)
 }

@@ -18,7 +18,7 @@ var packageManagerCheck = &checks.Check{
 		"package was broken off earlier, apt tries that one again each time, and returns its error for any " +
 		"other.",
 	Manual: "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
-	Remedy: checks.RunHere("dpkg --configure -a && apt-get -f install"),
+	Remedy: completePackagesRemedy,
 	Sources: []platform.Source{
 		platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"),
 		platform.SourceManPages.WithDetail("dpkg(1)"),
@@ -58,7 +58,7 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 		holder := data.LockHolders[0]
 		return packageManagerCheck.Warn(result, node,
 			"packages are being installed or removed right now, by process %d (%s)", holder.PID, holder.Name).
-			WithRemedy(checks.Advise("wait until it has finished"))
+			WithRemedy(checks.Fixf("Wait until it has finished."))
 	}
 
 	if len(data.Broken) > 0 {

@@ -2,10 +2,8 @@ package system
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,7 +18,8 @@ var occupiedPortsCheck = &checks.Check{
 	Why: "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict " +
 		"and continues.",
 	Manual: "ss -Hlntup",
-	Remedy: checks.RunHere("ss -lntup     # as root; then disable the service of the process that has the port"),
+	Remedy: checks.Fixf("Find the process that has the port, then stop and disable its service.").
+		RunHere("ss -lntup").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript.WithDetail("checkPortConflicts"),
 		platform.SourceManualRequirements.WithDetail("network"),
@@ -31,30 +30,26 @@ var occupiedPortsCheck = &checks.Check{
 
 var socketsProbe = checks.NewLocalProbe("sockets", observeSockets)
 
-func observeSockets(ctx context.Context, host checks.Host) ([]checks.Listener, error) {
-	return host.Machine.Listeners(ctx)
-}
-
 // An occupiedPort is a port that Carbonio needs and that another program listens on.
 type occupiedPort struct {
 	required platform.Port
 	// label names the port in findings, as in "25/tcp".
 	label     string
-	listeners []checks.Listener
+	listeners []listenerData
 }
 
 // judgeOccupiedPorts returns a failure for each occupied port.
-func judgeOccupiedPorts(result nodeResult[[]checks.Listener]) []checks.Finding {
+func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
 	required := result.scope.Node(result.Vantage).ListeningPorts(result.node.Release)
 
 	var findings []checks.Finding
 	for _, port := range findOccupiedPorts(required, result.data) {
-		holder, remedy := port.describeProcessAndRemedy(result.node.OS)
+		holder := port.listeners[0].describeProcess()
 		findings = append(findings, occupiedPortsCheck.Fail(result, port.label,
 			"%s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
 			Got("%s", port.formatAddresses()).
 			Want("free").
-			WithRemedy(remedy).
+			WithRemedy(port.listeners[0].stopRemedy()).
 			CausedBy(port.conflictingProgramRefs()...))
 	}
 
@@ -81,8 +76,8 @@ func componentNameForPort(port platform.Port) string {
 const selfProcessName = "carbonio-check"
 
 // findOccupiedPorts returns the required ports that the listeners block, ordered by number. It sorts listeners in place.
-func findOccupiedPorts(required []platform.Port, listeners []checks.Listener) []occupiedPort {
-	slices.SortStableFunc(listeners, func(a, b checks.Listener) int {
+func findOccupiedPorts(required []platform.Port, listeners []listenerData) []occupiedPort {
+	slices.SortStableFunc(listeners, func(a, b listenerData) int {
 		return cmp.Or(
 			cmp.Compare(a.Port, b.Port),
 			cmp.Compare(a.Protocol, b.Protocol),
@@ -93,7 +88,7 @@ func findOccupiedPorts(required []platform.Port, listeners []checks.Listener) []
 
 	var occupied []occupiedPort
 	for _, listener := range listeners {
-		i := slices.IndexFunc(required, func(port platform.Port) bool { return listenerBlocksPort(listener, port) })
+		i := slices.IndexFunc(required, func(port platform.Port) bool { return listenerBlocksPort(listener.Listener, port) })
 		if i < 0 || listener.Process == selfProcessName {
 			continue
 		}
@@ -131,46 +126,28 @@ func listenerBlocksPort(listener checks.Listener, port platform.Port) bool {
 // known to conflict with Carbonio, and nil otherwise. That finding is the root cause, because the program has to be
 // removed anyway.
 func (p occupiedPort) conflictingProgramRefs() []checks.FindingRef {
-	process := p.listeners[0].Process
 	for _, program := range conflictingPrograms {
-		if process != "" && (program.ownsProcess(process) || program.listener == process) {
+		if program.ownsListener(p.listeners[0]) {
 			return []checks.FindingRef{conflictingSoftwareCheck.Ref(program.name)}
 		}
 	}
 	return nil
 }
 
-// describeProcessAndRemedy returns a description of the process that holds the port, and a remedy that stops that
-// process. The remedy looks the process up again, so it does nothing once the port is free.
-func (p occupiedPort) describeProcessAndRemedy(os checks.OS) (checks.Text, checks.Remedy) {
-	listener := p.listeners[0]
-	holder := checks.Textf("%s (pid %d)", cmp.Or(listener.Process, "a process"), listener.PID)
-
-	listSockets := fmt.Sprintf("ss -Hlntup 'sport = :%d'", listener.Port)
-	findByHand := checks.RunHere(listSockets + "     # as root; then disable the service of that process").Repeatable()
-
+// describeProcess returns the words for the listening process in a message.
+func (l listenerData) describeProcess() checks.Text {
 	switch {
-	case listener.PID == 0:
-		return checks.Textf("a process that only root can see"), findByHand
-	case !checks.IsShellSafe(listener.Process):
-		return holder, findByHand
-	case listener.Process == "systemd":
-		listUnits := fmt.Sprintf("systemctl list-sockets --full --no-legend | awk '$1 ~ /:%d$/ {print $2}'", listener.Port)
-		return checks.Textf("systemd, for a socket unit"), preinstallOnlyRemedy(os, listUnits+disableUnitsPipeSuffix)
+	case l.PID == 0:
+		return checks.Textf("a process that only root can see")
+	case l.Process == systemdProcessName:
+		return checks.Textf("systemd, for a socket unit")
 	}
-
-	listUnits := listSockets + ` | grep -oP '"` + regexp.QuoteMeta(listener.Process) + `",pid=\K\d+' | xargs -r ps -o unit=`
-	if listener.Process == "postgres" {
-		// Turn a unit name such as postgresql@16-main into postgresql. On Ubuntu, postgresql@16-main cannot be
-		// disabled, so the remedy disables postgresql.service, which starts that unit.
-		listUnits += " | sed 's/@.*//'"
-	}
-	return holder, preinstallOnlyRemedy(os, listUnits+disableUnitsPipeSuffix)
+	return checks.Textf("%s (pid %d)", cmp.Or(l.Process, "a process"), l.PID)
 }
 
 // formatAddresses returns the distinct addresses on which the port is in use, separated by commas.
 func (p occupiedPort) formatAddresses() string {
-	addresses := xslices.Map(p.listeners, func(listener checks.Listener) string {
+	addresses := xslices.Map(p.listeners, func(listener listenerData) string {
 		return netip.AddrPortFrom(listener.Address, uint16(listener.Port)).String()
 	})
 	return strings.Join(slices.Compact(addresses), ", ")

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -17,8 +18,7 @@ var carbonioReleaseCheck = &checks.Check{
 		"understand each other. This version of carbonio-check does not know the ports, services and " +
 		"requirements of a newer release.",
 	Manual: "cat /opt/zextras/.version     # on every node",
-	Remedy: checks.Advise("on the nodes that are behind, in the order of the release notes").
-		Then(checks.Run("apt-get update && apt-get dist-upgrade     # RHEL: dnf upgrade")),
+	Remedy: upgradeAdvice,
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes,
 		platform.SourcePolicy.WithDetail("another patch release is a warning"),
@@ -74,7 +74,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 	finding := check.Warn(checks.Inferred(""), "Carbonio "+newest.String(),
 		"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows",
 		newest, platform.Newest).
-		WithRemedy(checks.Advise("on the machine that judges, install a newer carbonio-check"))
+		WithRemedy(checks.Fixf("Install a newer carbonio-check on the machine that writes the report."))
 	return []checks.Finding{finding}
 }
 
@@ -109,7 +109,7 @@ func compareCarbonioReleases(input judgeInput) []checks.Finding {
 	}
 
 	return xslices.Map(comparison.judge(input, nodes), func(finding checks.Finding) checks.Finding {
-		return finding.WithRemedy(upgradeCarbonioRemedy(outdated), nodeNames(outdated)...)
+		return finding.WithRemedy(upgradeCarbonioRemedy(outdated))
 	})
 }
 
@@ -121,12 +121,16 @@ func carbonioReleaseName(node checks.Vantage) string {
 	return "Carbonio " + node.Release.String()
 }
 
-// upgradeCarbonioRemedy returns the commands that upgrade each of the nodes to the newest release.
+// upgradeAdvice has no command that upgrades, because an upgrade needs backups and the manual steps of its release.
+var upgradeAdvice = checks.Fixf("Upgrade the nodes that are behind, after a backup and in the order of the release notes.")
+
+// upgradeCarbonioRemedy returns upgradeAdvice, with the command that lists the pending upgrades of each node.
 func upgradeCarbonioRemedy(nodes []checks.Vantage) checks.Remedy {
-	var remedy checks.Remedy
+	listUpgrades := shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf list --upgrades"))
+
+	remedy := upgradeAdvice
 	for _, node := range nodes {
-		command := chooseByDistribution(node.OS, "apt-get update && apt-get dist-upgrade", "dnf upgrade")
-		remedy = remedy.Then(checks.RunOn(node.Node, command+"     # in the order of the release notes"))
+		remedy = remedy.RunOn(node.Node, "%s", listUpgrades)
 	}
-	return remedy
+	return remedy.Repeatable()
 }

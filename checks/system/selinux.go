@@ -16,12 +16,12 @@ var selinuxCheck = &checks.Check{
 	Why: "Carbonio has no SELinux policy: when SELinux is enforcing, it denies Carbonio's services their " +
 		"sockets and their files below /opt/zextras.",
 	Manual:  "getenforce; grep ^SELINUX= /etc/selinux/config",
-	Remedy:  checks.RunHere("setenforce 0\n" + setPermissiveCommand),
+	Remedy:  checks.Fixf("Make SELinux permissive, now and after a reboot.").RunHere("setenforce 0\n" + setPermissiveCommand),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
 }
 
-const setPermissiveCommand = "sed -i 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config"
+const setPermissiveCommand = "sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config"
 
 var selinuxProbe = checks.NewLocalProbe("selinux", observeSELinux)
 
@@ -83,14 +83,13 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 	case data.Current == "enforcing":
 		return selinuxCheck.Fail(result, result.Vantage, "SELinux is enforcing").
 			Got("getenforce: Enforcing").
-			Want("permissive or disabled").
-			WithRemedy(checks.RunHere("setenforce 0\n" + setPermissiveCommand))
+			Want("permissive or disabled")
 
 	case data.Config == "enforcing" && !isOverriddenAtBoot:
 		return selinuxCheck.Warn(result, result.Vantage, "SELinux will be enforcing after the next reboot").
 			Got("SELINUX=enforcing in /etc/selinux/config").
 			Want("SELINUX=permissive or disabled").
-			WithRemedy(checks.RunHere(setPermissiveCommand))
+			WithRemedy(checks.Fixf("Make SELinux permissive after a reboot too.").RunHere(setPermissiveCommand))
 
 	case data.Current == "" && result.Proof().IsComplete():
 		return selinuxCheck.Unknown(result, result.Vantage, "getenforce prints no mode")

@@ -2,7 +2,6 @@ package system
 
 import (
 	"context"
-	"fmt"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
@@ -13,7 +12,7 @@ var cpuCheck = &checks.Check{
 	Title:   "The node has the CPUs that its components need",
 	Why:     "With fewer, the services of a node start so slowly that their first setup times out.",
 	Manual:  "nproc",
-	Remedy:  checks.Advise("give the machine more CPUs, or set policy.profiles to what was agreed with Zextras"),
+	Remedy:  checks.Fixf("Give the machine more CPUs, or set policy.profiles to what was agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{cpuProbe},
 }
@@ -24,7 +23,7 @@ var memoryCheck = &checks.Check{
 	Why: "The Java heap, MariaDB and PostgreSQL each take a share, and some twenty services use the rest. The " +
 		"kernel keeps a part: 16 GB show as 15.6 GiB or less, so up to 10 % less still passes.",
 	Manual:  "free -h",
-	Remedy:  checks.Advise("give the machine more memory, or set policy.profiles to what was agreed with Zextras"),
+	Remedy:  checks.Fixf("Give the machine more memory, or set policy.profiles to what was agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{memoryProbe},
 }
@@ -73,11 +72,11 @@ func judgeCPU(result nodeResult[int]) checks.Finding {
 		return cpuCheck.Skip(result, node, "policy.profiles has no size for the components of this node")
 
 	case cpus < profile.CPUs:
-		advice := fmt.Sprintf("give %s %d CPUs, or set policy.profiles to what was agreed with Zextras", node, profile.CPUs)
+		advice := checks.Fixf("Give %s %d CPUs, or set policy.profiles to what was agreed with Zextras.", node, profile.CPUs)
 		return cpuCheck.Warn(result, node, "the node has fewer CPUs than its components need").
 			Got("%d", cpus).
 			Want("%d (%s)", profile.CPUs, profile.Name).
-			WithRemedy(checks.Advise(advice), node)
+			WithRemedy(advice)
 	}
 	return cpuCheck.Pass(result, node, "the node has %d CPUs", cpus)
 }
@@ -89,24 +88,24 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 
 	switch {
 	case result.scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
-		advice := fmt.Sprintf("give %s %g GB of memory", node, max(profile.MemoryGB, minCarbonioFilesMemoryGB))
+		advice := checks.Fixf("Give %s %g GB of memory.", node, max(profile.MemoryGB, minCarbonioFilesMemoryGB))
 		return memoryCheck.Fail(result, node,
 			"Files needs 4 GB to start, and its node at least %d GB", minCarbonioFilesMemoryGB).
 			Got("%s", memory).
 			Want("at least %d GB", minCarbonioFilesMemoryGB).
 			WithSources(platform.SourceManualRequirements).
-			WithRemedy(checks.Advise(advice), node)
+			WithRemedy(advice)
 
 	case profile.MemoryGB == 0:
 		return memoryCheck.Skip(result, node, "policy.profiles has no size for the components of this node")
 
 	case isBelowNominalMemory(memoryBytes, profile.MemoryGB):
-		advice := fmt.Sprintf(
-			"give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras", node, profile.MemoryGB)
+		advice := checks.Fixf(
+			"Give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras.", node, profile.MemoryGB)
 		return memoryCheck.Warn(result, node, "the node has less memory than its components need").
 			Got("%s", memory).
 			Want("%g GB (%s)", profile.MemoryGB, profile.Name).
-			WithRemedy(checks.Advise(advice), node)
+			WithRemedy(advice)
 	}
 	return memoryCheck.Pass(result, node, "the node has %s of memory", memory)
 }

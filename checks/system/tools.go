@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -18,8 +19,9 @@ var requiredToolsCheck = &checks.Check{
 	Why: "Ansible runs Python on every node, and Carbonio's own tools are Perl. ansible-core 2.17 and newer " +
 		"fail with the Python 3.6 of RHEL 8.",
 	Manual: "python3 --version; perl --version",
-	Remedy: checks.RunHere("apt-get install -y python3 perl     # Ubuntu\n" +
-		"dnf install -y python3 perl         # RHEL"),
+	Remedy: checks.Fixf("Install Python 3 and Perl.").
+		Do(fix.InstallPackage{Name: "python3"}).
+		Do(fix.InstallPackage{Name: "perl"}),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,
 		platform.SourceReleaseNotes.WithDetail("ZCT-1937"),
@@ -105,7 +107,7 @@ func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 	case len(tool.MissingLibraries) > 0:
 		return requiredToolsCheck.Fail(result, tool.Name,
 			"%s does not start: %s is missing", tool.Path, strings.Join(tool.MissingLibraries, ", ")).
-			WithRemedy(checks.RunHere("dnf install -y libbsd"))
+			WithRemedy(checks.Fixf("Install the library that netcat needs.").RunHere("dnf install -y libbsd"))
 
 	case tool.Name == "netcat" && tool.Err.Code != "":
 		return requiredToolsCheck.Unknown(result, tool.Name, "could not check whether %s starts: %s", tool.Path, tool.Err)
@@ -118,9 +120,8 @@ func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 			"could not check whether %s is installed: %s", tool.Name, tool.Err)
 
 	case tool.Path == "":
-		install := chooseByDistribution(result.node.OS, "apt-get", "dnf") + " install -y " + tool.Name
 		return requiredToolsCheck.Fail(result, tool.Name, "%s is not installed", tool.Name).
-			WithRemedy(checks.RunHere(install), tool.Name)
+			WithRemedy(checks.Fixf("Install %s.", tool.Name).Do(fix.InstallPackage{Name: tool.Name}))
 
 	case tool.Name == "python3":
 		return judgePythonVersion(result, tool)
@@ -139,7 +140,8 @@ func judgePythonVersion(basis checks.Basis, python toolData) checks.Finding {
 			"Python %s is too old for ansible-core 2.17 and newer", python.Version).
 			Got("%s %s", python.Path, python.Version).
 			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
-			WithRemedy(checks.Advise("on the control node").Then(checks.Run("pip install 'ansible-core>=2.15.13,<2.17'")))
+			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run this in the virtual environment of Ansible.").
+				Run("pip install 'ansible-core>=2.15.13,<2.17'"))
 	}
 	return requiredToolsCheck.Pass(basis, python.Name, "Python %s is installed", python.Version)
 }

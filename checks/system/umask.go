@@ -21,7 +21,8 @@ var umaskCheck = &checks.Check{
 		"repository. With a umask of 027, as hardening guides ask for, only root can read them, and Patroni " +
 		"runs as postgres.",
 	Manual: "ssh root@svc1.example.com umask     # 0022",
-	Remedy: checks.RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc     # set 022 there until Carbonio is installed").Repeatable(),
+	Remedy: checks.Fixf("Find where root's umask is set, and make it 022 until Carbonio is installed.").
+		RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_patroni"),
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
@@ -161,8 +162,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 			"root's umask is %s: Patroni cannot read the configuration that the playbook writes", octal)
 	}
 
-	edit := fmt.Sprintf(
-		`sed -i -E '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s     # until Carbonio is installed; holds from the next login`,
-		data.Bits, data.File)
-	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(checks.RunHere(edit), data.File)
+	remedy := checks.Fixf("Set the umask to 022 until Carbonio is installed, and log in again.").
+		RunHere(`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
+	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(remedy)
 }

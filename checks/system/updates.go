@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -24,8 +25,9 @@ var autoUpdatesCheck = &checks.Check{
 		"a library that was updated: after one for OpenSSL, the databases and mailstores of all nodes.",
 	Manual: "apt-config dump | grep -E 'Unattended-Upgrade::(Allowed|Origins|Automatic-Reboot|Package-Blacklist)'\n" +
 		"grep -r '^.nrconf{restart}' /etc/needrestart     # on Ubuntu 24.04, without it: automatically\n" +
-		"systemctl is-enabled apt-daily-upgrade.timer     # RHEL: dnf-automatic.timer, and /etc/dnf/automatic.conf",
-	Remedy: checks.RunHere(aptExcludeCarbonioCommand).Repeatable(),
+		"systemctl is-enabled apt-daily-upgrade.timer     # on Ubuntu\n" +
+		"systemctl is-enabled dnf-automatic.timer; cat /etc/dnf/automatic.conf     # on RHEL",
+	Remedy: excludeCarbonioRemedy,
 	Sources: []platform.Source{
 		platform.SourceUbuntuUpdatesDocs,
 		platform.SourceUbuntuNeedrestartNotice,
@@ -102,40 +104,51 @@ func requirePackageDatabase(host checks.Host) error {
 	return errors.New("neither dpkg nor rpm is there")
 }
 
-// These commands keep automatic updates on, but exclude Carbonio or turn off the restarts.
+// These remedies keep automatic updates on, but exclude Carbonio or turn off the restarts.
 // A new file is enough for apt, which reads its configuration files in order and appends to lists.
-const (
-	aptExcludeCarbonioCommand = `echo 'Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };' > /etc/apt/apt.conf.d/90carbonio`
-	needrestartExcludeCommand = `echo '$nrconf{override_rc}{qr(^(carbonio|service-discover|patroni|postgresql|kafka|zookeeper))} = 0;' > /etc/needrestart/conf.d/carbonio.conf`
-	aptNoRebootCommand        = `echo 'Unattended-Upgrade::Automatic-Reboot "false";' > /etc/apt/apt.conf.d/91carbonio`
-	dnfSecurityOnlyCommand    = `sed -i -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /` + dnfAutomaticPath
-	dnfNoRebootCommand        = `sed -i 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /` + dnfAutomaticPath
+var (
+	excludeCarbonioRemedy = checks.Fixf("%s", shell.PerOS(
+		shell.Sentencef("Exclude Carbonio and its database from automatic updates."),
+		shell.Sentencef("Limit automatic updates to security updates, which never include Carbonio."),
+	)).RunHere("%s", shell.PerOS(
+		shell.Commandf(`echo 'Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };' > /etc/apt/apt.conf.d/90carbonio`),
+		shell.Commandf(`sed -i -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /`+dnfAutomaticPath),
+	)).Repeatable()
+
+	disableRebootRemedy = checks.Fixf("Turn off the reboot after automatic updates.").RunHere("%s", shell.PerOS(
+		shell.Commandf(`echo 'Unattended-Upgrade::Automatic-Reboot "false";' > /etc/apt/apt.conf.d/91carbonio`),
+		shell.Commandf(`sed -i 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
+	)).Repeatable()
+
+	disableRestartsRemedy = checks.Fixf("Keep needrestart from restarting Carbonio's services.").RunHere(
+		`echo '$nrconf{override_rc}{qr(^(carbonio|service-discover|patroni|postgresql|kafka|zookeeper))} = 0;' > /etc/needrestart/conf.d/carbonio.conf`,
+	).Repeatable()
 )
 
 // judgeAutoUpdates returns a warning for each unwanted effect of automatic updates, or one pass.
 func judgeAutoUpdates(result nodeResult[autoUpdateData]) []checks.Finding {
-	node, os, data := result.Vantage, result.node.OS, result.data
+	node, data := result.Vantage, result.data
 	var findings []checks.Finding
 
 	if data.UpgradeSetting != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "upgrade of "+node,
 			"%s upgrades Carbonio by itself, as soon as there is a newer release", node).
 			Got("%s", data.UpgradeSetting).
-			WithRemedy(checks.RunHere(chooseByDistribution(os, aptExcludeCarbonioCommand, dnfSecurityOnlyCommand)).Repeatable()))
+			WithRemedy(excludeCarbonioRemedy))
 	}
 
 	if data.RebootTime != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "restart of "+node,
 			"%s reboots automatically after updates, possibly at the same time as other nodes", node).
 			Got("at: %s", data.RebootTime).
-			WithRemedy(checks.RunHere(chooseByDistribution(os, aptNoRebootCommand, dnfNoRebootCommand)).Repeatable()))
+			WithRemedy(disableRebootRemedy))
 	}
 
 	if data.RestartSetting != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "services of "+node,
 			"%s restarts Carbonio's services automatically after updates, possibly at the same time as other nodes", node).
 			Got("needrestart: %s", data.RestartSetting).
-			WithRemedy(checks.RunHere(needrestartExcludeCommand).Repeatable()))
+			WithRemedy(disableRestartsRemedy))
 	}
 
 	if len(findings) == 0 {

@@ -15,8 +15,11 @@ var userCheck = &checks.Check{
 	Title: "No user zextras exists before the installation",
 	Why: "The packages create the user with its home, shell and limits; one that already exists keeps its own, " +
 		"and the services do not start.",
-	Manual:  "grep ^zextras: /etc/passwd",
-	Remedy:  checks.Advise("remove the user zextras, or rename it if somebody uses it"),
+	Manual: "grep ^zextras: /etc/passwd",
+	Remedy: checks.Fixf("Rename the user zextras and its group, unless Carbonio is installed by now. "+
+		"If somebody logs in as zextras, adapt sudoers and sshd_config first.").
+		RunHere("%s", unlessInstalled("usermod --login zextras-old zextras")).
+		RunHere("%s", unlessInstalled("groupmod --new-name zextras-old zextras")),
 	Sources: []platform.Source{platform.SourceManualRequirements},
 	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{userProbe},
@@ -63,9 +66,7 @@ func judgeUser(result nodeResult[passwdEntry]) checks.Finding {
 		return userCheck.Pass(result, result.Vantage, "no user zextras exists")
 	}
 
-	const removeUser = "userdel zextras     # or, if somebody uses it: usermod -l zextras-old zextras"
 	return userCheck.Fail(result, result.Vantage, "the user zextras already exists").
 		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
-		Want("no such user in /etc/passwd").
-		WithRemedy(preinstallOnlyRemedy(result.node.OS, removeUser))
+		Want("no such user in /etc/passwd")
 }

@@ -1,0 +1,151 @@
+package clock
+
+// ansible.builtin has no module for timedatectl, and systemd-timedated does not notice a change of its files. So these
+// actions run timedatectl, after a task that only previews the change. The preview gives --diff its output, and tells
+// whether the command is needed.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+)
+
+// startTimeService starts a time service, and enables it at boot. The zero value starts the one that systemd prefers.
+type startTimeService struct {
+	// Package is installed first, unless it is empty.
+	Package string
+	Unit    string
+}
+
+// Command implements [checks.Action]. It is a single line, so that advice can quote it.
+func (a startTimeService) Command() shell.Command {
+	if a.Unit == "" {
+		return shell.Commandf("timedatectl set-ntp true")
+	}
+
+	var install shell.Command
+	if a.Package != "" {
+		install = fix.InstallPackage{Name: a.Package}.Command()
+	}
+	return shell.Join(" && ", install, fix.EnableUnit{Unit: a.Unit, Now: true}.Command())
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a startTimeService) Automation() checks.Automation {
+	var tasks []checks.Task
+	if a.Package != "" {
+		tasks = fix.InstallPackage{Name: a.Package}.Automation().Tasks
+	}
+
+	if a.Unit != "" {
+		tasks = slices.Concat(tasks, fix.EnableUnit{Unit: a.Unit, Now: true}.Automation().Tasks)
+	} else {
+		query := checks.Task{
+			Name:   "Find out whether a time service is enabled",
+			Module: "ansible.builtin.command",
+			Args:   map[string]checks.TaskValue{"cmd": checks.TaskText("timedatectl show --property NTP --value")},
+			Keywords: map[string]checks.TaskValue{
+				"check_mode":   checks.TaskFlag(false),
+				"register":     checks.TaskText("preview"),
+				"changed_when": checks.TaskExpression("preview.stdout != 'yes'"),
+			},
+		}
+		tasks = []checks.Task{query, timedatectlTask("Start the time service", "set-ntp", "true")}
+	}
+	return checks.Automation{Tasks: tasks, OnlyBeforeInstallation: true}
+}
+
+// setTimeZone sets the system's time zone. Its tasks expect /etc/localtime to be a link.
+type setTimeZone struct{ Zone string }
+
+// Command implements [checks.Action].
+func (a setTimeZone) Command() shell.Command {
+	return shell.Commandf("timedatectl set-timezone %s", a.Zone)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a setTimeZone) Automation() checks.Automation {
+	link := checks.Task{
+		Name:   "Preview the new time zone",
+		Module: "ansible.builtin.file",
+		Args: map[string]checks.TaskValue{
+			"path":   checks.TaskText("/etc/localtime"),
+			"src":    checks.TaskText("../usr/share/zoneinfo/" + a.Zone),
+			"state":  checks.TaskText("link"),
+			"follow": checks.TaskFlag(false),
+		},
+	}
+	return checks.Automation{
+		Tasks: []checks.Task{asPreview(link), timedatectlTask("Set the time zone", "set-timezone", a.Zone)},
+	}
+}
+
+// setHardwareClockToUTC rewrites the hardware clock in UTC. The system clock does not change.
+type setHardwareClockToUTC struct{}
+
+// Command implements [checks.Action].
+func (setHardwareClockToUTC) Command() shell.Command {
+	return shell.Commandf("timedatectl set-local-rtc 0")
+}
+
+// Automation implements [checks.AutomatableAction].
+func (setHardwareClockToUTC) Automation() checks.Automation {
+	edit := checks.Task{
+		Name:   "Preview the hardware clock's new mode",
+		Module: "ansible.builtin.lineinfile",
+		Args: map[string]checks.TaskValue{
+			"path":  checks.TaskText("/etc/adjtime"),
+			"line":  checks.TaskText("LOCAL"),
+			"state": checks.TaskText("absent"),
+		},
+	}
+	return checks.Automation{
+		Tasks: []checks.Task{asPreview(edit), timedatectlTask("Set the hardware clock to UTC", "set-local-rtc", "0")},
+	}
+}
+
+// asPreview returns the task in a form that reports its change, but never makes it.
+func asPreview(task checks.Task) checks.Task {
+	task.Keywords = map[string]checks.TaskValue{"check_mode": checks.TaskFlag(true), "register": checks.TaskText("preview")}
+	return task
+}
+
+// timedatectlTask returns a task that runs timedatectl if the preview before it has reported a change.
+func timedatectlTask(name, verb, value string) checks.Task {
+	return checks.Task{
+		Name:   name,
+		Module: "ansible.builtin.command",
+		Args:   map[string]checks.TaskValue{"argv": checks.TaskList{"timedatectl", verb, value}},
+		Keywords: map[string]checks.TaskValue{
+			"when":         checks.TaskExpression("preview is changed"),
+			"changed_when": checks.TaskFlag(true),
+		},
+	}
+}
+
+// insertTimeSection inserts the header [Time] above the time servers that stand outside that section.
+type insertTimeSection struct{ Path string }
+
+// Command implements [checks.Action]. The script keeps the last header in sed's hold space.
+func (a insertTimeSection) Command() shell.Command {
+	return shell.Commandf(
+		`sed -E -i --follow-symlinks '/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}' %s`,
+		a.Path)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a insertTimeSection) Automation() checks.Automation {
+	const (
+		otherSection = `(?:\A|^[ \t]*\[(?!Time\]).*\n)(?:(?![ \t]*\[).*\n)*?`
+		serverLine   = `[ \t]*(?:NTP|FallbackNTP|Servers)[ \t]*=`
+	)
+
+	return checks.Automation{
+		Tasks: []checks.Task{
+			fix.ReplaceTask("Insert the section header", a.Path, "("+otherSection+")("+serverLine+")", `\g<1>[Time]\n\g<2>`),
+		},
+		Preconditions: []checks.Precondition{{Path: a.Path, Pattern: "^" + serverLine, Expected: "it names time servers"}},
+	}
+}

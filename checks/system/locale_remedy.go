@@ -1,0 +1,173 @@
+package system
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+// remedy returns the steps that fix every problem with the system locale.
+func (d localeData) remedy(os checks.OS) checks.Remedy {
+	files := d.systemLocaleFiles(os)
+	remedy := disableOverridesRemedy(slices.Concat(files, d.filesWithPath(etcEnvironmentPath)))
+
+	if !slices.ContainsFunc(d.Generated, isUSEnglishUTF8) {
+		remedy = remedy.Then(d.generateLocaleRemedy(os))
+	}
+
+	if len(files) == 0 {
+		files = []localeFile{{Path: chooseByDistribution(os, ubuntuLocalePath, rhelLocalePath)}}
+	}
+	for _, file := range files {
+		if lang := file.Vars["LANG"]; !isUSEnglishUTF8(lang) {
+			action := setSystemLocale{Path: file.Path, Observed: lang}
+			remedy = remedy.Then(checks.Fixf("Set the system locale in %s.", file.Path).Automate(action))
+		}
+	}
+	return remedy
+}
+
+func (d localeData) generateLocaleRemedy(os checks.OS) checks.Remedy {
+	if isRHEL(os) {
+		return checks.Fixf("Install the locale en_US.UTF-8.").Automate(fix.InstallPackage{Name: "glibc-langpack-en"})
+	}
+
+	remedy := checks.Fixf("Generate the locale en_US.UTF-8.")
+	if d.NoGenerator {
+		remedy = remedy.Automate(fix.InstallPackage{Name: "locales"})
+	}
+	return remedy.Automate(generateLocale{})
+}
+
+// disableOverridesRemedy returns the steps that comment out each variable that overrides the system locale.
+func disableOverridesRemedy(files []localeFile) checks.Remedy {
+	var remedy checks.Remedy
+	for _, file := range files {
+		overrides := maps.Clone(file.Vars)
+		maps.DeleteFunc(overrides, func(key, value string) bool {
+			isSystemLocale := key == "LANG" && file.Path != etcEnvironmentPath
+			isValidName := strings.Trim(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == ""
+			return isSystemLocale || !isValidName || !isNonUSLocale(key, value)
+		})
+
+		if len(overrides) > 0 {
+			action := commentOutVariables{Path: file.Path, Observed: overrides}
+			remedy = remedy.Then(checks.Fixf("Comment out the other locales in %s.", file.Path).Automate(action))
+		}
+	}
+	return remedy
+}
+
+// generateLocale compiles en_US.UTF-8 on Ubuntu. The program locale-gen also enables it in /etc/locale.gen.
+type generateLocale struct{}
+
+// Command implements [checks.Action].
+func (generateLocale) Command() shell.Command {
+	return shell.Commandf("locale-gen --keep-existing en_US.UTF-8")
+}
+
+// Automation implements [checks.AutomatableAction]. ansible.builtin has no module for locales.
+func (generateLocale) Automation() checks.Automation {
+	return checks.Automation{Tasks: []checks.Task{{
+		Name:   "Generate the locale, and enable it in /etc/locale.gen",
+		Module: "ansible.builtin.command",
+		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText("locale-gen --keep-existing en_US.UTF-8")},
+		Keywords: map[string]checks.TaskValue{
+			"register":     checks.TaskText("locale_gen"),
+			"changed_when": checks.TaskExpression("'en_US.UTF-8...' in locale_gen.stdout"),
+		},
+	}}}
+}
+
+// setSystemLocale sets LANG to en_US.UTF-8 in one of the system's locale files.
+type setSystemLocale struct {
+	Path string
+	// Observed is the current value of LANG. It is empty if the file has none.
+	Observed string
+}
+
+// Command implements [checks.Action].
+func (a setSystemLocale) Command() shell.Command {
+	ubuntu := shell.Commandf("update-locale LANG=en_US.UTF-8")
+	if a.Path != ubuntuLocalePath {
+		ubuntu = shell.Commandf("update-locale --locale-file %s LANG=en_US.UTF-8", a.Path)
+	}
+	return shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a setSystemLocale) Automation() checks.Automation {
+	if !shell.IsHarmless(a.Observed) {
+		return checks.Automation{}
+	}
+
+	return checks.Automation{
+		Tasks: []checks.Task{{
+			Name:   "Set the system locale",
+			Module: "ansible.builtin.lineinfile",
+			Args: map[string]checks.TaskValue{
+				"path":   checks.TaskText(a.Path),
+				"regexp": checks.TaskText(assignmentPattern("LANG")),
+				"line":   checks.TaskText("LANG=en_US.UTF-8"),
+				"create": checks.TaskFlag(true),
+				"mode":   checks.TaskText("0644"),
+				"backup": checks.TaskFlag(true),
+			},
+		}},
+		Preconditions: []checks.Precondition{requireVariable(a.Path, "LANG", a.Observed)},
+	}
+}
+
+// commentOutVariables turns the lines that set some variables into comments.
+type commentOutVariables struct {
+	Path string
+	// Observed holds the current values by name.
+	Observed map[string]string
+}
+
+func (a commentOutVariables) names() []string { return slices.Sorted(maps.Keys(a.Observed)) }
+
+// Command implements [checks.Action].
+func (a commentOutVariables) Command() shell.Command {
+	names := xslices.Map(a.names(), func(name string) shell.Command { return shell.Commandf("%s", name) })
+	return shell.Commandf(`sed -E -i --follow-symlinks 's/^\s*(export )?(%s)=/# &/' %s`, shell.Join("|", names...), a.Path)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a commentOutVariables) Automation() checks.Automation {
+	if !shell.IsHarmless(slices.Collect(maps.Values(a.Observed))...) {
+		return checks.Automation{}
+	}
+
+	pattern := assignmentPattern("(" + strings.Join(a.names(), "|") + ")")
+	return checks.Automation{
+		Tasks: []checks.Task{fix.ReplaceTask("Comment out other locales", a.Path, pattern, `# \g<0>`)},
+		Preconditions: xslices.Map(a.names(), func(name string) checks.Precondition {
+			return requireVariable(a.Path, name, a.Observed[name])
+		}),
+	}
+}
+
+// assignmentPattern returns the regular expression of Python for the start of a line that sets a variable.
+func assignmentPattern(namePattern string) string { return `^[ \t]*(export )?` + namePattern + "=" }
+
+// requireVariable returns the precondition that a locale variable is unset, as observed, or en_US.UTF-8.
+// Only its last assignment counts.
+func requireVariable(path, name, observed string) checks.Precondition {
+	assignment := assignmentPattern(name)
+	allowedValue := `["']?(` + regexp.QuoteMeta(observed) + `|en_US\.(UTF-8|utf8))["']?\s*$`
+
+	return checks.Precondition{
+		Path:         path,
+		Pattern:      assignment + `(?!` + allowedValue + `)(?![\s\S]*` + assignment + `)`,
+		MustNotMatch: true,
+		Expected:     name + " is " + cmp.Or(observed, "unset") + " or en_US.UTF-8",
+	}
+}

@@ -1,0 +1,159 @@
+package system
+
+// This file finds the systemd unit behind a listening socket, and decides whether that unit may be stopped.
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
+)
+
+// listenerData is a listening socket, together with the systemd unit that owns it.
+type listenerData struct {
+	checks.Listener
+	// Unit is the service, scope or socket unit. It is empty if it is unknown, as in observations of 0.3.0.
+	Unit string `json:"unit,omitempty"`
+	// OtherProcesses holds the names of the other programs that run in the unit.
+	OtherProcesses []string `json:"other_processes,omitempty"`
+}
+
+const (
+	systemdProcessName = "systemd"
+
+	// maxOtherProcesses limits the number of process names that are recorded for one unit.
+	maxOtherProcesses = 10
+)
+
+// observeSockets returns the listening sockets. A unit that cannot be found is no error, because only the remedy needs it.
+func observeSockets(ctx context.Context, host checks.Host) ([]listenerData, error) {
+	sockets, err := host.Machine.Listeners(ctx)
+	if len(sockets) == 0 {
+		return nil, err
+	}
+
+	// Without the list of processes, no unit is known to run nothing but the listener, so none is recorded.
+	processes, _ := host.Machine.Processes(ctx)
+	unitsByPID := map[int]string{}
+	namesByUnit := map[string][]string{}
+	for _, process := range processes {
+		if unit := readProcessUnit(host, process.PID); unit != "" {
+			unitsByPID[process.PID] = unit
+			namesByUnit[unit] = append(namesByUnit[unit], process.Name)
+		}
+	}
+
+	var socketUnits string
+	if slices.ContainsFunc(sockets, func(socket checks.Listener) bool { return socket.Process == systemdProcessName }) {
+		socketUnits, _ = host.Run(ctx, "systemctl", "list-sockets", "--show-types", "--full", "--no-legend")
+	}
+
+	return xslices.Map(sockets, func(socket checks.Listener) listenerData {
+		if socket.Process == systemdProcessName {
+			return listenerData{Listener: socket, Unit: findSocketUnit(socketUnits, socket)}
+		}
+
+		unit := unitsByPID[socket.PID]
+		others := xslices.SortedUnique(xslices.Filter(namesByUnit[unit], func(name string) bool {
+			return name != socket.Process
+		}))
+		return listenerData{Listener: socket, Unit: unit, OtherProcesses: others[:min(len(others), maxOtherProcesses)]}
+	}), err
+}
+
+// cgroupUnitPattern matches the outermost unit in /proc/PID/cgroup, with either version of control groups:
+//
+//	0::/system.slice/nginx.service
+//	1:name=systemd:/system.slice/system-postfix.slice/postfix@-.service
+var cgroupUnitPattern = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.(?:service|scope))(?:/|$)`)
+
+// readProcessUnit returns the systemd unit in which a process runs, or "".
+func readProcessUnit(host checks.Host, pid int) string {
+	cgroups, _ := host.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	if match := cgroupUnitPattern.FindStringSubmatch(cgroups); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
+// findSocketUnit returns the unit of a socket in the output of "systemctl list-sockets --show-types", or "".
+// A line reads "[::]:9090 Stream cockpit.socket cockpit.service".
+func findSocketUnit(list string, socket checks.Listener) string {
+	address := netip.AddrPortFrom(socket.Address, uint16(socket.Port)).String()
+	socketType := "Stream"
+	if socket.Protocol == "udp" {
+		socketType = "Datagram"
+	}
+
+	for line := range strings.Lines(list) {
+		if fields := strings.Fields(line); len(fields) > 2 && fields[0] == address && fields[1] == socketType {
+			return fields[2]
+		}
+	}
+	return ""
+}
+
+// essentialUnitPrefixes match the units that a node cannot do without, or through which its administrator logs in.
+var essentialUnitPrefixes = []string{"ssh", "systemd-", "user@", "openvpn", "wg-quick", "tailscale"}
+
+// parentUnitsByTemplate maps Ubuntu's templates, whose instances cannot be disabled, to the units that start them.
+var parentUnitsByTemplate = map[string]string{"postgresql": "postgresql.service", "postfix": "postfix.service"}
+
+// stopRemedy returns the remedy that frees the listener's port.
+// It stops the listener's unit only if nothing else would stop with it.
+func (l listenerData) stopRemedy() checks.Remedy {
+	isEssential := slices.ContainsFunc(essentialUnitPrefixes, func(prefix string) bool {
+		return strings.HasPrefix(l.Unit, prefix)
+	})
+	others := l.unrelatedProcesses()
+
+	switch {
+	case l.Process == "docker-proxy":
+		return checks.Fixf("Stop the container that publishes port %d. Disabling Docker's unit would stop all containers.", l.Port).
+			RunHere("docker ps --filter publish=%d/%s", l.Port, l.Protocol).Repeatable()
+
+	case l.Unit == "" && l.Process == systemdProcessName:
+		return checks.Fixf("Find the socket unit that listens on port %d, then stop and disable it.", l.Port).
+			RunHere("systemctl list-sockets").Repeatable()
+
+	case l.Unit == "":
+		return checks.Fixf("Find the service that listens on port %d, then stop and disable it.", l.Port).
+			RunHere("ss -lntup 'sport = :%d'", l.Port).Repeatable()
+
+	case packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service")):
+		return checks.Fixf("Check this node with --phase health, because %s is part of Carbonio.", l.Unit)
+
+	case isEssential:
+		return checks.Fixf("Move %s off port %d. Stopping it could cut off the node.", l.Unit, l.Port)
+
+	case strings.HasSuffix(l.Unit, ".scope"):
+		return checks.Fixf("End %s, which runs in a login session or a container.", l.Process).
+			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
+
+	case len(others) > 0:
+		return checks.Fixf("Stop %s, or move it off port %d. Disabling its unit would also stop %s.", l.Process, l.Port, others).
+			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
+	}
+
+	template, _, _ := strings.Cut(l.Unit, "@")
+	unit := cmp.Or(parentUnitsByTemplate[template], l.Unit)
+	return checks.Fixf("Stop %s, which occupies port %d.", unit, l.Port).Do(fix.DisableUnit{Unit: unit})
+}
+
+// unrelatedProcesses returns the other processes of the listener's unit, except for those of the same program.
+func (l listenerData) unrelatedProcesses() []string {
+	if slices.ContainsFunc(conflictingPrograms, func(program conflictingProgram) bool {
+		return program.ownsListener(l) && slices.ContainsFunc(l.OtherProcesses, program.ownsProcess)
+	}) {
+		return nil
+	}
+	return l.OtherProcesses
+}
