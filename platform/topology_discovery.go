@@ -4,8 +4,8 @@ import "slices"
 
 // A Discovery records how an installed node found the other nodes of its platform without an inventory.
 //
-// Every source is configuration, which states who should exist. The member lists of running clusters are no source,
-// because they forget a member that has been down for a while.
+// Only configuration states who should exist. The member list of a running cluster can add a node, but cannot make the
+// discovery complete, because it forgets a member that has been down for a while.
 type Discovery struct {
 	// Sources lists the configuration that was read.
 	Sources []DiscoverySource `json:"sources,omitempty"`
@@ -28,13 +28,15 @@ type DiscoverySource string
 
 // The sources of a discovery.
 const (
-	DiscoveredInLDAP        DiscoverySource = "LDAP"            // the entries of servers and domains
-	DiscoveredInLocalConfig DiscoverySource = "localconfig.xml" // ldap_url and ldap_master_url
-	DiscoveredInSyncrepl    DiscoverySource = "olcSyncrepl"     // the providers of this node's LDAP server
-	DiscoveredInHAProxy     DiscoverySource = "haproxy.cfg"     // the backends for PostgreSQL and LDAP
-	DiscoveredInKafka       DiscoverySource = "Kafka"           // the voters and the replica assignments
-	DiscoveredInZooKeeper   DiscoverySource = "zoo.cfg"         // the servers of the ensemble
-	DiscoveredInPatroni     DiscoverySource = "Patroni"         // the configuration of this node's Patroni
+	DiscoveredInLDAP         DiscoverySource = "LDAP"               // the entries of servers and domains
+	DiscoveredInLocalConfig  DiscoverySource = "localconfig.xml"    // ldap_url and ldap_master_url
+	DiscoveredInSyncrepl     DiscoverySource = "olcSyncrepl"        // the providers of this node's LDAP server
+	DiscoveredInHAProxy      DiscoverySource = "haproxy.cfg"        // the backends for PostgreSQL and LDAP
+	DiscoveredInKafka        DiscoverySource = "Kafka"              // the voters and the replica assignments
+	DiscoveredInZooKeeper    DiscoverySource = "zoo.cfg"            // the servers of the ensemble
+	DiscoveredInPatroni      DiscoverySource = "Patroni"            // the running members, if no HAProxy lists them all
+	DiscoveredInHAProxyStats DiscoverySource = "HAProxy statistics" // the backends in another node's haproxy.cfg
+	DiscoveredOnThisNode     DiscoverySource = "this node"          // the node that ran the discovery
 )
 
 // A DiscoveryGap is a source that could not be read, or not in full.
@@ -45,6 +47,18 @@ type DiscoveryGap struct {
 
 // String returns the gap as text for the user, such as "LDAP: ldap://ldap1.example.com:389 refuses connections".
 func (g DiscoveryGap) String() string { return string(g.Source) + ": " + g.Reason }
+
+// MayReceiveLogins reports whether a password may be sent to the node, once it has proved its identity. That holds if the
+// inventory or a file on this machine names the node. It does not hold for a name that only another server reported:
+// whoever can write to that server could name a machine of their own, and get a valid certificate for it.
+func (n Node) MayReceiveLogins() bool {
+	isLocalFile := func(source DiscoverySource) bool {
+		return slices.Contains([]DiscoverySource{
+			DiscoveredOnThisNode, DiscoveredInLocalConfig, DiscoveredInSyncrepl, DiscoveredInHAProxy, DiscoveredInZooKeeper,
+		}, source)
+	}
+	return len(n.ListedIn) == 0 || n.AddressFrom == addressFromHostsFile || slices.ContainsFunc(n.ListedIn, isLocalFile)
+}
 
 // IsMembershipKnown reports whether the topology lists every node that should exist, because it comes from an inventory
 // or from a complete discovery.

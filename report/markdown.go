@@ -36,6 +36,10 @@ func (w *markdownWriter) writeHeader(report Report) {
 		w.WriteString(" · " + escapeMarkdown(fact))
 	}
 	w.WriteString("\n")
+
+	if report.Run.Discovery != nil {
+		w.WriteString("\n" + escapeMarkdown(describeTopologyOrigin(report.Run)) + "\n")
+	}
 }
 
 func (w *markdownWriter) writeSection(title string, entries []*problemEntry) {

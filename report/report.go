@@ -51,6 +51,11 @@ type RunInfo struct {
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
 	// Login is how Ansible logged in to the nodes. Suggested Ansible commands do the same.
 	Login AnsibleLogin `json:"-"`
+	// Scenario and Edition determine which requirements apply. The edition is empty if it is unknown.
+	Scenario checks.Scenario `json:"scenario,omitempty"`
+	Edition  checks.Edition  `json:"edition,omitempty"`
+	// Discovery describes how the nodes were found. It is nil if they were not discovered.
+	Discovery *DiscoveryInfo `json:"discovery,omitempty"`
 	// Notes warn the reader about the report's inputs, such as a truncated observations file.
 	Notes []string `json:"notes,omitempty"`
 	// Unexamined lists important things that no check can verify, and that the verdict therefore does not cover.

@@ -33,10 +33,21 @@ func sanitizeRunInfo(run RunInfo) RunInfo {
 		*list = sanitizeLines(*list)
 	}
 
+	run.Scenario = checks.Scenario(terminal.SanitizeLine(string(run.Scenario)))
+	run.Edition = checks.Edition(terminal.SanitizeLine(string(run.Edition)))
+	if discovery := run.Discovery; discovery != nil {
+		run.Discovery = &DiscoveryInfo{
+			Complete: discovery.Complete,
+			Sources:  sanitizeLines(discovery.Sources),
+			Gaps:     sanitizeLines(discovery.Gaps),
+		}
+	}
+
 	vantages := make([]checks.Vantage, len(run.Vantages))
 	for i, vantage := range run.Vantages {
 		sanitizeInPlace(&vantage.Node, &vantage.ReleaseFrom)
 		vantage.Phase = checks.Phase(terminal.SanitizeLine(string(vantage.Phase)))
+		vantage.Edition = checks.Edition(terminal.SanitizeLine(string(vantage.Edition)))
 		vantage.OS = checks.OS{
 			ID:       terminal.SanitizeLine(vantage.OS.ID),
 			Version:  terminal.SanitizeLine(vantage.OS.Version),

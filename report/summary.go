@@ -120,7 +120,7 @@ func listMissingSettings(report Report) string {
 	return strings.Join(names, ", ")
 }
 
-// headerFacts returns the items of a report's header: the number of nodes, whether Carbonio is installed, and the
+// headerFacts returns the items of a report's header: the number of nodes, the scenario, the edition, whether Carbonio is installed, and the
 // Carbonio release.
 func headerFacts(report Report) []string {
 	vantages := report.platformVantages()
@@ -133,11 +133,18 @@ func headerFacts(report Report) []string {
 	case len(report.Platform.Nodes) > 0:
 		facts = append(facts, nodeCount)
 	}
+	if scenario := report.Run.Scenario; scenario != "" {
+		facts = append(facts, scenario.Title())
+	}
 	if len(vantages) > 0 {
 		facts = append(facts, describeInstallationPhase(vantages))
 	}
 	if release := report.Run.Release; release != "" {
 		facts = append(facts, "Carbonio "+release+releaseSuffix(release, vantages))
+	}
+	if report.Run.Scenario != "" {
+		// A report that an earlier version wrote has neither a scenario nor an edition.
+		facts = append(facts, cmp.Or(report.Run.Edition.Title(), "edition unknown"))
 	}
 	return facts
 }

@@ -146,8 +146,8 @@ func (p *terminalPage) drawHeader(report Report) {
 		p.WriteParagraph(0, 2, boldSpan(title))
 		p.WriteParagraph(0, 2, facts...)
 	}
-	if p.run.Assumed != "" {
-		p.WriteParagraph(2, 2, dimSpan(p.run.Assumed))
+	if origin := describeTopologyOrigin(p.run); origin != "" {
+		p.WriteParagraph(2, 2, dimSpan(origin))
 	}
 }
 

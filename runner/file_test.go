@@ -599,11 +599,17 @@ func TestMergedTopologies(t *testing.T) {
 		Nodes: []platform.Node{{Name: "n1", Components: []platform.Component{platform.ComponentMTA}}, {Name: "n2"}},
 	}
 
-	assert.Equal(t, b.Nodes, mergeTopologies([]platform.Topology{a, b}).Nodes)
+	merge := func(first, second platform.Topology) platform.Topology {
+		runs := []Node{newNodeRun("n1"), newNodeRun("n2")}
+		runs[0].Scope.Topology, runs[1].Scope.Topology = first, second
+		reference, _ := pickRunWithMajorityInventory(runs)
+		return majorityTopology(runs, reference)
+	}
+	assert.Equal(t, b.Nodes, merge(a, b).Nodes)
 
 	with := platform.Topology{Inventory: &platform.Inventory{File: "i"}}
 	for _, pair := range [][2]platform.Topology{{with, a}, {a, with}, {with, with}} {
-		assert.Equal(t, "i", mergeTopologies(pair[:]).Inventory.File)
+		assert.Equal(t, "i", merge(pair[0], pair[1]).Inventory.File)
 	}
 }
 

@@ -202,12 +202,13 @@ func isSameInventory(a, b *platform.Inventory) bool {
 // majorityTopology merges the topologies of the runs that agree with the reference run on the inventory and on the
 // release to upgrade to. Each node gets the address that most of those runs found for that node.
 func majorityTopology(runs []Node, reference Node) platform.Topology {
-	var matching, fromMembers []platform.Topology
+	matching := map[string]platform.Topology{}
+	var fromMembers []platform.Topology
 	for _, run := range runs {
 		if describeRunInputMismatch(run, reference) != "" {
 			continue
 		}
-		matching = append(matching, run.Scope.Topology)
+		matching[run.Name()] = run.Scope.Topology
 
 		// Only the platform's own nodes vote on node addresses.
 		// Ansible's control node may reach them over another network.
@@ -215,33 +216,11 @@ func majorityTopology(runs []Node, reference Node) platform.Topology {
 			fromMembers = append(fromMembers, run.Scope.Topology)
 		}
 	}
-	return mergeTopologies(matching).WithMajorityAddresses(fromMembers)
-}
 
-// mergeTopologies returns the first topology that has an inventory. If no topology has one, it returns a topology with
-// the nodes of all the given topologies.
-func mergeTopologies(topologies []platform.Topology) platform.Topology {
-	for _, topology := range topologies {
-		if topology.Inventory != nil {
-			return topology
-		}
+	if !reference.hasInventory() {
+		return platform.MergeTopologies(matching)
 	}
-
-	merged := topologies[0]
-	merged.Nodes = merged.Nodes[:0:0]
-	indexes := map[string]int{}
-	for _, topology := range topologies {
-		for _, node := range topology.Nodes {
-			name := strings.ToLower(node.Name)
-			if i, isKnown := indexes[name]; !isKnown {
-				indexes[name] = len(merged.Nodes)
-				merged.Nodes = append(merged.Nodes, node)
-			} else if len(merged.Nodes[i].Components) == 0 {
-				merged.Nodes[i].Components = node.Components
-			}
-		}
-	}
-	return merged
+	return reference.Scope.Topology.WithMajorityAddresses(fromMembers)
 }
 
 func hasNode(topology platform.Topology, name string) bool {

@@ -24,6 +24,7 @@ var allowedImports = map[string][]string{
 	"checks":           {"platform", "checks"},
 	"checks/s3":        {"platform", "checks", "s3bench"},
 	"cmd":              everyPackage,
+	"discovery":        {"platform", "checks"},
 	"fixtures":         {"platform", "checks", "fixtures", "machine", "s3bench", "runner"},
 	"fleet":            {"ansible", "report/terminal"},
 	"history":          {"platform", "runner", "report"},
@@ -41,7 +42,7 @@ var allowedImports = map[string][]string{
 }
 
 var everyPackage = []string{
-	"ansible", "checks", "fixtures", "fleet", "history", "internal", "machine", "platform", "report", "runner",
+	"ansible", "checks", "discovery", "fixtures", "fleet", "history", "internal", "machine", "platform", "report", "runner",
 	"s3bench", "subjects",
 }
 

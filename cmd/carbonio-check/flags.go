@@ -32,6 +32,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
 		"Ansible inventory `PATH`, a file or a folder, with the group_vars and host_vars beside it (repeatable)")
 	flags.StringVar(&opts.NodeName, "as", "", "`NAME` of this node in the inventory (default: hostname -f)")
+	flags.BoolVar(&opts.NoDiscovery, "no-discovery", false,
+		"without an inventory, do not look for the other nodes in LDAP and the clusters' configuration")
 	flags.StringVar((*string)(&opts.Phase), "phase", "",
 		"`PHASE`: preinstall, health or upgrade (default: health when Carbonio is installed)")
 	flags.StringVar(&opts.UpgradeTo, "to", "", "with --phase upgrade, the `RELEASE` to upgrade to")

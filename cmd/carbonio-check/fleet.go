@@ -42,7 +42,7 @@ unknown, and costs no other.`,
 	addProbeFlags(cmd, suite, &opts.Probes)
 	flags.Lookup("deadline").Usage = "how long the run may take, before it cleans up (default: 10m)"
 	// The flags --root and --as describe a single node, so the help of fleet leaves them out.
-	hideFlags(cmd, "root", "as")
+	hideFlags(cmd, "root", "as", "no-discovery")
 
 	flags.BoolVar(&opts.Listen, "listen", false,
 		"before the installation, listen on the ports of each node, so that connections are tested end to end")

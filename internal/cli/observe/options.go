@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -36,6 +37,8 @@ type Options struct {
 	Release string
 	// Root is the directory at which the file system to check is mounted.
 	Root string
+	// NoDiscovery limits a run without an inventory to this node's packages and /etc/hosts.
+	NoDiscovery bool
 
 	// Skip lists the checks and modules to leave out.
 	Skip []string
@@ -90,6 +93,9 @@ func ValidateTimeLimits(limits ...time.Duration) error {
 func (o Options) HasInventory() bool {
 	return len(o.InventoryPaths) > 0 || o.FleetRequest != nil && o.FleetRequest.Inventory != nil
 }
+
+// readsAnotherRoot reports whether --root names a mounted image.
+func (o Options) readsAnotherRoot() bool { return o.Root != "" && filepath.Clean(o.Root) != "/" }
 
 // SelectChecks returns the checks that the names of modules and checks select, without the skipped ones.
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {

@@ -1,10 +1,12 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/control"
 	"carbonio-check/checks/network"
+	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
@@ -49,7 +52,7 @@ func BuildScope(
 		host = env.DebugRedactor.WatchHost(host)
 	}
 
-	scope, err := scopeBuilder{opts: opts, selection: selection, host: host}.build(ctx)
+	scope, err := scopeBuilder{opts: opts, selection: selection, host: host, settings: loaded.Settings}.build(ctx)
 	if err != nil {
 		return checks.Scope{}, host, err
 	}
@@ -90,6 +93,7 @@ type scopeBuilder struct {
 	opts      Options
 	selection runner.Selection
 	host      checks.Host
+	settings  checks.Settings
 }
 
 // build returns a scope with the topology, the releases and the description of this node, but without settings.
@@ -115,6 +119,11 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 		return checks.Scope{}, err
 	}
 
+	if vantage.Phase == checks.Health {
+		self, _ := topology.Node(vantage.Node)
+		vantage.Edition = discovery.Edition(ctx, b.host, self.Components)
+	}
+
 	// The error is ignored, because the check "system.os" reports a missing os-release file.
 	vantage.OS, _ = machine.ReadOS(b.host)
 	return checks.Scope{
@@ -137,6 +146,15 @@ func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Compo
 	installed, err := machine.InstalledComponents(ctx, b.host)
 	if err != nil && !isPhaseGiven && !selectsOnlyInventoryChecks(b.selection) {
 		return nil, fmt.Errorf("cannot determine whether Carbonio is installed here: %w; use --phase", err)
+	}
+	if b.opts.NoDiscovery {
+		return installed, nil
+	}
+
+	for _, component := range discovery.UnpackagedComponents(ctx, b.host) {
+		if !slices.Contains(installed, component) {
+			installed = append(installed, component)
+		}
 	}
 	return installed, nil
 }
@@ -193,21 +211,25 @@ func (b scopeBuilder) detectRelease() (release platform.Release, source string, 
 }
 
 // loadTopology returns this node's name and the platform's topology, with the addresses resolved.
-// Without an inventory, the topology is derived from the installed components and /etc/hosts.
+// Without an inventory, an installed node discovers the topology. Any other node derives it from /etc/hosts.
 func (b scopeBuilder) loadTopology(
 	ctx context.Context, installed []platform.Component,
 ) (string, platform.Topology, error) {
-	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	resolveCtx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 
 	// The error is ignored, because the check "hosts.syntax" reports an unreadable /etc/hosts.
 	hostsFile, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes)
 	hostsLines := platform.ParseHosts(hostsFile)
-	nodeName := b.nameForInventoryLookup(ctx)
+	nodeName := b.nameForInventoryLookup(resolveCtx)
 
 	inventory, err := b.loadInventory()
 	if err != nil {
 		return "", platform.Topology{}, err
+	}
+
+	if inventory == nil && b.shouldDiscover(installed) {
+		return nodeName, b.discoverTopology(ctx, nodeName, installed, hostsLines), nil
 	}
 
 	var topology platform.Topology
@@ -224,9 +246,31 @@ func (b scopeBuilder) loadTopology(
 
 	var lookup func(name string) ([]netip.Addr, error)
 	if !selectsOnlyInventoryChecks(b.selection) {
-		lookup = func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(ctx, name) }
+		lookup = func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(resolveCtx, name) }
 	}
 	return nodeName, topology.ResolveAddresses(platform.AddressesByHostName(hostsLines), lookup), nil
+}
+
+// shouldDiscover reports whether a run without an inventory should discover the platform.
+func (b scopeBuilder) shouldDiscover(installed []platform.Component) bool {
+	return len(installed) > 0 && b.opts.Phase != checks.Preinstall && !b.opts.NoDiscovery &&
+		!selectsOnlyInventoryChecks(b.selection)
+}
+
+// discoverTopology discovers the platform. That may take as long as one probe.
+func (b scopeBuilder) discoverTopology(
+	ctx context.Context, nodeName string, installed []platform.Component, hosts []platform.HostsLine,
+) platform.Topology {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(b.opts.Timeout, runner.DefaultTimeout))
+	defer cancel()
+
+	return discovery.Discover(ctx, b.host, discovery.Request{
+		Self:      nodeName,
+		Installed: installed,
+		Hosts:     hosts,
+		Settings:  b.settings,
+		FilesOnly: b.opts.readsAnotherRoot(),
+	})
 }
 
 // nameForInventoryLookup returns the name under which this machine is looked up in the inventory.
