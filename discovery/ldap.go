@@ -181,7 +181,9 @@ func (d *discoverer) addListing(listing directory.Listing) {
 	}
 
 	d.result.MailDomains = selectMailDomains(listing)
-	if platform.IsValidFQDN(listing.PublicHostname) {
+
+	// carbonio-bootstrap sets the public name to the node's name, which says nothing about the webmail.
+	if platform.IsValidFQDN(listing.PublicHostname) && d.nodes.findByName(listing.PublicHostname) == nil {
 		d.result.WebmailHostname = strings.ToLower(listing.PublicHostname)
 	}
 }

@@ -64,6 +64,10 @@ func (s *serverState) logIn(loadLogin func() (ldapCredentials, error)) {
 // verifyIdentity returns an error unless the session is encrypted with a valid certificate for this server.
 // Passwords may be sent only after this verification has succeeded.
 func (s *serverState) verifyIdentity() error {
+	if s.Unconfirmed {
+		return errors.New("the password was not sent: no file on this node names the server; add it to /etc/hosts")
+	}
+
 	certificate := s.LDAP.Certificate
 	if certificate == nil {
 		return errors.New("the password was not sent: the connection is not encrypted")

@@ -23,6 +23,17 @@ type ldapServer struct {
 	Name    string     `json:"node"`
 	Address netip.Addr `json:"address,omitzero"`
 	Replica bool       `json:"replica,omitempty"`
+	// Unconfirmed is set if the server must get no password; see [platform.Node.MayReceiveLogins].
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+}
+
+func newLDAPServer(node platform.Node) ldapServer {
+	return ldapServer{
+		Name:        node.Name,
+		Address:     node.Address,
+		Replica:     !node.Has(platform.ComponentDirectory),
+		Unconfirmed: !node.MayReceiveLogins(),
+	}
 }
 
 // Node returns the name of the node that the server runs on.
@@ -52,11 +63,11 @@ func ldapURLHost(urls string) string {
 func listLDAPServers(topology platform.Topology) []ldapServer {
 	var servers []ldapServer
 	for _, node := range topology.NodesWith(platform.ComponentDirectory) {
-		servers = append(servers, ldapServer{Name: node.Name, Address: node.Address})
+		servers = append(servers, newLDAPServer(node))
 	}
 	for _, node := range topology.NodesWith(platform.ComponentDirectoryReplica) {
 		if !node.Has(platform.ComponentDirectory) {
-			servers = append(servers, ldapServer{Name: node.Name, Address: node.Address, Replica: true})
+			servers = append(servers, newLDAPServer(node))
 		}
 	}
 	return servers

@@ -27,6 +27,8 @@ type loginParams struct {
 	Socket string `json:"socket,omitempty"`
 	// Unverified is set if the administrator allows the login without a verified certificate.
 	Unverified bool `json:"unverified,omitempty"`
+	// Unconfirmed is set if not even a valid certificate allows the login; see [platform.Node.MayReceiveLogins].
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 type loginResult = checks.ProbeResult[loginParams, sqlSessionData]
@@ -112,6 +114,9 @@ var errUnexpectedResults = errors.New("the results are not those of the query")
 func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlSessionData, error) {
 	if target.Address == "" {
 		return sqlSessionData{}, checks.ErrNoAddress
+	}
+	if target.Ask.Unconfirmed && !target.Ask.Unverified {
+		return sqlSessionData{}, errors.New("the login was not sent: no file on this node names the server; add it to /etc/hosts")
 	}
 	password, err := host.Secret(target.Ask.Password)
 	if err != nil {

@@ -47,8 +47,9 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	for _, node := range scope.Topology.NodesWith(platform.ComponentDatabase) {
 		isThisNode := func(name string) bool { return strings.EqualFold(name, node.Name) }
 		params := loginParams{
-			Login:      login,
-			Unverified: slices.ContainsFunc(unverifiedLoginNodesSetting.Value(scope), isThisNode),
+			Login:       login,
+			Unverified:  slices.ContainsFunc(unverifiedLoginNodesSetting.Value(scope), isThisNode),
+			Unconfirmed: !node.MayReceiveLogins(),
 		}
 		if host.Files != nil && isThisNode(scope.Self().Node) {
 			if exists, _ := host.Exists(postgresSocketPath); exists {
