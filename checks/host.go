@@ -42,6 +42,9 @@ type Host struct {
 	// Owner returns the name of the user whose process is at the other end of a local connection.
 	// It is nil in tests. See peer.OwnerVerifyingLocalDialer.
 	Owner func(net.Conn) (string, error)
+	// DialAsUser connects to a Unix socket as the given user, for a server that authenticates its peers by their user ID.
+	// It is nil unless we run as root on the machine that is checked.
+	DialAsUser func(ctx context.Context, user, socketPath string) (net.Conn, error)
 }
 
 // RegisterSecret has a credential removed from all observations, even if a server echoes it.

@@ -70,6 +70,7 @@ const (
 	ServicesUnitsID       = "services.units"
 	ServicesPortsID       = "services.ports"
 	PostgresLeaderID      = "postgres.leader"
+	PostgresServerID      = "postgres.server"
 	UpgradeWindowID       = "upgrade.window"
 	ResilienceOrderID     = "resilience.order"
 )
@@ -126,6 +127,9 @@ func ZooKeeperRef(node string) FindingRef { return FindingRef{ZooKeeperModeID, n
 
 // PostgresLeaderRef returns a reference to the finding that PostgreSQL has a leader.
 func PostgresLeaderRef() FindingRef { return FindingRef{PostgresLeaderID, "postgres"} }
+
+// PostgresServerRef returns a reference to a database node's own finding that its PostgreSQL accepts connections.
+func PostgresServerRef(node string) FindingRef { return FindingRef{PostgresServerID, node} }
 
 // MeshAgentRef returns a reference to the finding that the node's Consul agent works.
 func MeshAgentRef(node string) FindingRef { return FindingRef{MeshAgentID, node} }

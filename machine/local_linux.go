@@ -19,7 +19,7 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 	network := Net{Patience: connectTimeout}
 
 	if root == "" || filepath.Clean(root) == "/" {
-		return checks.Host{
+		host := checks.Host{
 			Files:   os.DirFS("/"),
 			Run:     withCommandLog(runCommand, ""),
 			Zextras: withCommandLog(newZextrasCommand(), zextrasUsername),
@@ -31,7 +31,11 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 			Network: network,
 			Secret:  ReadSecret,
 			Owner:   localPeerUsername,
-		}, nil
+		}
+		if os.Geteuid() == 0 {
+			host.DialAsUser = dialUnixAsUser
+		}
+		return host, nil
 	}
 
 	files, err := openChroot(root)
