@@ -68,7 +68,8 @@ var resolversCheck = &checks.Check{
 	Why: "Carbonio looks up names all the time. When the first resolver is down, every lookup waits for seconds " +
 		"before the next one is tried, and mail, logins and the mesh wait with it.",
 	Manual: "cat /etc/resolv.conf\nresolvectl status\ndig mbox1.example.com @10.0.0.53",
-	Remedy: checks.RunHere("resolvectl status   # then configure resolvers that respond, with netplan or nmcli").Repeatable(),
+	Remedy: checks.Fixf("Configure resolvers that respond, with %s. This command shows the current ones.", networkTool).
+		RunHere("%s", showResolvers).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 		platform.SourceManualMonitoring,
@@ -84,7 +85,7 @@ var forwardLookupCheck = &checks.Check{
 	Why: "Nodes find each other by name. Postfix and carbonio-bootstrap query DNS and ignore /etc/hosts: a name " +
 		"that is only in /etc/hosts works for some programs and fails for others.",
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
-	Remedy: checks.Advise("add an A record for the node on the DNS server"),
+	Remedy: checks.Fixf("Add an A record for the node on the DNS server."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 		platform.SourceManualScenarioHA.WithDetail("an empty answer is a DNS resolution problem"),
@@ -99,7 +100,7 @@ var hostsFileAgreementCheck = &checks.Check{
 	Why: "Otherwise programs that read /etc/hosts and programs that query DNS connect to different machines " +
 		"under the same name.",
 	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
-	Remedy:  checks.Advise("correct the line of the node in /etc/hosts, or its A record on the DNS server"),
+	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
 	Needs:   []*checks.Check{forwardLookupCheck},
 	Probes:  resolverAndHostsProbes,
@@ -111,7 +112,7 @@ var reverseLookupCheck = &checks.Check{
 	Why: "Receivers refuse mail from a public address that has no name, and logs and services of the platform " +
 		"identify other nodes by their PTR records.",
 	Manual: "dig +short -x 203.0.113.124",
-	Remedy: checks.Advise("add a PTR record for the address; for a public one, ask the provider that assigned it"),
+	Remedy: checks.Fixf("Add a PTR record for the address. For a public one, ask the provider that assigned it."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: A, MX and PTR must be configured"),
 		platform.SourcePolicy.WithDetail("internal addresses"),
@@ -125,8 +126,7 @@ var mxCheck = &checks.Check{
 	Why: "Without it nobody can send mail to the domain, and carbonio-bootstrap, run by hand, prints DNS ERROR " +
 		"and suspends the installation.",
 	Manual: "host -t MX example.com\nhost -t A mail.example.com",
-	Remedy: checks.Advise("on the DNS server, an MX record whose target has an A record, such as: example.com. IN MX 10 mail.example.com.").
-		Then(checks.Run("host -t MX example.com")),
+	Remedy: mxRemedy(exampleDomain),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS"),
 		platform.SourceBootstrapScript,
@@ -141,7 +141,7 @@ var webmailNameCheck = &checks.Check{
 	Why: "Users, mobile clients and certificates use this name; it is written into the configuration of the " +
 		"proxies.",
 	Manual: "host -t A mail.example.com",
-	Remedy: checks.Advise("add an A record with the public address for the webmailHostname of the inventory"),
+	Remedy: checks.Fixf("On the DNS server, give the webmail's name an A record with the public address."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
@@ -155,8 +155,7 @@ var spfCheck = &checks.Check{
 	Why: "Receivers are more likely to treat mail as forged when its domain has no SPF record, several, or an " +
 		"invalid one.",
 	Manual: "host -t TXT example.com",
-	Remedy: checks.Advise(`on the DNS server, one SPF record, such as: example.com. IN TXT "v=spf1 mx -all"`).
-		Then(checks.Run("host -t TXT example.com")),
+	Remedy: spfRemedy(exampleDomain),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
 		platform.SourceRFC7208.WithDetail("§3.2, §4.5, §4.6.4"),
@@ -170,8 +169,7 @@ var dmarcCheck = &checks.Check{
 	Why: "Without DMARC anyone can send mail in the name of the domain, and large receivers require it from " +
 		"bulk senders.",
 	Manual: "dig +short TXT _dmarc.example.com",
-	Remedy: checks.Advise(`on the DNS server, one DMARC record, such as: _dmarc.example.com. IN TXT "v=DMARC1; p=quarantine; rua=mailto:postmaster@example.com"`).
-		Then(checks.Run("host -t TXT _dmarc.example.com")),
+	Remedy: dmarcRemedy(exampleDomain),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
 		platform.SourceRFC9989,
@@ -187,7 +185,8 @@ var dkimCheck = &checks.Check{
 		"mail as forged, and DMARC counts only signatures of the domain itself.",
 	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\n" +
 		"dig +short TXT SELECTOR._domainkey.example.com",
-	Remedy:     checks.Advise("on one MTA, as zextras: /opt/zextras/libexec/zmdkimkeyutil -a -d DOMAIN (-u replaces a key); then add the record that it prints on the DNS server"),
+	Remedy: checks.Fixf("Create a key on one MTA with `%s -a -d DOMAIN` as the user zextras, and add the record that it "+
+		"prints on the DNS server.", dkimKeyToolPath),
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMTA},
 	Sources: []platform.Source{
@@ -203,8 +202,9 @@ var outgoingMailCheck = &checks.Check{
 	Title: "Every address that mail leaves from has the name that the MTA gives, and SPF allows it",
 	Why: "Large receivers refuse mail from an address without a name that leads back to it, and take mail from " +
 		"an address that SPF does not allow for forged.",
-	Manual:     "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
-	Remedy:     checks.Advise("at the provider of the address, set its PTR record to the name that the MTA gives; on the DNS server, add the address to the SPF record"),
+	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
+	Remedy: checks.Fixf("Have the provider of the address set its PTR record to the MTA's HELO name, and add the address to " +
+		"the SPF record."),
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMTA},
 	Sources: []platform.Source{

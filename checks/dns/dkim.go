@@ -17,7 +17,12 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/platform"
 )
+
+// dkimKeyToolPath is Carbonio's program that creates and replaces DKIM keys.
+const dkimKeyToolPath = "/opt/zextras/libexec/zmdkimkeyutil"
 
 // dkimParams names the mail domain whose DKIM key is probed.
 type dkimParams struct {
@@ -199,6 +204,28 @@ func findRSAKeyProblem(der []byte) string {
 	return ""
 }
 
+// judgeDKIMWithoutDomain returns a finding for each installed MTA if the mail domain cannot be looked up.
+// The probe has no target then.
+func judgeDKIMWithoutDomain(scope checks.Scope) []checks.Finding {
+	_, reason := mailDomain(scope.Topology)
+	if reason == "" {
+		return nil
+	}
+
+	report := dkimCheck.Skip
+	if opaque := explainUnevaluatedInventoryVariable(scope.Topology, platform.ComponentDirectory, "default_domain"); opaque != "" {
+		report, reason = dkimCheck.Unknown, opaque
+	}
+
+	var findings []checks.Finding
+	for _, vantage := range scope.Vantages {
+		if vantage.Phase == checks.Health && scope.Node(vantage.Node).Has(platform.ComponentMTA) {
+			findings = append(findings, report(checks.Unobserved(vantage.Node), "", "%s", reason))
+		}
+	}
+	return findings
+}
+
 // judgeDKIM judges the DKIM key of the mail domain as one MTA observed it.
 // strictAlignment is set if the domain's DMARC record requires signatures with exactly the domain's name.
 func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
@@ -210,20 +237,19 @@ func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 		return dkimCheck.UnknownFromProbe(result, domain)
 
 	case data.Selector == "":
-		createKey := checks.RunHere(fmt.Sprintf(
-			"su - zextras -c '/opt/zextras/libexec/zmdkimkeyutil -a -d %s'   # then add the TXT record that it prints, on the DNS server",
-			domain))
+		createKey := checks.Fixf("Create a DKIM key, and add the TXT record that this command prints on the DNS server.").
+			RunHere("%s", fix.AsZextras("%s -a -d %s", dkimKeyToolPath, domain))
 		return dkimCheck.Warn(result, domain, "no DKIM key is set up for %s: its mail is not signed", domain).
 			WithRemedy(createKey)
 
 	case !isDKIMAligned(data.Domain, domain, strictAlignment):
-		replaceKey := checks.RunHere(fmt.Sprintf(
-			"su - zextras -c 'carbonio prov gd %s DKIMSelector | grep -qxF \"DKIMSelector: %s\" && /opt/zextras/libexec/zmdkimkeyutil -u -d %[1]s'   # then add the TXT record that it prints, on the DNS server",
-			domain, data.Selector))
+		replaceKey := checks.Fixf("Replace the key with `%s -u -d %s` as the user zextras, and at once add the TXT record "+
+			"that it prints on the DNS server. This discards the current key, and receivers cannot verify the signatures "+
+			"until they see the new record.", dkimKeyToolPath, domain)
 		return dkimCheck.Warn(result, domain,
 			"mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateErrorDetail(data.Domain)).
 			Want("d=%s", domain).
-			WithRemedy(replaceKey, data.Selector)
+			WithRemedy(replaceKey)
 	}
 	return judgeDKIMRecord(result, domain, data)
 }
@@ -232,10 +258,11 @@ func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 // address, and uses the first answer that holds records or states that there are none.
 func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Finding {
 	name := checks.TruncateErrorDetail(data.recordName())
-	showRecord := checks.RunHere(fmt.Sprintf(
-		"su - zextras -c 'carbonio prov gd %s DKIMPublicKey'   # on the DNS server, this record", domain)).Repeatable()
+	showRecord := checks.Fixf("On the DNS server, make the record that this command prints the only one of its name.").
+		RunHere("%s", fix.AsZextras("carbonio prov -l gd %s DKIMPublicKey", domain)).Repeatable()
 	if data.FromSetting {
-		showRecord = checks.Run("dig +short TXT " + data.recordName()).Repeatable()
+		showRecord = checks.Fixf("On the DNS server, make the public key that mail is signed with the only TXT record of %s.",
+			data.recordName()).Then(verifyRemedy("dig +short TXT %s", data.recordName()))
 	}
 
 	lastFailure := ""

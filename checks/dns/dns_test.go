@@ -580,7 +580,7 @@ func TestScenarios(t *testing.T) {
 					if len(remedy) == 0 {
 						remedy = finding.Check.Remedy
 					}
-					require.Regexp(t, `^(# on |# at the provider|dig )`, remedy.ForVantage(finding.Vantage).String(),
+					require.Regexp(t, `^# [A-Z].*[.:]\n`, remedy.ForVantage(finding.Vantage).String(),
 						finding.Message)
 				}
 

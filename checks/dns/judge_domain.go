@@ -1,7 +1,6 @@
 package dns
 
 import (
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,34 +21,30 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 
 	domain, problem := mailDomain(v.topology)
 	if problem != "" {
+		var remedy checks.Remedy
+		if v.topology.Inventory != nil {
+			remedy = checks.Fixf("Set default_domain in [masterDirectoryServers:vars] of the inventory.")
+		}
 		return xslices.Map(domainChecks, func(check *checks.Check) checks.Finding {
-			return check.Skip(checks.Unobserved(v.Vantage), "mail domain", "%s", problem).
-				WithRemedy(checks.Advise("set default_domain in [masterDirectoryServers:vars] of the inventory"))
+			return check.Skip(checks.Unobserved(v.Vantage), "mail domain", "%s", problem).WithRemedy(remedy)
 		})
 	}
 
 	wantDMARC := "v=DMARC1; p=… in a TXT record of _dmarc." + domain
-	findings := []checks.Finding{
-		v.judgeMX(domain),
-		v.judgePolicyRecord(spfRecordKind, domain, "v=spf1 …", domain),
-		v.judgePolicyRecord(dmarcRecordKind, domain, wantDMARC, dmarcRecordNames(domain)...),
+	return []checks.Finding{
+		withRemedyIfProblem(v.judgeMX(domain), mxRemedy(domain)),
+		withRemedyIfProblem(v.judgePolicyRecord(spfRecordKind, domain, "v=spf1 …", domain), spfRemedy(domain)),
+		withRemedyIfProblem(v.judgePolicyRecord(dmarcRecordKind, domain, wantDMARC, dmarcRecordNames(domain)...),
+			dmarcRemedy(domain)),
 	}
-	for i, finding := range findings {
-		if finding.Status == checks.Fail || finding.Status == checks.Warn {
-			findings[i] = finding.WithRemedy(substituteDomainInRemedy(finding.Check.Remedy, domain))
-		}
-	}
-	return findings
 }
 
-// substituteDomainInRemedy returns a copy of a remedy in which "example.com" is replaced by the given domain.
-func substituteDomainInRemedy(remedy checks.Remedy, domain string) checks.Remedy {
-	adapted := remedy.Repeatable()
-	for i, step := range adapted {
-		adapted[i].Run = strings.ReplaceAll(step.Run, exampleDomain, domain)
-		adapted[i].Advice = strings.ReplaceAll(step.Advice, exampleDomain, domain)
+// withRemedyIfProblem returns the finding, with the remedy if it is a failure or a warning.
+func withRemedyIfProblem(finding checks.Finding, remedy checks.Remedy) checks.Finding {
+	if finding.Status == checks.Fail || finding.Status == checks.Warn {
+		return finding.WithRemedy(remedy)
 	}
-	return adapted
+	return finding
 }
 
 // unanimousAnswer returns the DNS answer on which the resolvers agree. Resolvers whose lookup failed are ignored. If no
@@ -168,9 +163,13 @@ func (v probingNode) judgeWebmailName() checks.Finding {
 		return webmailNameCheck.Skip(checks.Unobserved(v.Vantage), "webmailHostname", "%s", problem)
 	}
 
+	if v.topology.Discovery != nil && isInPrivateDomain(name) {
+		return webmailNameCheck.Skip(checks.Unobserved(v.Vantage), name, "%s is for internal use only", name)
+	}
+
 	const want = "a public address"
-	advice := fmt.Sprintf("on the DNS server, an A record of %s with the public address of the proxy", name)
-	addRecord := checks.Advise(advice).Then(checks.Run("dig +short " + name).Repeatable())
+	addRecord := checks.Fixf("On the DNS server, give %s an A record with the proxy's public address.", name).
+		Then(verifyRemedy("dig +short %s", name))
 
 	answer, basis, noAnswer := v.unanimousAnswer(webmailNameCheck, name, "A", name)
 	switch {
@@ -184,17 +183,26 @@ func (v probingNode) judgeWebmailName() checks.Finding {
 		return webmailNameCheck.Fail(basis, name, "%s %s", name, answer.addressProblem()).
 			Got("%s", answer.describe()).
 			Want("%s", want).
-			WithRemedy(addRecord)
+			WithRemedy(addRecord).
+			CausedBy(v.forwardLookupCauses(name)...)
 
 	case !xslices.All(answer.Values, isPublicAddress):
-		queryPublicDNS := checks.Run("dig +short " + name +
-			" @1.1.1.1   # if this returns a public address, all is well: internal DNS serves its own addresses")
+		queryPublicDNS := checks.Fixf("Query a public resolver. If it returns a public address, nothing is wrong, because "+
+			"internal DNS may serve internal addresses.").Run("dig +short %s @1.1.1.1", name)
 		return webmailNameCheck.Warn(basis, name, "from this node, %s resolves to an address that is not public", name).
 			Got("%s", answer.describe()).
 			Want("%s", want).
 			WithRemedy(queryPublicDNS.Repeatable())
 	}
 	return webmailNameCheck.Pass(basis, name, "%s resolves to %s", name, answer.describe())
+}
+
+// forwardLookupCauses returns a reference to the finding on the A record of name, if that is the name of a node.
+func (v probingNode) forwardLookupCauses(name string) []checks.FindingRef {
+	if node, isNode := v.topology.Node(name); isNode {
+		return []checks.FindingRef{forwardLookupCheck.Ref(node.Name)}
+	}
+	return nil
 }
 
 // A mailPolicyRecordKind describes SPF or DMARC: a TXT record of which the mail domain must have exactly one.

@@ -2,7 +2,6 @@ package dns
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -44,7 +43,7 @@ func (v probingNode) judgeForwardLookup(
 		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
 	case configured == "" && differing > 0:
 		finding = forwardLookupCheck.Fail(basis, node.Name, "the resolvers return different addresses for %s", node.Name).
-			WithRemedy(aRecordRemedy(node, configured, replies[differing]), node.Name, replies[differing].server)
+			WithRemedy(aRecordRemedy(node, configured, replies[differing]))
 	default:
 		return forwardLookupCheck.Pass(basis, node.Name, "%s resolves to %s", node.Name, replies[0].describe())
 	}
@@ -73,7 +72,7 @@ func (v probingNode) judgeWrongReplies(
 	default:
 		finding = forwardLookupCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
 	}
-	finding = finding.WithRemedy(aRecordRemedy(node, v.configuredAddress(node), first), node.Name, first.server)
+	finding = finding.WithRemedy(aRecordRemedy(node, v.configuredAddress(node), first))
 
 	// A node without any known address may have been removed from the platform, which the check hosts.nodes reports.
 	if onlyMissing && !node.Address.IsValid() {
@@ -82,7 +81,7 @@ func (v probingNode) judgeWrongReplies(
 	// If the expected address comes from /etc/hosts, the mistake may be there and not in DNS.
 	if !onlyMissing && node.AddressFrom == hostsPath {
 		finding = finding.CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name)).
-			WithRemedy(compareWithHostsRemedy(node, first.server), node.Name, first.server)
+			WithRemedy(compareWithHostsRemedy(node, first.server))
 	}
 	return finding
 }
@@ -171,26 +170,23 @@ func (v probingNode) hostsFileAddresses(node platform.Node) ([]string, bool) {
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
 // The commands change nothing, because either source may be wrong.
 func compareWithHostsRemedy(node platform.Node, server string) checks.Remedy {
-	return checks.RunHere(fmt.Sprintf(
-		"grep -nw %s /etc/hosts\ndig A %[1]s @%s   # see which of the two is wrong, and correct it",
-		node.Name, server)).Repeatable()
+	return checks.Fixf("Compare the node's address in /etc/hosts and in DNS, and correct the one that is wrong.").
+		RunHere("grep -nw %s /etc/hosts\ndig A %[1]s @%s", node.Name, server).Repeatable()
 }
 
 // aRecordRemedy returns the remedy for a wrong reply about a node.
 // The address argument is the node's correct address, or "" if it is not known.
 func aRecordRemedy(node platform.Node, address string, reply resolverReply) checks.Remedy {
-	dig := fmt.Sprintf("dig A %s @%s", node.Name, reply.server)
 	if !reply.isConclusive() {
-		return checks.RunHere(
-			dig + "   # then find out which server is authoritative for the zone, and why it does not answer").
-			Repeatable()
+		return checks.Fixf("Find out which server is authoritative for the zone, and why it does not answer.").
+			RunHere("dig A %s @%s", node.Name, reply.server).Repeatable()
 	}
 
-	advice := "on the DNS server, keep only the right A record of " + node.Name
+	advice := checks.Fixf("On the DNS server, give %s one A record, with the address that the other nodes use.", node.Name)
 	if address != "" {
-		advice = fmt.Sprintf("on the DNS server, as the only A record of the name: %s. IN A %s", node.Name, address)
+		advice = checks.Fixf("On the DNS server, make this the only A record of the name:\n%s. IN A %s", node.Name, address)
 	}
-	return checks.Advise(advice).Then(checks.RunHere(dig).Repeatable())
+	return advice.Then(checks.Fixf("Then verify it.").RunHere("dig A %s @%s", node.Name, reply.server).Repeatable())
 }
 
 // judgeHostsAgreement judges whether /etc/hosts and DNS give a node the same addresses.
@@ -225,7 +221,7 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 		Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 		Want("the same address in both").
-		WithRemedy(compareWithHostsRemedy(node, server), node.Name, server).
+		WithRemedy(compareWithHostsRemedy(node, server)).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
 }
 
@@ -255,12 +251,13 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 			continue
 		}
 
-		command := fmt.Sprintf("dig A %s; cat /etc/resolv.conf   # the resolvers need the same A record", node.Name)
+		remedy := checks.Fixf("Give the name the same A record on all resolvers. On each of these nodes, these commands "+
+			"show the answer and the resolvers.").Run("dig A %s\ncat /etc/resolv.conf", node.Name)
 		findings = append(findings, forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
 			Got("%s", strings.Join(evidence, "\n")).
 			Want("the same address everywhere").
-			WithRemedy(checks.Advise("on each of these nodes").Then(checks.Run(command)), node.Name))
+			WithRemedy(remedy))
 	}
 	return findings
 }

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -196,43 +197,45 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 		}
 
 		var finding checks.Finding
-		var advice []string
+		var advice []shell.Command
 		report := chooseFailOrWarn(gap.check, gap.hasFailure)
 		if gap.failureReason == "" {
 			finding = report(gap.basis, gap.findingTarget(),
 				"%d of the %d nodes have no %s record in DNS", len(gap.nodeIndexes), len(j.expected), recordType).
 				Got("no record at %s", gap.servers)
-			advice = []string{"on the DNS server, add these records; if it has them, the nodes ask the wrong resolvers"}
+			advice = append(advice,
+				shell.Sentencef("Add these records on the DNS server. If it has them, the nodes use the wrong resolvers."))
 		} else {
 			finding = report(gap.basis, gap.findingTarget(),
 				"the %s records of %d of the %d nodes cannot be looked up: %s",
 				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
 				Got("%s at %s", gap.failureReason, gap.servers)
-			advice = []string{"let the resolvers serve the zone of these records, or forward it to a server that does"}
+			advice = append(advice,
+				shell.Sentencef("Let the resolvers serve the zone of these records, or forward it to a server that does."))
 		}
 
 		for i, record := range j.expected {
 			if topology.Nodes[i].HasGuessedAddress() && recordType == "A" {
 				record.address = ""
 			}
-			if gap.nodeIndexes[i] && checks.IsShellSafe(record.name) {
+			if gap.nodeIndexes[i] && shell.IsPlain(record.name) {
 				advice = append(advice, record.zoneFileLine(recordType))
 			}
 		}
 
-		remedy := checks.Advise(strings.Join(advice, "\n"))
+		remedy := checks.Fixf("%s", shell.Lines(advice...))
 		j.tally.Add(finding.Want("a record for each node").WithRemedy(remedy).AsGroup())
 	}
 }
 
 // zoneFileLine returns the A or PTR record in zone file syntax, or a hint if the address is not known.
-func (r expectedRecord) zoneFileLine(recordType string) string {
-	if !checks.IsShellSafe(r.address) {
-		return r.name + ": with the address that the other nodes reach it at"
+func (r expectedRecord) zoneFileLine(recordType string) shell.Command {
+	if !shell.IsPlain(r.address) {
+		return shell.Sentencef("%s: with the address that the other nodes reach it at", r.name)
 	}
 	if recordType == "PTR" {
 		reverse, _ := toWireQuestion(dnsQuestion{"PTR", r.address})
-		return reverse.Name + " IN PTR " + r.name + "."
+		return shell.Sentencef("%s IN PTR %s.", reverse.Name, r.name)
 	}
-	return r.name + ". IN A " + r.address
+	return shell.Sentencef("%s. IN A %s", r.name, r.address)
 }

@@ -1,7 +1,6 @@
 package dns
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -24,11 +24,12 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 		report := chooseFailOrWarn(resolversCheck, conf.encodingHidesAllServers())
 		return report(result, resolvConfPath, "%s", conf.Flaw.DescribeMisreading(resolvConfPath, "the system")).
 			Got("it asks %s", strings.Join(conf.Servers, ", ")).
-			WithRemedy(checks.RunHere(conf.Flaw.FixCommand(resolvConfPath)))
+			WithRemedy(checks.Fixf("Make %s plain text in UTF-8, without the odd characters.", resolvConfPath).
+				Do(fix.RepairEncoding{Path: resolvConfPath, Problem: conf.Flaw}))
 
 	case len(conf.BadLines) > 0:
-		remedy := checks.RunHere("grep -ni nameserver " + resolvConfPath +
-			"   # correct the line, with netplan or nmcli where the file is generated")
+		remedy := checks.Fixf("Correct the nameserver line, with %s if the file is generated.", networkTool).
+			RunHere("grep -ni nameserver %s", resolvConfPath)
 		return resolversCheck.Warn(result, resolvConfPath,
 			"%s has a nameserver line that the system ignores", resolvConfPath).
 			Got("%s", strings.Join(conf.BadLines, "\n")).
@@ -36,7 +37,8 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 			WithRemedy(remedy.Repeatable())
 
 	case conf.NoUpstream:
-		remedy := checks.RunHere("resolvectl status   # then add the DNS servers of the network, with netplan or nmcli")
+		remedy := checks.Fixf("Add the network's DNS servers with %s. This command shows the current ones.", networkTool).
+			RunHere("resolvectl status")
 		return resolversCheck.Fail(result, resolvConfPath,
 			"systemd-resolved has no DNS server to ask: it only knows what is in /etc/hosts").
 			Got("%s: %s", upstreamResolvConfPath, resolvedNoServersComment).
@@ -62,8 +64,9 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 
 // warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
 func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Finding {
-	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' `
-	remedy := checks.RunHere(splitLines + resolvConfPath + "   # or with netplan or nmcli, where the file is generated")
+	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' %s`
+	remedy := checks.Fixf("Put each address on a nameserver line of its own. If the file is generated, use %s instead.",
+		networkTool).RunHere(splitLines, resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s has several addresses on a nameserver line: the system never asks %s",
@@ -74,9 +77,8 @@ func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Fin
 
 // warnOfSurplusServers returns the warning for a resolv.conf with more servers than the C library uses.
 func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
-	remedy := checks.RunHere(fmt.Sprintf(
-		"grep -n nameserver %s   # keep at most %d, with netplan or nmcli where the file is generated",
-		resolvConfPath, maxNameservers))
+	remedy := checks.Fixf("Keep at most %d nameservers. If the file is generated, use %s.", maxNameservers, networkTool).
+		RunHere("grep -n nameserver %s", resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s lists more than %d nameservers: the system never asks %s",
@@ -107,17 +109,16 @@ func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLa
 // failUnresponsiveResolver returns the failure for a resolver that could not answer any query that needs DNS.
 func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Finding {
 	server := resolver.Target.Name
-	remedy := checks.RunHere(fmt.Sprintf(
-		"dig %s @%s   # if this fails too, repair %[2]s or replace it with a resolver that answers (netplan or nmcli)",
-		resolver.exampleQueriedName(), server))
+	remedy := checks.Fixf("Query %s. If that fails too, repair it, or configure another resolver with %s.", server, networkTool).
+		RunHere("dig %s @%s", resolver.exampleQueriedName(), server)
 	finding := resolversCheck.Fail(resolver, server, "%s %s", server, resolver.describeFailure()).
 		Got("%s", checks.JoinTexts(resolver.describeFailureCounts(), ", ")).
 		Want("an answer").
-		WithRemedy(remedy.Repeatable(), resolver.exampleQueriedName(), server)
+		WithRemedy(remedy.Repeatable())
 
 	// The stub of systemd-resolved only forwards queries, so its upstream servers are the likely cause.
 	if isSystemdResolvedStub(server) {
-		remedy := checks.RunHere("resolvectl status   # the DNS servers that systemd-resolved asks have to respond")
+		remedy := checks.Fixf("Find out which DNS servers systemd-resolved uses, and repair them.").RunHere("resolvectl status")
 		finding = cluster.CausedByMembers(finding.WithRemedy(remedy.Repeatable()), resolversCheck, v.upstreamResolvers())
 		finding = v.withNoUpstreamCause(finding)
 	}
@@ -148,9 +149,8 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 			Got("here %s", evidence)
 	}
 
-	remedy := checks.RunHere(fmt.Sprintf(
-		"ping -c 3 %s; dig %s @%[1]s   # where it is far away, put a nearer resolver first, with netplan or nmcli",
-		server, resolver.exampleQueriedName()))
+	remedy := checks.Fixf("Measure the resolver. If it is far away, put a nearer one first with %s.", networkTool).
+		RunHere("ping -c 3 %s\ndig %s @%[1]s", server, resolver.exampleQueriedName())
 	return resolversCheck.Warn(resolver, server, "%s responds slowly", server).
 		Got("%s", evidence).
 		Want("at most %s", maxLatency).

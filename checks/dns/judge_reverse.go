@@ -1,11 +1,11 @@
 package dns
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -57,6 +57,8 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 	switch {
 	case !node.Address.IsValid():
 		return reverseLookupCheck.Skip(unobserved, node.Name, "no address of %s is known", node.Name)
+	case node.AddressFrom == platform.AddressFromConfiguration:
+		return reverseLookupCheck.Skip(unobserved, node.Name, "%s is an address, not a name", node.Name)
 	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
 		return reverseLookupCheck.Skip(unobserved, node.Name,
 			"%s, the address of %s in /etc/hosts, is not its own", node.Address, node.Name)
@@ -116,27 +118,27 @@ func (v probingNode) judgePTRs(name string, addresses, allowedNames []string) ch
 // Only a public address without any record is a failure, because the Carbonio manual requires a PTR record for it.
 // For a private address, a PTR record is only our recommendation.
 func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolverReply) checks.Finding {
-	dig := fmt.Sprintf("dig -x %s @%s", address, reply.server)
+	dig := shell.Commandf("dig -x %s @%s", address, reply.server)
 	if !reply.isConclusive() {
-		remedy := checks.RunHere(
-			dig + "   # then find out which server is authoritative for the reverse zone, and why it does not answer")
+		remedy := checks.Fixf("Find out which server is authoritative for the reverse zone, and why it does not answer.").
+			RunHere("%s", dig)
 		return reverseLookupCheck.Warn(basis, name,
 			"the PTR record of %s (%s) cannot be looked up: %s", address, name, reply.describe()).
-			WithRemedy(remedy.Repeatable(), reply.server)
+			WithRemedy(remedy.Repeatable())
 	}
 
-	where := "on the DNS server"
+	where := "On the DNS server"
 	if isPublicAddress(address) {
-		where = "at the provider of the address"
+		where = "At the provider of the address"
 	}
-	remedy := checks.Advise(fmt.Sprintf("%s, set the PTR record of %s to %s", where, address, name)).
-		Then(checks.RunHere(dig).Repeatable())
+	remedy := checks.Fixf("%s, set the PTR record of %s to %s.", where, address, name).
+		Then(checks.Fixf("Then verify it.").RunHere("%s", dig).Repeatable())
 
 	if len(reply.Values) > 0 {
 		return reverseLookupCheck.Warn(basis, name, "the PTR record of %s (%s) is a different name", address, name).
-			WithRemedy(remedy, name, reply.server)
+			WithRemedy(remedy)
 	}
 	return chooseFailOrWarn(reverseLookupCheck, isPublicAddress(address))(basis, name,
 		"%s (%s) has no PTR record", address, name).
-		WithRemedy(remedy, name, reply.server)
+		WithRemedy(remedy)
 }

@@ -16,14 +16,13 @@ const maxDomainLength = 253
 // mailDomain returns the domain that receives the platform's mail, or the reason why it cannot be looked up.
 func mailDomain(topology platform.Topology) (domain, problem string) {
 	domain = topology.MailDomain()
-	topLevel := strings.ToLower(domain[strings.LastIndex(domain, ".")+1:])
 
 	switch {
 	case domain == "":
 		return "", "no node has a fully qualified name, so there is no mail domain"
 	case !platform.IsValidFQDN(domain):
 		return "", domain + " cannot be a mail domain"
-	case slices.Contains(privateTopLevelDomains, topLevel):
+	case isInPrivateDomain(domain):
 		return "", domain + " is for internal use only: it cannot be looked up from outside"
 	}
 	return domain, ""
@@ -34,6 +33,12 @@ func mailDomain(topology platform.Topology) (domain, problem string) {
 var privateTopLevelDomains = []string{
 	"local", "localhost", "localdomain", "test", "invalid", "example", "onion", "alt",
 	"internal", "intranet", "private", "corp", "home", "lan", "arpa",
+}
+
+// isInPrivateDomain reports whether name ends in one of privateTopLevelDomains.
+func isInPrivateDomain(name string) bool {
+	topLevel := strings.ToLower(name[strings.LastIndex(name, ".")+1:])
+	return slices.Contains(privateTopLevelDomains, topLevel)
 }
 
 // mailDomainIfMTA returns the mail domain if this node is an installed MTA and the domain can be looked up.

@@ -2,13 +2,13 @@ package dns
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 )
 
@@ -182,13 +182,13 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 	}
 
 	mta := result.Target.Name
-	setPTR := checks.Advise(fmt.Sprintf("at the provider of the address, set the PTR record of %s to %s", address, helo)).
-		Then(checks.Run("dig -x " + address).Repeatable())
+	setPTR := checks.Fixf("At the provider of the address, set the PTR record of %s to %s.", address, helo).
+		Then(verifyRemedy("dig -x %s", address))
 	switch {
 	case len(ptrNames) == 0:
 		return outgoingMailCheck.Fail(result, address,
 			"mail leaves from %s, which has no PTR record: many servers refuse it", address).
-			WithRemedy(setPTR, address, helo)
+			WithRemedy(setPTR)
 
 	case len(confirmed) == 0 && unresolved != "":
 		return outgoingMailCheck.Unknown(result, address,
@@ -199,12 +199,13 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 			"mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it",
 			address, strings.Join(ptrNames, ", ")).
 			Want("an %s record of the name, with the address", recordType).
-			WithRemedy(setPTR, address, helo)
+			WithRemedy(setPTR)
 
 	case !containsName(confirmed, helo):
 		return outgoingMailCheck.Warn(result, address,
 			"%s calls itself %s, but the name of %s is %s: some servers refuse it", mta, helo, address, confirmed[0]).
-			WithRemedy(carbonio.CommandRemedy(mta, "prov", "ms", mta, "zimbraMtaSmtpHeloName", confirmed[0]))
+			WithRemedy(checks.Fixf("Set the MTA's HELO name to the name of its address.").
+				RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaSmtpHeloName %s", mta, confirmed[0])))
 	}
 	return outgoingMailCheck.Pass(result, address, "%s is %s, as %s calls itself, and SPF allows it", address, helo, mta)
 }
@@ -235,10 +236,11 @@ func judgeSenderSPF(result outgoingMailResult, answers answersByQuestion, addres
 	if parseAddress(address).Is6() {
 		mechanism = "ip6"
 	}
-	advice := fmt.Sprintf("on the DNS server, add %s:%s to the SPF record, before its last term", mechanism, address)
+	remedy := checks.Fixf("On the DNS server, add %s:%s to the SPF record, before its last term.", mechanism, address).
+		Then(verifyRemedy("host -t TXT %s", domain))
 	return chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,
 		"mail leaves from %s, which the SPF record of %s does not allow", address, domain).
 		Got("%s", records[0]).
 		Want("%s:%s in the record", mechanism, address).
-		WithRemedy(checks.Advise(advice).Then(checks.Run("host -t TXT "+domain).Repeatable()), address, domain)
+		WithRemedy(remedy)
 }

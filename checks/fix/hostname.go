@@ -62,8 +62,8 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 			"If that is %s, give the machine this name again with hostnamectl. Otherwise correct the inventory.", node).
 			RunHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname")).Repeatable()
 	case identity.Conflict != "":
-		return checks.Fixf("If this machine is to be %s, set its host name. Otherwise correct the inventory.", node).
-			Automate(action)
+		return checks.Fixf("If this machine is to be %s, set its host name. Otherwise correct the node's name in the "+
+			"inventory or in /etc/hosts.", node).Automate(action)
 	}
 	return checks.Fixf("Set the host name to the node's full name.").Automate(action)
 }
@@ -73,11 +73,11 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 func IdentityConflictRemedy(scope checks.Scope, node string) checks.Remedy {
 	identity := scope.Identity(node)
 	if identity.BlamesAnsibleHost {
-		return checks.Fixf("Correct ansible_host of %s in the inventory, or remove it, and check again. "+
-			"Change nothing on the machine before that, because %s.", node, identity.Conflict)
+		return checks.Fixf("Correct or remove ansible_host of %s in the inventory, and check again. "+
+			"Change nothing on the machine before that.", node)
 	}
 
-	return checks.Fixf("Find out which is wrong: the name that the node was checked under, DNS, or the machine's name or "+
-		"address. Correct that first, because %s.", identity.Conflict).
+	return checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, and a mistake in "+
+		"DNS or in the inventory.", identity.Conflict).
 		RunOn(node, "uname -n\nip -br -4 address").Repeatable()
 }

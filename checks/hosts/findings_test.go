@@ -41,6 +41,7 @@ func filesWithNsswitch(text string) map[string]string {
 func filesWithCloudInit(files ...string) map[string]string {
 	out := map[string]string{
 		"etc/hosts":                             validHosts,
+		"etc/cloud/cloud.cfg.d/README":          "",
 		"etc/debian_version":                    "12",
 		"etc/cloud/templates/hosts.debian.tmpl": cloudInitTemplate,
 	}
@@ -92,7 +93,7 @@ var findingCases = map[string]findingCase{
 		status:      checks.Fail,
 		message:     "not in /etc/hosts",
 		remedy:      "ip -br -4 address",
-		notInRemedy: "ADDRESS",
+		notInRemedy: "echo",
 	},
 	"upper case": { // This is the scenario hosts-upper-case-fqdn.
 		files:   filesWithHosts(strings.Replace(validHosts, "core.example.com", "CORE.example.com", 1)),
@@ -314,7 +315,7 @@ var findingCases = map[string]findingCase{
 		check:   rewrittenAtBootCheck,
 		status:  checks.Warn,
 		message: "core.example.com, mbox1.example.com",
-		remedy:  "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
+		remedy:  "echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/zz-keep-etc-hosts.cfg",
 	},
 	"cloud-init, the template is right": {
 		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n",
@@ -342,18 +343,37 @@ var findingCases = map[string]findingCase{
 		check:   rewrittenAtBootCheck,
 		status:  checks.Warn,
 		message: "loopback",
-		remedy:  "update[_-]etc[_-]hosts",
+		remedy:  "cloud_init_modules: [update_hostname]",
 	},
-	"a remedy goes into the template too": {
-		files: func() map[string]string {
-			files := filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n")
-			files["etc/hosts"] = "127.0.0.1 localhost\n127.0.1.1 core.example.com core\n"
-			return files
-		}(),
+	"cloud-init, set in the vendor data": {
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+" - [mounts, always]\n",
+			"var/lib/cloud/instance/vendor-cloud-config.txt", "#cloud-config\nmanage_etc_hosts: true\n"),
+		check:  rewrittenAtBootCheck,
+		status: checks.Warn,
+		remedy: "cloud_init_modules: [update_hostname, [mounts, always]]",
+	},
+	"cloud-init, the user data lists the module too": {
+		files:       filesWithCloudInit("var/lib/cloud/instance/cloud-config.txt", cloudInitModules+"manage_etc_hosts: true\n"),
+		check:       rewrittenAtBootCheck,
+		status:      checks.Warn,
+		remedy:      "user data at its provider",
+		notInRemedy: "cloud.cfg.d",
+	},
+	"cloud-init, a drop-in extends the list": {
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules,
+			"etc/cloud/cloud.cfg.d/50.cfg", "merge_how: list(append)+dict(recurse_list)\ncloud_init_modules: [mounts]\n",
+			"var/lib/cloud/instance/cloud-config.txt", "manage_etc_hosts: true\n"),
+		check:  rewrittenAtBootCheck,
+		status: checks.Warn,
+		remedy: "user data at its provider",
+	},
+	"an edit must survive a template that passes": {
+		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n",
+			"etc/cloud/templates/hosts.debian.tmpl", "127.0.0.1 localhost\n", "etc/hosts", "127.0.0.1 localhost\n"),
 		check:   ownHostnameCheck,
 		status:  checks.Fail,
-		message: "127.0.1.1",
-		remedy:  "cp /etc/hosts /etc/cloud/templates/hosts.debian.tmpl",
+		message: "not in /etc/hosts",
+		remedy:  "echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/zz-keep-etc-hosts.cfg",
 	},
 }
 
@@ -384,7 +404,7 @@ func TestRemediesArePasted(t *testing.T) {
 		finding := want.find(t, checkstest.FakeFiles(want.files))
 		command := finding.Remedy.String()
 
-		if finding.Status == checks.Pass || finding.Remedy[0].Run == "" || strings.HasPrefix(command, "hostnamectl ") {
+		if len(finding.Remedy) == 0 || finding.Remedy[0].Automation == nil || strings.Contains(command, "hostnamectl ") {
 			continue
 		}
 
@@ -417,7 +437,7 @@ func TestWhatIsFound(t *testing.T) {
 			}
 
 			if finding.Status != checks.Pass && finding.Remedy[0].Run != "" {
-				require.Regexp(t, `^# on core.example.com\n`, remedy)
+				require.Regexp(t, `^# [A-Z].*\.\n# on core.example.com\n`, remedy)
 			}
 		})
 	}

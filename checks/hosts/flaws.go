@@ -71,5 +71,5 @@ func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.
 	report := chooseFailOrWarn(syntaxCheck, hidesNeededName)
 	return report(f, lineLocation(line), "%s", flaw.DescribeMisreading(hostsPath, "the system")).
 		Got("%s", formatLines(line)).
-		WithRemedy(fixEncodingRemedy(hostsPath, flaw)), true
+		WithRemedy(repairEncodingRemedy(hostsPath, flaw)), true
 }

@@ -2,8 +2,6 @@ package hosts
 
 import (
 	"fmt"
-	"net/netip"
-	"slices"
 	"strings"
 
 	"carbonio-check/internal/english"
@@ -20,32 +18,6 @@ const (
 	// maxQuotedTextBytes is the length at which a line or a name is cut off in a finding.
 	maxQuotedTextBytes = 200
 )
-
-// formatHostsLine returns an /etc/hosts line in the order that the Carbonio manual requires: the address, the full
-// name, the short name, then any other names. No name is repeated.
-func formatHostsLine(address netip.Addr, names ...string) string {
-	fields := []string{addressPlaceholder}
-	if address.IsValid() {
-		fields[0] = address.String()
-	}
-
-	firstDotted := slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, ".") })
-	fullName := names[max(firstDotted, 0)]
-
-	written := map[string]bool{}
-	for _, name := range append([]string{fullName, platform.ShortHostname(fullName)}, names...) {
-		if !written[name] {
-			written[name] = true
-			fields = append(fields, name)
-		}
-	}
-	return strings.Join(fields, " ")
-}
-
-// formatLineWithNameFirst returns the text of line with fullName moved or added to the front of its names.
-func formatLineWithNameFirst(line platform.HostsLine, fullName string) string {
-	return formatHostsLine(line.Address, append([]string{fullName}, line.Names...)...)
-}
 
 // lineLocation returns the path and number of a line, such as "/etc/hosts:2".
 func lineLocation(line platform.HostsLine) string { return fmt.Sprintf("%s:%d", hostsPath, line.Line) }

@@ -2,11 +2,11 @@
 //
 // Four probes run on each node. They read /etc/hosts and the node's own names and addresses (observe.go), the lookup
 // order in /etc/nsswitch.conf (nsswitch.go), and the configuration of cloud-init or Proxmox, which may rewrite
-// /etc/hosts at boot (rewriter.go).
+// /etc/hosts at boot (rewriter.go, cloudinit.go).
 //
 // The judge first examines each node's file alone, then compares the files of all nodes. Start reading at judge in
-// judge.go. Most findings carry a sed command that corrects the file. remedies.go decides which lines to change, and
-// sed.go builds the commands.
+// judge.go. Most findings carry commands that correct the file. remedies.go decides which lines to change, and
+// actions.go builds the commands and the playbook's tasks.
 package hosts
 
 import "carbonio-check/checks"

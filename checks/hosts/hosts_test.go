@@ -152,7 +152,8 @@ func TestObserveUnreadableInput(t *testing.T) {
 	}
 }
 
-func TestFormatHostsLine(t *testing.T) {
+func TestNewEntry(t *testing.T) {
+	file := nodeHostsFile{hostsIndex: newHostsIndex("", platform.Topology{})}
 	a := netip.MustParseAddr("10.0.0.1")
 	tests := map[string][]string{
 		"10.0.0.1 core.example.com core":      {"core.example.com"},
@@ -161,10 +162,10 @@ func TestFormatHostsLine(t *testing.T) {
 	}
 
 	for want, names := range tests {
-		require.Equal(t, want, formatHostsLine(a, names...))
+		require.Equal(t, want, file.newEntry(a, names...).String())
 	}
 
-	require.Equal(t, "ADDRESS core.example.com core", formatHostsLine(netip.Addr{}, "core.example.com"))
+	require.Equal(t, "ADDRESS core.example.com core", file.newEntry(netip.Addr{}, "core.example.com").String())
 }
 
 // Remedies are pasted into a root shell, so names from /etc/hosts must not inject commands.
@@ -251,7 +252,7 @@ func FuzzJudge(f *testing.F) {
 		f.Add(s)
 	}
 
-	safePattern := regexp.MustCompile(`^[A-Za-z0-9.:_ /'"%\\$+>()^|,#*&;?{}\[\]-]*$`)
+	safePattern := regexp.MustCompile(`^[A-Za-z0-9.:_ /'"%\\$+>()^|,#*&;?{}\[\]\n-]*$`)
 
 	f.Fuzz(func(t *testing.T, text string) {
 		targets := map[string]bool{}
@@ -272,7 +273,7 @@ func FuzzJudge(f *testing.F) {
 // judgeAndValidate returns the findings for the observations, after checking that they are well formed.
 func judgeAndValidate(t *testing.T, observations []checks.Observation) []checks.Finding {
 	t.Helper()
-	findings, clusters := judge(coreScope(), checks.NewObservations(observations))
+	findings, clusters := checkstest.RunJudge(Module, coreScope(), observations)
 	checkstest.RequireValidFindings(t, Module, findings, clusters)
 	return findings
 }

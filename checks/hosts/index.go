@@ -20,6 +20,8 @@ type hostsIndex struct {
 	firstLineByAddress map[netip.Addr]platform.HostsLine
 	// nodeNames maps the lower-case name of each platform node to its name in the topology.
 	nodeNames map[string]string
+	// nodesPerShortName counts the nodes that have each lower-case short name.
+	nodesPerShortName map[string]int
 	// hasNoDuplicates is set once the file has been found free of duplicate names and addresses, so that the identical
 	// files of other nodes are not searched again.
 	hasNoDuplicates bool
@@ -32,9 +34,11 @@ func newHostsIndex(content string, topology platform.Topology) *hostsIndex {
 		malformedByName:    map[string][]platform.HostsLine{},
 		firstLineByAddress: map[netip.Addr]platform.HostsLine{},
 		nodeNames:          map[string]string{},
+		nodesPerShortName:  map[string]int{},
 	}
 	for _, node := range topology.Nodes {
 		index.nodeNames[strings.ToLower(node.Name)] = node.Name
+		index.nodesPerShortName[strings.ToLower(platform.ShortHostname(node.Name))]++
 	}
 
 	for _, line := range index.lines {

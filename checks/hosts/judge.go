@@ -21,9 +21,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	fleet := collectHostsFiles(scope, observations, tally)
 	for result := range bootRewriteProbe.Results(observations) {
-		rewriter, _ := result.Data()
-		fleet.persistRemedies[result.Vantage] = rewriter.surviveRebootRemedy()
-		tally.Add(fleet.judgeRewriteAtBoot(result))
+		finding := fleet.judgeRewriteAtBoot(result)
+		if rewriter, _ := result.Data(); finding.Status == checks.Pass {
+			fleet.persistRemedies[result.Vantage] = rewriter.stopRewritingRemedy()
+		}
+		tally.Add(finding)
 	}
 
 	addressless := fleet.judgeAddresslessNodes(scope.Topology)
@@ -48,6 +50,7 @@ type allHostsFiles struct {
 	// interfaceAddresses maps the lower-case name of a probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]netip.Addr
 	// persistRemedies maps a node to the commands that make an edit of its /etc/hosts survive a reboot.
+	// It lacks the nodes for which the check hosts.managed already gives these commands.
 	persistRemedies map[string]checks.Remedy
 }
 
@@ -136,10 +139,11 @@ func (f nodeHostsFile) judgeSingleFileChecks() []checks.Finding {
 	)
 }
 
-// appendStepsToRemedies adds extraSteps to the end of every remedy in findings, and returns findings.
+// appendStepsToRemedies adds extraSteps to the end of every remedy in findings that has a task, and returns findings.
 func appendStepsToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []checks.Finding {
+	hasTask := func(step checks.Step) bool { return step.Automation != nil }
 	for i, finding := range findings {
-		if len(finding.Remedy) > 0 {
+		if slices.ContainsFunc(finding.Remedy, hasTask) {
 			findings[i] = finding.WithRemedy(finding.Remedy.Then(extraSteps))
 		}
 	}

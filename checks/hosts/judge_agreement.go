@@ -60,9 +60,9 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 		if remedy := fleet.correctAllFilesRemedy(node, actual); len(remedy) > 0 {
 			return finding.Want("%s", formatList(actual)).WithRemedy(remedy)
 		}
-		showAddresses := checks.RunOn(node.Name,
-			"ip -br -4 address   # then correct the lines of the nodes above that have another")
-		return finding.Want("the same address on every node").WithRemedy(showAddresses.Repeatable())
+		showAddresses := checks.Fixf("Find out which address is the node's, and correct /etc/hosts where it has another.").
+			RunOn(node.Name, "ip -br -4 address").Repeatable()
+		return finding.Want("the same address on every node").WithRemedy(showAddresses)
 
 	case len(fleet.unreadableOn) > 0:
 		return crossNodeAgreementCheck.Unknown(basis, node.Name,

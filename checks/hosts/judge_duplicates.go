@@ -43,6 +43,9 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 			Got("%s", strings.Join(locations, ", ")).
 			Want("only one of these lines").
 			WithRemedy(f.keepOneLineRemedy(name))
+		if !strings.Contains(name, ".") && !f.isNodeName(name) {
+			finding = finding.WithRemedy(checks.Fixf("In /etc/hosts, remove the name %s from all lines but one.", name))
+		}
 		if f.isOwningNode(name) {
 			finding = finding.CausedBy(ownHostnameCheck.Ref(f.Vantage))
 		}
@@ -51,12 +54,14 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 	return findings
 }
 
-// shortNameAlwaysHasFQDN reports whether every line with shortName also has the fully qualified form of that name.
+// shortNameAlwaysHasFQDN reports whether every line with shortName also has the same fully qualified form of that name.
 // A duplicate is then reported only for the full name.
 func (f nodeHostsFile) shortNameAlwaysHasFQDN(shortName string) bool {
 	isFullForm := func(name string) bool { return strings.HasPrefix(strings.ToLower(name), shortName+".") }
-	return xslices.All(f.linesByName[shortName], func(line platform.HostsLine) bool {
-		return slices.ContainsFunc(line.Names, isFullForm)
+	lines := f.linesByName[shortName]
+
+	return slices.ContainsFunc(xslices.Filter(lines[0].Names, isFullForm), func(fullName string) bool {
+		return xslices.All(lines, func(line platform.HostsLine) bool { return lineHasName(line, fullName) })
 	})
 }
 
@@ -93,7 +98,7 @@ func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 				WithRemedy(manualEditRemedy(nodeLine)).
 				CausedBy(causes...))
 		} else if firstLine.Line != nodeLine.Line {
-			merged := formatHostsLine(address, slices.Concat(nodeLine.Names, firstLine.Names)...)
+			merged := f.newEntry(address, slices.Concat(nodeLine.Names, firstLine.Names)...).String()
 			findings = append(findings, duplicatesCheck.Warn(f, address.String(),
 				"%s resolves to %s: its line comes before the line of %s",
 				address, truncateText(firstLine.Names[0]), nodes[0]).

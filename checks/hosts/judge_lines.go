@@ -16,11 +16,12 @@ import (
 func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 	if f.Missing {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s does not exist", hostsPath)
-		return []checks.Finding{finding.WithRemedy(f.addNodesRemedy(f.scope.Topology.Nodes))}
+		remedy := checks.Fixf("Create /etc/hosts with a line for localhost.").Automate(f.addEntries(localhostEntry))
+		return []checks.Finding{finding.WithRemedy(remedy.Then(f.addNodesRemedy(f.scope.Topology.Nodes...)))}
 	}
 	if f.Flaw != (text.EncodingProblem{}) {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s", f.Flaw.DescribeMisreading(hostsPath, "the system"))
-		return []checks.Finding{finding.WithRemedy(fixEncodingRemedy(hostsPath, f.Flaw))}
+		return []checks.Finding{finding.WithRemedy(repairEncodingRemedy(hostsPath, f.Flaw))}
 	}
 
 	var problems []checks.Finding
@@ -51,8 +52,7 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 	remedy := manualEditRemedy(line)
 	switch line.Problem {
 	case platform.HostsProblemReversed:
-		want = formatHostsLine(line.Address, line.Names...)
-		remedy = replaceLineRemedy(line, want)
+		want, remedy = f.reversedLineRemedy(line)
 	case platform.HostsProblemBadName:
 		want = "names of letters, digits, hyphens and dots, not ending in a dot"
 	}
@@ -75,7 +75,7 @@ func playbookCountsAsLocalhost(line platform.HostsLine) bool {
 
 func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 	correct := xslices.Filter(f.lookup("localhost"), func(line platform.HostsLine) bool {
-		return line.Address == localhostAddress
+		return line.Address == localhostEntry.address
 	})
 	missing := len(correct) == 0
 	counted := xslices.Filter(f.lines, playbookCountsAsLocalhost)
@@ -85,15 +85,9 @@ func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 		return localhostCheck.Pass(f, "localhost", "localhost is 127.0.0.1 only")
 	}
 
-	// Pick the localhost line that the remedy keeps: the first correct line that Carbonio's installation playbook
-	// recognizes. The remedy removes localhost from all other lines.
-	kept := slices.IndexFunc(correct, playbookCountsAsLocalhost)
-	surplus := xslices.Filter(counted, func(line platform.HostsLine) bool {
-		return kept < 0 || line.Line != correct[kept].Line
-	})
-	remedy := localhostRemedy(kept < 0, surplus)
+	remedy := f.localhostRemedy(counted)
 	if flaw := f.encodingProblemHidingName("localhost"); missing && flaw != (text.EncodingProblem{}) {
-		remedy = fixEncodingRemedy(hostsPath, flaw)
+		remedy = repairEncodingRemedy(hostsPath, flaw)
 	}
 
 	finding := chooseFailOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, "; ")).

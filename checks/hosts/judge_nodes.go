@@ -70,7 +70,7 @@ func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks
 	if len(lines) == 0 {
 		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is not in %s", node.Name, hostsPath).
 			Want("%s", truncateText(f.expectedLine(node))).
-			WithRemedy(f.addNodeRemedy(node))
+			WithRemedy(f.addNodesRemedy(node))
 		if f.isAddressGuessed(node) {
 			finding = finding.WithEvidence("address", guessedAddressNote)
 		}
@@ -89,9 +89,10 @@ func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks
 }
 
 // ownHostnameCauseFor returns a reference to the finding of the check hosts.self, if the given node is the one whose
-// /etc/hosts is being judged. Otherwise it returns nil, because that finding is then about a different file.
+// /etc/hosts is being judged, or if another machine may have been checked in its place. Otherwise it returns nil,
+// because that finding is then about a different file.
 func (f nodeHostsFile) ownHostnameCauseFor(node platform.Node) []checks.FindingRef {
-	if !f.isOwningNode(node.Name) {
+	if !f.isOwningNode(node.Name) && !f.scope.Identity(node.Name).MayBeOtherMachine {
 		return nil
 	}
 	return []checks.FindingRef{ownHostnameCheck.Ref(node.Name)}
@@ -120,12 +121,12 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 	// Only the lines of other nodes are tested for the order of their names.
 	// The check hosts.self covers this node's line.
 	case !f.isOwningNode(node.Name) && !strings.EqualFold(line.Names[0], node.Name):
-		want := formatLineWithNameFirst(line, node.Name)
+		want := f.entryWithNameFirst(line, node.Name)
 		return nodeEntriesCheck.Warn(f, node.Name,
 			"%s comes before the full name %s on the line of %s", truncateText(line.Names[0]), node.Name, address).
 			Got("%s", formatLines(line)).
-			Want("%s", truncateText(want)).
-			WithRemedy(replaceLineRemedy(line, want))
+			Want("%s", truncateText(want.String())).
+			WithRemedy(f.replaceLineRemedy(line, want))
 
 	case len(actual) > 0:
 		return nodeEntriesCheck.Pass(f, node.Name, "%s is one of its addresses", address)
@@ -166,7 +167,7 @@ func (fleet allHostsFiles) nodesMissingFromAnyFile(
 }
 
 // judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
-// The remedy covers every node that is missing from any file, so that the same command works on all nodes.
+// The remedy includes the file's own node if that is missing too, so that stock machines all get the same commands.
 func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
 	missing := xslices.Filter(unlisted, f.lacksNode)
 	if len(missing) < 2 {
@@ -178,7 +179,7 @@ func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Findi
 		"%s on %s lacks %d other nodes", hostsPath, f.Vantage, len(names)).
 		Got("no line for %s", formatList(names)).
 		Want("a line for each node").
-		WithRemedy(f.addNodesRemedy(unlisted))
+		WithRemedy(f.addNodesRemedy(unlisted...))
 	if slices.ContainsFunc(missing, f.isAddressGuessed) {
 		finding = finding.WithEvidence("address", guessedAddressNote)
 	}
@@ -200,8 +201,8 @@ func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map
 			continue
 		}
 
-		remedy := checks.Advise(
-			"take it out of the inventory if it is gone; otherwise add it to DNS, and to " + hostsPath + " on each node")
+		remedy := checks.Fixf("Take the node out of the inventory if it is gone. Otherwise add it to DNS, and to " +
+			"/etc/hosts on each node.")
 		findings[node.Name] = nodeEntriesCheck.Fail(checks.Combine(fleet.files...), node.Name,
 			"%s is in the inventory, but no node has an address for it", node.Name).
 			Got("no line in %s on %d nodes", hostsPath, len(fleet.files)).

@@ -1,12 +1,13 @@
 package hosts
 
 import (
-	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform/text"
 )
 
@@ -82,14 +83,14 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 	if order.Flaw != (text.EncodingProblem{}) {
 		report := chooseFailOrWarn(lookupOrderCheck, !hostsFileBeatsDNS || !queriesDNS)
 		return report(result, nsswitchPath, "%s", order.Flaw.DescribeMisreading(nsswitchPath, "the system")).
-			WithRemedy(fixEncodingRemedy(nsswitchPath, order.Flaw))
+			WithRemedy(repairEncodingRemedy(nsswitchPath, order.Flaw))
 	}
 	if order.MalformedLine > 0 {
 		return lookupOrderCheck.Fail(result, nsswitchPath,
 			"line %s of %s is malformed: because of it the system looks up nothing at all",
 			strconv.Itoa(order.MalformedLine), nsswitchPath).
-			WithRemedy(checks.Advise("correct the brackets on that line of " + nsswitchPath +
-				": they hold STATUS=ACTION, as in [NOTFOUND=return]"))
+			WithRemedy(checks.Fixf("Correct the brackets on that line of %s. They hold STATUS=ACTION, as in [NOTFOUND=return].",
+				nsswitchPath))
 	}
 
 	serious := true
@@ -132,30 +133,66 @@ func (o nssLookupOrder) describe() string {
 	return truncateText("hosts: " + strings.Join(fields, " "))
 }
 
-// filesFirstRemedy returns a remedy that puts "files" first on the hosts line and makes sure that "dns" follows.
-// Well-known services keep their order, except that myhostname is dropped if it comes before dns.
-func (o nssLookupOrder) filesFirstRemedy() checks.Remedy {
-	wellKnown := []string{"mymachines", "mdns4_minimal", "mdns_minimal", "resolve", "dns", "myhostname"}
+var nssServiceNamePattern = regexp.MustCompile(`^\w+$`)
 
-	names := []string{"files"}
-	dropsUnknownService := false
+// filesFirstRemedy returns a remedy that puts "files" first on the hosts line and makes sure that "dns" follows.
+// The other services keep their order, except that myhostname is dropped if it comes before dns.
+func (o nssLookupOrder) filesFirstRemedy() checks.Remedy {
+	var observed []string
+	hasComment := false
+	isUnderstood := true
 	for _, service := range o.Services {
-		if !slices.Contains(wellKnown, service.Name) {
-			dropsUnknownService = dropsUnknownService || service.Name != "files"
-		} else if service.Name != "myhostname" || slices.Contains(names, "dns") {
-			names = append(names, service.Name)
+		name, _, startsComment := strings.Cut(service.Name, "#")
+		if nssServiceNamePattern.MatchString(name) {
+			observed = append(observed, name)
+		} else if name != "" {
+			isUnderstood = false
+		}
+		if hasComment = startsComment; hasComment {
+			break
 		}
 	}
-	if !slices.Contains(names, "dns") {
-		names = append(names, "dns")
+
+	wanted := []string{"files"}
+	for _, name := range observed {
+		if name != "files" && (name != "myhostname" || slices.Contains(wanted, "dns")) {
+			wanted = append(wanted, name)
+		}
+	}
+	if !slices.Contains(wanted, "dns") {
+		wanted = append(wanted, "dns")
 	}
 
-	remedy := editFileRemedy(nsswitchPath, fmt.Sprintf(
-		`sed -i --follow-symlinks -E 's/^\s*hosts(:|\s).*/hosts: %s/' %s   # where authselect manages the file, change its profile too`,
-		strings.Join(names, " "), nsswitchPath))
-	if dropsUnknownService {
-		// The command removes an unrecognized lookup service that may still be needed, so a person must review it.
-		return markRemedyManual(remedy)
+	line := "hosts: " + strings.Join(wanted, " ")
+	remedy := checks.Fixf("Change the line for hosts in %s to `%s`.%s", nsswitchPath, line,
+		shell.PerOS(shell.Command{}, shell.Sentencef(" If authselect manages the file, change its profile too.")))
+
+	action := setLookupOrder(observed, wanted, hasComment)
+	if !isUnderstood {
+		// The command drops a word that may have been meant as a service, so a person must review it.
+		return remedy.Do(action)
 	}
-	return remedy
+	return remedy.Automate(nameChange{AutomatableAction: action})
+}
+
+// setLookupOrder returns the action that replaces the observed services on the hosts line with the wanted ones.
+func setLookupOrder(observed, wanted []string, hasComment bool) substitution {
+	const separator = `([ \t]|\[.*?\])+` // Actions in brackets may stand between the services.
+
+	action := substitution{
+		task:        "Look up names in /etc/hosts first",
+		path:        nsswitchPath,
+		pattern:     `^\s*hosts(:|\s)[^#]*`,
+		replacement: "hosts: " + strings.Join(wanted, " "),
+		preconditions: []checks.Precondition{{
+			Path: nsswitchPath,
+			Pattern: `^[ \t]*hosts[: \t]+(` + strings.Join(observed, separator) + "|" + strings.Join(wanted, " ") +
+				`)[ \t\r]*(\[.*?\][ \t\r]*)?(#|$)`,
+			Expected: "its services for hosts are " + strings.Join(observed, " ") + ", or already " + strings.Join(wanted, " "),
+		}},
+	}
+	if hasComment {
+		action.replacement += " "
+	}
+	return action
 }

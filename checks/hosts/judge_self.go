@@ -2,11 +2,12 @@ package hosts
 
 import (
 	"cmp"
-	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -15,6 +16,7 @@ import (
 func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 	name := f.Vantage
 	want := f.expectedLine(f.owningNode())
+	identity := f.scope.Identity(name)
 	lines := f.lookup(name)
 	ipv4Lines := xslices.Filter(lines, isIPv4Line)
 	loopbackLines := xslices.Filter(f.linesWithOwnHostnames(), isLoopbackLine)
@@ -23,6 +25,9 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 	case isLocalhostName(name):
 		return ownHostnameCheck.Fail(f, name, "this node has no proper host name: it is called %s", name).
 			WithRemedy(f.renameMachineRemedy())
+
+	case identity.BlamesAnsibleHost, identity.MayBeOtherMachine && !slices.ContainsFunc(lines, isNonLoopbackIPv4Line):
+		return f.failIdentityConflict()
 
 	case len(loopbackLines) > 0:
 		return ownHostnameCheck.Fail(f, name,
@@ -48,6 +53,16 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 	return f.judgeOwnHostnameLine(ipv4Lines[0], want)
 }
 
+// failIdentityConflict returns the failure for a machine that may not be the node that it was checked as.
+// Its /etc/hosts cannot be judged until that is settled.
+func (f nodeHostsFile) failIdentityConflict() checks.Finding {
+	ipv4Addresses := xslices.Filter(f.Addresses, netip.Addr.Is4)
+	return ownHostnameCheck.Fail(f, f.Vantage, "%s", f.scope.Identity(f.Vantage).Conflict).
+		Got("a machine called %s, at %s", truncateText(f.Hostname), cmp.Or(formatList(ipv4Addresses), "no IPv4 address")).
+		Want("the same machine according to the inventory, DNS and the host name").
+		WithRemedy(fix.IdentityConflictRemedy(f.scope, f.Vantage))
+}
+
 // judgeOwnHostnameLine judges the IPv4 line that resolves the local node's name. want is the line that the node should
 // have.
 func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string) checks.Finding {
@@ -68,21 +83,21 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			CausedBy(crossNodeAgreementCheck.Ref(name))
 
 	case !strings.EqualFold(line.Names[0], name):
-		want = formatLineWithNameFirst(line, name)
+		entry := f.entryWithNameFirst(line, name)
 		return ownHostnameCheck.Fail(f, name,
 			"%s comes before the node's full name, so `hostname -f` returns it", truncateText(line.Names[0])).
 			Got("%s", formatLines(line)).
-			Want("%s", truncateText(want)).
-			WithRemedy(replaceLineRemedy(line, want))
+			Want("%s", truncateText(entry.String())).
+			WithRemedy(f.replaceLineRemedy(line, entry))
 
 	case line.Names[0] != name:
-		want = formatHostsLine(address, append([]string{name}, otherNamesOnLine(line, name)...)...)
+		entry := f.newEntry(address, append([]string{name}, otherNamesOnLine(line, name)...)...)
 		return ownHostnameCheck.Fail(f, name,
 			"`hostname -f` returns %s, and the playbook compares it with %s letter by letter",
 			truncateText(line.Names[0]), name).
 			Got("%s", formatLines(line)).
-			Want("%s", truncateText(want)).
-			WithRemedy(replaceLineRemedy(line, want))
+			Want("%s", truncateText(entry.String())).
+			WithRemedy(f.replaceLineRemedy(line, entry))
 
 	case f.machineError.Code != "" || len(f.Addresses) == 0:
 		reason := cmp.Or(f.machineError.String(), "no interface is up")
@@ -94,7 +109,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			f.StaticHostname, hostsPath).
 			Got("/etc/hostname: %s", f.StaticHostname).
 			Want("%s", name).
-			WithRemedy(checks.SetHostnameRemedy(f.scope.Vantage(name), f.Hostname))
+			WithRemedy(fix.HostnameRemedy(f.scope, name, f.Hostname))
 	}
 	return ownHostnameCheck.Pass(f, name, "%s is %s, an address of this node", name, address)
 }
@@ -122,18 +137,18 @@ func (f nodeHostsFile) looksCloned() bool {
 // not edit /etc/hosts, because a line with the machine's current address would give two nodes the same address.
 func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Finding {
 	other := f.otherNodeWithThisAddress()
-	remedy := checks.Advise(fmt.Sprintf(
-		"if this machine is %s, give it the address %s, or correct the lines of both nodes", f.Vantage, line.Address))
+	remedy := checks.Fixf("If this machine is %s, give it the address %s, or correct the lines of both nodes.",
+		f.Vantage, line.Address)
 
 	// Renaming is only safe before the installation, because Carbonio identifies a node by its name.
 	if f.scope.Vantage(f.Vantage).Phase == checks.Preinstall {
-		remedy = remedy.Then(checks.Advise("if it is "+other+":"), f.renameMachineRemedy())
+		remedy = remedy.Then(f.renameMachineRemedy())
 	}
 
 	return ownHostnameCheck.Fail(f, f.Vantage, "this machine has the name of %s, but the address of %s", f.Vantage, other).
 		Got("%s", formatList(f.Addresses)).
 		Want("the name and the address of one node").
-		WithRemedy(remedy, f.Vantage).
+		WithRemedy(remedy).
 		CausedBy(crossNodeAgreementCheck.Ref(f.Vantage))
 }
 

@@ -18,8 +18,8 @@ func TestFormatLimits(t *testing.T) {
 	longest := strings.Repeat("a", maxQuotedTextBytes)
 	assert.Equal(t, longest, truncateText(longest))
 	assert.Equal(t, longest+"…", truncateText(longest+"a"))
-	assert.True(t, isLineSafeForShell(longest))
-	assert.False(t, isLineSafeForShell(longest+"a"))
+	assert.True(t, isPlainEntry(longest))
+	assert.False(t, isPlainEntry(longest+"a"))
 }
 
 func TestFindingsOfOneCheckAreLimited(t *testing.T) {
@@ -38,6 +38,6 @@ func TestLocalhostRemedyIsLimited(t *testing.T) {
 		return platform.ParseHosts(strings.Repeat("127.0.1.1 localhost\n", n))
 	}
 
-	assert.Contains(t, localhostRemedy(false, surplus(maxFindingsPerCheck)).String(), "sed")
-	assert.Equal(t, localhostCheck.Remedy, localhostRemedy(false, surplus(maxFindingsPerCheck+1)))
+	assert.Contains(t, nodeHostsFile{}.localhostRemedy(surplus(maxFindingsPerCheck)).String(), "sed")
+	assert.Equal(t, localhostCheck.Remedy, nodeHostsFile{}.localhostRemedy(surplus(maxFindingsPerCheck+1)))
 }

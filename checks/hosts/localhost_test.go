@@ -3,6 +3,7 @@ package hosts
 import (
 	"io/fs"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,6 +42,7 @@ func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 
 		repaired, err := fs.ReadFile(disk.Files(), "etc/hosts")
 		require.NoError(t, err)
+		require.Equal(t, strings.Contains(text, "hunter2"), strings.Contains(string(repaired), "hunter2"), "comments stay")
 		require.Regexp(t, "^"+other, string(repaired), "the other host keeps its line")
 	}
 }

@@ -9,17 +9,12 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestFilesFirstRemedyIsManualIfItDropsAService(t *testing.T) {
-	tests := map[string]bool{
-		"dns files":     true,
-		"sss dns files": false,
-		"dns files sss": false,
-	}
+func TestFilesFirstRemedyKeepsOtherServices(t *testing.T) {
+	remedy := parseNsswitch("hosts: sss dns files\n").filesFirstRemedy()
+	assert.Contains(t, remedy[0].Run, "hosts: files sss dns")
+	assert.NotNil(t, remedy[0].Automation)
 
-	for services, wantAutomatable := range tests {
-		remedy := parseNsswitch("hosts: " + services + "\n").filesFirstRemedy()
-		assert.Equal(t, wantAutomatable, remedy[0].State != "", services)
-	}
+	assert.Nil(t, parseNsswitch("hosts: sss, dns\n").filesFirstRemedy()[0].Automation, "a word is dropped")
 }
 
 func TestOnlyMDNSClaimsDotLocal(t *testing.T) {

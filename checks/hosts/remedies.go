@@ -1,120 +1,244 @@
 package hosts
 
+// This file decides which lines of /etc/hosts to change for the nodes. A node's address comes only from its identity,
+// and is never guessed.
+
 import (
-	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
+	"carbonio-check/platform/text"
 )
 
-var localhostAddress = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+// newEntry returns the entry for an address and its names, in the order that the Carbonio manual requires: the full
+// name, the short name, then any other names. It adds the short name unless that may belong to another machine too.
+func (f nodeHostsFile) newEntry(address netip.Addr, names ...string) hostsEntry {
+	firstDotted := slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, ".") })
+	fullName := names[max(firstDotted, 0)]
 
-// expectedAddress returns the address that the platform uses for the given node, or the zero address if it is not
-// known. The second result is true if the address is only a guess from ansible_host in the inventory, which may be on a
-// management network.
-func (f nodeHostsFile) expectedAddress(node platform.Node) (address netip.Addr, guessed bool) {
-	actual := f.interfaceAddresses[strings.ToLower(node.Name)]
-	actualIPv4 := xslices.Filter(actual, netip.Addr.Is4)
-	if len(actualIPv4) == 1 {
-		return actualIPv4[0], false
-	}
-	if private := xslices.Filter(actualIPv4, netip.Addr.IsPrivate); len(private) == 1 {
-		return private[0], false
+	leading := []string{fullName}
+	if short := platform.ShortHostname(fullName); slices.Contains(names, short) || !f.isShortNameTaken(fullName) {
+		leading = append(leading, short)
 	}
 
-	// Take the node's address from the topology, unless it is a loopback address. A loopback address there was read
-	// from the faulty /etc/hosts itself.
-	stated := node.Address
-	if stated.IsLoopback() {
-		stated = netip.Addr{}
+	entry := hostsEntry{address: address}
+	written := map[string]bool{}
+	for _, name := range append(leading, names...) {
+		if !written[name] {
+			written[name] = true
+			entry.names = append(entry.names, name)
+		}
 	}
-	if len(actual) == 0 || slices.Contains(actualIPv4, stated) {
-		return stated, node.HasGuessedAddress()
-	}
-	return netip.Addr{}, false
+	return entry
 }
 
-// isAddressGuessed reports whether the node's expected address comes only from ansible_host in the inventory.
-func (f nodeHostsFile) isAddressGuessed(node platform.Node) bool {
-	_, guessed := f.expectedAddress(node)
-	return guessed
+// isShortNameTaken reports whether the short form of fullName belongs to several nodes, or is on the line of another
+// machine.
+func (f nodeHostsFile) isShortNameTaken(fullName string) bool {
+	short := strings.ToLower(platform.ShortHostname(fullName))
+	isOtherMachine := func(line platform.HostsLine) bool {
+		return isNonLoopbackIPv4Line(line) && !lineHasName(line, fullName) &&
+			line.Address != f.scope.Identity(fullName).Address
+	}
+	return f.nodesPerShortName[short] > 1 || slices.ContainsFunc(f.lookup(short), isOtherMachine)
 }
 
-// expectedLine returns the /etc/hosts line that node should have.
+// expectedEntry returns the entry that node should have. Its address is zero if it is not known.
+func (f nodeHostsFile) expectedEntry(node platform.Node) hostsEntry {
+	return f.newEntry(f.scope.Identity(node.Name).Address, node.Name)
+}
+
+// expectedLine returns the line that node should have, as evidence for a finding. Unlike a remedy, it may show the
+// address from ansible_host.
 func (f nodeHostsFile) expectedLine(node platform.Node) string {
-	address, _ := f.expectedAddress(node)
-	return formatHostsLine(address, node.Name)
+	if f.isAddressGuessed(node) {
+		return f.newEntry(node.Address, node.Name).String()
+	}
+	return f.expectedEntry(node).String()
 }
 
-// manualRemedyIfAddressGuessed returns the remedy. If the address of any of the nodes is only a guess, it marks the
-// remedy so that only a person runs it and no playbook does.
-func (f nodeHostsFile) manualRemedyIfAddressGuessed(remedy checks.Remedy, nodes ...platform.Node) checks.Remedy {
-	if slices.ContainsFunc(nodes, f.isAddressGuessed) {
-		return markRemedyManual(remedy)
+// isAddressGuessed reports whether ansible_host in the inventory is the only source of an address for a node that was
+// not probed.
+func (f nodeHostsFile) isAddressGuessed(node platform.Node) bool {
+	return node.HasGuessedAddress() && len(f.interfaceAddresses[strings.ToLower(node.Name)]) == 0
+}
+
+// entryWithNameFirst returns the entry of line, with fullName moved or added to the front of its names.
+func (f nodeHostsFile) entryWithNameFirst(line platform.HostsLine, fullName string) hostsEntry {
+	return f.newEntry(line.Address, append([]string{fullName}, line.Names...)...)
+}
+
+// nodeAddresses returns the addresses that the entries give to nodes.
+func (f nodeHostsFile) nodeAddresses(entries ...hostsEntry) []checks.NodeAddress {
+	var addresses []checks.NodeAddress
+	for _, entry := range entries {
+		for _, name := range xslices.Filter(entry.names, f.isNodeName) {
+			addresses = append(addresses, checks.NodeAddress{Node: f.nodeNames[normalizeName(name)], Address: entry.address})
+		}
+	}
+	return addresses
+}
+
+// plainEntryPattern matches text in which neither the shell, nor sed, nor Python's replacement finds a special character.
+var plainEntryPattern = regexp.MustCompile(`^[A-Za-z0-9.:_][A-Za-z0-9.:_ -]*$`)
+
+// isPlainEntry reports whether the text of an entry is short and plain enough for a command.
+func isPlainEntry(entry string) bool {
+	return len(entry) <= maxQuotedTextBytes && plainEntryPattern.MatchString(entry)
+}
+
+// entryText returns the line without its comment, and with single spaces between the fields.
+func entryText(line platform.HostsLine) string {
+	entry, _, _ := strings.Cut(line.Raw, "#")
+	return strings.Join(text.Fields(entry), " ")
+}
+
+// addressText returns the address of a well-formed line as the file spells it.
+func addressText(line platform.HostsLine) string {
+	address, _, _ := strings.Cut(entryText(line), " ")
+	return address
+}
+
+// manualEditRemedy returns the advice to correct line in an editor. It quotes the line only if that is safe to paste.
+func manualEditRemedy(line platform.HostsLine) checks.Remedy {
+	if !isPlainEntry(entryText(line)) {
+		return checks.Fixf("Correct this line of /etc/hosts in an editor.")
+	}
+	return checks.Fixf("Correct the line `%s` of /etc/hosts in an editor.", entryText(line))
+}
+
+// repairEncodingRemedy returns the remedy for odd characters in a file. The system may read more lines afterwards.
+func repairEncodingRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
+	return checks.Fixf("Make %s plain text in UTF-8, without the odd characters.", path).
+		Automate(nameChange{AutomatableAction: fix.RepairEncoding{Path: path, Problem: flaw}})
+}
+
+// replaceLineRemedy returns the remedy that replaces line with entry, and keeps its comment.
+func (f nodeHostsFile) replaceLineRemedy(line platform.HostsLine, entry hostsEntry) checks.Remedy {
+	if !isPlainEntry(entryText(line)) || !isPlainEntry(entry.String()) {
+		return manualEditRemedy(line)
+	}
+
+	action := fix.ReplaceLine{Path: hostsPath, Old: entryText(line), New: entry.String()}
+	return checks.Fixf("Change the line in /etc/hosts to `%s`.", entry).
+		Automate(nameChange{AutomatableAction: action, addresses: f.nodeAddresses(entry)})
+}
+
+// commentOutRemedy returns sentence, followed by the commands that comment out the lines.
+func commentOutRemedy(sentence checks.Remedy, lines ...platform.HostsLine) checks.Remedy {
+	remedy := sentence
+	for _, line := range lines {
+		if !isPlainEntry(entryText(line)) {
+			return manualEditRemedy(line)
+		}
+		remedy = remedy.Automate(nameChange{AutomatableAction: commentOut(line)})
 	}
 	return remedy
 }
 
-// findLineLackingFQDN returns the line that has the given node's address but lacks a fully qualified node name.
-func (f nodeHostsFile) findLineLackingFQDN(node platform.Node) (platform.HostsLine, bool) {
-	address, _ := f.expectedAddress(node)
-	line, found := f.firstLineByAddress[address]
-	return line, found && !slices.ContainsFunc(line.Names, f.isNodeName)
+func commentOut(line platform.HostsLine) fix.CommentOutLine {
+	return fix.CommentOutLine{Path: hostsPath, Line: entryText(line)}
 }
 
-// addNodeRemedy returns a remedy that gives node one line with its full and its short name.
-func (f nodeHostsFile) addNodeRemedy(node platform.Node) checks.Remedy {
-	if !platform.IsValidFQDN(node.Name) {
-		return nil
+// addEntries returns the action that appends entries to this file.
+func (f nodeHostsFile) addEntries(entries ...hostsEntry) addEntries {
+	return addEntries{
+		entries:           entries,
+		lacksFinalNewline: f.Text != "" && !strings.HasSuffix(f.Text, "\n"),
+		isFileMissing:     f.Missing,
 	}
-	if line, found := f.findLineLackingFQDN(node); found {
-		return f.manualRemedyIfAddressGuessed(replaceLineRemedy(line, formatLineWithNameFirst(line, node.Name)), node)
-	}
-
-	address, _ := f.expectedAddress(node)
-	return f.manualRemedyIfAddressGuessed(appendLineRemedy(address, node.Name), node)
 }
 
-// addNodesRemedy returns a remedy that gives each of the nodes a line. A node that is listed already keeps its line.
-func (f nodeHostsFile) addNodesRemedy(nodes []platform.Node) checks.Remedy {
-	var addLocalhost checks.Remedy
-	if f.Text == "" {
-		addLocalhost = appendLineRemedy(localhostAddress, "localhost")
-	}
-
-	var newLines []string
-	var specialCases checks.Remedy
+// addNodesRemedy returns the remedy that gives each of the nodes a line with its full and its short name.
+// A step that needs a person comes last, so that the playbook can carry out the others.
+func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
+	var confirmed, unconfirmed []hostsEntry
+	var completions checks.Remedy
+	var addressless []platform.Node
 	for _, node := range nodes {
-		_, hasIncompleteLine := f.findLineLackingFQDN(node)
-		if !hasIncompleteLine && platform.IsValidFQDN(node.Name) && isLineSafeForShell(f.expectedLine(node)) {
-			newLines = append(newLines, f.expectedLine(node))
-		} else if len(f.lookup(node.Name)) == 0 {
-			specialCases = specialCases.Then(f.addNodeRemedy(node))
+		entry := f.expectedEntry(node)
+		line, hasAddress := f.firstLineByAddress[entry.address]
+
+		switch {
+		case !platform.IsValidFQDN(node.Name), slices.ContainsFunc(f.lookup(node.Name), isNonLoopbackIPv4Line):
+		case !entry.address.IsValid():
+			addressless = append(addressless, node)
+		case hasAddress && !slices.ContainsFunc(line.Names, f.isNodeName):
+			completions = completions.Then(f.replaceLineRemedy(line, f.entryWithNameFirst(line, node.Name)))
+		case f.scope.Identity(node.Name).IsConfirmed:
+			confirmed = append(confirmed, entry)
+		default:
+			unconfirmed = append(unconfirmed, entry)
 		}
 	}
-	return addLocalhost.Then(f.manualRemedyIfAddressGuessed(appendLinesRemedy(newLines), nodes...), specialCases)
+	return f.appendRemedy(confirmed).Then(completions, f.appendRemedy(unconfirmed), f.findAddressesRemedy(addressless))
+}
+
+// appendRemedy returns the remedy that appends the entries of nodes, or nil if there are none.
+func (f nodeHostsFile) appendRemedy(entries []hostsEntry) checks.Remedy {
+	if len(entries) == 0 {
+		return nil
+	}
+
+	sentence := checks.Fixf("Add the missing nodes to /etc/hosts.")
+	if len(entries) == 1 {
+		sentence = checks.Fixf("Give %s its address in /etc/hosts.", entries[0].names[0])
+	}
+	return sentence.Automate(nameChange{AutomatableAction: f.addEntries(entries...), addresses: f.nodeAddresses(entries...)})
+}
+
+// findAddressesRemedy returns the remedy for nodes that need a line but have no certain address, or nil if there are none.
+func (f nodeHostsFile) findAddressesRemedy(nodes []platform.Node) checks.Remedy {
+	switch {
+	case len(nodes) == 0:
+		return nil
+	case len(nodes) > 1:
+		names := xslices.Map(nodes, func(node platform.Node) string { return node.Name })
+		return checks.Fixf("Add the line ADDRESS FQDN SHORTNAME to /etc/hosts for each of %s. Use the address at which the "+
+			"nodes reach each other, which `ip -br -4 address` shows on each of them.", formatList(names))
+	case f.scope.Identity(nodes[0].Name).MayBeOtherMachine:
+		return fix.IdentityConflictRemedy(f.scope, nodes[0].Name)
+	}
+
+	return checks.Fixf("Add the line `%s` to /etc/hosts, with the address at which the nodes reach each other. "+
+		"This command shows the candidates.", f.expectedEntry(nodes[0])).
+		RunOn(nodes[0].Name, "ip -br -4 address").Repeatable()
 }
 
 // correctAddressRemedy returns a remedy that puts the right address on a node's line.
 // If the line also names another machine, the remedy is a manual edit.
 func (f nodeHostsFile) correctAddressRemedy(node platform.Node, line platform.HostsLine) checks.Remedy {
+	identity := f.scope.Identity(node.Name)
+
 	switch {
+	case identity.MayBeOtherMachine:
+		return fix.IdentityConflictRemedy(f.scope, node.Name)
 	case isLoopbackLine(line) && f.isOwningNode(node.Name):
 		return f.addOwnHostnameRemedy()
+	case !identity.Address.IsValid() && !line.Address.IsGlobalUnicast():
+		return checks.Fixf("In /etc/hosts, give %s the address at which the nodes reach each other. This command shows the "+
+			"candidates.", node.Name).RunOn(node.Name, "ip -br -4 address").Repeatable()
+	case !identity.Address.IsValid() || identity.Address == line.Address:
+		return checks.Fixf("Find out which address %s should have. If that is %s, restore it on the node, where an interface "+
+			"may be down. Otherwise correct the line in /etc/hosts.", node.Name, line.Address).
+			RunOn(node.Name, "ip -br -4 address").Repeatable()
 	case len(otherNamesOnLine(line, node.Name)) > 0:
-		return manualEditRemedy(line)
+		return checks.Fixf("In /etc/hosts, move %s to a line with the address %s. Move the other names of its line too "+
+			"if they belong to this node.", node.Name, identity.Address)
 	}
-	return f.manualRemedyIfAddressGuessed(replaceLineRemedy(line, f.expectedLine(node)), node)
+	return f.replaceLineRemedy(line, f.newEntry(identity.Address, append([]string{node.Name}, line.Names...)...))
 }
 
 // correctAllFilesRemedy returns a remedy that corrects every /etc/hosts in which the node's address is none of its
-// actual interface addresses. It returns nil if those addresses are not known.
+// actual interface addresses. It returns nil if the right address is not known.
 func (fleet allHostsFiles) correctAllFilesRemedy(node platform.Node, actual []netip.Addr) checks.Remedy {
-	if len(actual) == 0 {
+	if len(actual) == 0 || !fleet.files[0].scope.Identity(node.Name).Address.IsValid() {
 		return nil
 	}
 
@@ -139,132 +263,69 @@ func (fleet allHostsFiles) correctAllFilesRemedy(node platform.Node, actual []ne
 // keepOneLineRemedy returns a remedy that comments out the wrong lines of a name with several addresses.
 // If it is not certain which line is right, it returns the check's default remedy.
 func (f nodeHostsFile) keepOneLineRemedy(name string) checks.Remedy {
-	expected, _ := f.expectedAddress(f.scope.Node(f.nodeNames[name]))
+	identity := f.scope.Identity(name)
 	actual := f.interfaceAddresses[name]
 	lines := xslices.Filter(f.linesByName[name], isIPv4Line)
-	wrong := xslices.Filter(lines, func(line platform.HostsLine) bool { return line.Address != expected })
+	wrong := xslices.Filter(lines, func(line platform.HostsLine) bool { return line.Address != identity.Address })
 
 	mayBeNeeded := func(line platform.HostsLine) bool {
 		return len(otherNamesOnLine(line, name)) > 0 || slices.Contains(actual, line.Address)
 	}
-	rightLineIsKnown := len(actual) > 0 && len(wrong) < len(lines)
+	rightLineIsKnown := identity.IsConfirmed && len(wrong) < len(lines)
 	if !rightLineIsKnown || len(wrong) > maxListedItems || slices.ContainsFunc(wrong, mayBeNeeded) {
 		return duplicatesCheck.Remedy
 	}
-
-	var remedy checks.Remedy
-	for _, line := range wrong {
-		remedy = remedy.Then(commentOutRemedy(line))
-	}
-	return remedy
+	return commentOutRemedy(checks.Fixf("In /etc/hosts, keep only the line that gives %s the address %s.",
+		name, identity.Address), wrong...)
 }
 
 // dropIPv6Remedy returns a remedy that comments out an IPv6 line of /etc/hosts. If the given name is a node without an
-// IPv4 line, the remedy also adds such a line. If the name is not a node, the remedy is marked as manual, because only
-// a person can know whether the IPv6 line is still needed.
+// IPv4 line, the remedy first adds such a line. A line with other names is left to a person, who must know whether they
+// are still needed.
 func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) checks.Remedy {
+	if !isPlainEntry(entryText(line)) {
+		return manualEditRemedy(line)
+	}
 	if !f.isNodeName(name) {
-		return markRemedyManual(commentOutRemedy(line))
+		return checks.Fixf("Comment out the line in /etc/hosts, unless a program needs its names.").Do(commentOut(line))
 	}
 
 	node := f.scope.Node(f.nodeNames[normalizeName(name)])
+	drop := commentOutRemedy(checks.Fixf("Comment out the IPv6 line of %s in /etc/hosts.", node.Name), line)
+	if len(otherNamesOnLine(line, node.Name)) > 0 {
+		drop = checks.Fixf("Remove %s and its short name from the IPv6 line in /etc/hosts, in an editor.", node.Name)
+	}
+
 	switch {
 	case slices.ContainsFunc(f.lookup(node.Name), isIPv4Line):
-		return commentOutRemedy(line)
-	case !platform.IsValidFQDN(node.Name) || !isLineSafeForShell(f.expectedLine(node)):
-		return manualEditRemedy(line)
-	}
-	return f.manualRemedyIfAddressGuessed(commentOutRemedy(line).Then(f.addNodeRemedy(node)), node)
-}
-
-// renameMachineRemedy returns a remedy that changes this machine's host name. If the machine has the address of another
-// node, the new name is that node's name. Otherwise the remedy is only advice.
-func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
-	if name := f.otherNodeWithThisAddress(); name != "" {
-		return checks.RunHere("hostnamectl set-hostname " + name)
-	}
-	return checks.Advise("give the node its full name, as in the inventory: hostnamectl set-hostname NAME.DOMAIN")
-}
-
-// addOwnHostnameRemedy returns a remedy that sets the host name, removes the node's names from the loopback lines of
-// /etc/hosts, and gives the node one line. The remedy never leaves the node without a line, because a name that does
-// not resolve at all is worse than a name on a loopback address.
-func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
-	node := f.owningNode()
-	isListed := slices.ContainsFunc(f.lookup(node.Name), isNonLoopbackIPv4Line)
-
-	switch {
-	case !checks.IsShellSafe(node.Name):
-		return nil
-	case isLocalhostName(node.Name):
-		return f.renameMachineRemedy()
+		return drop
 	case !platform.IsValidFQDN(node.Name):
-		address, _ := f.expectedAddress(node)
-		short := platform.ShortHostname(node.Name)
-		return checks.Advise(fmt.Sprintf("first give the node its full name:\n  hostnamectl set-hostname %s.DOMAIN\n"+
-			"then make this its only line in %s:\n  %s", short, hostsPath, formatHostsLine(address, short+".DOMAIN")))
-	case !isListed && !isLineSafeForShell(f.expectedLine(node)):
-		return checks.Advise("in " + hostsPath + ", give " + node.Name +
-			" one line, with the address that the platform uses (ip -br -4 address)")
+		return manualEditRemedy(line)
+	case !f.expectedEntry(node).address.IsValid():
+		return f.addNodesRemedy(node).Then(checks.Fixf("Then comment out the node's IPv6 line."))
 	}
-
-	var remedy checks.Remedy
-	if f.Hostname != "" && !strings.EqualFold(f.Hostname, node.Name) {
-		remedy = checks.SetHostnameRemedy(f.scope.Vantage(f.Vantage), f.Hostname)
-	}
-	if isListed {
-		return remedy.Then(f.removeSelfFromLoopbackRemedy())
-	}
-	return remedy.Then(f.manualRemedyIfAddressGuessed(f.removeSelfFromLoopbackRemedy().Then(f.addNodeRemedy(node)), node))
+	return f.addNodesRemedy(node).Then(drop)
 }
 
-// removeSelfFromLoopbackRemedy returns a remedy that removes the local node's names from the loopback lines.
-// It leaves localhost and other names in place.
-func (f nodeHostsFile) removeSelfFromLoopbackRemedy() checks.Remedy {
-	localNames := append(f.ownHostnames(), platform.ShortHostname(f.Vantage))
-	isLocalName := func(name string) bool {
-		return slices.ContainsFunc(localNames, func(local string) bool { return strings.EqualFold(local, name) })
+// reversedLineRemedy returns the expected form of a line whose name comes before its address, and the remedy.
+// The system ignores such a line. It is commented out if swapping its words would only cause another problem.
+func (f nodeHostsFile) reversedLineRemedy(line platform.HostsLine) (want string, remedy checks.Remedy) {
+	entry := f.newEntry(line.Address, line.Names...)
+	name := entry.names[0]
+	isNode := f.isNodeName(name)
+
+	isListed := slices.ContainsFunc(f.lookup(name), isNonLoopbackIPv4Line) ||
+		lineHasName(line, "localhost") && len(f.lookup("localhost")) > 0
+	hasForbiddenAddress := line.Address.Is6() && (isNode || lineHasName(line, "localhost")) || isNode && isLoopbackLine(line)
+	if isListed || hasForbiddenAddress {
+		return "no such line", commentOutRemedy(checks.Fixf("Comment out the line in /etc/hosts, which is not needed."), line)
 	}
 
-	var remedy checks.Remedy
-	for _, line := range xslices.Filter(f.lines, isLoopbackLine) {
-		names := xslices.Filter(line.Names, isLocalName)
-		if len(names) == 0 || len(remedy) >= maxListedItems {
-			continue
-		}
-
-		if len(names) == len(line.Names) {
-			remedy = remedy.Then(commentOutRemedy(line))
-		} else {
-			remedy = remedy.Then(sedRemedy(line, removeNamesScript(line, names...)))
-		}
+	if address := f.scope.Identity(name).Address; address.IsValid() {
+		entry.address = address
 	}
-	return remedy
-}
-
-// localhostRemedy returns a remedy that removes localhost from the surplus lines, and adds a localhost line if none
-// exists. For a file with very many surplus lines, it returns the check's default remedy.
-func localhostRemedy(missing bool, surplus []platform.HostsLine) checks.Remedy {
-	if len(surplus) > maxFindingsPerCheck {
-		return localhostCheck.Remedy
+	if actual := f.interfaceAddresses[strings.ToLower(name)]; len(actual) > 0 && !slices.Contains(actual, entry.address) {
+		return entry.String(), manualEditRemedy(line)
 	}
-
-	const skipFirstCorrectLine = `0,/^\s*127\.0\.0\.1\s([^#]*\s)?localhost(\s|$)/{//b}; `
-	var remedy checks.Remedy
-	for _, line := range surplus {
-		script := removeNamesScript(line, "localhost")
-		switch line.Address {
-		case netip.IPv6Loopback():
-			address, _, _ := strings.Cut(lineTextWithoutComment(line), " ")
-			script = `/^\s*` + address + `\s(.*\s)?localhost(\s|$)/c ::1 ip6-localhost ip6-loopback`
-		case localhostAddress:
-			script = skipFirstCorrectLine + script
-		}
-		remedy = remedy.Then(sedRemedy(line, script))
-	}
-
-	if missing {
-		remedy = remedy.Then(appendLineRemedy(localhostAddress, "localhost"))
-	}
-	return slices.Compact(remedy)
+	return entry.String(), f.replaceLineRemedy(line, entry)
 }

@@ -2,6 +2,8 @@ package hosts
 
 import (
 	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +34,10 @@ func rootCauses(t *testing.T, text string) []checks.Finding {
 		checkstest.Node("mbox2.example.com", "10.0.0.3"),
 	).Topology
 
-	scope.Topology.Nodes[1].AddressFrom = "ansible_host"
+	for i := range scope.Topology.Nodes {
+		scope.Topology.Nodes[i].AddressFrom = "DNS"
+	}
+
 	suite, err := checks.Assemble(Module)
 	require.NoError(t, err)
 
@@ -76,7 +81,8 @@ func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
 		"own name with localhost": "127.0.0.1 core.example.com core localhost\n" + nodeLines,
 		"localhost three times":   "127.0.0.1 db # not localhost\n" + localLine + localLine + nodeLines,
 		"reversed":                localLine + "core.example.com 10.0.0.1\nmbox1.example.com 10.0.0.2\n",
-		"wrong addresses":         localLine + "10.0.0.8 core.example.com\n10.0.0.9 mbox1.example.com mbox1\n",
+		"reversed localhost":      localLine + nodeLines + "localhost ::1\n",
+		"wrong address":           localLine + "10.0.0.8 core.example.com\n",
 		"two addresses":           localLine + nodeLines + "10.0.0.8 core.example.com core\n",
 		"IPv6 only":               localLine + "2001:db8::1 core.example.com\n2001:db8::2 mbox1.example.com mbox1\n",
 	}
@@ -107,10 +113,31 @@ func TestAFileWithoutTheOtherNodesIsOneCause(t *testing.T) {
 	require.Equal(t, localLine+nodeLines, applyRemedies(t, localLine+coreLine, findings))
 }
 
-func TestNoPlaybookWritesAGuess(t *testing.T) {
-	require.NotEmpty(t, rootCauses(t, localLine+mbox1Line+mbox2Line)[0].Remedy[0].State)
-	require.Empty(t, rootCauses(t, localLine+coreLine+mbox2Line)[0].Remedy[0].State,
-		"only ansible_host gives its address")
+func TestRemediesKeepAliasesCommentsAndLinks(t *testing.T) {
+	const text = "# $5 a month\n127.0.0.1 localhost core db # ours\n::1 localhost ip6-localhost cache-local # theirs\n"
+
+	disk := checkstest.NewDisk(t, map[string]string{"etc/hosts.real": text})
+	link := filepath.Join(string(disk), "etc/hosts")
+	require.NoError(t, os.Symlink("hosts.real", link))
+	for _, finding := range rootCauses(t, stripComments(text)) {
+		disk.RunRemedy(t, finding.Remedy.String())
+	}
+
+	after, err := fs.ReadFile(disk.Files(), "etc/hosts.real")
+	require.NoError(t, err)
+	require.Equal(t, "# $5 a month\n127.0.0.1 localhost db # ours\n::1 ip6-localhost cache-local # theirs\n"+nodeLines,
+		string(after))
+}
+
+func TestAShortNameOfAnotherMachineIsNotWritten(t *testing.T) {
+	const text = localLine + coreLine + mbox2Line + "10.9.0.2 mbox1.example.net mbox1\n"
+	require.Equal(t, text+"10.0.0.2 mbox1.example.com\n", applyRemedies(t, text, rootCauses(t, text)))
+}
+
+func TestAShortNameWithTwoAddressesIsReported(t *testing.T) {
+	findings := rootCauses(t, localLine+nodeLines+"10.9.0.2 mbox1.example.net mbox1\n")
+	require.Len(t, findings, 1)
+	require.Equal(t, "mbox1 has 2 addresses: 10.0.0.2, 10.9.0.2", findings[0].Message.String())
 }
 
 func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {

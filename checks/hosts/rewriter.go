@@ -2,26 +2,14 @@ package hosts
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
-)
-
-// These files configure cloud-init. The user data of an instance overrides the files in /etc/cloud
-// (cloud-init documentation, "Configuration sources").
-const (
-	cloudInitConfigPath   = "/etc/cloud/cloud.cfg"
-	cloudInitConfigDir    = "/etc/cloud/cloud.cfg.d"
-	cloudInitUserDataPath = "/var/lib/cloud/instance/cloud-config.txt"
-	cloudInitDisabledPath = "/etc/cloud/cloud-init.disabled"
 )
 
 // proxmoxIgnorePath is the file whose existence stops Proxmox from editing a container's /etc/hosts
@@ -45,15 +33,13 @@ type bootRewriteConfig struct {
 	TemplatePath string `json:"template,omitempty"`
 	// TemplateText is the content of the template without its comments.
 	TemplateText string `json:"text,omitempty"`
+	// SettingFile is the file whose value of manage_etc_hosts counts. Observations of 0.3.0 and earlier lack it.
+	SettingFile string `json:"set_in,omitempty"`
+	// Stages holds the lists of modules that have update_etc_hosts.
+	Stages []cloudInitStage `json:"stages,omitempty"`
 }
 
-var (
-	// cloudInitModulePattern matches update_etc_hosts in a module list of cloud.cfg.
-	// Without that module, manage_etc_hosts has no effect.
-	cloudInitModulePattern = regexp.MustCompile(`(?m)^[ \t]*-[ \t]*\[?[ \t]*['"]?update[_-]etc[_-]hosts\b`)
-	manageEtcHostsPattern  = regexp.MustCompile(`(?m)^manage_etc_hosts[ \t]*:[ \t]*['"]?([A-Za-z0-9]+)`)
-	proxmoxMarkerPattern   = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
-)
+var proxmoxMarkerPattern = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
 
 func bootRewriteTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 	return []checks.Target[checks.NoParams]{{Name: cloudInitConfigPath}}, nil
@@ -78,73 +64,6 @@ func observeBootRewrite(_ context.Context, host checks.Host, _ checks.Target[che
 	return readCloudInitConfig(host)
 }
 
-// readCloudInitConfig returns how cloud-init changes /etc/hosts. The last manage_etc_hosts setting wins.
-func readCloudInitConfig(host checks.Host) (bootRewriteConfig, error) {
-	if disabled, err := host.Exists(cloudInitDisabledPath); disabled || err != nil {
-		return bootRewriteConfig{}, err
-	}
-	dropIns, err := host.Glob(cloudInitConfigDir + "/*.cfg")
-	if err != nil {
-		return bootRewriteConfig{}, err
-	}
-
-	moduleEnabled := false
-	setting := ""
-	for _, name := range slices.Concat([]string{cloudInitConfigPath}, dropIns, []string{cloudInitUserDataPath}) {
-		content, err := host.ReadFile(name)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return bootRewriteConfig{}, err
-		}
-
-		moduleEnabled = moduleEnabled || cloudInitModulePattern.MatchString(content)
-		if matches := manageEtcHostsPattern.FindAllStringSubmatch(content, -1); matches != nil {
-			setting = strings.ToLower(matches[len(matches)-1][1])
-		}
-	}
-	if !moduleEnabled {
-		return bootRewriteConfig{}, nil
-	}
-
-	switch setting {
-	case rewriteModeLoopbackLine:
-		return bootRewriteConfig{Mode: rewriteModeLoopbackLine}, nil
-	case "true", "1", "on", "yes", rewriteModeTemplate:
-		return readCloudInitTemplate(host)
-	}
-	return bootRewriteConfig{}, nil
-}
-
-// readCloudInitTemplate returns a bootRewriteConfig with the template from which cloud-init generates /etc/hosts on
-// this operating system family. The template fields stay empty if no template is found.
-func readCloudInitTemplate(host checks.Host) (bootRewriteConfig, error) {
-	families := []struct{ name, releasePath string }{
-		{"debian", "/etc/debian_version"},
-		{"redhat", "/etc/redhat-release"},
-	}
-
-	rewriter := bootRewriteConfig{Mode: rewriteModeTemplate}
-	for _, family := range families {
-		templatePath := path.Join("/etc/cloud/templates", "hosts."+family.name+".tmpl")
-		content, err := host.ReadFile(templatePath)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return rewriter, err
-		}
-
-		if isThisFamily, err := host.Exists(family.releasePath); isThisFamily || err != nil {
-			rewriter.TemplatePath = templatePath
-			rewriter.TemplateText = stripComments(content)
-			return rewriter, err
-		}
-	}
-	return rewriter, nil
-}
-
 // templateHasLine reports whether a line of /etc/hosts is in the template too.
 func (r bootRewriteConfig) templateHasLine(line platform.HostsLine) bool {
 	return slices.ContainsFunc(platform.ParseHosts(r.TemplateText), func(other platform.HostsLine) bool {
@@ -159,21 +78,16 @@ func (r bootRewriteConfig) templatePutsSelfOnLoopback() bool {
 	})
 }
 
-// surviveRebootRemedy returns the commands that make an edit of /etc/hosts survive a reboot, or nil if none are needed.
-func (r bootRewriteConfig) surviveRebootRemedy() checks.Remedy {
-	switch {
-	case r.Mode == rewriteModeProxmox:
-		return checks.RunHere("touch " + proxmoxIgnorePath + "   # else Proxmox changes the file at every start").
-			Automatable("ls " + proxmoxIgnorePath)
-	case r.Mode == rewriteModeLoopbackLine, r.Mode == rewriteModeTemplate && r.TemplatePath == "":
-		return editFileRemedy(cloudInitConfigPath,
-			`[ ! -e /etc/cloud/cloud.cfg ] || sed -i -E 's/^( *- *)(update[_-]etc[_-]hosts)/#\1\2/' /etc/cloud/cloud.cfg   # else cloud-init changes the file at every boot`)
-	case r.Mode == rewriteModeTemplate && checks.IsShellSafe(r.TemplatePath):
-		return editFileRemedy(r.TemplatePath, fmt.Sprintf(
-			"[ ! -e %s ] || cp %s %[1]s   # cloud-init writes the file from it at every boot",
-			r.TemplatePath, hostsPath))
+// stopRewritingRemedy returns the remedy that makes /etc/hosts survive a reboot, or nil if nothing rewrites the file.
+func (r bootRewriteConfig) stopRewritingRemedy() checks.Remedy {
+	switch r.Mode {
+	case "":
+		return nil
+	case rewriteModeProxmox:
+		return checks.Fixf("Keep Proxmox from changing /etc/hosts at every start of the container.").
+			Automate(fix.WriteFile{Path: proxmoxIgnorePath, Lines: []string{"Proxmox leaves /etc/hosts alone."}})
 	}
-	return nil
+	return r.stopCloudInitRemedy()
 }
 
 // nodesLostAtBoot returns the nodes that have a line in /etc/hosts but not in cloud-init's template.
@@ -200,7 +114,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 			"at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
 			Want("%s", proxmoxIgnorePath).
 			WithSources(platform.SourceProxmoxContainerRepo).
-			WithRemedy(rewriter.surviveRebootRemedy())
+			WithRemedy(rewriter.stopRewritingRemedy())
 	}
 
 	i := slices.IndexFunc(fleet.files, func(file nodeHostsFile) bool { return file.Vantage == result.Vantage })
@@ -220,5 +134,5 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes it from a template with the lines of all nodes")
 	}
-	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.surviveRebootRemedy())
+	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.stopRewritingRemedy())
 }

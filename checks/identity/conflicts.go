@@ -80,6 +80,10 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 // placeholderDomains are the domains that installers and OpenStack append to a name that has none.
 var placeholderDomains = []string{"localdomain", "novalocal", "openstacklocal"}
 
+func isFullName(name string) bool {
+	return platform.IsValidFQDN(name) && !slices.Contains(placeholderDomains, domainOf(name))
+}
+
 // foreignHostname returns the machine's host name if it is another full name, or the short name of another node.
 // Otherwise it returns "".
 func (s sources) foreignHostname(index nodeIndex) string {
@@ -89,9 +93,10 @@ func (s sources) foreignHostname(index nodeIndex) string {
 		}
 
 		short := shortName(hostname)
-		isFullName := platform.IsValidFQDN(hostname) && !slices.Contains(placeholderDomains, domainOf(hostname))
+		// A node that is known by a short name or an address has no full name to contradict.
+		isOtherFullName := isFullName(hostname) && isFullName(s.name)
 		isOtherNode := short != shortName(s.name) && index.byName[short] != ""
-		if isFullName || isOtherNode {
+		if isOtherFullName || isOtherNode {
 			return hostname
 		}
 	}

@@ -40,7 +40,7 @@ var groupsCheck = &checks.Check{
 	Why: "The playbooks read each group by name. They stop at a group that is not declared, even if it has no " +
 		"hosts, and the hosts of a misspelled group get no component.",
 	Manual: "ansible-inventory -i carbonio-inventory --graph",
-	Remedy: checks.Advise("in the inventory: add the missing group, empty if it has no hosts"),
+	Remedy: checks.Fixf("Add the missing group to the inventory, empty if it has no hosts."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("README, workstreamservers_check"),
 		platform.SourceHAPlaybook.WithDetail("CHANGELOG"),
@@ -54,7 +54,7 @@ var groupSizesCheck = &checks.Check{
 	Why: "With any other number the playbooks stop or, worse, configure only the first hosts: HAProxy is " +
 		"configured for two databases and two directory servers, and the mesh has one or three servers.",
 	Manual: "ansible postgresServers:masterDirectoryServers:serviceDiscoverServers -i carbonio-inventory --list-hosts",
-	Remedy: checks.Advise("correct the hosts of the group in the inventory"),
+	Remedy: checks.Fixf("Correct the hosts of the group in the inventory."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("pre_installation_checks"),
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2"),
@@ -68,8 +68,9 @@ var replicationRolesCheck = &checks.Check{
 	Title: "Databases and directory servers have their roles, and the first host of each group leads",
 	Why: "The redundancy playbooks copy data from the first host to the others. If roles are missing, " +
 		"duplicated or swapped they stop, or overwrite the platform's data with an empty copy.",
-	Manual:  "grep -E 'patroni_role|ldap_role' carbonio-inventory",
-	Remedy:  checks.Advise("in the inventory, give the first host of [postgresServers] patroni_role=primary and the others secondary; the first of [masterDirectoryServers] ldap_role=master and the others mmr"),
+	Manual: "grep -E 'patroni_role|ldap_role' carbonio-inventory",
+	Remedy: checks.Fixf("In the inventory, give the first host of [postgresServers] patroni_role=primary and the others " +
+		"secondary. Give the first host of [masterDirectoryServers] ldap_role=master and the others mmr."),
 	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("README")},
 	Needs:   []*checks.Check{groupsCheck},
 	Probes:  inventoryProbes,
@@ -81,7 +82,8 @@ var kafkaBrokerIDsCheck = &checks.Check{
 	Why: "The playbook writes the voters as 1, 2, 3 in the order of the group. With other IDs, another order or " +
 		"another number of brokers, the quorum never forms.",
 	Manual: "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
-	Remedy: checks.Advise("in the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order; before 25.9 also three in [zookeeper_servers], each with a zookeeper_id"),
+	Remedy: checks.Fixf("In the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order. " +
+		"Before 25.9, also list three in [zookeeper_servers], each with a zookeeper_id."),
 	Sources: []platform.Source{
 		platform.SourceManualHAConfiguration,
 		platform.SourceHAPlaybook.WithDetail("server.properties.j2"),
@@ -96,7 +98,7 @@ var hostNamesCheck = &checks.Check{
 	Why: "Certificates, the mesh and Kafka take their names from the inventory: an address, a short name or a " +
 		"misspelled domain ends up in all of them.",
 	Manual:  "ansible all -i carbonio-inventory --list-hosts",
-	Remedy:  checks.Advise("correct the name in the inventory to what hostname -f prints on that node"),
+	Remedy:  checks.Fixf("Change the name in the inventory to the output of `hostname -f` on that node."),
 	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("naming"), valueValidationSource},
 	Probes:  inventoryProbes,
 }
@@ -107,7 +109,7 @@ var variableValuesCheck = &checks.Check{
 	Why: "They are written to the configuration unchanged: an example copied from the manual, or a comment " +
 		"after a value in a :vars section, breaks Postfix, the webmail address or video calls.",
 	Manual:  "ansible-inventory -i carbonio-inventory --list | jq ._meta.hostvars",
-	Remedy:  checks.Advise("correct the value in the inventory; in a :vars section, put comments on lines of their own"),
+	Remedy:  checks.Fixf("Correct the value in the inventory. In a :vars section, put comments on lines of their own."),
 	Sources: []platform.Source{valueValidationSource, trailingCommentSource},
 	Probes:  inventoryProbes,
 	Lines:   true,
@@ -119,7 +121,7 @@ var groupConflictsCheck = &checks.Check{
 	Why: "Some components use the same port, or need something that is not installed together with the other: " +
 		"one of the two will not start.",
 	Manual: "ansible-inventory -i carbonio-inventory --graph",
-	Remedy: checks.Advise("move one of the two components to another host"),
+	Remedy: checks.Fixf("Move one of the two components to another host."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_haproxy, haproxy.cfg.j2"),
 		platform.SourceManualScenarioRedundant,
@@ -133,7 +135,8 @@ var secretFilesCheck = &checks.Check{
 	Why: "If a file is missing, playbooks before 25.12 silently generate a new password, which does not match " +
 		"the platform's; later ones stop. Whoever can read the files controls the platform.",
 	Manual: "ls -l carbonio-inventory_*",
-	Remedy: checks.Advise("where the playbooks run: copy the files from the folder that the platform was installed from, with mode 600"),
+	Remedy: checks.Fixf("Copy the files from the directory that the platform was installed from to the inventory's " +
+		"directory, with mode 600."),
 	Sources: []platform.Source{
 		platform.SourceManualHAConfiguration,
 		platform.SourceHAPlaybook.WithDetail("password-checks"),
@@ -146,7 +149,7 @@ var redundancyCheck = &checks.Check{
 	Title:   "Every component of a redundant platform survives the loss of a node",
 	Why:     "A component that runs on a single node stops with it, however redundant the others are.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Advise("add a second host to the group in the inventory and install it there"),
+	Remedy:  checks.Fixf("Add a second host to the group in the inventory, and install the component there."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualScenarioRedundant},
 	Probes:  inventoryProbes,
 }

@@ -3,7 +3,6 @@ package inventory
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -177,23 +176,12 @@ func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) 
 
 		file := l.fileOrMainInventory(duplicate.File)
 		target := fmt.Sprintf("%s:%d %s", file, duplicate.First, duplicate.Key)
-		advice := fmt.Sprintf("in %s, make one entry of those at lines %d and %d", file, duplicate.First, duplicate.Line)
+		remedy := checks.Fixf("In %s, merge the entries at lines %d and %d.", file, duplicate.First, duplicate.Line)
 		l.addFinding(check.Warn(l, target,
 			"%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
 			Got("lines %d and %d", duplicate.First, duplicate.Line).
-			WithRemedy(checks.Advise(advice)))
+			WithRemedy(remedy))
 	}
-}
-
-// shellSafePattern matches a name that needs no quotes in a shell command.
-var shellSafePattern = regexp.MustCompile(`^[A-Za-z0-9_./-]+$`)
-
-// shellQuote returns the file name as a single shell word, in quotes if necessary.
-func shellQuote(name string) string {
-	if shellSafePattern.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }
 
 // sectionHeader returns the group name in brackets, as in an INI inventory.

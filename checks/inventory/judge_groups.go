@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -37,7 +39,8 @@ func (l *linter) judgeGroups() {
 	if l.hasNoCarbonioGroup() {
 		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group: is it the right file?", file).
 			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
-			WithRemedy(checks.Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~   # the files that may be the right one, for -i`)))
+			WithRemedy(checks.Fixf("Give -i the inventory of Carbonio's playbooks. This command lists the files that may be it.").
+				Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~`)))
 		return
 	}
 
@@ -47,7 +50,8 @@ func (l *linter) judgeGroups() {
 		mark, _ := text.FindWrongEncodingOrBOM(text.ByteOrderMark)
 		l.addFinding(groupsCheck.Fail(l, file,
 			"%s begins with a byte order mark, and Ansible cannot read its first line", file).
-			WithRemedy(checks.Run(mark.FixCommand(file))))
+			WithRemedy(checks.Fixf("Remove the byte order mark.").
+				Run("%s", fix.RepairEncoding{Path: file, Problem: mark}.Command())))
 	}
 
 	misspellings := map[string]string{}
@@ -71,19 +75,6 @@ func (l *linter) judgeGroups() {
 // The parameter misspelling names a declared group that is probably a typo for the missing one, or is "".
 func (l *linter) judgeMissingGroup(name, misspelling string) {
 	target := sectionHeader(name)
-	file := shellQuote(l.inventory.File)
-
-	var renameCommand string
-	if shellSafePattern.MatchString(misspelling) && !l.inventory.YAML {
-		renameCommand = fmt.Sprintf(`sed -i -E 's|^\[%s([]:])|[%s\1|' %s`, misspelling, name, file)
-	}
-
-	var placement checks.Remedy
-	declaration := fmt.Sprintf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)
-	if l.inventory.YAML {
-		placement = checks.Advise("in " + l.inventory.File + ", within the children of all")
-		declaration = name + ":\n  hosts:"
-	}
 
 	required := isStandardInstallGroup(name) &&
 		(name != string(platform.ComponentChats) || l.nextPlaybookRelease().Requires(platform.GateChatsGroup))
@@ -91,21 +82,41 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 	case misspelling != "" && required:
 		l.addFinding(groupsCheck.Fail(l, target,
 			"%s is missing, and %s is not a Carbonio group: is it misspelled?", target, sectionHeader(misspelling)).
-			WithRemedy(checks.Run(renameCommand)))
+			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case misspelling != "":
 		l.addFinding(groupsCheck.Warn(l, target,
 			"%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
 			target).
-			WithRemedy(checks.Run(renameCommand)))
+			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case required:
 		l.addFinding(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
-			WithRemedy(placement.Then(checks.Run(declaration + "   # and its hosts below it, if it has any"))))
+			WithRemedy(l.declareGroupRemedy(name)))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,
 			"%s is missing: the manual keeps it, empty, for older playbooks", target).
-			WithRemedy(placement.Then(checks.Run(declaration))).
+			WithRemedy(l.declareGroupRemedy(name)).
 			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}
+}
+
+// renameGroupRemedy returns the remedy that corrects a misspelled group name in the headers of its sections.
+func (l *linter) renameGroupRemedy(misspelling, name string) checks.Remedy {
+	remedy := checks.Fixf("Rename the group %s to %s in the inventory.", misspelling, name)
+	if l.inventory.YAML || !shell.IsPlain(misspelling) {
+		return remedy
+	}
+	return remedy.Run(`sed -i -E --follow-symlinks 's|^\[%s([]:])|[%s\1|' %s`, misspelling, name, l.inventory.File)
+}
+
+// declareGroupRemedy returns the remedy that adds an empty group to the inventory.
+func (l *linter) declareGroupRemedy(name string) checks.Remedy {
+	file := l.inventory.File
+	if l.inventory.YAML {
+		return checks.Fixf("In %s, add these lines to the children of all, and the group's hosts if it has any.", file).
+			Run("%s:\n  hosts:", name)
+	}
+	return checks.Fixf("Add the group to the inventory, and list its hosts below it if it has any.").
+		Run(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)
 }
 
 // judgeCustomGroup judges a group that Carbonio does not know.
@@ -131,7 +142,7 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 		"%s is in %s%s but in no Carbonio group: the playbooks run on it, but give it no component",
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
-		WithRemedy(checks.Advise("move the hosts to the groups of their components, or out of this inventory")))
+		WithRemedy(checks.Fixf("Move the hosts to the groups of their components, or out of this inventory.")))
 }
 
 // A groupConflictRule names two groups that no host may be in at the same time.
@@ -183,8 +194,9 @@ func (l *linter) judgeGroupConflicts() {
 	replicas := l.hostsIn(platform.ComponentDirectoryReplica)
 	if len(l.hostsIn(platform.ComponentDirectory)) > 1 && len(replicas) > 0 {
 		target := sectionHeader(platform.ComponentDirectoryReplica)
-		remedy := checks.Advise("make the replica a master, then remove the hosts of " + target).
-			Then(checks.Run("ansible-playbook zxbot.carbonio_ldap.carbonio_promote_mmr -i " + shellQuote(l.inventory.File)))
+		remedy := checks.Fixf("Remove the hosts of %s from the inventory. If a replica is installed and is to become a "+
+			"master, first promote it with the playbook zxbot.carbonio_ldap.carbonio_promote_mmr, which reconfigures "+
+			"the running LDAP servers.", target)
 		l.addFinding(groupConflictsCheck.Warn(l, target,
 			"%s has %s although there is a second master: on a redundant platform it is empty",
 			target, formatHostCount(len(replicas))).

@@ -97,7 +97,7 @@ func (l *linter) judgeSharedAddresses() {
 			"%s has the ansible_host of %s: the playbooks install both on one machine", node.Name, other).
 			Got("%s", address).
 			Want("an address for each host").
-			WithRemedy(checks.Advise("in the inventory, correct the ansible_host of whichever of the two has another address")))
+			WithRemedy(checks.Fixf("In the inventory, correct ansible_host of whichever of the two has another address.")))
 	}
 }
 

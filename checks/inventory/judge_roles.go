@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -77,7 +78,7 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	return replicationRolesCheck.Fail(l, target, "%s", problem).
 		Got("%s", actual).
 		Want("%s", want).
-		WithRemedy(l.rewriteGroupRemedy(target, want))
+		WithRemedy(l.rewriteGroupRemedy(target, hosts, key, wantRoles))
 }
 
 // findValueOnlyAnsibleCanRead looks for a host whose value of the inventory variable key can be evaluated only by
@@ -107,15 +108,20 @@ func formatHostLines(hosts []string, key string, valueByHost map[string]string) 
 	return strings.Join(lines, "\n")
 }
 
-// rewriteGroupRemedy returns a remedy that shows the correct host lines, converted to YAML for a YAML inventory.
-func (l *linter) rewriteGroupRemedy(section, hostLines string) checks.Remedy {
+// rewriteGroupRemedy returns a remedy that shows the correct host lines, in the inventory's format.
+func (l *linter) rewriteGroupRemedy(section string, hosts []string, key string, valueByHost map[string]string) checks.Remedy {
+	var lines []shell.Command
+	format := shell.Format("%s %s=%s")
 	if l.inventory.YAML {
-		hostLines = strings.ReplaceAll(strings.ReplaceAll(hostLines, " ", ": {"), "=", ": ")
-		hostLines = "hosts:\n  " + strings.ReplaceAll(hostLines, "\n", "}\n  ") + "}"
+		lines = append(lines, shell.Commandf("hosts:"))
+		format = "  %s: {%s: %s}"
+	}
+	for _, host := range hosts {
+		lines = append(lines, shell.Commandf(format, host, key, valueByHost[host]))
 	}
 
-	advice := fmt.Sprintf("in %s: %s, in this order; keep the other variables of each host", l.inventory.File, section)
-	return checks.Advise(advice).Then(checks.Run(hostLines))
+	return checks.Fixf("In %s, write the hosts of %s like this and in this order, and keep their other variables.",
+		l.inventory.File, section).Run("%s", shell.Lines(lines...))
 }
 
 // judgeBrokers judges the IDs of the Kafka brokers, and those of the ZooKeeper servers in releases that use ZooKeeper.
@@ -134,11 +140,12 @@ func (l *linter) judgeBrokers() {
 	default:
 		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentKafka, "broker_id", true))
 		if len(l.hostsIn(platform.ComponentZooKeeper)) > 0 {
-			advice := "remove the hosts of " + sectionHeader(platform.ComponentZooKeeper) + ", and keep the empty group in the inventory"
+			remedy := checks.Fixf("Remove the hosts of %s, and keep the empty group in the inventory.",
+				sectionHeader(platform.ComponentZooKeeper))
 			l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentZooKeeper,
 				"since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
 				WithSources(zooKeeperRemovalSource).
-				WithRemedy(checks.Advise(advice)))
+				WithRemedy(remedy))
 		}
 	}
 }
@@ -191,9 +198,10 @@ func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ord
 		hosts = []string{hostByID[1], hostByID[2], hostByID[3]}
 	}
 
-	want := formatHostLines(hosts, key, map[string]string{hosts[0]: "1", hosts[1]: "2", hosts[2]: "3"})
+	wantIDs := map[string]string{hosts[0]: "1", hosts[1]: "2", hosts[2]: "3"}
+	want := formatHostLines(hosts, key, wantIDs)
 	return kafkaBrokerIDsCheck.Fail(l, target, "%s", problem).
 		Got("%s", actual).
 		Want("%s", want).
-		WithRemedy(l.rewriteGroupRemedy(target, want))
+		WithRemedy(l.rewriteGroupRemedy(target, hosts, key, wantIDs))
 }

@@ -105,7 +105,8 @@ func (l *linter) judgeDBConnectorPlacement() {
 		l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, platform.ComponentDBConnector,
 			"the standard playbook stops unless it is empty", noHostsPhrase).
 			WithSources(installerSources("dbconnectors_checks")...).
-			WithRemedy(checks.Advise("empty " + target + " for the standard installation, and fill it again for the redundancy playbooks")))
+			WithRemedy(checks.Fixf("Empty %s for the standard installation, and fill it again for the redundancy playbooks.",
+				target)))
 	case l.isRedundant() && !onMailstores:
 		finding := groupSizesCheck.Warn(l, target,
 			"%s differs from [applicationServers]: the manual puts the connectors on the mailstores", target).

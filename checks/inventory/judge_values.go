@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -127,12 +128,13 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 		l.addFinding(variableValuesCheck.Unknown(l, target,
 			"the value of %s is %s, which only Ansible can read", key, variable.Opaque))
 	case commentMatch != nil && inVarsSection:
-		advice := "in " + l.fileOrMainInventory(variable.File) + ", move the comment after " + key + " to a line of its own"
+		remedy := checks.Fixf("In %s, move the comment after %s to a line of its own.",
+			l.fileOrMainInventory(variable.File), key)
 		l.addFinding(variableValuesCheck.Fail(l, target, "the comment after %s becomes part of its value", key).
 			Got("%s", variable.Value).
 			Want("%s", commentMatch[1]).
 			WithSources(trailingCommentSource).
-			WithRemedy(checks.Advise(advice)))
+			WithRemedy(remedy))
 	case slices.Contains(documentationPlaceholders, value):
 		l.addFinding(variableValuesCheck.Fail(l, target,
 			"%s is still the manual's placeholder, %s", key, value).Got("%s", value))
@@ -156,9 +158,10 @@ func (l *linter) reportInvisibleCharacter(target string, variable platform.Inven
 		return false
 	}
 
+	repair := fix.RepairEncoding{Path: l.fileOrMainInventory(variable.File), Problem: flaw, Key: variable.Key}
 	l.addFinding(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part,
 		text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
-		WithRemedy(checks.Run(flaw.FixCommandForKey(l.fileOrMainInventory(variable.File), variable.Key))))
+		WithRemedy(checks.Fixf("Replace the odd character in the inventory.").Run("%s", repair.Command())))
 	return true
 }
 
@@ -176,7 +179,7 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryV
 	case intended != "":
 		l.addFinding(variableValuesCheck.Warn(l, target,
 			"the playbooks do not read %s: did you mean %s?", variable.Key, intended).
-			WithRemedy(checks.Advise("rename it to " + intended)))
+			WithRemedy(checks.Fixf("Rename the variable to %s.", intended)))
 	}
 }
 

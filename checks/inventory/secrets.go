@@ -141,7 +141,8 @@ func (f secretFile) mayExist() bool { return f.Present || f.StatErr.Code != "" }
 
 func judgeSecretFile(result secretFilesResult, file secretFile, name string) checks.Finding {
 	mode := fmt.Sprintf("mode %04o", file.Permissions&fs.ModePerm)
-	chmodRemedy := checks.RunHere("chmod 600 " + shellQuote(result.Target.Ask.Path+file.Suffix))
+	chmodRemedy := checks.Fixf("Let only its owner read the file.").
+		RunHere("chmod 600 %s", result.Target.Ask.Path+file.Suffix)
 
 	switch {
 	case file.StatErr.Code != "":
