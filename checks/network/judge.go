@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
 )
@@ -30,7 +31,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		tally.Add(index.listenersByNode[node].judgeAddressTranslation(scope, node))
 	}
 	for result := range interfacesProbe.Results(observations) {
-		tally.Add(judgeInterface(result, index.nodeNamedIgnoringCase(result.Vantage).Node))
+		finding := judgeInterface(result, index.nodeNamedIgnoringCase(result.Vantage).Node)
+		if finding.Status == checks.Fail && scope.Identity(result.Vantage).MayBeOtherMachine {
+			finding = finding.WithRemedy(fix.IdentityConflictRemedy(scope, result.Vantage)).
+				CausedBy(checks.HostsSelfRef(result.Vantage))
+		}
+		tally.Add(finding)
 	}
 
 	findings := tally.Findings()
