@@ -165,12 +165,13 @@ func parseSettings(t *testing.T, module *checks.Module, text []byte) checks.Sett
 	var encoded map[string]json.RawMessage
 	require.NoError(t, json.Unmarshal(text, &encoded))
 
+	known := append([]checks.AnySetting{checks.ScenarioSetting, checks.EditionSetting}, module.Settings...)
 	settings := checks.Settings{}
 	for name, encodedValue := range encoded {
-		i := slices.IndexFunc(module.Settings, func(setting checks.AnySetting) bool { return setting.Name() == name })
+		i := slices.IndexFunc(known, func(setting checks.AnySetting) bool { return setting.Name() == name })
 		require.True(t, i >= 0, "Module.Settings of %s has no %s", module.Name, name)
 
-		value, err := module.Settings[i].Decode(StrictDecoder(encodedValue))
+		value, err := known[i].Decode(StrictDecoder(encodedValue))
 		require.NoError(t, err, name)
 		settings[name] = value
 	}
