@@ -105,17 +105,26 @@ func describeExt4Errors(host checks.Host, mounts []activeMount, sysDir string, c
 
 // judgeDiskErrors returns a finding for each damaged file system and each degraded array, or a single finding for the
 // node if there is no such problem.
-func judgeDiskErrors(result checks.LocalResult[diskErrorsData]) []checks.Finding {
-	node := result.Vantage
-
-	data, hasData := result.Data()
-	if !hasData {
-		return []checks.Finding{diskErrorsCheck.UnknownFromProbe(result, node)}
+func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []filesystemResult) []checks.Finding {
+	var findings []checks.Finding
+	var unreadable []string
+	for _, filesystem := range filesystems {
+		if usage, _ := filesystem.Data(); usage.HasIOError {
+			findings = append(findings, judgeIOError(filesystem))
+			unreadable = append(unreadable, filesystem.Target.Name)
+		}
 	}
 
-	var findings []checks.Finding
+	node := result.Vantage
+	data, hasData := result.Data()
+	if !hasData {
+		return append(findings, diskErrorsCheck.UnknownFromProbe(result, node))
+	}
+
 	for _, filesystem := range data.Filesystems {
-		findings = append(findings, judgeExt4Errors(result, filesystem))
+		if !slices.Contains(unreadable, filesystem.Point) {
+			findings = append(findings, judgeExt4Errors(result, filesystem))
+		}
 	}
 	for _, array := range data.Arrays {
 		findings = append(findings, judgeDegradedArray(result, array))
@@ -130,6 +139,16 @@ func judgeDiskErrors(result checks.LocalResult[diskErrorsData]) []checks.Finding
 		}
 	}
 	return []checks.Finding{diskErrorsCheck.Pass(result, node, "no errors are recorded, and no array lacks a disk")}
+}
+
+func judgeIOError(filesystem filesystemResult) checks.Finding {
+	point := filesystem.Target.Name
+	remedy := checks.Fixf("Find the failed disk or server in the kernel's log.").RunHere(kernelErrorsCommand).Repeatable().
+		Then(checks.Fixf("Once it works again, stop what uses %s, unmount it and mount it again. "+
+			"Copy the disk before any repair, which may discard files.", point))
+
+	return diskErrorsCheck.Fail(filesystem, point, "%s cannot be read: its file system answers with an I/O error", point).
+		WithRemedy(remedy)
 }
 
 func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {

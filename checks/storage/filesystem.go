@@ -1,10 +1,14 @@
 package storage
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
+	"syscall"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
@@ -23,6 +27,8 @@ type filesystemData struct {
 	LogicalVolume string `json:"volume,omitempty"`
 	// SpareBytes is the space in the LVM volume group that no logical volume uses.
 	SpareBytes uint64 `json:"spare,omitempty"`
+	// HasIOError is set if the file system answers with an I/O error. Its usage is then not recorded.
+	HasIOError bool `json:"io_error,omitempty"`
 }
 
 type filesystemResult = checks.ProbeResult[filesystemParams, filesystemData]
@@ -79,9 +85,23 @@ func observeFilesystem(
 	ctx context.Context, host checks.Host, target checks.Target[filesystemParams],
 ) (filesystemData, error) {
 	usage, err := host.Machine.Usage(ctx, target.Name)
-	data := filesystemData{Usage: usage}
 	if err == nil {
-		data.LogicalVolume, data.SpareBytes = findSpareLVMSpace(host, target.Ask.Device)
+		// An XFS that has shut down still answers statfs, but not stat. If stat hangs, the runner abandons this probe at
+		// its deadline. It is not called after a statfs that hung, so a dead mount ties up only one thread.
+		_, statErr := fs.Stat(host.Files, cmp.Or(strings.TrimPrefix(target.Name, "/"), "."))
+		if errors.Is(statErr, syscall.EIO) {
+			err = statErr
+		}
 	}
-	return data, err
+
+	switch {
+	case errors.Is(err, syscall.EIO):
+		return filesystemData{HasIOError: true}, nil
+	case err != nil:
+		return filesystemData{}, err
+	}
+
+	data := filesystemData{Usage: usage}
+	data.LogicalVolume, data.SpareBytes = findSpareLVMSpace(host, target.Ask.Device)
+	return data, nil
 }

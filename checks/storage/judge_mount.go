@@ -18,6 +18,8 @@ type mountLayout struct {
 	rootFilesystem filesystemData
 	isMailstore    bool
 	isInstalled    bool
+	// requiresSeparateOpt is set in the HA scenario, the only one for which the manual demands a separate /opt.
+	requiresSeparateOpt bool
 }
 
 func (l mountLayout) isOptOnRootDevice() bool { return l.OptMount.Device == l.RootMount.Device }
@@ -37,10 +39,11 @@ func judgeLayout(
 	}
 
 	layout := mountLayout{
-		LocalResult:     result,
-		mountLayoutData: data,
-		isMailstore:     scope.Node(result.Vantage).Has(platform.ComponentMailstore),
-		isInstalled:     scope.Vantage(result.Vantage).Phase != checks.Preinstall,
+		LocalResult:         result,
+		mountLayoutData:     data,
+		isMailstore:         scope.Node(result.Vantage).Has(platform.ComponentMailstore),
+		isInstalled:         scope.Vantage(result.Vantage).Phase != checks.Preinstall,
+		requiresSeparateOpt: scope.Scenario() == checks.HA,
 	}
 	for _, filesystem := range filesystems {
 		if filesystem.Target.Ask.Device == data.RootMount.Device {
@@ -139,9 +142,14 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 	intended := l.optVolume()
 	intended.Mount.Point = optDir
 
+	notSeparate := optMountCheck.Warn
+	if l.requiresSeparateOpt {
+		notSeparate = optMountCheck.Fail
+	}
+
 	switch {
 	case isSymlink && l.isOptOnRootDevice():
-		return optMountCheck.Fail(l, optDir, "/opt is a symbolic link to %s, on the system's own file system", l.OptPath)
+		return notSeparate(l, optDir, "/opt is a symbolic link to %s, on the system's own file system", l.OptPath)
 
 	case isSymlink:
 		return optMountCheck.Warn(l, optDir,
@@ -165,8 +173,14 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 			"only /opt/zextras is a separate mount (%s): /opt is part of %s", l.ZextrasMount.Source, parent.Point)
 	}
 
-	return optMountCheck.Fail(l, optDir, "/opt is not a separate mount: it is part of %s (%s)", parent.Point, parent.Source).
-		WithRemedy(l.createOptVolumeRemedy())
+	remedy := l.createOptVolumeRemedy()
+	if boot.DiskMissing && boot.isMountedAfterBoot() {
+		// A disk that is configured but absent is a fault in any scenario.
+		notSeparate = optMountCheck.Fail
+		remedy = attachDiskRemedy(optDir, boot)
+	}
+	return notSeparate(l, optDir, "/opt is not a separate mount: it is part of %s (%s)", parent.Point, parent.Source).
+		WithRemedy(remedy)
 }
 
 // judgeDataDisks returns a finding for each disk below /opt or /var, whether it is mounted or missing.
@@ -200,10 +214,9 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 		"%s is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", point, file).
 		WithRemedy(mountIfEmptyRemedy(point))
 	if boot.DiskMissing {
-		findDisk := checks.Fixf("Attach the disk, or correct its name in %s.", file).RunHere("lsblk -f").Repeatable()
 		finding = dataDisksCheck.Fail(l, point,
 			"%s is not mounted: %s mounts it from %s, which does not exist", point, file, entry.Spec).
-			WithRemedy(findDisk.Then(mountIfEmptyRemedy(point)))
+			WithRemedy(attachDiskRemedy(point, boot))
 	}
 	return finding.Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)
 }

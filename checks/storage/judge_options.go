@@ -24,12 +24,15 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 		return optMountOptionsCheck.Unknown(l, dir, "nothing is mounted on the automount point %s yet", mount.Point)
 
 	case unsuitableFilesystems[mount.Type] != "":
-		return optMountOptionsCheck.Fail(l, dir,
+		finding := optMountOptionsCheck.Fail(l, dir,
 			"%s is on %s, which %s: it cannot hold Carbonio", dir, mount.Type, unsuitableFilesystems[mount.Type]).
 			Got("%s", mount).
 			Want("ext4 or xfs").
-			WithRemedy(replaceFilesystemRemedy(mount.Point)).
-			CausedBy(optMountCheck.Ref(dir))
+			WithRemedy(replaceFilesystemRemedy(mount.Point))
+		if mount.Point == optDir {
+			return finding.CausedBy(optMountCheck.Ref(optDir))
+		}
+		return finding
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
 		return optMountOptionsCheck.Fail(l, dir,

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -33,6 +34,13 @@ func judgeUsage(scope checks.Scope, result filesystemResult) []checks.Finding {
 		return []checks.Finding{
 			freeSpaceCheck.UnknownFromProbe(result, point),
 			freeInodesCheck.UnknownFromProbe(result, point),
+		}
+	}
+	if usage.HasIOError {
+		const unreadable = "%s answers with an I/O error"
+		return []checks.Finding{
+			freeSpaceCheck.Unknown(result, point, unreadable, point).CausedBy(diskErrorsCheck.Ref(point)),
+			freeInodesCheck.Unknown(result, point, unreadable, point).CausedBy(diskErrorsCheck.Ref(point)),
 		}
 	}
 	if usage.Total == 0 {
@@ -175,7 +183,7 @@ func (l mountLayout) judgeTotalSize(
 	)
 	for _, result := range filesystems {
 		usage, hasData := result.Data()
-		if !hasData {
+		if !hasData || usage.HasIOError {
 			unmeasuredNames = append(unmeasuredNames, result.Target.Name)
 			continue
 		}
@@ -197,7 +205,8 @@ func (l mountLayout) judgeTotalSize(
 	case len(filesystems) == 0:
 		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
 	case len(unmeasuredNames) > 0:
-		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", "))
+		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", ")).
+			CausedBy(xslices.Map(unmeasuredNames, diskErrorsCheck.Ref)...)
 	}
 
 	return diskSizeCheck.Warn(basis, target,

@@ -83,6 +83,11 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 		return nil
 	}
 
+	// The remedy must not add a second entry for /opt.
+	if l.OptBoot.effectiveEntry() != nil {
+		return nil
+	}
+
 	device := "/dev/" + group + "/opt"
 	commands := shell.Join(" &&\n",
 		isEmptyCommand(optDir),

@@ -158,6 +158,12 @@ func mountIfEmptyRemedy(point string) checks.Remedy {
 		RunHere("%s && mount %s", isEmptyCommand(point), point)
 }
 
+// attachDiskRemedy returns the remedy for a mount whose configured disk does not exist.
+func attachDiskRemedy(point string, boot nextBootMount) checks.Remedy {
+	return checks.Fixf("Attach the disk, or correct its name in %s.", boot.configFilePath()).RunHere("lsblk -f").Repeatable().
+		Then(mountIfEmptyRemedy(point))
+}
+
 // isEmptyCommand returns a command that succeeds if the directory is empty.
 func isEmptyCommand(dir string) shell.Command { return shell.Commandf(`test -z "$(ls -A %s)"`, dir) }
 

@@ -4,7 +4,7 @@
 //
 //   - mountLayoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
 //     judge_mount.go and judge_options.go compare the two, and remedy.go repairs a difference with actions.go.
-//   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go.
+//   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go, and whether it can be read.
 //   - tmpProbe (tmp.go) records whether /tmp allows programs to run.
 //   - diskErrorsProbe (disk_errors.go) records the errors of ext4 and the state of RAID arrays.
 //
@@ -60,10 +60,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeLayout(scope, result, filesystemsByNode[result.Vantage])...)
 	}
 	for result := range tmpProbe.Results(observations) {
-		findings = append(findings, judgeTmpMount(result))
+		findings = append(findings, judgeTmpMount(scope, result))
 	}
 	for result := range diskErrorsProbe.Results(observations) {
-		findings = append(findings, judgeDiskErrors(result)...)
+		findings = append(findings, judgeDiskErrors(result, filesystemsByNode[result.Vantage])...)
 	}
 	return findings, nil
 }
@@ -118,7 +118,8 @@ var optMountCheck = &checks.Check{
 	ID:    "storage.opt-mount",
 	Title: "/opt of a mailstore is a separate mount, now and after a reboot",
 	Why: "Mail is stored below /opt. On the system's disk it can fill the system; if the mount is missing after " +
-		"a reboot, or is of another disk, the node starts without its mail.",
+		"a reboot, or is of another disk, the node starts without its mail. The manual demands a separate /opt only " +
+		"for HA, so elsewhere one disk is a warning.",
 	Manual: "df -h /opt\n" +
 		"findmnt -T /opt\n" +
 		"grep /opt /etc/fstab\n" +
@@ -173,7 +174,8 @@ var tmpExecutableCheck = &checks.Check{
 	Title: "The playbook can run its script in /tmp",
 	Why: "The playbooks that install and upgrade Carbonio copy apply-pending-setups.sh to /tmp of each node, " +
 		"and run it there. With noexec, as hardening guides ask for, they stop with \"Permission denied\" after " +
-		"all packages are installed.",
+		"all packages are installed. A single server without an inventory may be installed without the playbooks, " +
+		"and gets a warning.",
 	Manual: "findmnt -n -o OPTIONS -T /tmp",
 	Remedy: remountExecRemedy(tmpDir),
 	Sources: []platform.Source{
@@ -189,11 +191,11 @@ var diskErrorsCheck = &checks.Check{
 	Title: "The kernel has found no errors on file systems, and no array lacks a disk",
 	Why: "A disk that fails shows it weeks before: the kernel records what it finds wrong on a file system, and " +
 		"goes on, until the day on which it makes it read-only. An array goes on with one disk less in the same " +
-		"way, and without a word.",
-	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat",
+		"way, and without a word. XFS shuts down at its first error, but stays in the mount table as writable.",
+	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
 	Remedy:  checks.Fixf("Find the failing disk in the kernel's log.").RunHere(kernelErrorsCommand).Repeatable(),
 	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
-	Probes:  []checks.AnyProbe{diskErrorsProbe},
+	Probes:  []checks.AnyProbe{diskErrorsProbe, filesystemProbe},
 }
 
 var (

@@ -19,7 +19,7 @@ func observeTmpMount(_ context.Context, host checks.Host) (tmpMountData, error) 
 	return tmpMountData{Point: mount.Point, NoExec: slices.Contains(mount.Options, "noexec")}, err
 }
 
-func judgeTmpMount(result checks.LocalResult[tmpMountData]) checks.Finding {
+func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) checks.Finding {
 	data, hasData := result.Data()
 	if !hasData {
 		return tmpExecutableCheck.UnknownFromProbe(result, tmpDir)
@@ -28,7 +28,11 @@ func judgeTmpMount(result checks.LocalResult[tmpMountData]) checks.Finding {
 		return tmpExecutableCheck.Pass(result, tmpDir, "programs in /tmp may be run")
 	}
 
-	return tmpExecutableCheck.Fail(result, tmpDir,
+	verdict := tmpExecutableCheck.Fail
+	if scope.IsSingleServer() && scope.Topology.Inventory == nil {
+		verdict = tmpExecutableCheck.Warn
+	}
+	return verdict(result, tmpDir,
 		"/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
 		Got("noexec on %s", data.Point).
 		Want("exec").
