@@ -51,9 +51,10 @@ var (
 )
 
 var timeServiceCheck = &checks.Check{
-	ID:     "clock.service",
-	Title:  "One time service runs on the node",
-	Why:    "Without one the clock drifts by seconds a week; two of them work against each other.",
+	ID:    "clock.service",
+	Title: "One time service runs on the node",
+	Why: "Without one the clock drifts by seconds a week; two of them work against each other. The manual demands " +
+		"one only for HA, so elsewhere its absence is a warning while the clock is right.",
 	Manual: "timedatectl | grep 'NTP service'\nps -eo comm= | grep -E 'chronyd|ntpd|timesyn'",
 	Remedy: checks.Fixf("Start one time service, such as chrony or systemd-timesyncd. " +
 		"It may set the clock at once, so compare the clock first if Carbonio is running."),
@@ -79,7 +80,8 @@ var synchronizedCheck = &checks.Check{
 	ID:    "clock.synchronized",
 	Title: "The kernel's clock is synchronised",
 	Why: "When clocks differ, external LDAP and AD authentication fails, directory masters order changes " +
-		"wrongly, and certificates are rejected as expired or not yet valid.",
+		"wrongly, and certificates are rejected as expired or not yet valid. Outside HA it is a warning while " +
+		"the clock is right.",
 	Manual: "timedatectl | grep synchronized",
 	Remedy: checks.Fixf("Find out why the time service does not synchronise the clock.").RunHere("timedatectl").Repeatable(),
 	Sources: []platform.Source{
@@ -111,7 +113,7 @@ var rtcCheck = &checks.Check{
 	ID:    "clock.rtc",
 	Title: "The hardware clock is set to UTC",
 	Why: "In local time it is off by an hour or more when the machine boots after a change to or from daylight " +
-		"saving time.",
+		"saving time. The manual demands UTC only for HA, so elsewhere it is a warning.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
 	Remedy:  checks.Fixf("Keep the hardware clock in UTC.").Automate(setHardwareClockToUTC{}),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show RTC in local TZ: no")},

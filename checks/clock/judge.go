@@ -55,6 +55,8 @@ type nodeClock struct {
 	osFamily string
 	// isInstalled is set if Carbonio is installed, so that a jump of the clock could harm it.
 	isInstalled bool
+	// isHA is set in the HA scenario, the only one for which the manual states requirements on the clock.
+	isHA bool
 
 	machine clockStateData
 	// basis identifies the probe result with the node's clock state, on which the findings about the node rest.
@@ -131,6 +133,7 @@ func collectNodeClocks(scope checks.Scope, observations checks.Observations, tol
 			name:        result.Vantage,
 			osFamily:    scope.Vantage(result.Vantage).OS.Family(),
 			isInstalled: scope.Vantage(result.Vantage).Phase != checks.Preinstall,
+			isHA:        scope.Scenario() == checks.HA,
 			machine:     machine,
 			basis:       result.Proof(),
 			servers:     byName[result.Vantage].servers,

@@ -53,11 +53,19 @@ func judgeTimeService(node nodeClock) checks.Finding {
 			"no time service is visible, but this user cannot see all processes")
 	}
 
-	return timeServiceCheck.Fail(node.basis, node.name, "no time service is running").
+	verdict := timeServiceCheck.Fail
+	if node.mayLackSynchronization() {
+		verdict = timeServiceCheck.Warn
+	}
+	return verdict(node.basis, node.name, "no time service is running").
 		Got("no process of chronyd, systemd-timesyncd or ntpd").
 		Want("NTP service: active").
 		WithRemedy(node.startServiceRemedy())
 }
+
+// mayLackSynchronization reports whether a clock that nothing synchronises is only a warning. That is so outside the HA
+// scenario, as long as the clock is known to be right. A hypervisor may keep it so.
+func (n nodeClock) mayLackSynchronization() bool { return !n.isHA && n.hasConfirmedTime }
 
 func judgeSynchronized(node nodeClock) checks.Finding {
 	machine := node.machine
@@ -69,9 +77,16 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 			"%s; %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
 	case reported == "yes", machine.Kernel != nil && isKernelSynchronized(*machine.Kernel):
 		return synchronizedCheck.Pass(node.basis, node.name, "the kernel's clock is synchronised")
+	case judgeTimeService(node).Status == checks.Warn && len(machine.Services) == 0:
+		// A warning cannot be a root cause, so the same fault would be reported twice.
+		return synchronizedCheck.Skip(node.basis, node.name, "no time service is running, which %s reports", timeServiceCheck.ID)
 	}
 
-	finding := synchronizedCheck.Fail(node.basis, node.name, "the kernel's clock is not synchronised").
+	verdict := synchronizedCheck.Fail
+	if node.mayLackSynchronization() {
+		verdict = synchronizedCheck.Warn
+	}
+	finding := verdict(node.basis, node.name, "the kernel's clock is not synchronised").
 		Got("System clock synchronized: no").
 		Want("System clock synchronized: yes")
 	if machine.Container != "" {
@@ -97,7 +112,11 @@ func judgeRTC(node nodeClock) checks.Finding {
 	case localRTC == "" && machine.RTC == "":
 		return rtcCheck.CouldNotCheck(node.basis, node.name, "%s", machine.ReadErrors["rtc"])
 	case localRTC == "yes", localRTC == "" && machine.RTC == "LOCAL":
-		return rtcCheck.Fail(node.basis, node.name, "the hardware clock is set to local time").
+		verdict := rtcCheck.Warn
+		if node.isHA {
+			verdict = rtcCheck.Fail
+		}
+		return verdict(node.basis, node.name, "the hardware clock is set to local time").
 			Got("RTC in local TZ: yes").
 			Want("RTC in local TZ: no")
 	}
