@@ -56,6 +56,9 @@ func judgeCommand(result commandResult) checks.Finding {
 	}
 
 	finding := judgeExitStatus(result, outcome)
+	if len(outcome.Details) > 0 {
+		finding = finding.WithEvidence("output", "%s", checks.Amount(strings.Join(outcome.Details, "\n")))
+	}
 	if outcome.Performance != "" {
 		finding = finding.WithEvidence("data", "%s", checks.Amount(outcome.Performance))
 	}

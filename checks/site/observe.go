@@ -27,6 +27,8 @@ type commandData struct {
 	Binary      bool   `json:"binary,omitempty"`
 	Message     string `json:"message,omitempty"`
 	Performance string `json:"performance,omitempty"`
+	// Details holds the first lines of the long text. It is recorded only if the exit status is not 0.
+	Details []string `json:"details,omitempty"`
 	// Stderr is the last line of standard error. It is recorded only if the exit status is not 0.
 	Stderr string `json:"stderr,omitempty"`
 }
@@ -53,12 +55,14 @@ func observeCommand(ctx context.Context, host checks.Host, target checks.Target[
 
 	program, args := entry.Command[0], entry.Command[1:]
 	output, err := host.Plugin(entry.User)(ctx, program, args...)
-	outcome := parsePluginOutput(redactPasswords(output, entry.Command))
+	output = redactPasswords(output, entry.Command)
+	outcome := parsePluginOutput(output)
 
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	switch {
 	case exited:
 		outcome.Status = exit.Code
+		outcome.Details = parseLongText(output)
 		outcome.Stderr = toRedactedLine(redactPasswords(exit.Stderr, entry.Command))
 	case errors.Is(err, fs.ErrNotExist):
 		outcome.Missing = true
@@ -68,7 +72,7 @@ func observeCommand(ctx context.Context, host checks.Host, target checks.Target[
 	return outcome, nil
 }
 
-// parsePluginOutput returns the message and the performance data of a Nagios plugin, and drops the long text.
+// parsePluginOutput returns the message and the performance data of a Nagios plugin.
 // The output has this format:
 //
 //	message | performance data
@@ -89,6 +93,33 @@ func parsePluginOutput(output string) commandData {
 	performance += " " + performanceDataPattern.FindString(afterBar)
 
 	return commandData{Message: toRedactedLine(message), Performance: toRedactedLine(performance)}
+}
+
+// maxDetailLines limits the lines of long text that are recorded.
+const maxDetailLines = 5
+
+// parseLongText returns the first lines of a plugin's long text, which often name the fault. The text is redacted as a
+// whole, because a secret such as a private key spans several lines.
+func parseLongText(output string) []string {
+	if strings.ContainsRune(output, 0) {
+		return nil
+	}
+
+	_, longText, _ := strings.Cut(strings.TrimSpace(platform.Redact(output)), "\n")
+	if text, afterBar, _ := strings.Cut(longText, "|"); performanceDataPattern.MatchString(afterBar) {
+		longText = text
+	}
+
+	var lines []string
+	for line := range strings.Lines(longText) {
+		if line = toRedactedLine(line); line != "" {
+			lines = append(lines, line)
+		}
+		if len(lines) == maxDetailLines {
+			break
+		}
+	}
+	return lines
 }
 
 // performanceDataPattern matches leading items of the form 'label'=value[unit];[warn];[crit];[min];[max].

@@ -1,7 +1,7 @@
 // Package site runs the administrator's own checks: Nagios plugins, or scripts that exit with the same statuses.
 //
 // The configuration lists the commands under "site:" (entry.go). Each node runs those that apply to it and records
-// the exit status and the first line of output (observe.go). The judge turns the status into a verdict, and adds the
+// the exit status and the first lines of output (observe.go). The judge turns the status into a verdict, and adds the
 // title, reason and remedy from the configuration (judge.go). Whether a command may run depends on who controls the
 // configuration (trust.go).
 package site
