@@ -163,6 +163,19 @@ const (
 	minPythonVersion      = "3.9"
 )
 
+// cannotInstallOnRHEL8 reports whether the version is ansible-core 2.17 to 2.20. Their module dnf restarts itself in
+// RHEL 8's own Python 3.6, which cannot parse it. A newer Python on the node does not change that.
+func cannotInstallOnRHEL8(coreVersion string) bool {
+	return compareVersions(coreVersion, "2.17") >= 0 && compareVersions(coreVersion, "2.21") < 0
+}
+
+// isRHEL8Node reports whether the vantage is a node of the platform that runs RHEL 8 or a rebuild of it.
+func (m controllerResult) isRHEL8Node(vantage checks.Vantage) bool {
+	_, isPlatformNode := m.scope.Topology.Node(vantage.Node)
+	major, _, _ := strings.Cut(vantage.OS.Version, ".")
+	return isPlatformNode && vantage.OS.Family() == "rhel" && major == "8"
+}
+
 func (m controllerResult) judgeAnsible() checks.Finding {
 	ansible := m.Ansible
 	coreVersion := cmp.Or(ansible.Core, ansible.Bundle)
@@ -194,6 +207,11 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 		return blocked(m, m.Vantage, "ansible-core %s is too old for the Carbonio playbooks", coreVersion).
 			Got("%s", m.Program).
 			Want("%s or newer", minAnsibleCoreVersion).
+			WithRemedy(reinstall)
+	case cannotInstallOnRHEL8(coreVersion) && slices.ContainsFunc(m.scope.Vantages, m.isRHEL8Node):
+		return blocked(m, m.Vantage, "ansible-core %s cannot install packages on RHEL 8", coreVersion).
+			Got("%s", m.Program).
+			Want("%s to 2.16", minAnsibleCoreVersion).
 			WithRemedy(reinstall)
 	case lacksNetaddr && m.needsNetaddrPackage():
 		return blocked(m, m.Vantage, "the virtual environment of Ansible has no netaddr: the playbook stops").
