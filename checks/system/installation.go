@@ -153,6 +153,10 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 			Got("%s", strings.Join(states, "\n")).
 			Want("installed")
 
+	case needsBootstrap && !data.HasCore:
+		return stoppedHalfWay("carbonio-core is not installed, which its components need",
+			checks.Fixf("Install the packages of this node's components, or run the installation playbook again."))
+
 	case data.HasCore && !data.HasVersionFile:
 		reinstall := checks.Fixf("Reinstall carbonio-core.").RunHere("%s", shell.PerOS(
 			shell.Commandf("apt-get install --reinstall carbonio-core"),
@@ -160,7 +164,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 		))
 		return stoppedHalfWay("/opt/zextras/.version is missing, which comes with carbonio-core", reinstall)
 
-	case needsBootstrap && data.HasCore && data.Stage == "" && !data.HasServerName:
+	case needsBootstrap && data.Stage == "" && !data.HasServerName:
 		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrap)
 
 	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:

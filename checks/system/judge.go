@@ -61,3 +61,9 @@ func judgeEachNodeMultiFinding[Data any](
 	}
 	return findings
 }
+
+// usesPlaybooks reports whether Carbonio's Ansible playbooks install and upgrade the platform.
+// A single server without an inventory is installed by a script, or by hand.
+func usesPlaybooks(scope checks.Scope) bool {
+	return !scope.IsSingleServer() || scope.Topology.Inventory != nil
+}

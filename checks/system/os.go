@@ -96,13 +96,33 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 		return osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, release)
 	case os.ID == "rhel" && majorVersion(os) == "9":
 		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL 9 only as a beta", release)
-	case isRHEL(os) && hasSupportedRHELVersion:
+	case os.ID == "rocky" && hasSupportedRHELVersion:
 		finding = osCheck.Warn(result, node, "%s is not listed as supported, though the playbooks handle it", name)
+	case isRHEL(os) && hasSupportedRHELVersion:
+		finding = judgeOtherRHELRebuild(result, name)
 	default:
 		finding = osCheck.Fail(result, node, "%s is not supported by Carbonio %s", name, release).
 			WithRemedy(checks.Fixf("Reinstall %s with %s.", node, want))
 	}
 	return finding.Got("%s", name).Want("%s", want)
+}
+
+// judgeOtherRHELRebuild returns the finding on a rebuild of RHEL other than Rocky Linux, such as AlmaLinux.
+// The installation playbook takes such a system for RHEL, and enables Red Hat's repositories with subscription-manager.
+func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Finding {
+	if isCarbonioInstalled(result.node) {
+		return osCheck.Warn(result, result.Vantage, "%s is not listed as supported", name).
+			WithRemedy(checks.Fixf("Ask Zextras whether it supports this system, or move the node to a supported one."))
+	}
+
+	verdict := osCheck.Warn
+	if usesPlaybooks(result.scope) {
+		verdict = osCheck.Fail
+	}
+	return verdict(result, result.Vantage,
+		"%s is not listed as supported, and the installation playbook stops on it because it calls subscription-manager", name).
+		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
+		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, or install Carbonio without the playbook."))
 }
 
 // compareOperatingSystems returns the finding on whether all nodes run the same operating system.

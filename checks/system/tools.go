@@ -17,7 +17,7 @@ var requiredToolsCheck = &checks.Check{
 	ID:    "system.tools",
 	Title: "Python 3 and Perl are installed, and Ansible can use that Python",
 	Why: "Ansible runs Python on every node, and Carbonio's own tools are Perl. ansible-core 2.17 and newer " +
-		"fail with the Python 3.6 of RHEL 8.",
+		"fail with the Python 3.6 of RHEL 8. Up to 2.20 a newer Python does not help, which control.ansible checks.",
 	Manual: "python3 --version; perl --version",
 	Remedy: checks.Fixf("Install Python 3 and Perl.").
 		Do(fix.InstallPackage{Name: "python3"}).
@@ -129,21 +129,29 @@ func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 	return requiredToolsCheck.Pass(result, tool.Name, "%s is installed", tool.Name)
 }
 
-func judgePythonVersion(basis checks.Basis, python toolData) checks.Finding {
+func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.Finding {
+	pass := requiredToolsCheck.Pass(result, python.Name, "Python %s is installed", python.Version)
+
 	switch {
 	case python.Version == "":
-		return requiredToolsCheck.Unknown(basis, python.Name,
+		return requiredToolsCheck.Unknown(result, python.Name,
 			"could not read the version of %s: %s", python.Path, cmp.Or(python.Err.String(), "it prints none"))
 
+	case !usesPlaybooks(result.scope):
+		return pass
+
 	case isBeforePython37(python.Version):
-		return requiredToolsCheck.Warn(basis, python.Name,
+		return requiredToolsCheck.Warn(result, python.Name,
 			"Python %s is too old for ansible-core 2.17 and newer", python.Version).
 			Got("%s %s", python.Path, python.Version).
 			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
 			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run this in the virtual environment of Ansible.").
 				Run("pip install 'ansible-core>=2.15.13,<2.17'"))
+
+	case isRHEL(result.node.OS) && majorVersion(result.node.OS) == "8":
+		return pass.WithEvidence("note", "ansible-core 2.17 to 2.20 cannot install packages on RHEL 8, even with this Python")
 	}
-	return requiredToolsCheck.Pass(basis, python.Name, "Python %s is installed", python.Version)
+	return pass
 }
 
 // isBeforePython37 reports whether version is Python 3.0 to 3.6.
