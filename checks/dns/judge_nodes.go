@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -70,7 +71,7 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 		reverseIsExact := v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
 		if !reverseIsExact || !j.tally.CountPasses(reverseLookupCheck, dnsBasis, 1) {
 			finding := v.judgeNodePTR(node, platformNames)
-			if finding.Status != checks.Skip && !isPublicIP(node.Address) {
+			if finding.Status != checks.Skip && !xnetip.IsPublic(node.Address) {
 				replies, _ := v.repliesTo("PTR", want.address)
 				missingPTR.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
 			}

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -65,7 +66,7 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 	}
 
 	allowedNames := []string{node.Name}
-	if isPublicIP(node.Address) {
+	if xnetip.IsPublic(node.Address) {
 		allowedNames = platformNames
 	}
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/platform"
 )
 
@@ -70,16 +71,8 @@ func isAddress(s string) bool { return parseAddress(s).IsValid() }
 
 func isLoopbackAddress(s string) bool { return parseAddress(s).IsLoopback() }
 
-// carrierNATPrefix is the shared address space of carrier-grade NAT (RFC 6598).
-var carrierNATPrefix = netip.MustParsePrefix("100.64.0.0/10")
-
-// isPublicIP reports whether address can be reached from the Internet.
-func isPublicIP(address netip.Addr) bool {
-	return address.IsGlobalUnicast() && !address.IsPrivate() && !carrierNATPrefix.Contains(address)
-}
-
 // isPublicAddress reports whether s is an IP address that can be reached from the Internet.
-func isPublicAddress(s string) bool { return isPublicIP(parseAddress(s)) }
+func isPublicAddress(s string) bool { return xnetip.IsPublic(parseAddress(s)) }
 
 // containsName reports whether names contains name, ignoring case.
 func containsName(names []string, name string) bool {

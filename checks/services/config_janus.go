@@ -2,14 +2,11 @@ package services
 
 import (
 	"context"
-	"regexp"
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/janus"
 )
-
-// janusSettingPattern matches a setting in libconfig syntax whose value is a string or a word. It ignores lists.
-var janusSettingPattern = regexp.MustCompile(`(?m)^[\t ]*(\w+)[\t ]*[=:][\t ]*(?:"([^"\n]*)"|([\w.-]+))`)
 
 // janusPerNodeSettings are the Janus settings that are expected to differ between video servers. Package video checks
 // nat_1_1_mapping and rtp_port_range. The other settings name the server or its interfaces.
@@ -27,10 +24,9 @@ func readJanusSettings(_ context.Context, host checks.Host) (settingValueCounts,
 // parseJanusConfig returns the settings in janus.jcfg that should be the same on all video servers.
 func parseJanusConfig(config string) settingValueCounts {
 	settings := settingValueCounts{}
-	for _, match := range janusSettingPattern.FindAllStringSubmatch(config, -1) {
-		name, quotedValue, bareValue := match[1], match[2], match[3]
-		if !slices.Contains(janusPerNodeSettings, name) {
-			settings.add(name, 1, quotedValue+bareValue)
+	for _, setting := range janus.ParseSettings(config) {
+		if !slices.Contains(janusPerNodeSettings, setting.Name) {
+			settings.add(setting.Name, 1, setting.Value)
 		}
 	}
 	return settings

@@ -10,12 +10,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
-
-// carrierNATNetwork is the shared address space of RFC 6598, which the Internet does not route.
-var carrierNATNetwork = netip.MustParsePrefix("100.64.0.0/10")
 
 // clientFacingPorts are the ports that may be open to the Internet: SSH, and those that the Carbonio manual lists under
 // "Requirements".
@@ -47,7 +45,7 @@ func observePublicPorts(ctx context.Context, host checks.Host, _ targetWithoutPa
 	var data publicPortsData
 	for _, link := range interfaces {
 		for _, prefix := range link.Addresses {
-			if isPublicAddress(prefix.Addr()) {
+			if xnetip.IsPublic(prefix.Addr()) {
 				data.Public = append(data.Public, prefix.Addr())
 			}
 		}
@@ -79,10 +77,6 @@ func observePublicPorts(ctx context.Context, host checks.Host, _ targetWithoutPa
 		return a.Port == b.Port && a.Protocol == b.Protocol
 	})
 	return data, err
-}
-
-func isPublicAddress(address netip.Addr) bool {
-	return address.IsGlobalUnicast() && !address.IsPrivate() && !carrierNATNetwork.Contains(address)
 }
 
 // judgeExposedPorts returns a warning if any of Carbonio's internal ports listens on a public address.

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/platform"
 )
 
@@ -120,7 +121,7 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 	})
 
 	switch {
-	case mapping == "" && isPublicAddress(node.Address):
+	case mapping == "" && xnetip.IsPublic(node.Address):
 		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address itself", s.Vantage)
 	case mapping == "":
 		return s.publicAddressFailure("%s announces no public address: calls will have no audio or video", s.Vantage)
@@ -136,7 +137,7 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 			Got("%s", cmp.Or(strings.Join(running.PublicAddresses, ", "), "none")).
 			Want("%s", first).
 			WithRemedy(restartJanusRemedy)
-	case !isPublicAddress(first) && s.inventoryAddress == "":
+	case !xnetip.IsPublic(first) && s.inventoryAddress == "":
 		return publicAddressCheck.Warn(s, s.Vantage,
 			"%s announces a private address: calls work only inside the network", s.Vantage).
 			Got("%s", first).
@@ -260,8 +261,4 @@ func quoteConfigValue(value *string) string {
 		return "(not set)"
 	}
 	return strconv.Quote(*value)
-}
-
-func isPublicAddress(address netip.Addr) bool {
-	return address.IsGlobalUnicast() && !address.IsPrivate()
 }

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/janus"
 )
 
 // janusConfig holds the settings of janus.jcfg that decide how users reach the server.
@@ -31,28 +31,22 @@ func observeJanusConfig(_ context.Context, host checks.Host) (janusConfig, error
 	return parseJanusConfig(content), err
 }
 
-// These patterns match a libconfig string on a line of its own. Carbonio's setup script expects the same form.
-var (
-	natMappingPattern = regexp.MustCompile(`(?m)^[\t ]*nat_1_1_mapping[\t ]*[=:][\t ]*"([^"\n]*)"`)
-	portRangePattern  = regexp.MustCompile(`(?m)^[\t ]*rtp_port_range[\t ]*[=:][\t ]*"([^"\n]*)"`)
-)
-
 func parseJanusConfig(content string) janusConfig {
+	settings := janus.ParseSettings(content)
 	return janusConfig{
-		PublicAddress: findConfigValue(natMappingPattern, content),
-		PortRange:     findConfigValue(portRangePattern, content),
+		PublicAddress: findString(settings, "nat_1_1_mapping"),
+		PortRange:     findString(settings, "rtp_port_range"),
 	}
 }
 
-// findConfigValue returns the value that pattern captures in content, or nil if there is no match.
-func findConfigValue(pattern *regexp.Regexp, content string) *string {
-	match := pattern.FindStringSubmatch(content)
-	if match == nil {
-		return nil
+// findString returns the first string that is set for the name, or nil if there is none.
+func findString(settings []janus.Setting, name string) *string {
+	for _, setting := range settings {
+		if setting.Name == name && setting.IsString {
+			return new(checks.TruncateErrorDetail(setting.Value))
+		}
 	}
-
-	value := checks.TruncateErrorDetail(match[1])
-	return &value
+	return nil
 }
 
 // janusStatus is the outcome of a request to the running Janus.

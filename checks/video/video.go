@@ -7,6 +7,7 @@ package video
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/janus"
 	"carbonio-check/platform"
 )
 
@@ -21,7 +22,7 @@ var (
 )
 
 const (
-	janusConfigPath = "/etc/janus/janus.jcfg"
+	janusConfigPath = janus.ConfigPath
 	// restartJanusAdvice ends a remedy in which a person edits the configuration.
 	restartJanusAdvice = "Then restart carbonio-videoserver, which ends the calls on it."
 )
