@@ -40,7 +40,7 @@ func judgeOpenRelays(scope checks.Scope, observations checks.Observations) []che
 	return findings
 }
 
-// judgeMynetworks returns a failure if Postfix's mynetworks lets outsiders relay mail.
+// judgeMynetworks returns a failure if Postfix's mynetworks is invalid, or lets outsiders relay mail.
 // It never returns a pass, because other Postfix parameters can open the relay too.
 func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksData]) checks.Finding {
 	mta := result.Target.Name
@@ -50,6 +50,16 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 	}
 
 	mynetworks := strings.Join(data.Networks, " ")
+	if invalid := xslices.Filter(data.Networks, hasHostBits); len(invalid) > 0 {
+		advice := checks.Fixf("Replace %s in mynetworks by single addresses, or by the network's own address "+
+			"if all of its machines may relay mail.", invalid)
+		return openRelayCheck.Fail(result, mta,
+			"%s defers all mail from outside, because Postfix rejects a network with host bits in mynetworks: %s",
+			mta, strings.Join(invalid, ", ")).
+			Got("%s", mynetworks).
+			Want("networks whose host bits are 0").
+			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice))
+	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
 		return openRelayCheck.Skip(result, mta,
 			"only a machine that is not in mynetworks can tell whether %s is an open relay", mta).
@@ -71,13 +81,19 @@ func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta strin
 		return nil
 	}
 
-	faulty := mynetworksData{Networks: xslices.Filter(entries, networkIncludesOutsiders)}
+	faulty := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
+		return networkIncludesOutsiders(entry) || hasHostBits(entry)
+	})}
 	corrected := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
 		return !slices.Contains(faulty.Networks, entry)
 	})}
 
 	// Amavis and the node's own programs submit mail from the loopback address.
 	clients := []netip.Addr{netip.MustParseAddr("127.0.0.1")}
+	for _, entry := range xslices.Filter(entries, hasHostBits) {
+		network, _ := parseMynetworksEntry(entry)
+		clients = append(clients, network.Addr())
+	}
 	for _, node := range scope.Topology.Nodes {
 		clients = append(clients, node.Address)
 	}
@@ -104,6 +120,13 @@ func formatMynetworksEntry(network netip.Prefix) string {
 func networkIncludesOutsiders(entry string) bool {
 	network, ok := parseMynetworksEntry(entry)
 	return ok && slices.ContainsFunc(rfc5737ExampleAddresses, network.Contains)
+}
+
+// hasHostBits reports whether an entry of mynetworks is an address with a mask, such as 10.0.0.11/28.
+// Postfix treats it as a lookup error, and replies with 451 to every client that no earlier entry matches.
+func hasHostBits(entry string) bool {
+	network, ok := parseMynetworksEntry(strings.TrimLeft(entry, "!"))
+	return ok && network != network.Masked()
 }
 
 // isAddressOrCIDR reports whether a mynetworks entry is an address or network, and not a file, table or exclusion.
@@ -143,6 +166,8 @@ func judgeOpenRelayAttempt(
 	case strings.Contains(attempt.Refusal, "Relay access denied"):
 		return openRelayCheck.Pass(result, mta,
 			"%s does not relay for %s, which is not in its mynetworks", mta, attempt.Source)
+	case slices.ContainsFunc(mynetworks.Networks, hasHostBits):
+		return openRelayCheck.Skip(result, mta, "%s cannot be tested while its mynetworks is invalid", mta)
 	}
 	return openRelayCheck.Unknown(result, mta, "%s refuses for another reason: %s", mta, attempt.Refusal)
 }

@@ -297,7 +297,7 @@ var openRelayCheck = &checks.Check{
 	ID:    "mail.relay",
 	Title: "No MTA is an open relay",
 	Why: "An open relay is found within hours. It sends spam in the name of the platform, whose addresses are " +
-		"then blocked everywhere.",
+		"then blocked everywhere. An invalid entry in mynetworks has the opposite effect: no mail comes in.",
 	Manual: "# on a machine whose address is not in mynetworks: the answer to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks may relay mail.").
