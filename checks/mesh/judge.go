@@ -20,7 +20,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	witnesses := xslices.Filter(states, func(state meshState) bool { return !state.isCutOff() })
 	for _, state := range states {
 		servers := state.serverCluster()
-		if len(servers.Members) > 0 && (state.hasInventory() || len(state.Members.Value) > 0) {
+		if len(servers.Members) > 0 && (state.knowsAllServers() || len(state.Members.Value) > 0) {
 			clusters = append(clusters, servers)
 		}
 

@@ -108,15 +108,8 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 			Want("alive all the time").
 			WithRemedy(remedy.Repeatable())
 
-	case s.hasInventory() && member.isServer() != node.Has(platform.ComponentMesh):
-		wantRole := formatServerOrAgent(node.Has(platform.ComponentMesh))
-		remedy := checks.Fixf(
-			"Correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on %s as %s.", name, wantRole)
-		return membersCheck.Fail(s, name,
-			"%s runs as %s, but is %s in the inventory", name, formatServerOrAgent(member.isServer()), wantRole).
-			Got("%s", member.Name).
-			Want("%s", wantRole).
-			WithRemedy(remedy)
+	case s.knowsAllServers() && member.isServer() != node.Has(platform.ComponentMesh):
+		return s.judgeWrongRole(node, member)
 
 	case s.hasUnexpectedAddress(node, member):
 		finding := membersCheck.Warn(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
@@ -125,9 +118,26 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 	return membersCheck.Pass(s, name, "%s is alive in the mesh", name)
 }
 
+// judgeWrongRole returns the failure for a node that runs as a server but should be a client agent, or the reverse.
+func (s meshState) judgeWrongRole(node platform.Node, member gossipMember) checks.Finding {
+	wantRole := formatServerOrAgent(node.Has(platform.ComponentMesh))
+	finding := membersCheck.Fail(s, node.Name,
+		"%s runs as %s, but is %s in %s", node.Name, formatServerOrAgent(member.isServer()), wantRole, s.topologySource()).
+		Got("%s", member.Name).
+		Want("%s", wantRole)
+
+	if !s.hasInventory() {
+		return finding.WithRemedy(checkLDAPEntryRemedy(node.Name)).CausedBy(ldapServerEntryCheck.Ref(node.Name))
+	}
+	return finding.WithRemedy(checks.Fixf(
+		"Correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on %s as %s.", node.Name, wantRole))
+}
+
 // judgeAbsentNode returns the finding for a node that is missing from Consul's member list.
 func (s meshState) judgeAbsentNode(node string) checks.Finding {
-	if !s.hasInventory() {
+	// Every server in LDAP has a mesh agent. A node that only Kafka or HAProxy names may have none.
+	isInLDAP := slices.Contains(s.scope.Node(node).ListedIn, platform.DiscoveredInLDAP)
+	if !s.hasInventory() && !isInLDAP {
 		return membersCheck.Skip(s, node, "not in the mesh, and there is no inventory to say whether it should be")
 	}
 	if s.scope.IsJoining(node) {

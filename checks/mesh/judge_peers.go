@@ -18,7 +18,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 	peers := xslices.Map(s.Peers.Value, s.serverAtAddress)
 	var missing, foreign []serverName
-	if s.hasInventory() {
+	if s.knowsAllServers() {
 		missing = xslices.Filter(s.servers, func(server serverName) bool { return !slices.Contains(peers, server) })
 		foreign = xslices.Filter(peers, func(peer serverName) bool { return !slices.Contains(s.servers, peer) })
 	}
@@ -26,7 +26,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 	peerList := joinServerNames(peers)
 
 	switch {
-	case !s.hasInventory() && len(peers) != 1 && len(peers) != 3:
+	case !s.hasInventory() && len(missing)+len(foreign) == 0 && len(peers) != 1 && len(peers) != 3:
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
 			"the mesh has %s: Carbonio uses 1 or 3 mesh servers", formatCount(len(peers), "peer")).
 			Got("%s", peerList).
@@ -42,8 +42,12 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 	case len(missing)+len(foreign) > 0:
 		finding := raftPeersCheck.Fail(s, wholeMeshTargetName,
-			"the peers are not the mesh servers of the inventory: missing: %s; not in the inventory: %s",
-			cmp.Or(joinServerNames(missing), "none"), cmp.Or(joinServerNames(foreign), "none"))
+			"the peers are not the mesh servers of %s: missing: %s; not in %s: %s",
+			s.topologySource(), cmp.Or(joinServerNames(missing), "none"),
+			s.topologySource(), cmp.Or(joinServerNames(foreign), "none"))
+		if !s.hasInventory() {
+			finding = cluster.CausedByMembers(finding, membersCheck, foreign)
+		}
 		return cluster.CausedByMembers(finding, membersCheck, missing).
 			Got("%s", peerList).
 			Want("%s", joinServerNames(s.servers)).
@@ -89,11 +93,14 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 
 	remedy := recoverServersRemedy(dead, alive)
 	for _, server := range foreign {
-		if server.host() != server.Node() {
+		switch {
+		case server.host() != server.Node():
 			advice := checks.Fixf("Find out which server had the address %s. Only if it will never return, remove it with "+
 				`"consul operator raft remove-peer -address=%[1]s".`, server)
 			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).Repeatable())
-		} else {
+		case !s.hasInventory():
+			remedy = remedy.Then(checkLDAPEntryRemedy(server.Node()))
+		default:
 			remedy = remedy.Then(checks.Fixf("Add %s to [serviceDiscoverServers] in the inventory. "+
 				`If it should not be a server, run "consul leave" there, which takes its services out of the mesh too.`, server))
 		}

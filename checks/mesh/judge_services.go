@@ -49,7 +49,16 @@ func (s meshState) judgeServices() []checks.Finding {
 	var findings []checks.Finding
 	byName := func(a, b serviceInstance) int { return cmp.Compare(a.String(), b.String()) }
 	for _, instance := range slices.SortedStableFunc(maps.Keys(failing), byName) {
-		findings = append(findings, s.judgeFailingInstance(instance, failing[instance]))
+		switch {
+		case xslices.All(ownFailures(instance, failing), healthCheck.isPending):
+			findings = append(findings, serviceHealthCheck.Unknown(s, instance.String(),
+				"the health check of %s has not run yet: check again in a minute", instance))
+		case s.isDisabledVirusScanner(instance, failing[instance]):
+			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
+				"the virus scanner is not enabled on %s", instance.node))
+		default:
+			findings = append(findings, s.judgeFailingInstance(instance, failing[instance]))
+		}
 	}
 	findings = append(findings, s.judgeMissingSidecars()...)
 
@@ -71,6 +80,33 @@ func (s meshState) judgeServices() []checks.Finding {
 			Got("%s of %s are passing",
 				formatCount(health.Count, "check"), formatCount(len(health.NodesByService), "service")),
 	}
+}
+
+// ownFailures returns the failing checks of an instance. A sidecar's alias check is replaced by the failing checks of
+// the service that it mirrors, if there are any.
+func ownFailures(instance serviceInstance, failing map[serviceInstance][]healthCheck) []healthCheck {
+	service := serviceInstance{service: strings.TrimSuffix(instance.service, sidecarSuffix), node: instance.node}
+
+	var failures []healthCheck
+	for _, check := range failing[instance] {
+		if check.isSidecarAlias() && len(failing[service]) > 0 {
+			failures = append(failures, failing[service]...)
+		} else {
+			failures = append(failures, check)
+		}
+	}
+	return failures
+}
+
+// isDisabledVirusScanner reports whether the checks fail only because LDAP disables the virus scanner on the node.
+// The scanner's mesh definition stays in that case.
+func (s meshState) isDisabledVirusScanner(instance serviceInstance, failing []healthCheck) bool {
+	const scanner = "carbonio-clamav"
+	isScanner := instance.service == scanner ||
+		instance.service == scanner+sidecarSuffix && xslices.All(failing, healthCheck.isSidecarAlias)
+
+	enabled := s.enabledServicesByNode[instance.node]
+	return isScanner && len(enabled) > 0 && !slices.Contains(enabled, "antivirus")
 }
 
 // judgeFailingInstance returns one finding for all the failing health checks of a service instance.
@@ -100,6 +136,9 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
 		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
 
+	if instance.isDatabase() {
+		finding = finding.CausedBy(checks.PostgresServerRef(instance.node), checks.PostgresLeaderRef())
+	}
 	if instance.service == patroniServiceName {
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
 		if strings.Contains(failing[0].Output, ": 503 ") {

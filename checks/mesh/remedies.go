@@ -83,3 +83,10 @@ func (s meshState) electionLogRemedy() checks.Remedy {
 	advice := checks.Fixf("Check again in a minute. If the leader keeps changing, read the logs of the elections.")
 	return runOnServers(advice, s.servers, grepRecentLogCommand+" leader").Repeatable()
 }
+
+// checkLDAPEntryRemedy returns the command that shows how to correct a node's LDAP entry.
+func checkLDAPEntryRemedy(node string) checks.Remedy {
+	return checks.Fixf("Correct the node's entry in LDAP. This check prints the command.").
+		RunOn(node, "carbonio-check mesh.ldap").
+		Repeatable()
+}

@@ -116,12 +116,18 @@ type healthCheck struct {
 	CheckID string `json:"CheckID"`
 	Name    string `json:"Name"`
 	Status  string `json:"Status"`
-	Output  string `json:"Output,omitempty"`
+	// Type is the kind of check, such as "tcp", "http" or "ttl". It is empty in observations from 0.3.0.
+	Type   string `json:"Type,omitempty"`
+	Output string `json:"Output,omitempty"`
 	// ServiceName is empty for a health check of the node itself.
 	ServiceName string `json:"ServiceName,omitempty"`
 	// Notes is the reason that was given for maintenance mode. It is empty unless this check marks maintenance mode.
 	Notes string `json:"Notes,omitempty"`
 }
+
+// isPending reports whether the check has not run since the agent was started. Consul makes a check critical until its
+// first run, which may take a minute. A TCP or HTTP check that has run always has an output.
+func (c healthCheck) isPending() bool { return c.Output == "" && (c.Type == "tcp" || c.Type == "http") }
 
 // serviceInMaintenance reports whether this is the check that Consul adds in maintenance mode, and returns the ID of
 // the affected service. The ID is empty if the whole node is in maintenance mode.

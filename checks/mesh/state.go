@@ -20,6 +20,8 @@ type meshState struct {
 	scope checks.Scope
 	// journal holds how often each Consul member failed, according to the log of the probing node's agent.
 	journal checks.LocalResult[memberFailureCounts]
+	// enabledServicesByNode holds the values of zimbraServiceEnabled, for the nodes that have read their LDAP entry.
+	enabledServicesByNode map[string][]string
 	// summary combines the reports of all nodes' agents. Every meshState points to the same summary.
 	summary *allAgentsSummary
 
@@ -32,7 +34,7 @@ type meshState struct {
 	// topology.
 	matchingAddressCount int
 
-	// servers lists the mesh servers of the inventory or, without an inventory, those in the member list.
+	// servers lists the mesh servers of the inventory or of LDAP. If neither is known, it has those of the member list.
 	servers []serverName
 	// nonVoters lists the servers that have no vote according to autopilot.
 	nonVoters []serverName
@@ -84,11 +86,17 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 		journals[result.Vantage] = result
 	}
 
+	enabledServicesByNode := map[string][]string{}
+	for result := range ldapProbe.Results(observations) {
+		enabledServicesByNode[result.Vantage], _ = result.Data()
+	}
+
 	var states []meshState
 	summary := &allAgentsSummary{failureTolerance: -1}
 	for result := range agentProbe.Results(observations) {
 		state := newMeshState(scope, result)
 		state.journal = journals[result.Vantage]
+		state.enabledServicesByNode = enabledServicesByNode
 		state.summary = summary
 
 		summary.addAgentReport(state)
@@ -126,7 +134,7 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 }
 
 // newMeshState returns the state of the mesh that one agent reports.
-// The caller fills in the fields journal and summary.
+// The caller fills in the fields journal, enabledServicesByNode and summary.
 func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, agentReport]) meshState {
 	report, _ := result.Data()
 	slices.Sort(report.Peers.Value)
@@ -183,11 +191,11 @@ func (s *meshState) classifyServers(health *autopilotHealth) {
 	}
 }
 
-// findServers returns the mesh servers that the inventory lists. Without an inventory, it returns the servers in
+// findServers returns the mesh servers that the inventory or LDAP lists. If neither is known, it returns the servers in
 // Consul's member list. If that list is unavailable too, it returns the nodes that are assumed to be mesh servers.
 func (s meshState) findServers() []serverName {
 	var servers []serverName
-	if s.hasInventory() || len(s.Members.Value) == 0 {
+	if s.knowsAllServers() || len(s.Members.Value) == 0 {
 		for _, node := range s.scope.Topology.NodesWith(platform.ComponentMesh) {
 			servers = append(servers, serverName(node.Name))
 		}
@@ -204,6 +212,19 @@ func (s meshState) findServers() []serverName {
 }
 
 func (s meshState) hasInventory() bool { return s.scope.Topology.Inventory != nil }
+
+// knowsAllServers reports whether the inventory or LDAP states which nodes should be mesh servers.
+func (s meshState) knowsAllServers() bool {
+	return s.scope.Topology.KnowsAllNodesWith(platform.ComponentMesh)
+}
+
+// topologySource returns the name of what lists the mesh servers, for use in a message.
+func (s meshState) topologySource() string {
+	if s.hasInventory() {
+		return "the inventory"
+	}
+	return "LDAP"
+}
 
 // nodeOfMember returns the node that a member belongs to, or the member's name if it belongs to no known node.
 func (s meshState) nodeOfMember(memberName string) string {
