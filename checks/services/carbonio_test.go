@@ -205,7 +205,8 @@ func TestUnitsInTransition(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		_, got := runCheck(t, unitsCheck, scope, hostWithUnits(nil, test.unit))
+		host := hostWithUnits([]string{meshDefinitionsDir + "/carbonio-mta.hcl"}, test.unit)
+		_, got := runCheck(t, unitsCheck, scope, host)
 		assert.Regexp(t, "^"+test.want+"$", got, name)
 	}
 
@@ -294,11 +295,8 @@ func TestZmcontrolBesideSystemd(t *testing.T) {
 		"the init script is still running")
 	assert.Regexp(t, "^pass ", run("zmcontrol/mta", meshAgentUnitState, "ActiveState=failed"),
 		"the services were started manually after the script failed")
-	assert.Equal(t, `fail service-discover on a keeps failing: systemd has restarted it 7 times
-fail carbonio-openldap on a is stopped
-fail carbonio-appserver on a is stopped`,
-		run("configd/status", unitInState("between-attempts", "service-discover.service"), ""))
-	assert.Len(t, parseZmcontrolStatus(carbonio.Output("configd/status")), 6)
+	assert.Equal(t, "fail service-discover on a keeps failing: systemd has restarted it 7 times",
+		run("zmcontrol/mesh", unitInState("between-attempts", "service-discover.service"), ""))
 }
 
 func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {

@@ -47,9 +47,14 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 			ports:        []int{3310},
 			want:         checks.Skip,
 		},
+		"memcached": {
+			replacements: []string{"zimbraServiceEnabled: memcached\n", ""},
+			ports:        []int{11211},
+			want:         checks.Skip,
+		},
 		"without root": {
 			err:   fs.ErrPermission,
-			ports: []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995},
+			ports: []int{80, 110, 143, 993, 995, 3310, 7110, 7143, 7993, 7995, 11211},
 			want:  checks.Unknown,
 		},
 	}
@@ -59,6 +64,7 @@ func TestPortsThatAreSwitchedOff(t *testing.T) {
 			scope, checks.Host{
 				Files: checkstest.FakeFiles(map[string]string{
 					"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname", node),
+					"opt/zextras/common/bin/memcached": "",
 				}),
 				Zextras: func(context.Context, string, ...string) (string, error) {
 					return carbonio.Output("prov/gs-switches", test.replacements...), test.err

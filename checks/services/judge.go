@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 )
 
 // allNodesTargetName is the target of findings that compare the packages of all nodes.
@@ -38,8 +39,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range fileDescriptorsProbe.Results(observations) {
 		findings = append(findings, judgeFileDescriptors(result))
 	}
-	for result := range logProbe.Results(observations) {
-		findings = append(findings, judgeLog(result)...)
-	}
-	return findings, nil
+	return append(findings, judgeLogs(scope, observations)...), nil
+}
+
+// knowsAllNodesWith reports whether the topology has every node that should have the component.
+// On a discovered single server it does for any component, because the node's packages show them all.
+func knowsAllNodesWith(scope checks.Scope, component platform.Component) bool {
+	return scope.Topology.KnowsAllNodesWith(component) || scope.Topology.IsMembershipKnown() && scope.IsSingleServer()
 }

@@ -21,7 +21,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 	active := xslices.Filter(data.Units, n.isRunningSystemdDaemon)
 	var notAtBoot []string
 	for _, unit := range active {
-		if !data.startsAtBoot(unit.Name) {
+		if !data.startsAtBoot(unit.Name) && !n.isSwitchedOff(unit.Name) {
 			notAtBoot = append(notAtBoot, unit.Name)
 		}
 	}

@@ -51,7 +51,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	reply, _ := result.Data()
 	status := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", reply.Status, reply.ErrorText))
 	isErrorStatus := reply.Status >= http.StatusMultipleChoices
-	requiredDown, optionalDown := reply.downDependencies(scope.Topology)
+	requiredDown, optionalDown := reply.downDependencies(scope)
 
 	url := result.Target.Ask.URL
 	if result.Target.Ask.Details != "" && !reply.NoDetails {
@@ -79,7 +79,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			service, node, strings.Join(requiredDown, " and ")).
 			Got("%s: down", strings.Join(requiredDown, ", ")).
 			Want("all that it requires").
-			CausedBy(nodes.dependencyFailureCauses(requiredDown)...).
+			CausedBy(nodes.dependencyFailureCauses(scope, requiredDown)...).
 			WithRemedy(inspectDependencies)
 
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
@@ -90,7 +90,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			node).
 			Got("%s", status).
 			Want("HTTP 200").
-			CausedBy(unitRef, checks.PostgresLeaderRef()).
+			CausedBy(unitRef).
+			CausedBy(databaseCauses(scope)...).
 			WithRemedy(remedy.Repeatable())
 
 	case reply.Status == http.StatusTooManyRequests:
@@ -162,15 +163,15 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 }
 
 // downDependencies returns the names of the dependencies that are down. It omits an optional dependency if the
-// inventory has no node that would provide it.
-func (r healthReply) downDependencies(topology platform.Topology) (required, optional []string) {
+// platform has no node that would provide it.
+func (r healthReply) downDependencies(scope checks.Scope) (required, optional []string) {
 	for _, dependency := range r.Dependencies {
 		if !dependency.Down {
 			continue
 		}
 
 		component, mayBeAbsent := optionalComponentsByDependency[dependency.Name]
-		isUnplanned := mayBeAbsent && topology.Inventory != nil && len(topology.NodesWith(component)) == 0
+		isUnplanned := mayBeAbsent && knowsAllNodesWith(scope, component) && len(scope.Topology.NodesWith(component)) == 0
 		switch {
 		case !dependency.Optional:
 			required = append(required, dependency.Name)
@@ -181,13 +182,13 @@ func (r healthReply) downDependencies(topology platform.Topology) (required, opt
 	return required, optional
 }
 
-// dependencyFailureCauses returns the findings that would explain why the dependencies are down: the PostgreSQL leader
+// dependencyFailureCauses returns the findings that would explain why the dependencies are down: PostgreSQL
 // for a database, and otherwise the dependency's unit on every node that has it.
-func (nodes servicesByNode) dependencyFailureCauses(dependencies []string) []checks.FindingRef {
+func (nodes servicesByNode) dependencyFailureCauses(scope checks.Scope, dependencies []string) []checks.FindingRef {
 	var causes []checks.FindingRef
 	for _, dependency := range dependencies {
 		if strings.Contains(strings.ToLower(dependency), "database") {
-			causes = append(causes, checks.PostgresLeaderRef())
+			causes = append(causes, databaseCauses(scope)...)
 			continue
 		}
 
@@ -200,6 +201,16 @@ func (nodes servicesByNode) dependencyFailureCauses(dependencies []string) []che
 				causes = append(causes, checks.UnitRef(unit, node))
 			}
 		}
+	}
+	return causes
+}
+
+// databaseCauses returns the findings that would explain why a service reaches no database: a cluster without a leader,
+// or the only database server being down.
+func databaseCauses(scope checks.Scope) []checks.FindingRef {
+	causes := []checks.FindingRef{checks.PostgresLeaderRef()}
+	if servers := scope.Topology.NodesWith(platform.ComponentDatabase); len(servers) == 1 {
+		causes = append(causes, checks.PostgresServerRef(servers[0].Name))
 	}
 	return causes
 }

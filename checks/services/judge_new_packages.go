@@ -12,7 +12,7 @@ import (
 // judgeMissingNewPackages returns a warning for each package that a release introduced and a node lacks, as happens
 // after an upgrade with apt or dnf alone. Only the commercial edition is known to have these packages.
 func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []checks.Finding {
-	if scope.Topology.Inventory == nil || !anyNodeHasPackage(results, "carbonio-advanced") {
+	if !scope.Topology.IsMembershipKnown() || !anyNodeHasPackage(results, "carbonio-advanced") {
 		return nil
 	}
 
@@ -44,7 +44,8 @@ func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []che
 func nodesLackingPackage(scope checks.Scope, results []packagesResult, required platform.AddedPackage) []packagesResult {
 	isDeployed := func(component platform.Component) bool { return len(scope.Topology.NodesWith(component)) > 0 }
 	i := slices.IndexFunc(required.On, isDeployed)
-	if i < 0 || !isDeployed(required.With) {
+	isKnown := func(component platform.Component) bool { return knowsAllNodesWith(scope, component) }
+	if i < 0 || !isDeployed(required.With) || !xslices.All(required.On, isKnown) {
 		return nil
 	}
 

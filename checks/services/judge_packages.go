@@ -48,6 +48,9 @@ func judgeNodePackages(scope checks.Scope, result packagesResult) []checks.Findi
 	if !result.Proof().IsComplete() {
 		return []checks.Finding{packagesCheck.UnknownFromProbe(result, node)}
 	}
+	if scope.Topology.Discovery != nil {
+		return judgeDiscoveredNodePackages(scope.Node(node), result)
+	}
 	if scope.Topology.Inventory == nil {
 		return []checks.Finding{
 			packagesCheck.Skip(result, node, "no inventory (-i) says which components %s should have", node),
@@ -60,6 +63,38 @@ func judgeNodePackages(scope checks.Scope, result packagesResult) []checks.Findi
 	return []checks.Finding{
 		packagesCheck.Pass(result, node, "%s has the packages of its components, and no others", node),
 	}
+}
+
+// ldapComponents are the components that a server's LDAP entry records.
+var ldapComponents = []platform.Component{
+	platform.ComponentDirectory, platform.ComponentMTA, platform.ComponentProxy, platform.ComponentMailstore,
+}
+
+// judgeDiscoveredNodePackages returns a failure for each component that LDAP gives to the node, but whose package is
+// missing. No package can be surplus, because a discovery also takes components from the node's packages.
+func judgeDiscoveredNodePackages(node platform.Node, result packagesResult) []checks.Finding {
+	data, _ := result.Data()
+
+	var findings []checks.Finding
+	for _, info := range platform.Components {
+		isExpected := slices.Contains(ldapComponents, info.Component) && node.Has(info.Component)
+		if !isExpected || slices.ContainsFunc(info.Packages, data.hasAnyEditionOf) {
+			continue
+		}
+
+		packageName := info.Packages[0]
+		finding := packagesCheck.Fail(result, checks.ServiceTarget(info.Name, node.Name),
+			"LDAP lists %s as %s, but %s is not installed there", node.Name, info.Name, packageName).
+			Got("not installed").
+			Want("%s", packageName).
+			WithRemedy(checks.Fixf("Install %s, or remove its service from zimbraServiceEnabled of %s.", packageName, node.Name))
+		findings = append(findings, finding)
+	}
+
+	if len(findings) > 0 {
+		return findings
+	}
+	return []checks.Finding{packagesCheck.Pass(result, node.Name, "%s has the packages of its components", node.Name)}
 }
 
 // judgeComponentPackages returns a failure for each of the node's components whose package is missing, and a warning

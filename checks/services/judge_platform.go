@@ -27,7 +27,11 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 				enabledTargets = append(enabledTargets, unit.Name)
 			}
 		}
-		if serviceForUnit(unit.Name).isMailService() && (unit.Active == "active" || unit.Active == "activating") {
+
+		// A configd that starts the other services in template units may have a unit of its own on every system.
+		mayHaveUnit := data.HasRunTemplates && unit.Name == "carbonio-configd.service"
+		isActive := unit.Active == "active" || unit.Active == "activating"
+		if serviceForUnit(unit.Name).isMailService() && isActive && !mayHaveUnit {
 			activeServices = append(activeServices, unit.Name)
 		}
 	}

@@ -45,7 +45,7 @@ var singletonServices = []singletonService{
 // judgeSingletons returns a finding for each singleton service on whether exactly one node has its package.
 func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
-	allNodesProbed := len(results) >= len(scope.Topology.Nodes) && basis.IsComplete()
+	allNodesProbed := scope.Topology.IsMembershipKnown() && len(results) >= len(scope.Topology.Nodes) && basis.IsComplete()
 
 	var findings []checks.Finding
 	for _, service := range singletonServices {

@@ -23,6 +23,9 @@ type serviceDescription struct {
 	unit string
 	// zmcontrolNames lists the names that zmcontrol and configd use for the service, separated by commas.
 	zmcontrolNames string
+	// ldapServices lists the values of zimbraServiceEnabled that need the unit. The unit is switched off if the node's
+	// LDAP entry has none of them. It is empty if LDAP has no switch for the unit.
+	ldapServices []string
 	// impact describes the effect of the service being down.
 	impact string
 	// requires is the unit without which the service cannot run.
@@ -35,11 +38,13 @@ type serviceDescription struct {
 }
 
 // serviceDescriptions lists the Consul agent and the services in Carbonio's four systemd targets for mail. The sources
-// are targets.rst in the Carbonio manual, control.pl in carbonio-core-utils, and the units in carbonio-thirds.
+// are targets.rst in the Carbonio manual, control.pl in carbonio-core-utils, the service
+// registry of carbonio-configd, and the units in carbonio-thirds.
 var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-openldap",
 		zmcontrolNames: "directory-server,directory server",
+		ldapServices:   []string{"directory-server", "ldap"},
 		impact:         "the directory on this node: logins, and whatever is started",
 	},
 	{
@@ -48,62 +53,72 @@ var serviceDescriptions = []serviceDescription{
 		impact:         "services that are started wait for it",
 	},
 	{
-		unit:     "carbonio-appserver-db",
-		impact:   "the mailboxes of this node",
-		requires: "carbonio-configd",
+		unit:         "carbonio-appserver-db",
+		ldapServices: []string{"mailbox"},
+		impact:       "the mailboxes of this node",
+		requires:     "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-appserver",
 		zmcontrolNames: "mailbox,service webapp",
+		ldapServices:   []string{"mailbox"},
 		impact:         "the mailboxes of this node",
 		requires:       "carbonio-appserver-db",
 	},
 	{
 		unit:           "carbonio-nginx",
 		zmcontrolNames: "proxy",
+		ldapServices:   []string{"proxy"},
 		impact:         "webmail, IMAP and POP3 through this node",
 		requires:       "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-memcached",
 		zmcontrolNames: "memcached",
+		ldapServices:   []string{"memcached"},
 		minor:          true,
 		requires:       "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-postfix",
 		zmcontrolNames: "mta",
+		ldapServices:   []string{"mta"},
 		impact:         "mail to and from this node",
 		requires:       "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-mailthreat",
 		zmcontrolNames: "amavis,antispam",
+		ldapServices:   []string{"amavis", "antispam", "antivirus"},
 		impact:         "mail waits in the queue: nothing examines it",
 		requires:       "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-antivirus",
 		zmcontrolNames: "antivirus",
+		ldapServices:   []string{"antivirus"},
 		impact:         "mail waits in the queue: nothing examines it",
 		requires:       "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-opendkim",
 		zmcontrolNames: "opendkim",
+		ldapServices:   []string{"opendkim"},
 		impact:         "outgoing mail is not signed",
 		requires:       "carbonio-configd",
 	},
 	{
-		unit:     "carbonio-saslauthd",
-		impact:   "nobody can log in to send mail",
-		requires: "carbonio-configd",
+		unit:           "carbonio-saslauthd",
+		zmcontrolNames: "saslauthd",
+		ldapServices:   []string{"mta"},
+		impact:         "nobody can log in to send mail",
+		requires:       "carbonio-configd",
 	},
-	{unit: "carbonio-freshclam", minor: true},
+	{unit: "carbonio-freshclam", zmcontrolNames: "freshclam", ldapServices: []string{"antivirus"}, minor: true},
 	// A single-server installation may run without carbonio-stats.
-	{unit: "carbonio-stats", zmcontrolNames: "stats", minor: true, optional: true},
-	{unit: "carbonio-milter", optional: true},
-	{unit: "carbonio-policyd", zmcontrolNames: "cbpolicyd", optional: true},
+	{unit: "carbonio-stats", zmcontrolNames: "stats", ldapServices: []string{"stats"}, minor: true, optional: true},
+	{unit: "carbonio-milter", zmcontrolNames: "milter", optional: true},
+	{unit: "carbonio-policyd", zmcontrolNames: "cbpolicyd", ldapServices: []string{"cbpolicyd"}, optional: true},
 	{
 		unit:           meshAgentUnit,
 		zmcontrolNames: "service-discover,service discover",

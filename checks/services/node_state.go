@@ -26,12 +26,13 @@ const (
 // These phrases describe in messages why a service does not run. The judge also uses them as codes: a service's phrase
 // decides which remedy and which root cause are reported.
 const (
-	problemMasked      = "is masked"
-	problemRestartLoop = "keeps failing"
-	problemStopped     = "is stopped"
-	problemDisabled    = "does not run, and is not started at boot either"
-	problemNoMeshToken = "was not started: it has no token for the mesh"
-	problemWaiting     = "is waiting to start"
+	problemMasked       = "is masked"
+	problemRestartLoop  = "keeps failing"
+	problemStopped      = "is stopped"
+	problemDisabled     = "does not run, and is not started at boot either"
+	problemNoMeshToken  = "was not started: it has no token for the mesh"
+	problemWaiting      = "is waiting to start"
+	problemAdvancedDown = "is not running, although the mailbox is"
 )
 
 // A unit is in a restart loop if systemd has restarted it at least restartLoopThreshold times, most recently less than
@@ -75,7 +76,9 @@ type nodeServices struct {
 	units checks.LocalResult[unitsData]
 	// zmcontrol is the result of "zmcontrol status". It is nil on a node where systemd starts every service.
 	zmcontrol *zmcontrolResult
-	services  []serviceStatus
+	// enabledServices holds the values of zimbraServiceEnabled. It is empty if LDAP was not read.
+	enabledServices []string
+	services        []serviceStatus
 }
 
 // servicesByNode maps the name of each probed node to its state.
@@ -88,9 +91,21 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations) s
 		zmcontrolByNode[result.Vantage] = &result
 	}
 
+	enabledByNode := map[string][]string{}
+	for result := range enabledServicesProbe.Results(observations) {
+		enabledByNode[result.Vantage], _ = result.Data()
+	}
+
 	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
-		nodes[result.Vantage] = newNodeServices(scope, result, zmcontrolByNode[result.Vantage])
+		node := &nodeServices{
+			Vantage:         scope.Vantage(result.Vantage),
+			units:           result,
+			zmcontrol:       zmcontrolByNode[result.Vantage],
+			enabledServices: enabledByNode[result.Vantage],
+		}
+		node.collectServices(scope)
+		nodes[result.Vantage] = node
 	}
 	return nodes
 }
@@ -108,10 +123,9 @@ func (nodes servicesByNode) isInTransition(ref checks.FindingRef) bool {
 	return false
 }
 
-// newNodeServices returns the state of a node from its systemd units and, if it is not nil, the result of zmcontrol.
-func newNodeServices(scope checks.Scope, units checks.LocalResult[unitsData], zmcontrol *zmcontrolResult) *nodeServices {
-	node := &nodeServices{Vantage: scope.Vantage(units.Vantage), units: units, zmcontrol: zmcontrol}
-	data, _ := units.Data()
+// collectServices fills in the field services from the systemd units and, if it ran, the result of zmcontrol.
+func (n *nodeServices) collectServices(scope checks.Scope) {
+	data, _ := n.units.Data()
 
 	// Without a monitoring node, the Prometheus exporters need not run. On such a single server, the installer of
 	// Carbonio 26.6 disables the exporters but leaves their Consul service definitions.
@@ -127,19 +141,23 @@ func newNodeServices(scope checks.Scope, units checks.LocalResult[unitsData], zm
 		}
 
 		isMailUnit := serviceForUnit(unit.Name).isMailService() || slices.Contains(mailTargetUnits, unit.Name)
-		if isMailUnit && node.OS.UsesZmcontrol() {
+		if isMailUnit && n.OS.UsesZmcontrol() {
 			// On this node zmcontrol starts the mail services.
 			// The check services.platform reports any conflict with systemd.
 			continue
 		}
-		node.services = append(node.services, data.statusOfUnit(unit))
+
+		service := data.statusOfUnit(unit)
+		if service.state != runStateRunning && n.isSwitchedOff(unit.Name) {
+			service.state, service.problem = runStateNotNeeded, ""
+		}
+		n.services = append(n.services, service)
 	}
 
-	if zmcontrol != nil {
-		listed, _ := zmcontrol.Data()
-		node.mergeZmcontrolServices(listed, data.isInitScriptStarting())
+	if n.zmcontrol != nil {
+		listed, _ := n.zmcontrol.Data()
+		n.mergeZmcontrolServices(listed, data.isInitScriptStarting())
 	}
-	return node
 }
 
 // mergeZmcontrolServices adds the services that zmcontrol lists to the node's services.
@@ -174,6 +192,14 @@ func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus
 		return serviceStatus{serviceDescription: info, state: runStateRunning}
 	case info.optional:
 		return serviceStatus{serviceDescription: info, state: runStateNotNeeded}
+	case entry.Name == advancedName:
+		info.impact = "logins, backup and storage"
+		return serviceStatus{
+			serviceDescription: info,
+			state:              runStateDown,
+			problem:            problemAdvancedDown,
+			reportedState:      entry.Detail,
+		}
 	}
 
 	return serviceStatus{

@@ -27,17 +27,23 @@ var disablingAttributesByPort = map[int][]string{
 	7995: {"zimbraPop3SSLServerEnabled: FALSE"},
 }
 
+// ldapServiceByPort maps a port to the value of zimbraServiceEnabled without which nothing listens on it.
+var ldapServiceByPort = map[int]string{clamdPort: "antivirus", memcachedPort: "memcached"}
+
 // disabledPorts maps each port that is closed on purpose to the LDAP setting that closes it.
 type disabledPorts map[int]string
 
 // disabledPortsTargets returns what the probe examines: the local node, with those of its ports that a setting in LDAP
 // can disable. It returns nil if the node has no such port.
-func disabledPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]int], error) {
+func disabledPortsTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]int], error) {
 	node := scope.Node(scope.Self().Node)
 
 	var optionalPorts []int
 	for _, port := range node.ListeningPorts(scope.Self().Release) {
-		if disablingAttributesByPort[port.Number] != nil || port.Number == clamdPort {
+		if port.Number == memcachedPort && !runsMemcached(scope, host, node) {
+			continue
+		}
+		if disablingAttributesByPort[port.Number] != nil || ldapServiceByPort[port.Number] != "" {
 			optionalPorts = append(optionalPorts, port.Number)
 		}
 	}
@@ -74,8 +80,8 @@ func observeDisabledPorts(ctx context.Context, host checks.Host, target checks.T
 				disabled[port] = attribute
 			}
 		}
-		if port == clamdPort && !slices.Contains(attributes, "zimbraServiceEnabled: antivirus") {
-			disabled[port] = "antivirus is not in zimbraServiceEnabled"
+		if service := ldapServiceByPort[port]; service != "" && !slices.Contains(attributes, "zimbraServiceEnabled: "+service) {
+			disabled[port] = service + " is not in zimbraServiceEnabled"
 		}
 	}
 	return disabled, nil

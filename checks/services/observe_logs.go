@@ -19,8 +19,9 @@ import (
 const (
 	maxLogTailBytes = 512 << 10
 	maxJournalLines = "5000"
-	// mailboxLogTimeLayout is the timestamp that starts each line of mailbox.log, in the system's time zone.
-	mailboxLogTimeLayout = "2006-01-02 15:04:05"
+	// logTimeLayout is the timestamp that starts a line in the logs of the mailbox and of PostgreSQL, in the system's
+	// time zone.
+	logTimeLayout = "2006-01-02 15:04:05"
 )
 
 // logSource is the journal of a systemd unit, or a log file.
@@ -95,8 +96,7 @@ func readRecentJournal(ctx context.Context, host checks.Host, unit string) (stri
 		"-u", unit, "--since", "-1h", "-n", maxJournalLines, "-o", "short-iso", "-q", "--no-pager")
 }
 
-// readLogTail returns the last maxLogTailBytes of a file. For a directory it reads the last file in name order,
-// which is the newest because the names are timestamps.
+// readLogTail returns the last maxLogTailBytes of a file. For a directory it reads the newest file.
 func readLogTail(host checks.Host, name string) (string, error) {
 	name = strings.TrimPrefix(name, "/")
 	info, err := fs.Stat(host.Files, name)
@@ -109,7 +109,7 @@ func readLogTail(host checks.Host, name string) (string, error) {
 		if err != nil || len(entries) == 0 {
 			return "", err
 		}
-		return readLogTail(host, path.Join("/", name, entries[len(entries)-1].Name()))
+		return readLogTail(host, path.Join("/", name, findNewestFile(entries)))
 	}
 	if !info.Mode().IsRegular() {
 		return "", fmt.Errorf("/%s is not a regular file", name)
@@ -135,13 +135,29 @@ func readLogTail(host checks.Host, name string) (string, error) {
 	return string(tail), err
 }
 
+// findNewestFile returns the name of the entry that was modified last. Among equals, the last one wins.
+// The name alone does not tell, because PostgreSQL on RHEL names its logs after the day of the week.
+func findNewestFile(entries []fs.DirEntry) string {
+	newestName := entries[0].Name()
+	var newestTime time.Time
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err == nil && !info.ModTime().Before(newestTime) {
+			newestName, newestTime = entry.Name(), info.ModTime()
+		}
+	}
+	return newestName
+}
+
 // findLogSignatures returns the known fault messages of the given log that occur in text.
-// In mailbox.log it ignores the lines that were logged before the time since.
+// In a file with timestamps, it ignores the lines that were logged before the time since.
 func findLogSignatures(text string, source logSource, since time.Time) []logSignatureMatch {
-	if source.File == mailboxLogPath {
+	if source.File != "" && source.File != pendingSetupsLogDir {
 		text = dropLinesBefore(text, since)
 	}
-	lines := strings.SplitAfter(text, "\n")
+
+	// Consul puts an error in quotes, and escapes the quotes inside it.
+	lines := strings.SplitAfter(strings.ReplaceAll(text, `\"`, `"`), "\n")
 
 	matches := []logSignatureMatch{}
 	for _, signature := range logSignatures {
@@ -166,11 +182,11 @@ func findLogSignatures(text string, source logSource, since time.Time) []logSign
 	return matches
 }
 
-// dropLinesBefore returns mailbox.log from its first line with a timestamp at or after since, or "" if there is none.
+// dropLinesBefore returns a log from its first line with a timestamp at or after since, or "" if there is none.
 func dropLinesBefore(text string, since time.Time) string {
 	for line := range strings.Lines(text) {
-		timestamp := line[:min(len(line), len(mailboxLogTimeLayout))]
-		loggedAt, err := time.ParseInLocation(mailboxLogTimeLayout, timestamp, time.Local)
+		timestamp := line[:min(len(line), len(logTimeLayout))]
+		loggedAt, err := time.ParseInLocation(logTimeLayout, timestamp, time.Local)
 		if err == nil && !loggedAt.Before(since) {
 			return text[strings.Index(text, line):]
 		}

@@ -22,6 +22,8 @@ const (
 	xmppPort      = 5222
 	memcachedPort = 11211
 
+	memcachedPath = "/opt/zextras/common/bin/memcached"
+
 	// smtpGreetingTimeout limits the wait for an SMTP greeting.
 	// Postfix's postscreen makes an unknown client wait for six seconds (postscreen_greet_wait).
 	smtpGreetingTimeout = 9 * time.Second
@@ -142,7 +144,7 @@ func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[port
 // portTargets returns the ports to probe on the local node: those that its components listen on and that
 // protocolsByPort knows. A port that listens only on loopback is probed at the loopback address. Any other port is
 // probed at the address that other nodes use.
-func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtocol], error) {
+func portTargets(scope checks.Scope, host checks.Host) ([]checks.Target[portProtocol], error) {
 	self := scope.Self()
 	node := scope.Node(self.Node)
 
@@ -153,7 +155,7 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtoco
 			port.Component == platform.ComponentDBConnector {
 			continue
 		}
-		if port.Number == memcachedPort && !runsMemcached(scope, node) {
+		if port.Number == memcachedPort && !runsMemcached(scope, host, node) {
 			continue
 		}
 
@@ -177,10 +179,19 @@ func portTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[portProtoco
 	return targets, nil
 }
 
-// runsMemcached reports whether a proxy node should run memcached. From release 26.3, only the first proxy does.
-func runsMemcached(scope checks.Scope, node platform.Node) bool {
+// runsMemcached reports whether a proxy node should run memcached. From release 26.3, only the first proxy of the
+// inventory does. Without an inventory no proxy is known to be the first, so the installed program decides.
+func runsMemcached(scope checks.Scope, host checks.Host, node platform.Node) bool {
+	if scope.Self().Release.Before(platform.Release26_3) {
+		return true
+	}
+	if scope.Topology.Inventory == nil {
+		isInstalled, err := host.Exists(memcachedPath)
+		return isInstalled || err != nil
+	}
+
 	proxies := scope.Topology.NodesWith(platform.ComponentProxy)
-	return scope.Self().Release.Before(platform.Release26_3) || len(proxies) > 0 && proxies[0].Name == node.Name
+	return len(proxies) > 0 && proxies[0].Name == node.Name
 }
 
 // observePort connects to a port of the local node, and returns whether the server replies in the expected protocol.

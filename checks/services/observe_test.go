@@ -411,6 +411,7 @@ func TestPortTargets(t *testing.T) {
 	scope := checkstest.Scope(
 		checkstest.Node("mta1.example.com", "10.0.0.7", platform.ComponentMTA, platform.ComponentProxy),
 		checkstest.Node("proxy2.example.com", "10.0.0.8", platform.ComponentProxy))
+	scope.Topology.Inventory = &platform.Inventory{}
 
 	describeTargets := func() string {
 		targets, err := portTargets(scope, checks.Host{})
@@ -444,7 +445,7 @@ func TestPortTargetsOfChats(t *testing.T) {
 	for wantPrefix, component := range tests {
 		targets, err := portTargets(
 			checkstest.Scope(checkstest.Node("proxy1.example.com", "10.0.0.7", platform.ComponentProxy, component)),
-			checks.Host{},
+			checks.Host{Files: checkstest.FakeFiles(nil)},
 		)
 		require.NoError(t, err)
 
@@ -564,7 +565,7 @@ func TestObserveDescriptors(t *testing.T) {
 func TestObserveLog(t *testing.T) {
 	now := time.Now()
 	refused := func(age time.Duration) string {
-		return carbonio.Output("mailbox/no-database", "2026-01-02 10:00:00", now.Add(-age).Format(mailboxLogTimeLayout))
+		return carbonio.Output("mailbox/no-database", "2026-01-02 10:00:00", now.Add(-age).Format(logTimeLayout))
 	}
 
 	dir := t.TempDir()
@@ -580,6 +581,13 @@ func TestObserveLog(t *testing.T) {
 
 	write(pendingSetupsLogDir+"/2026-01-01T10:00:00.log", carbonio.Output("pending-setups/wrong-password"))
 	write(pendingSetupsLogDir+"/2026-01-02T10:00:00.log", carbonio.Output("pending-setups/failed"))
+
+	mismatch := carbonio.Output("postgres/collation-mismatch-in-file")
+	write(ubuntuPostgresLogPath, mismatch)
+	write(rhelPostgresLogDir+"/postgresql-Fri.log", now.Format(logTimeLayout)+mismatch[len(logTimeLayout):])
+	write(rhelPostgresLogDir+"/postgresql-Thu.log", mismatch)
+	yesterday := now.AddDate(0, 0, -1)
+	require.NoError(t, os.Chtimes(filepath.Join(dir, rhelPostgresLogDir, "postgresql-Thu.log"), yesterday, yesterday))
 
 	host := checks.Host{
 		Files:   os.DirFS(dir),
@@ -607,6 +615,8 @@ func TestObserveLog(t *testing.T) {
 	require.Equal(t, "2 Connection to 127.78.0.25:20000 refused", observe(logSource{File: mailboxLogPath}))
 	require.Equal(t, "1 Setup script failed, keeping it", observe(logSource{File: pendingSetupsLogDir}),
 		"only the last run's log counts")
+	require.Empty(t, observe(logSource{File: ubuntuPostgresLogPath}), "the line is older than an hour")
+	require.Equal(t, "1 has a collation version mismatch", observe(logSource{File: rhelPostgresLogDir}))
 	require.Equal(t, "1 refusing to rejoin cluster because server has been offline",
 		observe(logSource{Unit: meshAgentJournal}))
 

@@ -30,6 +30,9 @@ type unitsData struct {
 	// Init records whether Carbonio's init script exists and is linked into a runlevel.
 	// It is empty if zmcontrol is not installed, and in observations from before carbonio-check 0.3.0.
 	Init initScriptState `json:"init,omitempty"`
+	// HasRunTemplates is set if configd runs the mail services in instances of template units, such as
+	// carbonio-run-exec@nginx. It does so from 26.12 on systems that use zmcontrol, which reports their state.
+	HasRunTemplates bool `json:"run_templates,omitempty"`
 }
 
 // findUnit returns the unit with the given name, and whether it exists.
@@ -44,10 +47,11 @@ func (d unitsData) findUnit(name string) (systemd.UnitDetails, bool) {
 // observeUnits returns the state of every Carbonio unit that has a file. It queries the units by name, because a
 // pattern matches only loaded units, and would miss those that are disabled and stopped.
 func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) (unitsData, error) {
-	names, err := listCarbonioUnitFiles(host)
+	files, err := listUnitFiles(host)
 	if err != nil {
 		return unitsData{}, err
 	}
+	names := xslices.Filter(files, isCarbonioUnitFile)
 
 	initScript, err := observeInitScript(host)
 	if err != nil {
@@ -68,14 +72,15 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 
 	definitions, err := readMeshDefinitions(host)
 	return unitsData{
-		Units:        units,
-		MeshServices: xslices.Map(definitions, func(d meshServiceDefinition) string { return d.Name }),
-		Init:         initScript,
+		Units:           units,
+		MeshServices:    xslices.Map(definitions, func(d meshServiceDefinition) string { return d.Name }),
+		Init:            initScript,
+		HasRunTemplates: slices.Contains(files, "carbonio-run-exec@.service"),
 	}, err
 }
 
-// listCarbonioUnitFiles returns the names of Carbonio's unit files. A name may occur more than once.
-func listCarbonioUnitFiles(host checks.Host) ([]string, error) {
+// listUnitFiles returns the names of all unit files. A name may occur more than once.
+func listUnitFiles(host checks.Host) ([]string, error) {
 	var names []string
 	for _, dir := range unitFileDirs {
 		entries, err := fs.ReadDir(host.Files, dir)
@@ -84,9 +89,7 @@ func listCarbonioUnitFiles(host checks.Host) ([]string, error) {
 		}
 
 		for _, entry := range entries {
-			if isCarbonioUnitFile(entry.Name()) {
-				names = append(names, entry.Name())
-			}
+			names = append(names, entry.Name())
 		}
 	}
 	return names, nil

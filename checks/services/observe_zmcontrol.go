@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -64,9 +65,33 @@ func lastLine(output string) string {
 // details such as "(pid 3265, since …)".
 var zmcontrolStatusPattern = regexp.MustCompile(`^\t(\S.*?) +(Running|Stopped)(?: +\(.*\))?\s*$`)
 
-// parseZmcontrolStatus returns the services in the output of "zmcontrol status". A stopped service is followed by
-// lines from its own control script, which are indented by two tabs.
+const (
+	// advancedName is the name under which the probe lists Carbonio Advanced. In configd's output it is also the heading
+	// of the modules.
+	advancedName = "Carbonio Advanced"
+	// advancedDownText is a part of the line that both zmcontrol and configd print if Carbonio Advanced does not respond.
+	advancedDownText = "Carbonio Advanced is not running"
+)
+
+// parseZmcontrolStatus returns the services in the output of "zmcontrol status". It adds Carbonio Advanced if that is
+// down although the mailbox runs.
+//
+// The modules of Carbonio Advanced are left out, because one that is not licensed or not used is stopped on a healthy
+// node. zmcontrol prints them in another form than services, and configd prints them after a heading.
 func parseZmcontrolStatus(output string) []zmcontrolService {
+	rows, _, _ := strings.Cut(output, "\n\t"+advancedName+"\n")
+	services := parseZmcontrolRows(rows)
+
+	isMailboxRunning := slices.Contains(services, zmcontrolService{Name: "mailbox", Running: true})
+	if isMailboxRunning && strings.Contains(output, advancedDownText) {
+		services = append(services, zmcontrolService{Name: advancedName, Detail: advancedDownText})
+	}
+	return services
+}
+
+// parseZmcontrolRows returns a service for each row. A stopped service is followed by lines from its own control script,
+// which are indented by two tabs.
+func parseZmcontrolRows(output string) []zmcontrolService {
 	var services []zmcontrolService
 	for line := range strings.Lines(output) {
 		line = strings.TrimRight(line, "\r\n")

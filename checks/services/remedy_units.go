@@ -47,7 +47,17 @@ func (d unitsData) isMasked(name string) bool {
 // startRemedy returns the commands that start a service, with zmcontrol or systemd as the node requires.
 func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	unit := service.unit
+	data, _ := n.units.Data()
+
+	if service.problem == problemAdvancedDown {
+		return checks.Fixf("Find out why Carbonio Advanced has not started. After a restart of the mailbox it takes minutes.").
+			RunHere(grepModuleErrorsCommand).
+			Repeatable()
+	}
 	if service.isFromZmcontrol() && unit != meshAgentUnit {
+		if data.HasRunTemplates {
+			return zmcontrolStartRemedy.RunHere("journalctl -u 'carbonio-run-*' -n 50")
+		}
 		return zmcontrolStartRemedy.RunHere("tail -n 50 " + mailLogPath)
 	}
 
@@ -59,7 +69,6 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		return pendingSetupsRemedy.Do(start)
 
 	case problemDisabled:
-		data, _ := n.units.Data()
 		toEnable, masked := data.findUnitToEnable(service.unitFile)
 		if len(masked) > 0 {
 			return unmaskRemedy(masked)

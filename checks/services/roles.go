@@ -6,13 +6,14 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/janus"
 	"carbonio-check/platform"
 )
 
 const (
 	postfixConfigPath = "/opt/zextras/common/conf/main.cf"
 	nginxConfigPath   = "/opt/zextras/conf/nginx.conf"
-	janusConfigPath   = "/etc/janus/janus.jcfg"
+	janusConfigPath   = janus.ConfigPath
 )
 
 // redundantComponent is a component whose nodes take over from each other, and so should be configured alike.
@@ -56,13 +57,13 @@ var redundantComponents = []redundantComponent{
 }
 
 // configurationTargets returns the components of the local node whose configuration is compared between nodes.
-// It omits a component that no other node of the inventory has.
+// It omits a component that no other node of the platform has.
 func configurationTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[platform.Component], error) {
 	self := scope.Node(scope.Self().Node)
 
 	var targets []checks.Target[platform.Component]
 	for _, role := range redundantComponents {
-		isOnlyNode := scope.Topology.Inventory != nil && len(scope.Topology.NodesWith(role.component)) < 2
+		isOnlyNode := scope.Topology.KnowsAllNodesWith(role.component) && len(scope.Topology.NodesWith(role.component)) < 2
 		if self.Has(role.component) && !isOnlyNode {
 			targets = append(targets, checks.Target[platform.Component]{
 				Name: role.configPath,

@@ -46,6 +46,15 @@ var (
 		Observe: observeZmcontrol,
 		Certain: areAllServicesRunning,
 	}
+	enabledServicesProbe = &checks.LocalProbe[[]string]{
+		Kind:     "enabled",
+		Optional: true,
+		Root:     checks.RootForCarbonioCommands,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Targets:  enabledServicesTargets,
+		Observe:  observeEnabledServices,
+		Certain:  checks.AlwaysConclusive[[]string],
+	}
 	healthProbe = &checks.Probe[healthEndpoint, healthReply]{
 		Kind:    "health",
 		Targets: healthTargets,
@@ -107,7 +116,7 @@ var (
 		Observe: observeLog,
 	}
 
-	serviceStateProbes = []checks.AnyProbe{unitsProbe, zmcontrolProbe}
+	serviceStateProbes = []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe}
 )
 
 const listUnitsCommand = "systemctl list-units --all 'carbonio*' 'service-discover*'"
@@ -120,7 +129,8 @@ var unitsCheck = &checks.Check{
 	Title: "Every service that the node needs runs, and keeps running",
 	Why: "A service that has failed, was masked or is not started takes its part of Carbonio with it. One that " +
 		"dies every few seconds is found active by every look, and does its work only in between. A service " +
-		"that is still starting is no failure: a mailbox takes minutes.",
+		"that is still starting is no failure: a mailbox takes minutes. A unit is not needed if LDAP disables its " +
+		"service, or if it is a sidecar without a mesh definition.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
 		RunHere(listUnitsCommand).
@@ -167,7 +177,7 @@ var startAtBootCheck = &checks.Check{
 		platform.SourceCoreRepo.WithDetail("PKGBUILD"),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{unitsProbe},
+	Probes: []checks.AnyProbe{unitsProbe, enabledServicesProbe},
 }
 
 var healthCheck = &checks.Check{
@@ -208,7 +218,7 @@ var portsCheck = &checks.Check{
 	ID:    checks.ServicesPortsID,
 	Title: "What the components of the node listen on answers in its protocol",
 	Why: "A service may run, accept connections and answer nobody; or another program may have taken its port. " +
-		"POP3, IMAP, plain HTTP and the virus scanner are skipped where the directory has them switched off.",
+		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped where the directory has them switched off.",
 	Manual: "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
 	Remedy: checks.Fixf("Find out which program listens on the port.").RunHere("ss -ltnp").Repeatable(),
 	Sources: []platform.Source{

@@ -2,6 +2,7 @@ package services
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
@@ -15,16 +16,22 @@ type logSignature struct {
 	meaning string
 	remedy  checks.Remedy
 	source  platform.Source
+	// blockedPort is the port that a firewall blocks, if that is the fault.
+	blockedPort firewall.PortRange
+	// needsDatabase is set if a stopped PostgreSQL explains the line.
+	needsDatabase bool
 }
 
 const (
-	meshAgentJournal    = "service-discover"
-	patroniJournal      = "patroni"
-	kafkaJournal        = "carbonio-kafka"
-	slapdJournal        = "carbonio-openldap"
-	mailboxLogPath      = "/opt/zextras/log/mailbox.log"
-	pendingSetupsLogDir = "/var/log/pending-setups"
-	mailLogPath         = "/var/log/carbonio.log"
+	meshAgentJournal      = "service-discover"
+	patroniJournal        = "patroni"
+	kafkaJournal          = "carbonio-kafka"
+	slapdJournal          = "carbonio-openldap"
+	mailboxLogPath        = "/opt/zextras/log/mailbox.log"
+	ubuntuPostgresLogPath = "/var/log/postgresql/postgresql-16-main.log"
+	rhelPostgresLogDir    = "/var/lib/pgsql/16/data/log"
+	pendingSetupsLogDir   = "/var/log/pending-setups"
+	mailLogPath           = "/var/log/carbonio.log"
 )
 
 // componentsByJournal maps a systemd unit to the components on whose nodes its journal is read.
@@ -52,6 +59,30 @@ var (
 		Repeatable()
 )
 
+// These faults can show in several logs.
+var (
+	lostBrokerTokenSignature = logSignature{
+		pattern: `lacks permission 'key:write' on "rabbitmq/default/startup_lock"`,
+		meaning: "the message broker has lost its token for the mesh, and does not start",
+		remedy: checks.Fixf("Give the broker a new token. The command asks for the cluster credential password.").
+			RunHere("carbonio-message-broker setup"),
+		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
+	}
+	collationSignature = logSignature{
+		pattern: "has a collation version mismatch",
+		meaning: "indexes of PostgreSQL were built on a system that may sort text differently",
+		remedy: checks.Fixf("On the database server or the leader, REINDEX each database, and then REFRESH its COLLATION VERSION. " +
+			"The check postgres.collation gives the commands."),
+		source: platform.SourceManualUpgrade.WithDetail("known issues"),
+	}
+)
+
+// in returns the signature for the given log.
+func (s logSignature) in(log logSource) logSignature {
+	s.log = log
+	return s
+}
+
 // logSignatures lists the log texts that indicate known faults.
 // They come from the troubleshooting pages of the Carbonio manual and from the programs' sources.
 // The order matters, because a log line counts only for the first signature that it contains.
@@ -69,10 +100,11 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "UDP probes failed, network may be misconfigured",
 		meaning: "8301/udp is blocked, or its addresses are translated, between this node and another",
-		remedy: checks.Fixf("Open 8301/udp in both directions between this node and the one that the log names.").
+		remedy: checks.Fixf("Do the same on the node that the log names, and check that no address is translated.").
 			RunHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'").
 			Repeatable(),
-		source: platform.SourceConsulDocs,
+		source:      platform.SourceConsulDocs,
+		blockedPort: firewall.PortRange{Protocol: "udp", First: 8301},
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
@@ -164,14 +196,9 @@ var logSignatures = []logSignature{
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
 	},
-	{
-		log:     logSource{Unit: "carbonio-message-broker"},
-		pattern: `lacks permission 'key:write' on "rabbitmq/default/startup_lock"`,
-		meaning: "the message broker has lost its token for the mesh, and does not start",
-		remedy: checks.Fixf("Give the broker a new token. The command asks for the cluster credential password.").
-			RunHere("carbonio-message-broker setup"),
-		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
-	},
+	// The mesh agent logs that it has refused the broker's request.
+	lostBrokerTokenSignature.in(logSource{Unit: meshAgentJournal}),
+	lostBrokerTokenSignature.in(logSource{Unit: "carbonio-message-broker"}),
 	{
 		log:     logSource{Unit: "carbonio-configd"},
 		pattern: "libbsd.so.0",
@@ -186,6 +213,16 @@ var logSignatures = []logSignature{
 		meaning: "the mailbox reaches no database: its sidecar, HAProxy or PostgreSQL does not respond",
 		remedy: checks.Fixf("Check the sidecars, HAProxy and PostgreSQL.").
 			RunHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'").
+			Repeatable(),
+		source:        platform.SourceManualTroubleshooting.WithDetail("database"),
+		needsDatabase: true,
+	},
+	{
+		log:     logSource{File: mailboxLogPath},
+		pattern: "permission denied for database",
+		meaning: "a module of the mailbox may not use its database, which has the wrong owner",
+		remedy: checks.Fixf("On the database server, list the owners. Each database must belong to the user of the same name.").
+			Run("%s", fix.AsUser("postgres", "psql -l")).
 			Repeatable(),
 		source: platform.SourceManualTroubleshooting.WithDetail("database"),
 	},
@@ -205,14 +242,9 @@ var logSignatures = []logSignature{
 		remedy:  pendingSetupsRemedy,
 		source:  platform.SourceManualPendingSetups,
 	},
-	{
-		log:     logSource{Unit: patroniJournal},
-		pattern: "has a collation version mismatch",
-		meaning: "indexes of PostgreSQL were built on a system that may sort text differently",
-		remedy: checks.Fixf("On the leader, REINDEX each database, and then REFRESH its COLLATION VERSION. " +
-			"The check postgres.collation gives the commands."),
-		source: platform.SourceManualUpgrade.WithDetail("known issues"),
-	},
+	collationSignature.in(logSource{Unit: patroniJournal}),
+	collationSignature.in(logSource{File: ubuntuPostgresLogPath}),
+	collationSignature.in(logSource{File: rhelPostgresLogDir}),
 	{
 		log:     logSource{Unit: patroniJournal},
 		pattern: "system ID mismatch",
