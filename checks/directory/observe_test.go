@@ -211,6 +211,12 @@ func TestLogins(t *testing.T) {
 			user:       rootDN,
 			wantReason: "",
 		},
+		"for a server that only LDAP names": {
+			change: func(l *testPlatform) {
+				l.scope.Topology.Nodes[0].ListedIn = []platform.DiscoverySource{platform.DiscoveredInLDAP}
+			},
+			wantReason: "the password was not sent: no file on this node names the server; add it to /etc/hosts",
+		},
 		"that cannot be fetched": {
 			change: func(l *testPlatform) {
 				loginSetting.Set(l.scope.Settings, platform.Login{User: rootDN, Password: platform.SecretRef{Env: "X"}})

@@ -137,6 +137,20 @@ func localAnswer(record string) fakedns.Answer {
 }
 
 var scenarios = map[string]scenario{
+	"each domain from LDAP is checked, and only the default domain can fail": {
+		zones: onOneResolver(healthyZone(nil)),
+		change: func(scope *checks.Scope) {
+			scope.Topology.Inventory = nil
+			scope.Topology.Discovery = &platform.Discovery{
+				MailDomains:     []string{"example.net", "example.com", "example.org", "example.lan"},
+				WebmailHostname: "webmail.example.com",
+			}
+		},
+		want: []string{
+			"fail dns.mx example.net", "warn dns.spf example.net", "warn dns.dmarc example.net",
+			"warn dns.mx example.org", "warn dns.spf example.org", "warn dns.dmarc example.org",
+		},
+	},
 	"healthy": {},
 	"node_missing": {
 		zones: onOneResolver(healthyZone(map[string]fakedns.Answer{mbox: rcode(mdns.RcodeNameError)})),

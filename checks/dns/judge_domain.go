@@ -10,7 +10,7 @@ import (
 	"carbonio-check/platform"
 )
 
-// judgeMailDomain judges the MX, SPF and DMARC records of the mail domain.
+// judgeMailDomain judges the MX, SPF and DMARC records of each mail domain.
 func (v probingNode) judgeMailDomain() []checks.Finding {
 	domainChecks := []*checks.Check{mxCheck, spfCheck, dmarcCheck}
 	if reason := explainUnevaluatedInventoryVariable(v.topology, platform.ComponentDirectory, "default_domain"); reason != "" {
@@ -19,8 +19,7 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 		})
 	}
 
-	domain, problem := mailDomain(v.topology)
-	if problem != "" {
+	if _, problem := mailDomain(v.topology); problem != "" {
 		var remedy checks.Remedy
 		if v.topology.Inventory != nil {
 			remedy = checks.Fixf("Set default_domain in [masterDirectoryServers:vars] of the inventory.")
@@ -30,6 +29,21 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 		})
 	}
 
+	var findings []checks.Finding
+	for _, domain := range publicMailDomains(v.topology) {
+		for _, finding := range v.judgeDomainRecords(domain) {
+			// LDAP may also hold a domain that is parked, or whose mail has not been moved here yet.
+			if finding.Status == checks.Fail && domain != v.topology.MailDomain() {
+				finding.Status = checks.Warn
+			}
+			findings = append(findings, finding)
+		}
+	}
+	return findings
+}
+
+// judgeDomainRecords judges the MX, SPF and DMARC records of one domain.
+func (v probingNode) judgeDomainRecords(domain string) []checks.Finding {
 	wantDMARC := "v=DMARC1; p=… in a TXT record of _dmarc." + domain
 	return []checks.Finding{
 		withRemedyIfProblem(v.judgeMX(domain), mxRemedy(domain)),

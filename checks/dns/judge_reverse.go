@@ -26,10 +26,12 @@ func (v probingNode) allowedPTRNames() []string {
 // whose name is outside the mail domain, as with an outside provider. It also skips an exchanger that is a platform
 // node, because judgeNodePTR covers the nodes.
 func (v probingNode) judgeExchangerPTRs() []checks.Finding {
+	domain, _ := mailDomain(v.topology)
+
 	var findings []checks.Finding
 	for _, name := range v.exchangerNames() {
 		_, isNode := v.topology.Node(name)
-		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(v.topology.MailDomain()))
+		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(domain))
 		if addresses := v.publicAddresses(name); !isNode && inMailDomain && len(addresses) > 0 {
 			findings = append(findings, v.judgePTRs(name, addresses, v.allowedPTRNames()))
 		}

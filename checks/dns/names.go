@@ -8,25 +8,37 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // maxDomainLength is the length of the longest valid DNS name, in characters.
 const maxDomainLength = 253
 
-// mailDomain returns the domain that receives the platform's mail, or the reason why it cannot be looked up.
+// mailDomain returns the first of the platform's mail domains that can be looked up, or the reason why there is none.
 func mailDomain(topology platform.Topology) (domain, problem string) {
-	domain = topology.MailDomain()
+	if domains := publicMailDomains(topology); len(domains) > 0 {
+		return domains[0], ""
+	}
+	return "", explainUnusableMailDomain(topology.MailDomain())
+}
 
+// publicMailDomains returns the platform's mail domains that can be looked up.
+func publicMailDomains(topology platform.Topology) []string {
+	return xslices.Filter(topology.MailDomains(), func(domain string) bool { return explainUnusableMailDomain(domain) == "" })
+}
+
+// explainUnusableMailDomain returns the reason why a mail domain cannot be looked up, or "" if it can.
+func explainUnusableMailDomain(domain string) string {
 	switch {
 	case domain == "":
-		return "", "no node has a fully qualified name, so there is no mail domain"
+		return "no node has a fully qualified name, so there is no mail domain"
 	case !platform.IsValidFQDN(domain):
-		return "", domain + " cannot be a mail domain"
+		return domain + " cannot be a mail domain"
 	case isInPrivateDomain(domain):
-		return "", domain + " is for internal use only: it cannot be looked up from outside"
+		return domain + " is for internal use only: it cannot be looked up from outside"
 	}
-	return domain, ""
+	return ""
 }
 
 // privateTopLevelDomains never appear in the public DNS. They come from RFC 6761, RFC 6762, RFC 8375, ICANN's

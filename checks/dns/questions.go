@@ -40,7 +40,7 @@ func initialQuestions(topology platform.Topology) []dnsQuestion {
 	if name, problem := topology.WebmailHostname(); problem == "" {
 		questions = append(questions, dnsQuestion{"A", name})
 	}
-	if domain, problem := mailDomain(topology); problem == "" {
+	for _, domain := range publicMailDomains(topology) {
 		questions = append(questions, dnsQuestion{"MX", domain}, dnsQuestion{"TXT", domain})
 		for _, name := range dmarcRecordNames(domain) {
 			questions = append(questions, dnsQuestion{"TXT", name})
@@ -56,7 +56,7 @@ func initialQuestions(topology platform.Topology) []dnsQuestion {
 const (
 	// maxValuesForFollowUps limits how many values of one answer lead to follow-up questions.
 	maxValuesForFollowUps = 8
-	// maxSPFQuestions limits the follow-up questions of all SPF records together.
+	// maxSPFQuestions limits the follow-up questions of all SPF records together, for each mail domain.
 	// Without a limit, an included domain could multiply them without end.
 	maxSPFQuestions = 64
 )
@@ -70,15 +70,17 @@ func noFollowUps(dnsAnswer) []dnsQuestion { return nil }
 // mail domain's public addresses, and the records that an SPF record refers to.
 type followUpPlanner struct {
 	mailDomain string
-	// spfQuestionCount is the number of follow-up questions sent so far for the names that SPF records refer to.
-	spfQuestionCount int
+	// spfQuestionsLeft is the number of follow-up questions that may still be sent for names that SPF records refer to.
+	spfQuestionsLeft int
 }
 
 // newFollowUpPlanner returns a planner whose mail domain is the name of the first MX question.
 func newFollowUpPlanner(questions []dnsQuestion) *followUpPlanner {
-	planner := &followUpPlanner{}
-	if i := slices.IndexFunc(questions, func(q dnsQuestion) bool { return q.Type == "MX" }); i >= 0 {
-		planner.mailDomain = strings.ToLower(questions[i].Name)
+	mxQuestions := xslices.Filter(questions, func(q dnsQuestion) bool { return q.Type == "MX" })
+
+	planner := &followUpPlanner{spfQuestionsLeft: maxSPFQuestions * max(1, len(mxQuestions))}
+	if len(mxQuestions) > 0 {
+		planner.mailDomain = strings.ToLower(mxQuestions[0].Name)
 	}
 	return planner
 }
@@ -106,8 +108,8 @@ func (p *followUpPlanner) followUps(answer dnsAnswer) []dnsQuestion {
 		for _, record := range xslices.Filter(answer.Values, spfVersionPattern.MatchString) {
 			questions = append(questions, spfQuestions(answer.Name, record)...)
 		}
-		questions = questions[:max(0, min(len(questions), maxSPFQuestions-p.spfQuestionCount))]
-		p.spfQuestionCount += len(questions)
+		questions = questions[:min(len(questions), p.spfQuestionsLeft)]
+		p.spfQuestionsLeft -= len(questions)
 	}
 	return questions
 }
