@@ -17,7 +17,6 @@ import (
 const maxQuestionsPerServer = 10000
 
 // resolverTargets returns the node's resolvers, including those behind systemd-resolved.
-// Each resolver is sent the same list of questions.
 func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dnsQuestion], error) {
 	conf, err := readResolvConf(host)
 	if err != nil {
@@ -30,10 +29,23 @@ func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dn
 		targets = append(targets, checks.Target[[]dnsQuestion]{
 			Name:    server,
 			Address: withDNSPort(server),
-			Ask:     questions,
+			Ask:     withForwardedQuestion(questions, server),
 		})
 	}
 	return targets, nil
+}
+
+// withForwardedQuestion returns the questions for a server. A resolver on the node itself, such as dnsmasq, may answer
+// all questions about nodes from /etc/hosts. Unless it is asked for mail records, it gets one question that needs DNS.
+// systemd-resolved needs none, because the servers behind it are queried directly.
+func withForwardedQuestion(questions []dnsQuestion, server string) []dnsQuestion {
+	outside := dnsQuestion{"A", packageRepositoryHostname}
+	needsDNS := func(question dnsQuestion) bool { return question.Type == "MX" || question == outside }
+
+	if !isLoopbackAddress(server) || isSystemdResolvedStub(server) || slices.ContainsFunc(questions, needsDNS) {
+		return questions
+	}
+	return append(slices.Clip(questions), outside)
 }
 
 func withDNSPort(server string) string { return net.JoinHostPort(server, "53") }

@@ -126,7 +126,7 @@ func (a answersByQuestion) values(recordType, name string) ([]string, bool) {
 
 // judgeOutgoingMail returns a finding for each address that an MTA sends from, judged as a receiving mail server would
 // judge it.
-func judgeOutgoingMail(result outgoingMailResult) []checks.Finding {
+func judgeOutgoingMail(result outgoingMailResult, isSingleServer bool) []checks.Finding {
 	data, ok := result.Data()
 	mta := result.Target.Name
 	switch {
@@ -141,8 +141,11 @@ func judgeOutgoingMail(result outgoingMailResult) []checks.Finding {
 	}
 
 	answers := answersByQuestion{}
+	hasLocalAnswer := false
 	for _, answer := range data.Answers {
-		if fromHostsFile := answer.IsLocal && isLoopbackAddress(data.Server); !fromHostsFile {
+		if answer.IsLocal && isLoopbackAddress(data.Server) {
+			hasLocalAnswer = true
+		} else {
 			answers[answer.normalized()] = answer
 		}
 	}
@@ -154,6 +157,9 @@ func judgeOutgoingMail(result outgoingMailResult) []checks.Finding {
 			if spfFinding := judgeSenderSPF(result, answers, address); spfFinding.Status != checks.Pass {
 				finding = spfFinding
 			}
+		}
+		if finding.Status == checks.Unknown && hasLocalAnswer && isSingleServer {
+			finding = outgoingMailCheck.Skip(result, address, localAnswerSkipReason, "the records of "+address)
 		}
 		findings = append(findings, finding)
 	}

@@ -139,7 +139,7 @@ func TestSPFMatcher(t *testing.T) {
 		"a:near.example.net/32//8 -all":  "-",
 		"+all ipv4":                      unevaluable,
 		"include:%{i}.example.net":       unevaluable,
-		"redirect=r8.example.net":        "+",
+		"redirect=r9.example.net":        "+", // 10 lookups; the record itself does not count
 		"redirect=r10.example.net":       unevaluable,
 	}
 

@@ -14,16 +14,16 @@ var errSPFUnevaluable = errors.New("a term of the SPF record could not be evalua
 // An spfMatcher decides from recorded answers whether an SPF record allows one sender address.
 type spfMatcher struct {
 	answers answersByQuestion
-	// recordCount counts the records evaluated so far. It is limited, because records may include each other.
-	recordCount int
+	// lookups counts the records that were looked up for include and redirect terms. The domain's own record does not
+	// count towards the limit (RFC 7208 §4.6.4).
+	lookups int
 }
 
 // matchRecord returns the qualifier of the first term in record that matches sender (RFC 7208 §4.6.2), or "" if no
 // term matches. An error means that an earlier term could not be evaluated and might have matched.
 func (m *spfMatcher) matchRecord(domain, record string, sender netip.Addr) (string, error) {
-	m.recordCount++
 	terms, problem := parseSPFRecord(record)
-	if problem != "" || m.recordCount > maxSPFLookups {
+	if problem != "" {
 		return "", errSPFUnevaluable
 	}
 
@@ -50,6 +50,10 @@ func (m *spfMatcher) matchRecord(domain, record string, sender netip.Addr) (stri
 
 // lookupRecord returns the SPF record of domain from the recorded answers.
 func (m *spfMatcher) lookupRecord(domain string) (string, error) {
+	if m.lookups++; m.lookups > maxSPFLookups {
+		return "", errSPFUnevaluable
+	}
+
 	texts, _ := m.answers.values("TXT", domain)
 	if i := slices.IndexFunc(texts, spfVersionPattern.MatchString); i >= 0 {
 		return texts[i], nil

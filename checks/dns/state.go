@@ -16,6 +16,8 @@ type probingNode struct {
 	conf      resolvConf
 	hostsFile hostsFileResult
 	topology  platform.Topology
+	// isSingleServer is set if the platform has no other node.
+	isSingleServer bool
 	// interfaceAddresses maps the lower-case name of each probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]string
 }
@@ -99,12 +101,14 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 	}
 
 	var vantages []probingNode
+	isSingleServer := scope.IsSingleServer()
 	for _, view := range cluster.ViewsByVantage(observations, resolverProbe, newResolver) {
 		vantages = append(vantages, probingNode{
 			View:               view,
 			conf:               confs[view.Vantage],
 			hostsFile:          hostsFiles[view.Vantage],
 			topology:           scope.Topology,
+			isSingleServer:     isSingleServer,
 			interfaceAddresses: interfaceAddresses,
 		})
 	}
@@ -194,11 +198,19 @@ func (v probingNode) resolvesFromHostsFile(recordType, name string) bool {
 	})
 }
 
-// unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS.
-// The subject argument names the record in the message.
+// localAnswerSkipReason is the message for a record that a single server's own resolver, such as dnsmasq, answers
+// without DNS. No other node needs the record, and a node cannot see past its resolver.
+const localAnswerSkipReason = "the resolver on this single server answers for %s itself, which hides what DNS has"
+
+// unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS, or a
+// skip if a single server answered it itself. The subject argument names the record in the message.
 func (v probingNode) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
 	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
 	if v.resolvesFromHostsFile(q.Type, q.Name) {
+		mayWork := func(resolver resolverState) bool { return resolver.responds != cluster.No }
+		if v.isSingleServer && slices.ContainsFunc(v.effectiveResolvers(), mayWork) {
+			return check.Skip(checks.Combine(v.Members...), target, localAnswerSkipReason, subject)
+		}
 		finding.Message = checks.Textf("could not check %s in DNS: the answer is from /etc/hosts", subject)
 	}
 

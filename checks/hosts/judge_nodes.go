@@ -67,12 +67,18 @@ func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []ne
 // The argument actual holds the addresses of that node's interfaces, or nil if the node was not probed.
 func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
 	lines := f.lookup(node.Name)
+	if len(lines) == 0 && !f.needsLine(node) {
+		return nodeEntriesCheck.Skip(f, node.Name, "%s is not in %s, but is known to be at %s", node.Name, hostsPath, node.Address)
+	}
 	if len(lines) == 0 {
 		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is not in %s", node.Name, hostsPath).
 			Want("%s", truncateText(f.expectedLine(node))).
 			WithRemedy(f.addNodesRemedy(node))
 		if f.isAddressGuessed(node) {
 			finding = finding.WithEvidence("address", guessedAddressNote)
+		}
+		if f.scope.Topology.Discovery != nil && !f.isOwningNode(node.Name) {
+			finding = finding.WithRemedy(unresolvedPeerRemedy(node))
 		}
 		return f.withSyntaxCauses(finding, node.Name).CausedBy(f.ownHostnameCauseFor(node)...)
 	}
@@ -86,6 +92,18 @@ func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks
 			CausedBy(ipv6Check.Ref(lineLocation(lines[0])))
 	}
 	return f.judgeNodeLine(node, ipv4Lines[0], actual)
+}
+
+// needsLine reports whether the file must list a node. A peer that a discovery found needs no line if its address is
+// known anyway, from DNS or from the configuration, because the platform evidently runs that way.
+func (f nodeHostsFile) needsLine(node platform.Node) bool {
+	return f.scope.Topology.Discovery == nil || !node.Address.IsValid() || f.isOwningNode(node.Name)
+}
+
+// unresolvedPeerRemedy returns the remedy for a node that Carbonio's configuration names, but that has no address.
+func unresolvedPeerRemedy(node platform.Node) checks.Remedy {
+	return checks.Fixf("If %s is retired, remove it from Carbonio's configuration. Otherwise add it to DNS, and to "+
+		"/etc/hosts on each node.", node.Name)
 }
 
 // ownHostnameCauseFor returns a reference to the finding of the check hosts.self, if the given node is the one whose
@@ -119,8 +137,8 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 			fmt.Sprintf("%s is %s here and %s in the inventory", node.Name, address, node.Address))
 
 	// Only the lines of other nodes are tested for the order of their names.
-	// The check hosts.self covers this node's line.
-	case !f.isOwningNode(node.Name) && !strings.EqualFold(line.Names[0], node.Name):
+	// The check hosts.self covers this node's line. A discovery may know a node only by its short name.
+	case !f.isOwningNode(node.Name) && strings.Contains(node.Name, ".") && !strings.EqualFold(line.Names[0], node.Name):
 		want := f.entryWithNameFirst(line, node.Name)
 		return nodeEntriesCheck.Warn(f, node.Name,
 			"%s comes before the full name %s on the line of %s", truncateText(line.Names[0]), node.Name, address).
@@ -147,10 +165,11 @@ func (f nodeHostsFile) failWrongAddress(node platform.Node, line platform.HostsL
 		CausedBy(crossNodeAgreementCheck.Ref(node.Name))
 }
 
-// lacksNode reports whether node is a remote node that appears nowhere in the file, not even on a malformed line.
+// lacksNode reports whether node is a remote node that needs a line and appears nowhere in the file, not even on a
+// malformed line.
 func (f nodeHostsFile) lacksNode(node platform.Node) bool {
 	name := strings.ToLower(node.Name)
-	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isOwningNode(name)
+	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isOwningNode(name) && f.needsLine(node)
 }
 
 // nodesMissingFromAnyFile returns the nodes that are missing from at least one file, except the nodes that have no
@@ -167,10 +186,11 @@ func (fleet allHostsFiles) nodesMissingFromAnyFile(
 }
 
 // judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
+// Discovered nodes get no summary, because each of them may be retired.
 // The remedy includes the file's own node if that is missing too, so that stock machines all get the same commands.
 func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
 	missing := xslices.Filter(unlisted, f.lacksNode)
-	if len(missing) < 2 {
+	if len(missing) < 2 || f.scope.Topology.Discovery != nil {
 		return checks.Finding{}, false
 	}
 
@@ -190,7 +210,7 @@ func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Findi
 // the inventory nor in any /etc/hosts. Such a node has probably been removed from the platform.
 func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map[string]checks.Finding {
 	findings := map[string]checks.Finding{}
-	if len(fleet.files) < 2 {
+	if len(fleet.files) < 2 || topology.Discovery != nil {
 		return findings
 	}
 

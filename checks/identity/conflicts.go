@@ -64,6 +64,8 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 			s.name, s.ansibleHost, formatAddresses(s.inDNS))
 	case otherName != "":
 		conflict.Conflict = calledOtherwise
+		// A machine that gets the node's name at its next boot has only been renamed for now, for example by DHCP.
+		conflict.MayBeOtherMachine = otherNode != "" || lacksAddressInDNS || !strings.EqualFold(s.facts.StaticHostname, s.name)
 	case otherNode != "":
 		conflict.Conflict = fmt.Sprintf("the machine checked as %s has the address of %s", s.name, otherNode)
 	case lacksAddressInDNS:

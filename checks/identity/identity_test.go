@@ -152,6 +152,13 @@ func TestACloneWithItsOldNameIsStillTheRightMachine(t *testing.T) {
 	assert.Equal(t, "10.0.0.2", describeAddress(identity))
 }
 
+func TestAMachineThatBootsAsTheNodeIsTheRightMachine(t *testing.T) {
+	identity := resolveMbox1(t, statements{hostname: "dhcp7.example.net", static: "mbox1.example.com"}, "")
+
+	assert.NotEmpty(t, identity.Conflict)
+	assert.False(t, identity.MayBeOtherMachine)
+}
+
 func TestTheSystemResolverCountsOnlyIfItCannotHaveMadeUpTheAddress(t *testing.T) {
 	const interfaces = "172.17.0.1 10.0.0.2"
 

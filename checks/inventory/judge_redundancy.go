@@ -15,6 +15,10 @@ func (l *linter) judgeRedundancy() {
 		l.addFinding(redundancyCheck.Skip(l, l.inventory.File, "this is a standard inventory, which is not redundant"))
 		return
 	}
+	if l.scope.IsSingleServer() {
+		l.addFinding(redundancyCheck.Skip(l, l.inventory.File, "a single server is not redundant"))
+		return
+	}
 
 	for _, info := range platform.Components {
 		nodes := l.hostsIn(info.Component)

@@ -326,3 +326,14 @@ func TestSecretFileThatCannotBeExaminedMayExist(t *testing.T) {
 	require.True(t, secretFile{StatErr: checks.ProbeError{Code: checks.CodePermissionDenied}}.mayExist())
 	require.False(t, secretFile{}.mayExist())
 }
+
+func TestASingleServerNeedsNoRedundancy(t *testing.T) {
+	scope := ruleCase{base: singleServerInventory}.scope(t)
+	server := findGroup(scope, "mtaServers").Hosts
+	scope.Topology.Inventory.Groups = append(scope.Topology.Inventory.Groups, platform.InventoryGroup{Name: "kafka", Hosts: server})
+
+	l := newLinter(scope, checks.Inferred(""))
+	l.judgeRedundancy()
+	require.Len(t, l.findings, 1)
+	require.Equal(t, checks.Skip, l.findings[0].Status)
+}
