@@ -13,8 +13,8 @@ var allChecks = []*checks.Check{forwardedPortsCheck, proxyProtocolCheck, backend
 var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Key: "loadbalancer",
 	Doc: "The public names that the load balancer answers for: of the proxies and of the MTAs, which may be the " +
-		"same. Without it, that of the proxies is webmailHostname of the inventory, and that of the MTAs is not " +
-		"checked.",
+		"same. Without it, that of the proxies is webmailHostname of the inventory or the name in LDAP, and that " +
+		"of the MTAs is not checked. A single server is checked only with this setting.",
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),

@@ -43,15 +43,19 @@ func judgePublicNames(scope checks.Scope, observations checks.Observations) []ch
 
 	var findings []checks.Finding
 	hasPublicName := publicName(scope, platform.ComponentProxy) != "" || publicName(scope, platform.ComponentMTA) != ""
+	skipReason := "no public name is known: neither webmailHostname in the inventory nor loadbalancer in the configuration"
+	if scope.IsSingleServer() {
+		skipReason = "a single server has no load balancer, unless loadbalancer in the configuration names one"
+	}
+
 	for _, vantage := range scope.Vantages {
-		if !hasPublicName {
+		byName := resultsByVantageAndName[vantage.Node]
+		if !hasPublicName && len(byName) == 0 {
 			for _, check := range []*checks.Check{forwardedPortsCheck, proxyProtocolCheck, backendsCheck} {
-				findings = append(findings, check.Skip(checks.Unobserved(vantage.Node), "",
-					"no public name is known: neither webmailHostname in the inventory nor loadbalancer in the configuration"))
+				findings = append(findings, check.Skip(checks.Unobserved(vantage.Node), "", "%s", skipReason))
 			}
 		}
 
-		byName := resultsByVantageAndName[vantage.Node]
 		for _, name := range slices.Sorted(maps.Keys(byName)) {
 			findings = append(findings, judgePublicName(name, byName[name])...)
 		}

@@ -229,7 +229,9 @@ func TestFaults(t *testing.T) {
 }
 
 func TestConfiguredNameOverridesTheInventory(t *testing.T) {
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore))
+	scope := checkstest.Scope(
+		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore),
+		checkstest.Node("proxy1.example.com", "10.0.0.12", platform.ComponentProxy))
 
 	scope.Topology.Inventory = &platform.Inventory{Groups: []platform.InventoryGroup{
 		{

@@ -134,13 +134,12 @@ func publicName(scope checks.Scope, component platform.Component) string {
 		return configured.MTA
 	}
 
-	if scope.Topology.Inventory != nil && configured.Proxy == "" {
-		webmail, _ := scope.Topology.Inventory.GroupVar(platform.ComponentProxy, "webmailHostname")
-		if webmail.Opaque == "" && platform.IsValidFQDN(webmail.Value) {
-			return webmail.Value
-		}
+	// The webmail name of a single server is the server itself, unless the user says that a load balancer has it.
+	if configured.Proxy != "" || scope.IsSingleServer() {
+		return configured.Proxy
 	}
-	return configured.Proxy
+	webmail, _ := scope.Topology.WebmailHostname()
+	return webmail
 }
 
 // targetHostname returns the public name in a target such as "mail.example.com:443".

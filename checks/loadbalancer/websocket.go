@@ -74,11 +74,15 @@ func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData,
 		return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: status}}, nil
 	}
 
-	if _, err = io.WriteString(conn, webSocketPingFrame); err == nil {
-		_, err = reader.ReadByte()
+	if _, err = io.WriteString(conn, webSocketPingFrame); err != nil {
+		return serviceDataFromError(ctx, err)
 	}
+	unexpected, err := awaitPong(reader)
 	if err != nil {
 		return serviceDataFromError(ctx, err)
+	}
+	if unexpected != "" {
+		return serviceData{Contact: peer.Contact{State: peer.WrongProtocol, Words: unexpected}}, nil
 	}
 
 	_, _ = io.WriteString(conn, webSocketCloseFrame) // The WebSocket has worked, even if closing it fails.
