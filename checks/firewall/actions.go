@@ -111,36 +111,45 @@ type OpenToEveryone struct {
 	Ports   []PortRange
 }
 
-// Command implements [checks.Action]. If a rule closes one of the ports, the command only lists the rules, because a
-// person made that choice, and a rule in front of it would also let in the addresses that are banned.
-func (a OpenToEveryone) Command() shell.Command {
-	var connections []connection
-	for _, address := range a.clientAddresses() {
-		for _, port := range a.Ports {
-			connections = append(connections, a.Firewall.connectionsFromInternet(port, address)...)
-		}
-	}
+// Remedy returns the action with its sentence, for the node that made the finding. A port that a rule closes is left to
+// a person, because somebody chose that, and a new rule in front of it would also let banned addresses in.
+func (a OpenToEveryone) Remedy() checks.Remedy {
+	isClosedByRule := func(port PortRange) bool { return a.Firewall.priorityToOpen(a.connections(port)) < 0 }
+	closedByRule := xslices.Filter(a.Ports, isClosedByRule)
+	a.Ports = slices.DeleteFunc(slices.Clone(a.Ports), isClosedByRule)
 
-	switch {
-	case a.Firewall.priorityToOpen(connections) < 0:
-		return ShowRules{a.Firewall.Program}.Command()
-	case a.Firewall.Program != Firewalld:
+	var remedy checks.Remedy
+	if len(a.Ports) > 0 {
+		remedy = checks.Fixf("Open %s to everyone. If clients come only through a load balancer or a mail gateway, "+
+			"open the ports to its address instead.", portTexts(a.Ports)).Do(a)
+	}
+	if len(closedByRule) > 0 {
+		remedy = remedy.Then(checks.Fixf("Find the rule that closes %s, and delete it unless it is intended.",
+			portTexts(closedByRule)).Do(ShowRules{a.Firewall.Program}))
+	}
+	return remedy
+}
+
+// Command implements [checks.Action].
+func (a OpenToEveryone) Command() shell.Command {
+	if a.Firewall.Program != Firewalld {
 		return ufwCommands(shell.Commandf("allow"), []string{"any"}, "any", a.Ports)
 	}
 
 	options := xslices.Map(a.Ports, func(port PortRange) shell.Command { return shell.Commandf("--add-port=%s", port) })
-	return shell.Lines(xslices.Map(a.Firewall.mainZoneNames(connections), func(zone string) shell.Command {
-		return firewalldCommands(zone, shell.Join(" ", options...))
+	return shell.Lines(xslices.Map(a.Firewall.mainZoneNames(a.connections(a.Ports...)), func(zone string) shell.Command {
+		return firewalldCommands(zone, shell.Join(" ", options...)).command()
 	})...)
 }
 
-// Remedy returns the action with its sentence, for the node that made the finding.
-func (a OpenToEveryone) Remedy() checks.Remedy {
-	if a.Command() == (ShowRules{a.Firewall.Program}).Command() {
-		return checks.Fixf("Find the rule that closes %s, and delete it unless it is intended.", portTexts(a.Ports)).Do(a)
+func (a OpenToEveryone) connections(ports ...PortRange) []connection {
+	var connections []connection
+	for _, address := range a.clientAddresses() {
+		for _, port := range ports {
+			connections = append(connections, a.Firewall.connectionsFromInternet(port, address)...)
+		}
 	}
-	return checks.Fixf("Open %s to everyone. If clients come only through a load balancer or a mail gateway, "+
-		"open the ports to its address instead.", portTexts(a.Ports)).Do(a)
+	return connections
 }
 
 // clientAddresses returns the node's public addresses. Without any, it returns its address in the platform, or all.

@@ -16,17 +16,29 @@ const maxRulesWithoutLoop = 4
 // maxPortsPerUFWRule is the limit of iptables' multiport match, which counts a range as two ports.
 const maxPortsPerUFWRule = 15
 
-// forEachValue returns the commands that body gives for each of the values, as a list or as a loop over a variable.
-func forEachValue(variable string, values []string, useLoop bool, body func(value shell.Command) shell.Command) shell.Command {
-	if useLoop && len(values) > 1 {
-		return shell.Commandf("for %s in %s; do\n%s\ndone", variable, values, body(shell.Commandf("$%s", variable)))
-	}
-	return shell.Lines(xslices.Map(values, func(value string) shell.Command {
-		if !shell.IsPlain(value) { // The body may put the value inside quotes.
-			return shell.Refused
+// A script is a list of command lines.
+type script []shell.Command
+
+func (s script) command() shell.Command { return shell.Lines(s...) }
+
+// forEachValue returns the lines that body gives for each of the values, as a list or as a loop over a variable.
+func forEachValue(variable string, values []string, useLoop bool, body func(value shell.Command) script) script {
+	if !useLoop || len(values) == 1 {
+		var lines script
+		for _, value := range values {
+			if !shell.IsPlain(value) { // The body may put the value inside quotes.
+				return script{shell.Refused}
+			}
+			lines = append(lines, body(shell.Commandf("%s", value))...)
 		}
-		return body(shell.Commandf("%s", value))
-	})...)
+		return lines
+	}
+
+	lines := script{shell.Commandf("for %s in %s; do", variable, values)}
+	for _, line := range body(shell.Commandf("$%s", variable)) {
+		lines = append(lines, shell.Commandf("  %s", line))
+	}
+	return append(lines, shell.Commandf("done"))
 }
 
 // portsByProtocol returns the TCP ports and the UDP ports, leaving out an empty group.
@@ -50,22 +62,22 @@ func ufwCommands(verb shell.Command, sources []string, destination string, ports
 	}
 
 	useLoop := len(sources)*len(groups) > maxRulesWithoutLoop
-	return forEachValue("node", sources, useLoop, func(source shell.Command) shell.Command {
-		return shell.Lines(xslices.Map(groups, func(group []PortRange) shell.Command {
+	return forEachValue("node", sources, useLoop, func(source shell.Command) script {
+		return xslices.Map(groups, func(group []PortRange) shell.Command {
 			numbers := xslices.Map(group, func(port PortRange) string { return port.numbers(":") })
 			return shell.Commandf("ufw %s proto %s from %s to %s port %s",
 				verb, group[0].Protocol, source, destination, strings.Join(numbers, ","))
-		})...)
-	})
+		})
+	}).command()
 }
 
 // firewalldCommands returns the commands that make one change to a zone, first at run time and then permanently.
 // An empty name stands for the default zone.
-func firewalldCommands(zone string, change shell.Command) shell.Command {
+func firewalldCommands(zone string, change shell.Command) script {
 	if zone != "" {
 		change = shell.Commandf("--zone=%s %s", zone, change)
 	}
-	return shell.Commandf("firewall-cmd %s\nfirewall-cmd --permanent %[1]s", change)
+	return script{shell.Commandf("firewall-cmd %s", change), shell.Commandf("firewall-cmd --permanent %s", change)}
 }
 
 // A richRuleSet describes one rich rule of firewalld for each address and port.
@@ -87,16 +99,18 @@ func (s richRuleSet) commands() shell.Command {
 	}
 
 	useLoop := len(s.addresses)*len(s.ports) > maxRulesWithoutLoop
-	return forEachValue("node", addressTexts(s.addresses), useLoop, func(address shell.Command) shell.Command {
-		return shell.Lines(xslices.Map(portsByProtocol(s.ports), func(group []PortRange) shell.Command {
-			numbers := xslices.Map(group, func(port PortRange) string { return port.numbers("-") })
-
-			return forEachValue("port", numbers, useLoop, func(port shell.Command) shell.Command {
+	return forEachValue("node", addressTexts(s.addresses), useLoop, func(address shell.Command) script {
+		var lines script
+		for _, group := range portsByProtocol(s.ports) {
+			addRule := func(port shell.Command) script {
 				return firewalldCommands(s.zone, shell.Commandf(`--add-rich-rule="%s %s address=%s port port=%s protocol=%s %s"`,
 					head, s.side, address, port, group[0].Protocol, s.action))
-			})
-		})...)
-	})
+			}
+			numbers := xslices.Map(group, func(port PortRange) string { return port.numbers("-") })
+			lines = append(lines, forEachValue("port", numbers, useLoop, addRule)...)
+		}
+		return lines
+	}).command()
 }
 
 func familyName(address netip.Addr) string {

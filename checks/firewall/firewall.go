@@ -11,9 +11,7 @@ package firewall
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -178,10 +176,10 @@ func Read(ctx context.Context, host checks.Host) (State, error) {
 	return state, nil
 }
 
-// isInstalled reports whether a program exists. The path has no leading slash.
+// isInstalled reports whether a file exists, or may exist.
 func isInstalled(host checks.Host, path string) bool {
-	_, err := fs.Stat(host.Files, path)
-	return !errors.Is(err, fs.ErrNotExist)
+	exists, err := host.Exists(path)
+	return exists || err != nil
 }
 
 // OrUsualFor returns s if the firewall was observed. Otherwise it returns a State that names the usual program of the

@@ -20,7 +20,7 @@ const (
 
 // readFirewalld returns the runtime configuration of firewalld, which must be version 0.9 or newer.
 func readFirewalld(ctx context.Context, host checks.Host) (State, error) {
-	if !isInstalled(host, "usr/sbin/firewalld") {
+	if !isInstalled(host, "/usr/sbin/firewalld") {
 		return State{Program: None}, nil
 	}
 	isRunning, err := callBus(ctx, host,

@@ -12,7 +12,7 @@ import (
 
 // readUFW returns the state of ufw from the files that it loads into the kernel. Only root may read its rules.
 func readUFW(ctx context.Context, host checks.Host) (State, error) {
-	if !isInstalled(host, "usr/sbin/ufw") || !isInstalled(host, "etc/ufw/ufw.conf") {
+	if !isInstalled(host, "/usr/sbin/ufw") || !isInstalled(host, "/etc/ufw/ufw.conf") {
 		return State{Program: None}, nil
 	}
 	config, err := host.ReadFile("/etc/ufw/ufw.conf")
@@ -53,7 +53,9 @@ func readUFWRules(host checks.Host) (Zone, error) {
 	families := []netip.Prefix{allIPv4, allIPv6}
 	if ufwSetting(defaults, "IPV6") != "yes" { // ufw then accepts IPv6 only on loopback.
 		families = families[:1]
-		zone.Rules = []Rule{{Access: Closed, Source: allIPv6}}
+		if zone.Policy != Closed {
+			zone.Rules = []Rule{{Access: Closed, Source: allIPv6}}
+		}
 	}
 
 	for _, family := range families {

@@ -7,7 +7,7 @@ import (
 
 // allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{
-	pingCheck, tracePathCheck, mtuCheck, portCheck, TranslationCheck, outboundCheck, interfaceCheck,
+	pingCheck, tracePathCheck, mtuCheck, portCheck, firewallCheck, TranslationCheck, outboundCheck, interfaceCheck,
 }
 
 // These check IDs are constants so that pingTraceMTUTargets can test which checks are selected.
@@ -75,6 +75,21 @@ var portCheck = &checks.Check{
 	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe},
 }
 
+var firewallCheck = &checks.Check{
+	ID:    "network.firewall",
+	Title: "The node's own firewall lets mail and clients in",
+	Why: "A node's connection to itself passes its firewall, so a server can look healthy while no mail arrives and " +
+		"nobody can log in. The rules of ufw or firewalld must open 25, 443, submission and IMAP to some machine " +
+		"outside the platform, as far as those services are enabled. A firewall in front of the node is not seen.",
+	Manual:     "ufw status verbose   # on Ubuntu\nfirewall-cmd --list-all-zones   # on RHEL",
+	Remedy:     checks.Fixf("Open the ports for clients in the node's firewall."),
+	Sources:    []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy},
+	Probes:     []checks.AnyProbe{clientPortsProbe},
+	Local:      true,
+}
+
 // TranslationCheck is the check network.translation. It detects address translation between nodes. If it is selected
 // and [ListenFile] is set, the node listens on its unused ports for connections from the other nodes.
 var TranslationCheck = &checks.Check{
@@ -93,7 +108,7 @@ var outboundCheck = &checks.Check{
 	ID:    "network.outbound",
 	Title: "The repositories and services outside the platform that this node needs are reachable",
 	Why: "Without the package repositories the installation stops halfway; without the licence server a licence " +
-		"can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
+		"of Advanced can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
 		"MTA that has no relay.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
 	Remedy: checks.Fixf("Open the port to this host in the outbound firewall, or set a proxy for apt or dnf."),

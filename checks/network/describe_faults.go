@@ -88,11 +88,15 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 
 	// If the unreachable node sent probes of its own, it must be running. Report it as cut off, not as switched off.
 	var finding checks.Finding
-	if slices.Contains(sourceNodes(edges), node.index) {
+	switch {
+	case slices.Contains(sourceNodes(edges), node.index):
 		finding = check.Fail(inferredFromAllNodes, node.Name,
 			"%s is cut off: it reaches no other node, and none reaches it", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("Check the addresses, routes and firewall rules of %s.", node.Name)))
-	} else {
+	case len(node.ListedIn) > 0:
+		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
+			WithRemedy(showNetwork(checks.Fixf("If it runs, check its network."))), node.Node)
+	default:
 		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf(
 				"Start %s, or take it out of the inventory if it is gone. If it runs, check its network.", node.Name)))

@@ -38,6 +38,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		}
 		tally.Add(finding)
 	}
+	for result := range clientPortsProbe.Results(observations) {
+		tally.Add(judgeClientPorts(scope, result))
+	}
 
 	findings := tally.Findings()
 	addIsolationCauses(findings, isolated)

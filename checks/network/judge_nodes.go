@@ -91,7 +91,8 @@ func (v *probingNode) judgePeer(p *measuredPeer) {
 		v.reportTrafficFinding(finding, p.Target.Node, p.Target.Address, traffic)
 	}
 	if p.Target.Address == "" {
-		report(pingCheck.UnknownAddress(p, p.name, p.name).WithEvidence("address", "none"), 0)
+		noAddress := pingCheck.UnknownAddress(p, p.name, p.name).WithEvidence("address", "none")
+		report(withRetirementHint(noAddress, v.nodeNamed(p.name).Node), 0)
 		report(tracePathCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
 		report(mtuCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
 		return
@@ -217,12 +218,13 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 	if p.PingError != nil {
 		reason = p.PingError.String()
 	}
-	return pingCheck.Fail(signs.basis, p.name,
+	finding := pingCheck.Fail(signs.basis, p.name,
 		"%s does not respond (no response from %s; it could not be pinged: %s)",
 		p.name, formatCount(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
 		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address))
+	return withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 }
 
 // judgeUnansweredPings judges a peer that answered no ping. That is only a warning if it responds to something else.
@@ -265,6 +267,7 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 		}
 		finding = pingCheck.Fail(p, p.name, "%s does not respond (%s)%s", p.name, lost, pathEnd).
 			WithRemedy(unreachableNodeRemedy(p.name, address))
+		finding = withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 	}
 
 	if p.Path != nil {

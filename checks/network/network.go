@@ -11,7 +11,8 @@
 // is grouped under the fault that explains it. So a single fault is reported once and not for every pair of nodes.
 // Start reading at judge in judge.go.
 //
-// The checks of the node's own interface (interface.go) and of outside services (outbound*.go) stand alone.
+// The checks of the node's own interface (interface.go), of its ports for clients (client_ports.go) and of outside
+// services (outbound*.go) stand alone.
 package network
 
 import (
@@ -61,6 +62,13 @@ var (
 		Timeout: 30 * time.Minute,
 		Targets: listenerTargets,
 		Observe: observeListener,
+	}
+	clientPortsProbe = &checks.LocalProbe[clientPortsData]{
+		Kind:    "client-ports",
+		Root:    firewall.RootReason,
+		Targets: clientPortsTargets,
+		Observe: observeClientPorts,
+		Certain: checks.AlwaysConclusive[clientPortsData],
 	}
 	// firewallProbe only makes the fixes for blocked ports exact.
 	firewallProbe = &checks.LocalProbe[firewall.State]{

@@ -32,9 +32,18 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 			continue
 		}
 
+		// Before the installation it is open whether the node will get the edition that needs the service.
+		mayBeUnneeded := service.Edition != checks.EditionUnknown && scope.Edition() == checks.EditionUnknown &&
+			vantage.Phase == checks.Preinstall
+		service.Optional = service.Optional || mayBeUnneeded
+
 		// A package mirror may also be listed in the setting policy.outbound.
 		// The loop reports each host and port only once.
 		for _, finding := range judgeServiceOrMirrors(result, service) {
+			if mayBeUnneeded && finding.Status == checks.Warn {
+				finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf(
+					"Only %s needs this. For the other edition, set edition in the configuration.", service.Edition.Title())))
+			}
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)
 			}

@@ -23,6 +23,8 @@ type Outbound struct {
 	Components []platform.Component `yaml:"components" json:"components"`
 	// OS limits the entry to "ubuntu" or "rhel". If it is empty, the entry applies to both.
 	OS string `yaml:"os" json:"os,omitempty"`
+	// Edition limits the entry to "advanced" or "community". If it is empty, the entry applies to both.
+	Edition checks.Edition `yaml:"edition" json:"edition,omitempty"`
 	// Why is the purpose of the service, which findings quote.
 	Why string `yaml:"why" json:"why"`
 	// Optional makes an unreachable service a warning instead of a failure.
@@ -49,6 +51,8 @@ func (o Outbound) validate() error {
 		return errors.New(`components: no node needs it; ["*"] means every node`)
 	case o.OS != "" && o.OS != "ubuntu" && o.OS != "rhel":
 		return fmt.Errorf("os %q: want ubuntu, rhel or nothing", o.OS)
+	case o.Edition != checks.EditionUnknown && o.Edition != checks.EditionAdvanced && o.Edition != checks.EditionCommunity:
+		return fmt.Errorf("edition %q: want advanced, community or nothing", o.Edition)
 	}
 
 	for _, component := range o.Components {
@@ -62,11 +66,13 @@ func (o Outbound) validate() error {
 // requiredOutboundServices returns the outside services that a node needs, without duplicates.
 func requiredOutboundServices(scope checks.Scope, vantage checks.Vantage) []Outbound {
 	node := scope.Node(vantage.Node)
+	edition := scope.Edition()
 
 	var required []Outbound
 	for _, service := range outboundSetting.Value(scope) {
 		applies := node.Has(service.Components...) &&
 			(service.OS == "" || service.OS == vantage.OS.Family()) &&
+			(service.Edition == checks.EditionUnknown || edition == checks.EditionUnknown || service.Edition == edition) &&
 			(service.Until.IsZero() || vantage.Release.Before(service.Until))
 		isSame := func(other Outbound) bool { return other.String() == service.String() }
 		if applies && !slices.ContainsFunc(required, isSame) {
@@ -152,6 +158,7 @@ var defaultOutboundServices = []Outbound{
 		Host:       "api.zextras.io",
 		Port:       443,
 		Components: []platform.Component{platform.ComponentMailstore},
+		Edition:    checks.EditionAdvanced,
 		Why:        "licence activation and renewal",
 		Sources:    []platform.Source{platform.SourceManualLicense},
 	},

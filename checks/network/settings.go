@@ -35,6 +35,7 @@ var outboundSetting = &checks.Setting[[]Outbound]{
 	Key:     "policy.outbound",
 	Default: defaultOutboundServices,
 	Doc: `What a node must reach outside the platform. components: ["*"] means every node; os is ubuntu or rhel; ` +
+		`edition is advanced or community; ` +
 		`optional: true turns a failure into a warning. A list given here replaces the built-in one. Where the lists ` +
 		`of apt or dnf take Carbonio from a mirror, that is asked in place of repo.zextras.io and the key server; ` +
 		`an MTA with a relay does not need the built-in server on port 25.`,

@@ -1,0 +1,26 @@
+package network
+
+import (
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// withRetirementHint takes a finding that a node responds to nothing. If the node was discovered, it adds that the node
+// may be retired, because nobody has confirmed that it should exist. Otherwise it returns the finding unchanged.
+//
+// The fix has no command that removes the server, because that cannot be undone and the server may only be down.
+func withRetirementHint(finding checks.Finding, node platform.Node) checks.Finding {
+	if len(node.ListedIn) == 0 {
+		return finding
+	}
+
+	sources := xslices.Map(node.ListedIn, func(source platform.DiscoverySource) string { return string(source) })
+	finding.Message = checks.Textf("%s; it is down, or retired and still listed in %s",
+		finding.Message, strings.Join(sources, ", "))
+
+	return finding.WithRemedy(checks.Fixf("Start %s. If it is retired, make sure that no account or service depends "+
+		"on it, and remove it from %s.", node.Name, sources).Then(finding.Remedy))
+}
