@@ -101,7 +101,7 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 	}
 
 	var vantages []probingNode
-	isSingleServer := scope.IsSingleServer()
+	isSingleServer := scope.IsSingleServer() && len(scope.Topology.Nodes) == 1
 	for _, view := range cluster.ViewsByVantage(observations, resolverProbe, newResolver) {
 		vantages = append(vantages, probingNode{
 			View:               view,
