@@ -7,7 +7,7 @@ var Release25_9 = registerRelease(ReleaseChanges{
 		Name:   "memcached",
 		With:   ComponentProxy,
 		Says:   "memcached no longer has a bind address of its own: what was set before 25.9 keeps proxies from it",
-		Run:    `su - zextras -c 'carbonio prov -l ms $(zmhostname) zimbraMemcachedBindAddress ""'     # after the upgrade, before the reboot`,
+		Run:    `su - zextras -c 'carbonio prov -l ms $(zmhostname) zimbraMemcachedBindAddress ""'`,
 		Source: SourceReleaseNotes.WithDetail("25.9"),
 	}},
 })

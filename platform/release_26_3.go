@@ -7,7 +7,7 @@ var Release26_3 = registerRelease(ReleaseChanges{
 		Name:       "delegated administrators",
 		Commercial: true,
 		Says:       "domains with delegated administrators must be initialised again",
-		Advice:     "after the upgrade, in the admin panel: Domains, Manage, Delegated Domain Admins, INIT DOMAIN",
+		Advice:     "After the upgrade, in the admin panel: Domains, Manage, Delegated Domain Admins, INIT DOMAIN.",
 		Source:     SourceReleaseNotes.WithDetail("26.3"),
 	}},
 })

@@ -96,6 +96,11 @@ func (t Topology) Node(name string) (Node, bool) {
 	return Node{}, false
 }
 
+// NodeNames returns the names of the nodes, in their order.
+func NodeNames(nodes []Node) []string {
+	return xslices.Map(nodes, func(node Node) string { return node.Name })
+}
+
 // NodesWith returns the nodes that have at least one of the components, in inventory order.
 func (t Topology) NodesWith(components ...Component) []Node {
 	return xslices.Filter(t.Nodes, func(node Node) bool { return node.Has(components...) })

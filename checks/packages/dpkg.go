@@ -3,9 +3,12 @@ package packages
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
+	"slices"
 	"strings"
 )
 
@@ -16,19 +19,73 @@ const (
 	maxDpkgLineSize   = 1 << 20
 )
 
-func readDpkgStatus(files fs.FS) ([]Package, error) {
-	info, err := fs.Stat(files, dpkgStatusPath)
+// dpkgJournalDir holds the changes that dpkg has not yet written to its database, as numbered files of the same format.
+// They are left there if dpkg is killed, and apt then refuses to work.
+const dpkgJournalDir = "var/lib/dpkg/updates"
+
+// stateUnrecorded is the state of a package whose installation has finished only according to dpkg's journal.
+const stateUnrecorded = "not recorded by dpkg"
+
+func readDpkgStatus(files fs.FS) ([]Package, error) { return readDpkgFile(files, dpkgStatusPath) }
+
+// readDpkgState returns the packages of dpkg's database, with the changes in its journal applied.
+func readDpkgState(files fs.FS) ([]Package, error) {
+	packages, err := readDpkgStatus(files)
+	if err != nil {
+		return nil, err
+	}
+
+	changes, err := readDpkgJournal(files)
+	for _, change := range changes {
+		if change.IsFullyInstalled() {
+			change.State = stateUnrecorded
+		}
+
+		if i := slices.IndexFunc(packages, func(p Package) bool { return p.Name == change.Name }); i >= 0 {
+			packages[i] = change
+		} else {
+			packages = append(packages, change)
+		}
+	}
+	return packages, err
+}
+
+// readDpkgJournal returns the changes in dpkg's journal, oldest first.
+func readDpkgJournal(files fs.FS) ([]Package, error) {
+	entries, err := fs.ReadDir(files, dpkgJournalDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+
+	var changes []Package
+	for _, entry := range entries {
+		if strings.Trim(entry.Name(), "0123456789") != "" {
+			continue
+		}
+
+		// A running dpkg may have removed the file by now.
+		change, err := readDpkgFile(files, path.Join(dpkgJournalDir, entry.Name()))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return changes, err
+		}
+		changes = append(changes, change...)
+	}
+	return changes, err
+}
+
+func readDpkgFile(files fs.FS, name string) ([]Package, error) {
+	info, err := fs.Stat(files, name)
 	if err != nil {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("/%s is not a regular file", dpkgStatusPath)
+		return nil, fmt.Errorf("/%s is not a regular file", name)
 	}
 	if info.Size() > maxDpkgStatusSize {
-		return nil, fmt.Errorf("/%s is larger than %d bytes", dpkgStatusPath, maxDpkgStatusSize)
+		return nil, fmt.Errorf("/%s is larger than %d bytes", name, maxDpkgStatusSize)
 	}
 
-	file, err := files.Open(dpkgStatusPath)
+	file, err := files.Open(name)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,8 @@
 // Package packages reads the state of a machine's package manager for probes: the installed packages, the processes
-// that hold its lock, and the servers of Carbonio's repositories.
+// that hold its lock, and the servers of Carbonio's repositories. [Manager] has the questions on which apt and dnf
+// differ most.
 //
-// On Debian and Ubuntu it parses dpkg's status file, so it starts no program. Elsewhere it runs rpm.
+// On Debian and Ubuntu it parses dpkg's status file. Elsewhere it runs rpm and parses dnf's configuration.
 package packages
 
 import (
@@ -10,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,13 +23,23 @@ import (
 type Package struct {
 	Name    string `json:"name"`
 	Version string `json:"version,omitempty"`
-	// Want is dpkg's selection state, such as "install", "hold" or "deinstall". It is empty for rpm.
+	// Want is dpkg's selection state, such as "install", "hold" or "deinstall".
+	// For rpm it is "hold" or empty.
 	Want string `json:"want,omitempty"`
 	// State is "installed", or the step at which the installation stopped, such as "half-configured" or "unpacked".
 	State string `json:"state"`
+	// HeldBy is the option or plugin of dnf that holds the package, and HeldIn is the file that says so.
+	HeldBy string `json:"held_by,omitempty"`
+	HeldIn string `json:"held_in,omitempty"`
 }
 
-const stateInstalled = "installed"
+// StateDuplicate is the state of an rpm package that is installed in two versions.
+const StateDuplicate = "duplicate"
+
+const (
+	stateInstalled = "installed"
+	wantHold       = "hold"
+)
 
 // IsFullyInstalled reports whether the package's installation has finished.
 // Pending triggers do not count, because dpkg runs them with the next installation of any package.
@@ -54,6 +66,11 @@ func IsCarbonioName(name string) bool {
 	return strings.HasPrefix(name, "carbonio") && name != "carbonio-check" ||
 		strings.HasPrefix(name, "service-discover")
 }
+
+var databaseNamePattern = regexp.MustCompile(`^(postgresql(-|\d)|patroni)`)
+
+// IsDatabaseName reports whether a package of this name is part of PostgreSQL or Patroni.
+func IsDatabaseName(name string) bool { return databaseNamePattern.MatchString(name) }
 
 // InstalledNames returns the distinct names of the packages in [List].
 func InstalledNames(ctx context.Context, host checks.Host) ([]string, error) {
@@ -93,12 +110,12 @@ func queryRPM(ctx context.Context, host checks.Host) ([]Package, error) {
 	return packages, err
 }
 
-// HeldOrIncomplete returns the packages that are on hold or not fully installed.
-// It returns none on systems without dpkg, because rpm has neither state.
+// HeldOrIncomplete returns dpkg's packages that are on hold or not fully installed.
+// It returns none on systems without dpkg; [Manager] answers for all systems.
 func HeldOrIncomplete(host checks.Host) ([]Package, error) {
-	packages, err := readDpkgStatus(host.Files)
+	packages, err := readDpkgState(host.Files)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return slices.DeleteFunc(packages, func(p Package) bool { return p.IsFullyInstalled() && p.Want != "hold" }), err
+	return slices.DeleteFunc(packages, func(p Package) bool { return p.IsFullyInstalled() && p.Want != wantHold }), err
 }

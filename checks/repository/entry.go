@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/dnfconf"
 	"carbonio-check/internal/xslices"
 )
 
@@ -48,7 +49,7 @@ type entryOptions map[string]string
 func (e repoEntry) String() string { return fmt.Sprintf("%s:%d", e.File, e.Line) }
 
 // maxEntriesPerFile limits the entries that are parsed in one file. A real file has about a dozen.
-const maxEntriesPerFile = 1000
+const maxEntriesPerFile = dnfconf.MaxSections
 
 // parseSourceFile returns the entries in a file of apt or dnf. The file's extension selects the format.
 func parseSourceFile(file, content string) []repoEntry {
@@ -85,7 +86,7 @@ func isRepoFile(file string) bool { return path.Ext(file) == ".repo" }
 // isOneLineList reports whether file has apt's one-line format, as opposed to the deb822 format.
 func isOneLineList(file string) bool { return path.Ext(file) == ".list" }
 
-// splitList returns the items of an option value that are separated by spaces, commas or newlines.
+// splitList returns the items of a value in an apt entry that are separated by spaces, commas or newlines.
 func splitList(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(" ,\n", r) })
 }

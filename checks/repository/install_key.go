@@ -107,7 +107,8 @@ func (a installKey) converter() shell.Command {
 const installKeyScript = `set -e
 keyring=$(readlink -m %s)
 fingerprint=%s
-export GNUPGHOME=$(mktemp -d)
+GNUPGHOME=$(mktemp -d)
+export GNUPGHOME
 trap 'rm -rf "$GNUPGHOME"' EXIT
 cd "$GNUPGHOME"
 /usr/lib/apt/apt-helper download-file %s "$PWD/download"
@@ -121,7 +122,8 @@ if [ "$found" != "$fingerprint" ]; then
 fi
 cmp -s key "$keyring" && exit
 [ "$CHECK_MODE" = True ] || install -D -m 644 --backup=numbered key "$keyring"
-echo "changed: $keyring"`
+echo "changed: $keyring"
+`
 
 // Automation implements [checks.AutomatableAction]. It needs no precondition, because the script examines the keyring.
 func (a installKey) Automation() checks.Automation {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/dnfconf"
 )
 
 // pgdgTarget is the target of the finding about PostgreSQL's repository.
@@ -93,8 +94,8 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 // "postgresql" is disabled. On RHEL 8, that module's default stream overrides PGDG.
 func (n nodeSources) judgeDNFPGDG() checks.Finding {
 	moduleState := ""
-	if sections, _, _ := parseINI(n.PostgresModule); len(sections) > 0 {
-		moduleState = sections[len(sections)-1].options["state"]
+	if sections, _, _ := dnfconf.Parse(n.PostgresModule); len(sections) > 0 {
+		moduleState = sections[len(sections)-1].Options["state"]
 	}
 
 	switch {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/dnfconf"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -64,9 +65,6 @@ const (
 	maxTotalSourceBytes = 8 << 20
 )
 
-// dnfReposDirs is the default value of dnf's option reposdir, which dnf.conf may override.
-var dnfReposDirs = []string{dnfReposDir, "/etc/yum/repos.d", "/etc/distro.repos.d"}
-
 // observeSources reads the configuration of both package managers, and queries whichever is installed.
 // If only some files could be listed, it returns those and records the error in the data.
 func observeSources(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (sourcesData, error) {
@@ -74,7 +72,7 @@ func observeSources(ctx context.Context, host checks.Host, _ checks.Target[check
 	var errs []error
 
 	paths := []string{aptSourcesListPath}
-	for _, dir := range append([]string{aptSourcesDir}, dnfReposDirs...) {
+	for _, dir := range append([]string{aptSourcesDir}, dnfconf.DefaultReposDirs...) {
 		dirPaths, err := listDir(host, dir)
 		errs = append(errs, err)
 		paths = append(paths, dirPaths...)
@@ -141,11 +139,11 @@ func (d *sourcesData) readDNFSettings(host checks.Host) error {
 		d.DNFConfig.Flawed = []sourceFile{{Path: dnfConfPath, Flaw: flaw}}
 	}
 
-	sections, _, _ := parseINI(conf)
-	if i := slices.IndexFunc(sections, func(s iniSection) bool { return s.id == "main" }); i >= 0 {
+	sections, _, _ := dnfconf.Parse(conf)
+	if i := slices.IndexFunc(sections, func(s dnfconf.Section) bool { return s.ID == "main" }); i >= 0 {
 		d.DNFDefaults = map[string]string{
-			"gpgcheck":      truncateQuotedText(omitUnknownWords(sections[i].options["gpgcheck"])),
-			"repo_gpgcheck": truncateQuotedText(omitUnknownWords(sections[i].options["repo_gpgcheck"])),
+			"gpgcheck":      truncateQuotedText(omitUnknownWords(sections[i].Options["gpgcheck"])),
+			"repo_gpgcheck": truncateQuotedText(omitUnknownWords(sections[i].Options["repo_gpgcheck"])),
 		}
 	}
 	return errors.Join(moduleErr, confErr)

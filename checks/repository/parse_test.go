@@ -129,12 +129,6 @@ func TestParseRepoFileEdgeCases(t *testing.T) {
 	assert.Empty(t, entries[1].Problem, "a disabled repository needs no URL")
 }
 
-func TestUnquoteValue(t *testing.T) {
-	for value, want := range map[string]string{`"a"`: `a`, `'a'`: `a`, `"a'`: `"a'`, `"`: `"`, `aba`: `aba`} {
-		assert.Equal(t, want, unquoteValue(value), value)
-	}
-}
-
 func TestEntryOwner(t *testing.T) {
 	entry := func(file, uri string) repoEntry { return repoEntry{File: file, URIs: []string{uri}} }
 

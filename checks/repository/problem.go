@@ -3,6 +3,8 @@ package repository
 import (
 	"fmt"
 	"strings"
+
+	"carbonio-check/internal/dnfconf"
 )
 
 // An entryProblem is a reason why a package manager cannot use an entry.
@@ -38,12 +40,12 @@ const problemEncodingFlaw entryProblem = "flaw"
 
 // These are dnf's syntax errors. dnf ignores the file or the section that has one.
 const (
-	problemUnclosedSection     entryProblem = "unclosed-section"
-	problemEmptySection        entryProblem = "empty-section"
-	problemTextAfterSection    entryProblem = "text-behind-section"
-	problemNoSection           entryProblem = "no-section"
-	problemStrayIndent         entryProblem = "indent"
-	problemMalformedOptionLine entryProblem = "not-option"
+	problemUnclosedSection                  = entryProblem(dnfconf.UnclosedSection)
+	problemEmptySection                     = entryProblem(dnfconf.EmptySection)
+	problemTextAfterSection                 = entryProblem(dnfconf.TextAfterSection)
+	problemNoSection                        = entryProblem(dnfconf.NoSection)
+	problemStrayIndent                      = entryProblem(dnfconf.StrayIndent)
+	problemMalformedOptionLine              = entryProblem(dnfconf.MalformedOptionLine)
 	problemBadSectionName      entryProblem = "section"
 	problemNoBaseURL           entryProblem = "no-baseurl"
 	problemDuplicateID         entryProblem = "listed-twice"

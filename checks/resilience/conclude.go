@@ -100,7 +100,7 @@ func placeholdersForMissingClusters(
 			continue
 		}
 
-		members := nodeNames(xslices.Filter(scope.Topology.Nodes, func(node platform.Node) bool {
+		members := platform.NodeNames(xslices.Filter(scope.Topology.Nodes, func(node platform.Node) bool {
 			return len(check.Components) == 0 || node.Has(check.Components...)
 		}))
 		placeholders = append(placeholders, checks.Cluster{

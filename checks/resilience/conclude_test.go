@@ -112,7 +112,7 @@ func TestTwoOfThreeNodesWithAComponentRestartTogether(t *testing.T) {
 	}
 
 	rounds := serviceSet{}.planRestartRounds(nodes)
-	require.Equal(t, [][]string{{"mta1", "mta2"}, {"mta3"}}, xslices.Map(rounds, nodeNames))
+	require.Equal(t, [][]string{{"mta1", "mta2"}, {"mta3"}}, xslices.Map(rounds, platform.NodeNames))
 }
 
 func TestOneUncheckedDependencyMakesTheToleranceUnknown(t *testing.T) {

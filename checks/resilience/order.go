@@ -31,7 +31,7 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 	var lines []string
 	for i, round := range rounds {
 		impact := cluster.DescribeRestartImpact(topology.Nodes, round, describeLoss)
-		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(nodeNames(round), ", "), impact))
+		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(round), ", "), impact))
 	}
 
 	return restartOrderCheck.Pass(p.provenance, platformTarget,
@@ -66,13 +66,9 @@ func (s serviceSet) canRestartTogether(allNodes, round []platform.Node) bool {
 		}
 	}
 
-	extraImpact := s.impactOfLosing(nodeNames(round)...)
+	extraImpact := s.impactOfLosing(platform.NodeNames(round)...)
 	for _, node := range round {
 		extraImpact = extraImpact.excluding(s.impactOfLosing(node.Name))
 	}
 	return extraImpact.isEmpty()
-}
-
-func nodeNames(nodes []platform.Node) []string {
-	return xslices.Map(nodes, func(node platform.Node) string { return node.Name })
 }

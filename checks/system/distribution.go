@@ -31,9 +31,3 @@ func majorVersion(os checks.OS) string {
 func unlessInstalled(format shell.Format, args ...any) shell.Command {
 	return shell.Commandf("test -e /usr/bin/service-discoverd || %s", shell.Commandf(format, args...))
 }
-
-// completePackagesRemedy completes an installation of packages that was interrupted.
-var completePackagesRemedy = checks.Fixf("Complete the interrupted installation of packages.").RunHere("%s", shell.PerOS(
-	shell.Commandf("dpkg --configure -a\napt-get -f install"),
-	shell.Commandf("dnf remove --duplicates"),
-))

@@ -149,7 +149,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 
 	case len(data.Unfinished) > 0:
 		states := xslices.Map(data.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
-		return stoppedHalfWay(states[0], completePackagesRemedy).
+		return stoppedHalfWay(states[0], packages.FinishInstallationRemedy).
 			Got("%s", strings.Join(states, "\n")).
 			Want("installed")
 

@@ -258,13 +258,13 @@ func TestObserve(t *testing.T) {
 		"repositories": {
 			kind: "repositories",
 			host: checks.Host{
-				Run: checkstest.FakeCommands(map[string]string{"dnf -q repolist --enabled": repolistOutput}),
+				Files: checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/a.repo": "[rhel-8-for-x86_64-baseos-rpms]\n[epel]\n"}),
 			},
 			want: []string{"epel", "rhel-8-for-x86_64-baseos-rpms"},
 		},
 		"repositories, all switched off": {
 			kind: "repositories",
-			host: checks.Host{Run: checkstest.FakeCommands(map[string]string{"dnf -q repolist --enabled": ""})},
+			host: checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/yum.repos.d/a.repo": "[epel]\nenabled=0\n"})},
 			want: []string{},
 		},
 	}
@@ -279,10 +279,6 @@ func TestObserve(t *testing.T) {
 		})
 	}
 }
-
-const repolistOutput = "repo id                        repo name\n" +
-	"*epel     Extra Packages for Enterprise Linux 8 - x86_64\n" +
-	"rhel-8-for-x86_64-baseos-rpms  Red Hat\n"
 
 // A probe returns an error if it cannot collect the data that its check needs.
 func TestObserveErrors(t *testing.T) {
@@ -304,7 +300,7 @@ func TestObserveErrors(t *testing.T) {
 		"no sockets":           {"sockets", checks.Host{Machine: deniedMachine}},
 		"no cpu":               {"cpu", checks.Host{Machine: deniedMachine}},
 		"no memory":            {"memory", checks.Host{Machine: deniedMachine}},
-		"no dnf":               {"repositories", checks.Host{}},
+		"unreadable dnf.conf":  {"repositories", checks.Host{Files: fstest.MapFS{"etc/dnf/dnf.conf": {Mode: fs.ModeNamedPipe}}}},
 	}
 
 	for name, test := range tests {
@@ -372,7 +368,6 @@ func TestBeforePython37(t *testing.T) {
 // The parsers must not panic or hang on any input.
 func FuzzParsers(f *testing.F) {
 	f.Add("LANG=\"en_US.UTF-8\"\nexport LC_ALL=C\n#X=1\n=\n")
-	f.Add("repo id repo name\n*epel x\n")
 	f.Add("zextras:x:1:1::/home:/bin/sh\nzextras:\n")
 	f.Add("\tlibbsd.so.0 => not found\n=>\n")
 
@@ -381,9 +376,7 @@ func FuzzParsers(f *testing.F) {
 		user, err := observeUser(t.Context(), host)
 		require.NoError(t, err)
 		require.Contains(t, []string{"", "zextras"}, user.Name)
-		require.NotContains(t, parseRepolist("repo id  repo name\n"), "repo")
 
-		parseRepolist(text)
 		for key := range parseShellAssignments(text) {
 			require.NotContains(t, key, "\n")
 		}

@@ -6,7 +6,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -18,7 +17,7 @@ var packageManagerCheck = &checks.Check{
 		"package was broken off earlier, apt tries that one again each time, and returns its error for any " +
 		"other.",
 	Manual: "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
-	Remedy: completePackagesRemedy,
+	Remedy: packages.FinishInstallationRemedy,
 	Sources: []platform.Source{
 		platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"),
 		platform.SourceManPages.WithDetail("dpkg(1)"),
@@ -34,15 +33,14 @@ const maxBrokenPackages = 50
 
 // packageManagerData lists the obstacles that may keep apt or dnf from installing anything.
 type packageManagerData struct {
-	// Broken lists the half-installed packages. Only dpkg has such a state.
+	// Broken lists the half-installed packages. For rpm, those are installed in two versions.
 	Broken []packages.Package `json:"broken,omitempty"`
 	// LockHolders lists the processes that are installing packages now.
 	LockHolders []packages.LockHolder `json:"busy,omitempty"`
 }
 
-func observePackageManager(_ context.Context, host checks.Host) (packageManagerData, error) {
-	heldOrIncomplete, listErr := packages.HeldOrIncomplete(host)
-	broken := xslices.Filter(heldOrIncomplete, func(p packages.Package) bool { return !p.IsFullyInstalled() })
+func observePackageManager(ctx context.Context, host checks.Host) (packageManagerData, error) {
+	broken, listErr := packages.ManagerOf(host).Incomplete(ctx)
 	broken = broken[:min(len(broken), maxBrokenPackages)]
 
 	holders, lockErr := packages.LockHolders(host)

@@ -2,21 +2,24 @@ package system
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
 var rhelRepositoriesCheck = &checks.Check{
-	ID:     "system.rhel-repositories",
-	Title:  "BaseOS, AppStream, CodeReady and EPEL are enabled",
-	Why:    "Carbonio's packages depend on packages of all four.",
+	ID:    "system.rhel-repositories",
+	Title: "BaseOS, AppStream, CodeReady and EPEL are enabled",
+	Why: "Carbonio's packages depend on packages of all four. On RHEL itself the playbook enables them with " +
+		"subscription-manager, and stops if that fails, as it does on a cloud's image without a subscription.",
 	Manual: "dnf repolist --enabled",
-	Remedy: checks.RunHere("subscription-manager repos --enable rhel-9-for-x86_64-baseos-rpms\n" +
-		"dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-9.noarch.rpm"),
+	Remedy: checks.Fixf("Enable BaseOS, AppStream, CodeReady and EPEL. This lists the repositories that are switched off.").
+		RunHere("dnf repolist --disabled"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("RHEL 8 and 9"),
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
@@ -24,112 +27,129 @@ var rhelRepositoriesCheck = &checks.Check{
 	Probes: []checks.AnyProbe{rhelRepositoriesProbe},
 }
 
-// rhelRepositoriesProbe has a long timeout, because dnf takes a second or more to start.
-var rhelRepositoriesProbe = func() *checks.LocalProbe[[]string] {
-	probe := checks.NewLocalProbe("repositories", observeEnabledRepositories)
-	probe.Timeout = 20 * time.Second
-	return probe
-}()
+var rhelRepositoriesProbe = checks.NewLocalProbe("repositories", observeEnabledRepositories)
 
-// observeEnabledRepositories returns the IDs of the repositories that dnf has enabled.
+// observeEnabledRepositories returns the sorted IDs of the repositories that dnf has enabled.
 // It does not use subscription-manager, which needs root and knows neither EPEL nor a cloud's mirrors.
 func observeEnabledRepositories(ctx context.Context, host checks.Host) ([]string, error) {
-	// Do not run dnf on Debian or Ubuntu, which may have it to build images of other systems.
-	// The check is skipped there, and dnf would take longer than all other probes together.
+	// The check is skipped on Debian and Ubuntu, so apt need not run.
 	if isDebian, err := host.Exists("etc/debian_version"); isDebian || err != nil {
 		return []string{}, err
 	}
 
-	output, err := host.Run(ctx, "dnf", "-q", "repolist", "--enabled")
-	return parseRepolist(output), err
-}
+	repositories, err := packages.ManagerOf(host).Repositories(ctx)
 
-// parseRepolist returns the repository IDs in the output of "dnf repolist".
-// It removes the marks "*" and "!" that older versions put before an ID.
-func parseRepolist(output string) []string {
 	ids := []string{}
-	for line := range strings.Lines(output) {
-		fields := strings.Fields(line)
-		if len(fields) < 2 || fields[0] == "repo" && fields[1] == "id" {
-			continue
-		}
-		ids = append(ids, strings.TrimLeft(fields[0], "*!"))
+	for _, repository := range repositories {
+		ids = append(ids, repository.Name)
 	}
-	return ids
+	slices.Sort(ids)
+	return ids, err
 }
 
 // A requiredRepository is a RHEL repository that Carbonio's packages depend on.
 type requiredRepository struct {
-	name          string
-	enableCommand string
+	name   string
+	enable shell.Command
 	// idKeywords identify the repository by a part of its ID, because the full ID varies. For example, BaseOS is
 	// rhel-9-for-x86_64-baseos-rpms with a subscription and rhel-9-baseos-rhui-rpms in a cloud.
 	idKeywords []string
 }
 
-func requiredRepositories(os checks.OS) []requiredRepository {
+// redHatIDPattern captures the parts of the ID of BaseOS or AppStream on RHEL itself: a cloud's prefix, the
+// architecture if the ID names it, and the suffix, such as "-rhui-rpms".
+var redHatIDPattern = regexp.MustCompile(`^((?:rhui-)?)rhel-\d+(?:-for(-\w+))?-(?:baseos|appstream)((?:-\w+)*-rpms)$`)
+
+// redHatRepositoryIDs returns the IDs of BaseOS, AppStream and CodeReady on RHEL itself. A cloud or an extended
+// subscription names all three after one scheme, so they follow the one that is enabled.
+func redHatRepositoryIDs(version string, enabled []string) (baseOS, appStream, codeReady string) {
+	prefix, arch, suffix := "", "-x86_64", "-rpms"
+	for _, id := range enabled {
+		if match := redHatIDPattern.FindStringSubmatch(id); match != nil && !isRepositoryVariant(id) {
+			prefix, arch, suffix = match[1], match[2], match[3]
+		}
+	}
+
+	stem := prefix + "rhel-" + version
+	if arch != "" {
+		stem += "-for" + arch
+	}
+	return stem + "-baseos" + suffix, stem + "-appstream" + suffix, prefix + "codeready-builder-for-rhel-" + version + arch + suffix
+}
+
+func requiredRepositories(os checks.OS, enabled []string) []requiredRepository {
 	version := majorVersion(os)
 
-	// A repository has one ID on RHEL itself and another on rebuilds such as Rocky Linux.
-	enable := func(rhelID, rebuildID string) string {
-		if os.ID != "rhel" {
-			return "dnf config-manager --set-enabled " + rebuildID
-		}
-		return "subscription-manager repos --enable " + rhelID
-	}
-	codeReadyRebuildID := "crb"
-	if version == "8" {
-		codeReadyRebuildID = "powertools"
+	baseOS, appStream, codeReady := "baseos", "appstream", "crb"
+	switch {
+	case os.ID == "rhel":
+		baseOS, appStream, codeReady = redHatRepositoryIDs(version, enabled)
+	case version == "8":
+		codeReady = "powertools"
 	}
 
+	// A cloud serves RHEL through Red Hat's Update Infrastructure (RHUI), of which subscription-manager knows nothing.
+	isInCloud := slices.ContainsFunc(enabled, func(id string) bool { return strings.Contains(id, "rhui") })
+	enable := func(id string) shell.Command {
+		if os.ID == "rhel" && !isInCloud {
+			return shell.Commandf("subscription-manager repos --enable %s", id)
+		}
+		return shell.Commandf("dnf config-manager --set-enabled %s", id)
+	}
+
+	// Installing the package changes nothing if EPEL is installed but switched off.
+	enableEPEL := shell.Commandf("dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-%s.noarch.rpm\n"+
+		"dnf config-manager --set-enabled epel", version)
+
 	return []requiredRepository{
-		{
-			name:          "BaseOS",
-			enableCommand: enable("rhel-"+version+"-for-x86_64-baseos-rpms", "baseos"),
-			idKeywords:    []string{"baseos"},
-		},
-		{
-			name:          "AppStream",
-			enableCommand: enable("rhel-"+version+"-for-x86_64-appstream-rpms", "appstream"),
-			idKeywords:    []string{"appstream"},
-		},
-		{
-			name:          "CodeReady",
-			enableCommand: enable("codeready-builder-for-rhel-"+version+"-x86_64-rpms", codeReadyRebuildID),
-			idKeywords:    []string{"codeready-builder", "crb", "powertools"},
-		},
-		{
-			name:          "EPEL",
-			enableCommand: "dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-" + version + ".noarch.rpm",
-			idKeywords:    []string{"epel"},
-		},
+		{name: "BaseOS", enable: enable(baseOS), idKeywords: []string{"baseos"}},
+		{name: "AppStream", enable: enable(appStream), idKeywords: []string{"appstream"}},
+		{name: "CodeReady", enable: enable(codeReady), idKeywords: []string{"codeready-builder", "crb", "powertools"}},
+		{name: "EPEL", enable: enableEPEL, idKeywords: []string{"epel"}},
 	}
 }
 
 // matchesID reports whether id names this repository.
-// It rejects repositories that have a similar ID but are no substitute, such as epel-cisco-openh264.
 func (r requiredRepository) matchesID(id string) bool {
-	idContains := func(keyword string) bool { return strings.Contains(strings.ToLower(id), keyword) }
-	isVariant := slices.ContainsFunc([]string{"debug", "source", "testing", "cisco", "modular"}, idContains)
-	return slices.ContainsFunc(r.idKeywords, idContains) && !isVariant
+	return idContainsAny(id, r.idKeywords...) && !isRepositoryVariant(id)
 }
 
+// isRepositoryVariant reports whether id names a repository that is no substitute for the one with a similar ID, such as
+// epel-cisco-openh264.
+func isRepositoryVariant(id string) bool {
+	return idContainsAny(id, "debug", "source", "testing", "cisco", "modular")
+}
+
+func idContainsAny(id string, keywords ...string) bool {
+	return slices.ContainsFunc(keywords, func(keyword string) bool { return strings.Contains(strings.ToLower(id), keyword) })
+}
+
+// judgeRHELRepositories returns a failure if a repository is missing before the installation. Afterwards that is a
+// warning, because the node only misses updates.
+//
+// The remedy is no task of the playbook, because it depends on a subscription or a cloud that the node cannot verify.
 func judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
-	var missing, commands []string
-	for _, repository := range requiredRepositories(result.node.OS) {
+	var missing []string
+	var commands []shell.Command
+	for _, repository := range requiredRepositories(result.node.OS, result.data) {
 		if !slices.ContainsFunc(result.data, repository.matchesID) {
 			missing = append(missing, repository.name)
-			commands = append(commands, repository.enableCommand)
+			commands = append(commands, repository.enable)
 		}
 	}
 
-	if len(missing) > 0 && result.Proof().IsComplete() {
-		return rhelRepositoriesCheck.Fail(result, result.Vantage, "not enabled: %s", strings.Join(missing, ", ")).
-			Got("%s", strings.Join(result.data, "\n")).
-			Want("BaseOS, AppStream, CodeReady, EPEL").
-			WithRemedy(checks.RunHere(strings.Join(commands, "\n")).Automatable("dnf repolist --enabled"))
+	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.
+	if len(missing) == 0 || !result.Proof().IsComplete() {
+		return rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
 	}
 
-	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.
-	return rhelRepositoriesCheck.Pass(result, result.Vantage, "BaseOS, AppStream, CodeReady and EPEL are enabled")
+	report := rhelRepositoriesCheck.Fail
+	if result.node.Phase == checks.Health && result.scope.Upgrade.IsZero() {
+		report = rhelRepositoriesCheck.Warn
+	}
+	return report(result, result.Vantage, "not enabled: %s", strings.Join(missing, ", ")).
+		Got("%s", strings.Join(result.data, "\n")).
+		Want("BaseOS, AppStream, CodeReady, EPEL").
+		WithRemedy(checks.Fixf("Enable %s. If an ID is not known, dnf repolist --disabled shows the right one.", missing).
+			RunHere("%s", shell.Lines(commands...)))
 }

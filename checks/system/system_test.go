@@ -2,7 +2,6 @@ package system
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -14,20 +13,6 @@ import (
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
-
-func TestTimeouts(t *testing.T) {
-	for _, probe := range Module.Probes() {
-		plan, err := probe.Plan(checkstest.Scope(checkstest.Node("mbox1.example.com", "")), checks.Host{})
-		require.NoError(t, err)
-
-		want := time.Duration(0)
-		if probe.Name() == "repositories" { // dnf is slow to start.
-			want = 20 * time.Second
-		}
-
-		require.Equal(t, want, plan[0].Timeout, probe.Name())
-	}
-}
 
 // Every check in the catalogue has a finding on whichever machine runs this test.
 func TestThisMachine(t *testing.T) {

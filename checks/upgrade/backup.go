@@ -87,12 +87,12 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 		return backupCheck.Pass(result, backupDir, "what the playbook saves takes %s, and %s are free", backupSize, free)
 	}
 
-	const findSpace = "ls -lt /bck     # remove what is old, or mount a larger file system there\ndu -xh --max-depth=2 / | sort -h | tail"
 	return backupCheck.Fail(result, backupDir,
 		"%s: the playbook saves %s to /bck, where %s are free", result.Vantage, backupSize, free).
 		Got("%s", free).
 		Want("%s", formatGB(neededBytes)).
-		WithRemedy(checks.RunHere(findSpace).Repeatable())
+		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands show what takes the space.").
+			RunHere("ls -lt /bck\ndu -xh --max-depth=2 / | sort -h | tail").Repeatable())
 }
 
 // judgeLDAPDump returns one finding on the age of the newest dump on any LDAP master, or nil if no master ran the

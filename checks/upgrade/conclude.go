@@ -22,13 +22,30 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 	// node were down.
 	nodeLosses := findingsOfChecks(findings, checks.ResilienceToleranceID)
 
+	// What stops with a single server is known without any check, so only a problem counts there.
+	nodeLosses = xslices.Filter(nodeLosses, func(loss checks.Finding) bool {
+		return loss.Status != checks.Skip && (loss.Status != checks.Unknown || !isSingleServer(scope))
+	})
+
 	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.ClusterTransitionCheckIDs...))
 	for _, loss := range nodeLosses {
 		if _, isNode := scope.Topology.Node(loss.Target); isNode {
 			conclusions = append(conclusions, judgeNodeRestart(loss, conclusions))
 		}
 	}
+	if len(conclusions) == 0 && isSingleServer(scope) {
+		conclusions = append(conclusions,
+			clustersSettledCheck.Skip(checks.Inferred(""), clustersTarget, "a single server has no clusters"))
+	}
 	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses))
+}
+
+// clustersTarget is the target of the finding about all clusters together.
+const clustersTarget = "clusters"
+
+// isSingleServer reports whether the platform is known to have only one node.
+func isSingleServer(scope checks.Scope) bool {
+	return scope.Scenario() == checks.SingleServer && !scope.Topology.IsPartlyDiscovered()
 }
 
 func findingsOfChecks(findings []checks.Finding, checkIDs ...string) []checks.Finding {
@@ -43,7 +60,6 @@ func findingsWithStatus(findings []checks.Finding, status checks.Status) []check
 // checked. The argument transient holds other checks' findings on temporary states, such as a replica that is catching
 // up. Even a warning in transient makes the result a failure, so that the upgrade is postponed.
 func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
-	const target = "clusters"
 	basis := checks.Inferred("")
 
 	inProgress := findingsWithStatus(transient, checks.Warn)
@@ -53,18 +69,18 @@ func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(inProgress) > 0:
-		finding = clustersSettledCheck.Fail(basis, target, "work is still in progress or pending").
+		finding = clustersSettledCheck.Fail(basis, clustersTarget, "work is still in progress or pending").
 			Got("%s", distinctMessages(inProgress))
 	case len(failed) > 0:
-		finding = clustersSettledCheck.Fail(basis, target, "a cluster is degraded").
+		finding = clustersSettledCheck.Fail(basis, clustersTarget, "a cluster is degraded").
 			Got("%s", distinctMessages(failed)).
 			CausedBy(findingRefs(failed)...)
 	case len(unknown) > 0:
-		finding = clustersSettledCheck.Unknown(basis, target, "could not check whether the clusters have settled").
+		finding = clustersSettledCheck.Unknown(basis, clustersTarget, "could not check whether the clusters have settled").
 			Got("%s", distinctMessages(unknown)).
 			CausedBy(findingRefs(unknown)...)
 	case len(findingsWithStatus(transient, checks.Pass)) > 0:
-		finding = clustersSettledCheck.Pass(basis, target, "no work is in progress or pending")
+		finding = clustersSettledCheck.Pass(basis, clustersTarget, "no work is in progress or pending")
 	default:
 		return nil
 	}
@@ -166,6 +182,11 @@ func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 // judgeMaintenanceWindow returns a finding whose evidence lists the order of the restarts, and the services that stop
 // with each.
 func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
+	if isSingleServer(scope) {
+		return maintenanceWindowCheck.Pass(checks.Inferred(""), allNodesTargetName,
+			"this is a single server, so all services stop while it is upgraded")
+	}
+
 	nonRedundantServices := func(node string) string {
 		for _, loss := range nodeLosses {
 			if loss.Target == node {
@@ -178,7 +199,7 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) che
 	var lines []string
 	for i, batch := range planRestartBatches(scope.Topology.Nodes) {
 		impact := cluster.DescribeRestartImpact(scope.Topology.Nodes, batch, nonRedundantServices)
-		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(nodeNames(batch), " and "), impact))
+		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(batch), " and "), impact))
 	}
 
 	basis := checks.Inferred("")

@@ -40,7 +40,7 @@ func TestConclude(t *testing.T) {
 	}
 
 	risk := toleranceStub.Warn(basis, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
-	risk.Remedy = checks.Advise("bring back svc1.example.com")
+	risk.Remedy = checks.Fixf("Bring back svc1.example.com.")
 
 	tests := map[string][]checks.Finding{
 		"at-rest": healthy,
@@ -62,5 +62,21 @@ func TestConclude(t *testing.T) {
 			checkstest.RequireValidFindings(t, Module, got, nil)
 			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
 		})
+	}
+}
+
+// A single server has no redundancy to judge, so nothing is unknown if the checks of resilience have no result.
+func TestConcludeOnSingleServer(t *testing.T) {
+	node := checkstest.Node("mail.example.com", "", platform.ComponentMailstore, platform.ComponentDirectory)
+	scope := checks.Scope{Upgrade: platform.Newest, Topology: platform.Topology{Nodes: []platform.Node{node}}}
+	basis := checks.Inferred("")
+
+	for _, findings := range [][]checks.Finding{
+		nil,
+		{toleranceStub.Skip(basis, node.Name, "a single server has no redundancy")},
+		{toleranceStub.Unknown(basis, node.Name, "it is unknown which nodes run LDAP")},
+	} {
+		got := concludeRestartReadiness(scope, findings, nil)
+		checkstest.Golden(t, "testdata/single-server.golden", checkstest.RenderFindings(got))
 	}
 }

@@ -124,7 +124,7 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 			continue
 		}
 
-		remedy := checks.RunHere("du -xah /var/log | sort -h | tail -20     # find what fills it")
+		remedy := checks.Fixf("Find out what fills /var/log.").RunHere("du -xah /var/log | sort -h | tail -20")
 		if disk.Path == "/boot" {
 			remedy = packages.RemoveOldKernelsRemedy(scope.Vantage(node).OS)
 		}

@@ -24,16 +24,19 @@ const configGeneratorPackage = "config-generator"
 
 // conffilePrompts lists the configuration files for which dpkg prompts if they were modified, each with the answer that
 // the Carbonio manual recommends.
-var conffilePrompts = []struct{ packageName, file, answer string }{
+var conffilePrompts = []struct {
+	packageName, file string
+	answer            checks.Remedy
+}{
 	{
 		packageName: "carbonio-prometheus",
 		file:        "/etc/carbonio/carbonio-prometheus/prometheus.yml",
-		answer:      "answer Y, for the new file; the playbook keeps the old one, so replace it by prometheus.yml.dpkg-dist afterwards",
+		answer:      checks.Fixf("Answer Y, for the new file. The playbook keeps the old one, so replace it with prometheus.yml.dpkg-dist afterwards."),
 	},
 	{
 		packageName: "carbonio-message-dispatcher",
 		file:        "/etc/carbonio/message-dispatcher/mongooseim.toml",
-		answer:      "answer N, to keep the file, as the playbook does",
+		answer:      checks.Fixf("Answer N to keep the file, as the playbook does."),
 	},
 }
 
@@ -83,13 +86,15 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 	var findings []checks.Finding
 
 	if data.HasConfigGenerator {
-		command := "apt-get install service-discover-template"
+		remedy := checks.Fixf("Right before the upgrade, replace the package with its successor.").
+			RunHere("apt-get install service-discover-template")
 		if scope.Vantage(node).OS.Family() == "rhel" {
-			command = "rpm -e --nodeps " + configGeneratorPackage
+			remedy = checks.Fixf("Right before the upgrade, remove the package. The upgrade installs its successor.").
+				RunHere("rpm -e --nodeps %s", configGeneratorPackage)
 		}
 		findings = append(findings, manualStepsCheck.Fail(result, configGeneratorPackage,
 			"%s has the package %s, which conflicts with its successor and stops the upgrade", node, configGeneratorPackage).
-			WithRemedy(checks.RunHere(command+"     # right before the upgrade")).
+			WithRemedy(remedy).
 			WithSources(knownIssuesManualSection))
 	}
 
@@ -98,7 +103,7 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 			findings = append(findings, manualStepsCheck.Warn(result, path.Base(prompt.file),
 				"%s: %s was modified: if the new package changes it too, an upgrade by hand waits for an answer",
 				node, prompt.file).
-				WithRemedy(checks.Advise(prompt.answer)).
+				WithRemedy(prompt.answer).
 				WithSources(knownIssuesManualSection))
 		}
 	}

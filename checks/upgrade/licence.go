@@ -95,11 +95,10 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 			Want("%s or newer", newRelease)
 
 	case licence.InstalledRelease.IsZero():
-		advice := "have Zextras confirm that it covers " + newRelease.String() +
-			", then give ansible-playbook -e carbonio_version_check_force=true"
 		return licenceCheck.Warn(result, target,
 			"the licence names no carbonioVersion: the playbook treats it as missing, and asks").
-			WithRemedy(checks.Advise(advice))
+			WithRemedy(checks.Fixf(
+				"Have Zextras confirm that it covers %s. Then give ansible-playbook -e carbonio_version_check_force=true.", newRelease))
 	}
 	return licenceCheck.Pass(result, target, "the licence allows the upgrade to %s", newRelease)
 }

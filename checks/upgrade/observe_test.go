@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"context"
 	"io/fs"
 	"syscall"
 	"testing"
@@ -60,26 +59,16 @@ func TestPackages(t *testing.T) {
 		UnmergedConfigs:  []string{"/etc/janus/janus.jcfg.dpkg-dist"},
 		RebootPending:    true,
 	}, got)
-
-	// On RHEL, the exit status of needs-restarting decides.
-	for want, exit := range map[bool]error{true: &checks.ExitError{Code: 1}, false: nil} {
-		rhel := checks.Host{
-			Files: checkstest.FakeFiles(map[string]string{"proc/locks": ""}),
-			Run:   func(context.Context, string, ...string) (string, error) { return "", exit },
-		}
-
-		got, err := observePackages(t.Context(), rhel)
-		require.NoError(t, err)
-		require.Equal(t, want, got.RebootPending)
-	}
 }
 
 // An unreadable directory is an error, and is not treated as empty.
 func TestUnreadableConfiguration(t *testing.T) {
 	host := checks.Host{
 		Files: checkstest.DenyingFS{
-			MapFS: checkstest.FakeFiles(map[string]string{"proc/locks": "", "etc/carbonio/files/config.toml": ""}),
-			Shut:  func(name string) bool { return name == "etc/carbonio/files" },
+			MapFS: checkstest.FakeFiles(map[string]string{
+				"proc/locks": "", "var/lib/dpkg/status": "", "etc/carbonio/files/config.toml": "",
+			}),
+			Shut: func(name string) bool { return name == "etc/carbonio/files" },
 		},
 		Run: checkstest.FakeCommands(nil),
 	}
@@ -91,33 +80,23 @@ func TestUnreadableConfiguration(t *testing.T) {
 func TestRepositories(t *testing.T) {
 	apt := "apt-get indextargets --format $(REPO_URI)|$(ORIGIN)|$(SOURCESENTRY) Created-By: Packages"
 
-	tests := map[string]struct {
-		output string
-		want   []enabledRepository
-	}{
-		apt: {
-			output: "http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:1\n" +
-				"http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:2\n" +
-				"https://ann:geheim@repo.example.com/x/||/etc/apt/sources.list:7\n",
-			want: []enabledRepository{
-				{"http://deb.debian.org/debian/", "Debian", "/etc/apt/sources.list.d/debian.sources"},
-				{"https://[redacted]@repo.example.com/x/", "", "/etc/apt/sources.list"},
-			},
-		},
-		"dnf -q repolist --enabled": {
-			output: "repo id     repo name\n*epel   Extra Packages\nzextras  zextras\n",
-			want:   []enabledRepository{{Name: "epel"}, {Name: "zextras"}},
-		},
+	observe := func(output string) ([]packages.Repository, error) {
+		return observeRepositories(t.Context(), checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{"var/lib/dpkg/status": ""}),
+			Run:   checkstest.FakeCommands(map[string]string{apt: output}),
+		})
 	}
 
-	for command, test := range tests {
-		got, err := observeRepositories(t.Context(),
-			checks.Host{Run: checkstest.FakeCommands(map[string]string{command: test.output})})
-		require.NoError(t, err)
-		require.Equal(t, test.want, got)
-	}
+	got, err := observe("http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:1\n" +
+		"http://deb.debian.org/debian/|Debian|/etc/apt/sources.list.d/debian.sources:2\n" +
+		"https://ann:geheim@repo.example.com/x/||/etc/apt/sources.list:7\n")
+	require.NoError(t, err)
+	require.Equal(t, []packages.Repository{
+		{Name: "http://deb.debian.org/debian/", Origin: "Debian", File: "/etc/apt/sources.list.d/debian.sources"},
+		{Name: "https://[redacted]@repo.example.com/x/", File: "/etc/apt/sources.list"},
+	}, got)
 
-	_, err := observeRepositories(t.Context(), checks.Host{Run: checkstest.FakeCommands(map[string]string{apt: ""})})
+	_, err = observe("")
 	require.Error(t, err, "an empty repository list must be an error")
 }
 

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -27,18 +29,30 @@ type packageObstaclesData struct {
 }
 
 func observePackages(ctx context.Context, host checks.Host) (packageObstaclesData, error) {
-	heldOrIncomplete, listErr := packages.HeldOrIncomplete(host)
+	manager := packages.ManagerOf(host)
+	heldOrIncomplete, listErr := listHeldOrIncomplete(ctx, manager)
 	lockHolders, lockErr := packages.LockHolders(host)
 	unmerged, configErr := findUnmergedConfigs(host)
-	rebootPending, rebootErr := isRebootPending(ctx, host)
+	rebootPending, rebootErr := manager.NeedsReboot(ctx)
 
 	return packageObstaclesData{
-		HeldOrIncomplete: heldOrIncomplete[:min(len(heldOrIncomplete), maxListedItems)],
+		HeldOrIncomplete: heldOrIncomplete,
 		LockHolders:      lockHolders,
 		UnmergedConfigs:  unmerged,
 		RebootPending:    rebootPending,
 		RebootErr:        checks.ClassifyError(rebootErr),
 	}, errors.Join(listErr, lockErr, configErr)
+}
+
+// listHeldOrIncomplete returns the first packages that are not fully installed, and the first held ones that the
+// upgrade must include.
+func listHeldOrIncomplete(ctx context.Context, manager packages.Manager) ([]packages.Package, error) {
+	incomplete, incompleteErr := manager.Incomplete(ctx)
+	held, heldErr := manager.Held(ctx)
+	held = xslices.Filter(held, isHeldBackFromUpgrade)
+
+	return slices.Concat(incomplete[:min(len(incomplete), maxListedItems)], held[:min(len(held), maxListedItems)]),
+		cmp.Or(incompleteErr, heldErr)
 }
 
 // findUnmergedConfigs returns the new versions of configuration files that dpkg or rpm put beside the old ones.
@@ -89,24 +103,6 @@ func walkFiles(host checks.Host, dirs []string, visit func(name string, entry fs
 	return nil
 }
 
-// isRebootPending reports whether installed updates need a reboot.
-// Ubuntu's packages create a marker file then, and RHEL's needs-restarting exits with status 1.
-func isRebootPending(ctx context.Context, host checks.Host) (bool, error) {
-	hasDpkg, err := host.Exists("var/lib/dpkg/status")
-	if err != nil {
-		return false, err
-	}
-	if hasDpkg {
-		return host.Exists("run/reboot-required")
-	}
-
-	_, err = host.Run(ctx, "needs-restarting", "-r")
-	if exitErr, ok := errors.AsType[*checks.ExitError](err); ok && exitErr.Code == 1 {
-		return true, nil
-	}
-	return false, err
-}
-
 // judgePackages returns a finding for each kind of obstacle to the package manager on a node, or one pass.
 func judgePackages(result checks.LocalResult[packageObstaclesData]) []checks.Finding {
 	node := result.Vantage
@@ -122,42 +118,38 @@ func judgePackages(result checks.LocalResult[packageObstaclesData]) []checks.Fin
 		findings = append(findings, packagesCheck.Fail(result, "half-installed",
 			"%s: the installation of %s was not completed", node, packages.JoinNames(broken)).
 			Got("%s", packages.FormatStates(broken)).
+			WithRemedy(packages.FinishInstallationRemedy).
 			CausedBy(checks.InstallationRef(node)))
 	}
 
-	held := xslices.Filter(data.HeldOrIncomplete, func(p packages.Package) bool {
-		return p.IsFullyInstalled() && isCarbonioOrDatabasePackage(p.Name)
-	})
-	if len(held) > 0 {
-		names := packages.JoinNames(held)
+	if held := xslices.Filter(data.HeldOrIncomplete, isHeldBackFromUpgrade); len(held) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "held",
-			"%s: the upgrade will skip these held packages: %s", node, names).
-			WithRemedy(checks.RunHere("apt-mark unhold "+strings.ReplaceAll(names, ",", "")),
-				strings.Split(names, ", ")...))
+			"%s: the upgrade will skip these held packages: %s", node, packages.JoinNames(held)).
+			WithRemedy(packages.ReleaseRemedy(held)))
 	}
 
 	if len(data.LockHolders) > 0 {
 		holder := data.LockHolders[0]
 		findings = append(findings, packagesCheck.Fail(result, "locked",
 			"%s: packages are being installed or removed right now, by process %d (%s)", node, holder.PID, holder.Name).
-			WithRemedy(checks.Advise("wait until the package manager has finished")))
+			WithRemedy(checks.Fixf("Wait until the package manager has finished.")))
 	}
 
 	if len(data.UnmergedConfigs) > 0 {
 		findings = append(findings, packagesCheck.Warn(result, "configuration files",
 			"%s: the last upgrade left new versions of configuration files that have not been merged", node).
 			Got("%s", strings.Join(data.UnmergedConfigs, "\n")).
-			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs), data.UnmergedConfigs...))
+			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs)))
 	}
 
 	switch {
 	case data.RebootErr.Code != "":
 		findings = append(findings, packagesCheck.Unknown(result, "reboot",
-			"%s: could not check whether a reboot is pending: %s (dnf install yum-utils)", node, data.RebootErr))
+			"%s: could not check whether a reboot is pending: %s", node, data.RebootErr))
 	case data.RebootPending:
 		findings = append(findings, packagesCheck.Warn(result, "reboot",
 			"%s needs a reboot after its last updates: reboot first, to tell their effects from the upgrade's", node).
-			WithRemedy(checks.Advise("reboot one node at a time; carbonio-check resilience shows what stops with each")))
+			WithRemedy(checks.Fixf("Reboot one node at a time. This shows what stops with each.").Run("carbonio-check resilience").Repeatable()))
 	}
 
 	if len(findings) == 0 {
@@ -167,25 +159,20 @@ func judgePackages(result checks.LocalResult[packageObstaclesData]) []checks.Fin
 	return findings
 }
 
-// isCarbonioOrDatabasePackage reports whether a package belongs to Carbonio or its database, so that the upgrade must
-// include it.
-func isCarbonioOrDatabasePackage(name string) bool {
-	return hasAnyPrefix(name, "carbonio-", "service-discover", "postgresql-", "patroni")
-}
-
-func hasAnyPrefix(s string, prefixes ...string) bool {
-	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
+// isHeldBackFromUpgrade reports whether a package is held although it belongs to Carbonio or its database, so that the
+// upgrade must include it.
+func isHeldBackFromUpgrade(p packages.Package) bool {
+	return p.Want == "hold" && p.IsFullyInstalled() && (packages.IsCarbonioName(p.Name) || packages.IsDatabaseName(p.Name))
 }
 
 // mergeConfigsRemedy returns a remedy that compares the first few new configuration files with their old versions.
 func mergeConfigsRemedy(newFiles []string) checks.Remedy {
 	const maxDiffs = 5
 
-	diffs := xslices.Map(newFiles[:min(len(newFiles), maxDiffs)], func(newFile string) string {
-		oldFile := newFile[:strings.LastIndex(newFile, ".")]
-		return "diff " + oldFile + " " + newFile
+	diffs := xslices.Map(newFiles[:min(len(newFiles), maxDiffs)], func(newFile string) shell.Command {
+		return shell.Commandf("diff %s %s", strings.TrimSuffix(newFile, path.Ext(newFile)), newFile)
 	})
-	return checks.RunHere(strings.Join(diffs, "\n")).
-		Repeatable().
-		Then(checks.Advise("merge what you need, then delete the new version"))
+	return checks.Fixf("Compare each file with its new version, merge what you need, and then delete the new version.").
+		RunHere("%s", shell.Lines(diffs...)).
+		Repeatable()
 }

@@ -19,7 +19,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 		return judgeNodeUpgradePath(scope, result)
 	})
 
-	unchecked := xslices.Filter(nodeNames(scope.Topology.Nodes), func(name string) bool {
+	unchecked := xslices.Filter(platform.NodeNames(scope.Topology.Nodes), func(name string) bool {
 		return !slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == name })
 	})
 	if len(unchecked) > 0 {
@@ -30,17 +30,13 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 	}
 
 	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {
-		advice := "on the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio "
 		findings = append(findings, upgradePathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
 			"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes",
 			newRelease, platform.Newest).
-			WithRemedy(checks.Advise(advice+newRelease.String())))
+			WithRemedy(checks.Fixf(
+				"On the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio %s.", newRelease)))
 	}
 	return findings
-}
-
-func nodeNames(nodes []platform.Node) []string {
-	return xslices.Map(nodes, func(node platform.Node) string { return node.Name })
 }
 
 // judgeNodeUpgradePath returns a failure if the upgrade would be a downgrade, or if the new release does not support
@@ -65,7 +61,8 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 	case node.HasKnownRelease() && newRelease.Before(node.Release):
 		return upgradePathCheck.Fail(result, name,
 			"%s already runs Carbonio %s: it cannot be downgraded to %s", name, node.Release, newRelease).
-			WithRemedy(checks.Run("carbonio-check all --phase upgrade --to " + node.Release.String()))
+			WithRemedy(checks.Fixf("Name the installed release or a newer one.").
+				Run("carbonio-check all --phase upgrade --to %s", node.Release))
 
 	case !supportsOS(newRelease, node.OS):
 		ubuntuVersions, rhelVersions := newRelease.SupportedSystems()
@@ -100,9 +97,11 @@ func supportsOS(release platform.Release, os checks.OS) bool {
 // upgradeOSRemedy returns the steps that give a node a newer operating system, in the order of the Carbonio manual.
 func upgradeOSRemedy(os checks.OS) checks.Remedy {
 	if os.Family() == "ubuntu" {
-		return checks.RunHere("apt-get update && apt-get dist-upgrade     # Carbonio, to the newest release for this system\n" +
-			"do-release-upgrade                           # then the system").
-			Then(checks.Advise("then put the codename of the new system into the repositories of Carbonio and PostgreSQL, and upgrade once more"))
+		return checks.Fixf("Upgrade the operating system in a maintenance window, as the manual says under Operating System Upgrade.").
+			Then(
+				checks.Fixf("First upgrade Carbonio to the newest release for this system, and then run do-release-upgrade."),
+				checks.Fixf("Then put the new codename into the repositories of Carbonio and PostgreSQL, and upgrade once more."))
 	}
-	return checks.Advise("install a new node with the newer system, move the data and services there, and remove this one: RHEL is not upgraded in place")
+	return checks.Fixf("Install a new node with the newer system, move the data and services there, and remove this one. " +
+		"RHEL is not upgraded in place.")
 }

@@ -1,12 +1,12 @@
 package upgrade
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
@@ -82,15 +82,22 @@ func manualStepApplies(step platform.UpgradeStep, scope checks.Scope, results []
 	return step.With == "" || len(scope.Topology.NodesWith(step.With)) > 0
 }
 
+// manualStepCommands has the remedy for each step with a command, by the step's name. Package platform states the
+// command as plain text, which no remedy accepts. A test keeps the two alike.
+var manualStepCommands = map[string]checks.Remedy{
+	"memcached": checks.Fixf("After the upgrade and before the reboot, remove the bind address.").
+		Run("%s", fix.AsZextras(`carbonio prov -l ms $(zmhostname) zimbraMemcachedBindAddress ""`)),
+}
+
 // manualStepRemedy returns the step's command for each node that it concerns, or its advice if it has no command.
 func manualStepRemedy(step platform.UpgradeStep, scope checks.Scope) checks.Remedy {
 	if step.Run == "" {
-		return checks.Advise(step.Advice)
+		return checks.Fixf("%s", step.Advice)
 	}
 
 	var remedy checks.Remedy
 	for _, node := range scope.Topology.NodesWith(step.With) {
-		remedy = remedy.Then(checks.RunOn(node.Name, step.Run))
+		remedy = remedy.Then(manualStepCommands[step.Name].OnNode(node.Name))
 	}
 	return remedy
 }
@@ -112,26 +119,30 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 			"%s runs PostgreSQL %s, and Carbonio needs %s before it is upgraded", result.Vantage, running, needed).
 			Got("PostgreSQL %s", running).
 			Want("PostgreSQL %s", needed).
-			WithRemedy(checks.RunHere(upgradePostgresCommand(scope.Vantage(result.Vantage).OS, running, needed))).
+			WithRemedy(upgradePostgresRemedy(scope.Vantage(result.Vantage).OS, running, needed)).
 			WithSources(platform.SourceReleaseNotes.WithDetail("25.3: PostgreSQL 12 is no longer supported")))
 	}
 
 	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {
-		const advice = "before the upgrade, agree with Zextras on how to migrate Kafka: the playbook that installs it formats its storage"
 		findings = append(findings, manualStepsCheck.Warn(result, "Kafka",
 			"25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
-			WithRemedy(checks.Advise(advice)).
+			WithRemedy(checks.Fixf(
+				"Before the upgrade, agree with Zextras on how to migrate Kafka. The playbook that installs it formats its storage.")).
 			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft")))
 	}
 	return findings
 }
 
-// upgradePostgresCommand returns the commands that move the databases from one major version to another.
-func upgradePostgresCommand(os checks.OS, from, to string) string {
+// upgradePostgresRemedy returns the steps that move the databases from one major version to another.
+// Those that stop or delete a cluster are advice, because they need a backup and a maintenance window.
+func upgradePostgresRemedy(os checks.OS, from, to string) checks.Remedy {
+	install := checks.Fixf("Install PostgreSQL %s beside the old version.", to)
+
 	if os.Family() == "ubuntu" {
-		return fmt.Sprintf(
-			"apt-get install postgresql-%s\npg_lsclusters     # only if the package made an empty %s main: pg_dropcluster --stop %s main\npg_upgradecluster %s main",
-			to, to, to, from)
+		return install.RunHere("apt-get install postgresql-%s\npg_lsclusters", to).Then(
+			checks.Fixf("If the package has just made an empty cluster %s main, remove it with pg_dropcluster, which deletes its data.", to),
+			checks.Fixf("Then make a backup and run pg_upgradecluster %s main, which stops the databases meanwhile.", from))
 	}
-	return fmt.Sprintf("dnf install postgresql%s-server     # then pg_upgrade, as the manual says", to)
+	return install.RunHere("dnf install postgresql%s-server", to).
+		Then(checks.Fixf("Then make a backup and run pg_upgrade as the manual says, which stops the databases meanwhile."))
 }

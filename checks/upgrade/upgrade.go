@@ -17,6 +17,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -105,15 +108,21 @@ var freeSpaceSetting = &checks.Setting[float64]{
 
 var (
 	softwareProbe          = checks.NewLocalProbe("server", observeSoftware)
-	packagesProbe          = checks.NewLocalProbe("packages", observePackages)
 	diskSpaceProbe         = checks.NewLocalProbe("room", observeDiskSpace)
 	runningOperationsProbe = newCarbonioCommandProbe("operations", observeRunningOperations)
 	licenceProbe           = newCarbonioCommandProbe("licence", observeLicence)
 	s3ConnectorsProbe      = newCarbonioCommandProbe("stores", observeS3Connectors)
 )
 
-// repositoriesProbe has a long timeout, because dnf is slow to start.
-var repositoriesProbe = func() *checks.LocalProbe[[]enabledRepository] {
+// packagesProbe has a long timeout, because it may run rpm four times.
+var packagesProbe = func() *checks.LocalProbe[packageObstaclesData] {
+	probe := checks.NewLocalProbe("packages", observePackages)
+	probe.Timeout = 20 * time.Second
+	return probe
+}()
+
+// repositoriesProbe has a long timeout, because apt may have to read all package lists first.
+var repositoriesProbe = func() *checks.LocalProbe[[]packages.Repository] {
 	probe := checks.NewLocalProbe("repositories", observeRepositories)
 	probe.Timeout = 20 * time.Second
 	return probe
@@ -140,7 +149,7 @@ var upgradePathCheck = &checks.Check{
 		"behind breaks the platform. Carbonio is upgraded first, then the system, then Carbonio's packages once " +
 		"more from the repository of the new system.",
 	Manual: "cat /opt/zextras/.version /etc/os-release     # on every node",
-	Remedy: checks.Advise("upgrade the operating system first, as the manual says under Operating System Upgrade"),
+	Remedy: checks.Fixf("Upgrade the operating system first, as the manual says under Operating System Upgrade."),
 	Sources: []platform.Source{
 		platform.SourceManualOSUpgrade,
 		platform.SourceReleaseNotes.WithDetail("25.6.0 drops Ubuntu 20.04"),
@@ -158,7 +167,7 @@ var manualStepsCheck = &checks.Check{
 	Manual: "cat /opt/zextras/.version     # then read the release notes from there on\n" +
 		"ls -d /var/lib/postgresql/*/main\n" +
 		"grep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
-	Remedy: checks.Advise("follow the release notes of every release on the way"),
+	Remedy: checks.Fixf("Follow the release notes of every release on the way."),
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes,
 		platform.SourceManualUpgrade,
@@ -175,7 +184,7 @@ var licenceCheck = &checks.Check{
 		"or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the " +
 		"platform may be unsupported afterwards.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy: checks.Advise("before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions"),
+	Remedy: checks.Fixf("Before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions."),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybookGates.WithDetail("confirm_carbonio_license"),
 		platform.SourceManualLicense,
@@ -192,7 +201,7 @@ var s3ConnectorsCheck = &checks.Check{
 		"connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are " +
 		"kept behind them.",
 	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy:     checks.Advise("before the upgrade, agree with Zextras on how to migrate them to Standard S3: the release notes name no procedure"),
+	Remedy:     checks.Fixf("Before the upgrade, agree with Zextras on how to migrate them to Standard S3. The release notes name no procedure."),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("26.9: Storage types and S3 connectors")},
 	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
@@ -204,10 +213,12 @@ var packagesCheck = &checks.Check{
 	Title: "The package manager can upgrade everything, and nothing is left over from the last time",
 	Why: "A held package stays behind, a half-configured one or a lock stops the playbook on that node with the " +
 		"others upgraded already, and after a reboot that was put off nobody knows which change broke what.",
-	Manual: "apt-mark showhold; dpkg --audit; ls /run/reboot-required\n" +
-		"find /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
-	Remedy:  checks.RunHere("dpkg --configure -a && apt-get -f install"),
-	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8)")},
+	Manual: "# On Ubuntu:\napt-mark showhold\ndpkg --audit\nls /run/reboot-required\n" +
+		"# On RHEL:\ngrep -rE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d\ndnf versionlock list\n" +
+		"dnf check --duplicates\ndnf needs-restarting -r\n" +
+		"# On both:\nfind /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
+	Remedy:  checks.Fixf("Release held packages, finish interrupted installations, and merge new configuration files."),
+	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8), dnf.conf(5)")},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
 }
@@ -217,8 +228,8 @@ var repositoriesCheck = &checks.Check{
 	Title: "Only the repositories of the system, Carbonio and PostgreSQL are enabled",
 	Why: "The playbook upgrades all packages of all enabled repositories, not only Carbonio's: other software " +
 		"is upgraded too, untested, in the middle of it.",
-	Manual:  "apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u     # RHEL: dnf repolist --enabled",
-	Remedy:  checks.Advise("disable the repositories that the playbook must not upgrade from, and enable them again afterwards"),
+	Manual:  "# On Ubuntu:\napt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u\n# On RHEL:\ndnf repolist --enabled",
+	Remedy:  checks.Fixf("Disable the repositories that the playbook must not upgrade from, and enable them again afterwards."),
 	Sources: []platform.Source{platform.SourceManualUpgrade},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{repositoriesProbe},
@@ -229,8 +240,9 @@ var runningOperationsCheck = &checks.Check{
 	Title: "No operation of Carbonio is running",
 	Why: "The upgrade restarts every mailstore. A move of mailboxes or volumes, a backup or a restore that runs " +
 		"then is cut off half way.",
-	Manual:     "su - zextras -c 'carbonio core getAllOperations'",
-	Remedy:     checks.RunHere("su - zextras -c 'carbonio core getAllOperations'     # wait until it lists none").Repeatable(),
+	Manual: "su - zextras -c 'carbonio core getAllOperations'",
+	Remedy: checks.Fixf("Wait until this lists no operation.").
+		RunHere("%s", fix.AsZextras("carbonio core getAllOperations")).Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualCoreModule},
 	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
@@ -243,7 +255,8 @@ var clustersSettledCheck = &checks.Check{
 	Why: "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, " +
 		"or a member that is down turns the next restart into an outage.",
 	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
-	Remedy: checks.Run("carbonio-check kafka zookeeper postgres directory mesh resilience     # before the upgrade, until none of them warns"),
+	Remedy: checks.Fixf("Postpone the upgrade until none of these checks warns.").
+		Run("carbonio-check kafka zookeeper postgres directory mesh resilience"),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),
 		platform.SourcePolicy,
@@ -275,8 +288,8 @@ var diskSpaceCheck = &checks.Check{
 		"disk that fills up meanwhile leaves packages half installed. Where /boot and /var/log are file systems " +
 		"of their own, each needs 200 MB.",
 	Manual: "df -h / /opt/zextras /var /boot /var/log",
-	Remedy: checks.RunHere(`apt-get clean     # RHEL: dnf clean packages
-journalctl --vacuum-size=500M`),
+	Remedy: checks.Fixf("Delete the downloaded packages, and see how much space the journal takes.").
+		RunHere("%s\njournalctl --disk-usage", shell.PerOS(shell.Commandf("apt-get clean"), shell.Commandf("dnf clean packages"))),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("upgrade_space_gb")},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{diskSpaceProbe},
@@ -288,11 +301,13 @@ var maintenanceWindowCheck = &checks.Check{
 	Why: "Users notice an upgrade when what they use restarts. The playbook restarts some nodes one after the " +
 		"other, and others all at once, however redundant they are.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
-	Remedy:  checks.Run("carbonio-check resilience     # what each node carries"),
+	Remedy:  checks.Fixf("Find out what stops with each node.").Run("carbonio-check resilience"),
 	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
 	Phases:  upgradePhaseList,
 }
 
 // dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.
-var dumpLDAPRemedy = checks.Run("su - zextras -c '/opt/zextras/libexec/zmslapcat /tmp && /opt/zextras/libexec/zmslapcat -c /tmp'").
-	Then(checks.Advise("then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine"))
+var dumpLDAPRemedy = checks.Fixf("Dump LDAP and its configuration.").
+	Run("%s\n%s", fix.AsZextras("/opt/zextras/libexec/zmslapcat /tmp"), fix.AsZextras("/opt/zextras/libexec/zmslapcat -c /tmp")).
+	Then(checks.Fixf("Then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine. " +
+		"They hold passwords, so let nobody else read them."))

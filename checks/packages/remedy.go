@@ -1,0 +1,51 @@
+package packages
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+// RemoveOldKernelsRemedy returns the remedy for a full /boot. Both apt and dnf keep the running kernel.
+func RemoveOldKernelsRemedy(os checks.OS) checks.Remedy {
+	if os.Family() == "rhel" {
+		return checks.Fixf("Remove the old kernels. dnf asks first.").RunHere("dnf remove --oldinstallonly")
+	}
+	return checks.Fixf("Remove the old kernels. Read what else apt lists before you agree.").
+		RunHere("apt-get autoremove\ndpkg --configure -a")
+}
+
+// FinishInstallationRemedy is the remedy for the packages that [Manager.Incomplete] returns.
+var FinishInstallationRemedy = checks.Fixf("Finish the interrupted installation. Read the list of changes before you agree.").
+	RunHere("%s", shell.PerOS(
+		shell.Commandf("dpkg --configure -a\napt-get -f install"),
+		shell.Commandf("dnf check --duplicates\ndnf remove --duplicates")))
+
+// ReleaseRemedy returns the remedy that lets an upgrade include the packages that [Manager.Held] has returned.
+func ReleaseRemedy(held []Package) checks.Remedy {
+	namesHeldBy := func(by string) []string {
+		return xslices.Map(xslices.Filter(held, func(p Package) bool { return p.HeldBy == by }), packageName)
+	}
+
+	var remedy checks.Remedy
+	if names := namesHeldBy(""); len(names) > 0 {
+		remedy = checks.Fixf("Right before the upgrade, release the packages.").RunHere("apt-mark unhold %s", names)
+	}
+	if names := namesHeldBy(HeldByVersionLock); len(names) > 0 {
+		remedy = remedy.Then(
+			checks.Fixf("Right before the upgrade, unlock the packages.").RunHere("dnf versionlock delete %s", names))
+	}
+
+	// A pattern in such an option may be meant for other packages too, so a person must edit it.
+	var filters []hold
+	for _, p := range held {
+		if filter := (hold{p.HeldBy, p.HeldIn}); p.HeldBy != "" && p.HeldBy != HeldByVersionLock && !slices.Contains(filters, filter) {
+			filters = append(filters, filter)
+			remedy = remedy.Then(checks.Fixf(
+				"Right before the upgrade, change the option %s in %s so that it no longer hides these packages.", p.HeldBy, p.HeldIn))
+		}
+	}
+	return remedy
+}
