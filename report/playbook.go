@@ -190,7 +190,7 @@ func (b *playbookBuilder) addTasks(result Result, steps checks.Remedy, reporting
 func (b *playbookBuilder) addComment(heading string, steps checks.Remedy, nodes []string) {
 	rows := remedyRows(b.describer.assignRemedyToNodes(steps, nodes, false))
 	lines := xslices.Map(rows, func(row detailRow) string { return "  " + row.text })
-	b.play.AddComment(heading + "\n" + strings.Join(lines, "\n"))
+	b.play.AddComment(heading, strings.Join(lines, "\n"))
 }
 
 // shellAutomation returns the task for a step of a module that was written for 0.3.0, which knew no typed actions.

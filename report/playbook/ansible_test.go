@@ -97,12 +97,52 @@ func TestCommandsOfActions(t *testing.T) {
 	}
 }
 
-// The real Ansible makes the same changes as the commands, shows them first, and stops if a file has changed since.
-func TestSlowTasksOfActions(t *testing.T) {
+// newPlayer returns a function that plays the play on this machine with the real Ansible, and returns its output.
+func newPlayer(t *testing.T, play *Play) func(args ...string) (string, error) {
+	t.Helper()
 	if _, err := exec.LookPath("ansible-playbook"); err != nil {
 		t.Skip("Ansible is not installed")
 	}
 
+	var playbook strings.Builder
+	require.NoError(t, play.Write(&playbook, "an introduction"))
+	path := filepath.Join(t.TempDir(), "fix.yml")
+	require.NoError(t, os.WriteFile(path, []byte(playbook.String()), 0o600))
+
+	return func(args ...string) (string, error) {
+		args = append(args, "-i", "localhost,", "-c", "local", "-e", "ansible_become=false",
+			"-e", "ansible_python_interpreter={{ansible_playbook_python}}", path)
+		ansible := exec.CommandContext(t.Context(), "ansible-playbook", args...)
+		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1")
+		output, err := ansible.CombinedOutput()
+		return string(output), err
+	}
+}
+
+func TestSlowTagsSelectTheItemsOfASharedTask(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	var play Play
+	play.StartProblem("a problem")
+	for _, word := range []string{"a", "b"} {
+		nodeFix := fixOn("localhost", fix.ReplaceTask("Replace", path, word, "x"))
+		nodeFix.Check, nodeFix.Tags = "hosts."+word, []string{"hosts", "hosts." + word}
+		play.AddFix(nodeFix)
+	}
+	runPlaybook := newPlayer(t, &play)
+
+	for option, want := range map[string]string{"--tags=hosts.a": "xb", "--skip-tags=hosts.a": "ax", "--diff": "xx"} {
+		require.NoError(t, os.WriteFile(path, []byte("ab"), 0o644))
+		output, err := runPlaybook(option)
+		require.NoError(t, err, output)
+
+		content, err := os.ReadFile(path)
+		require.NoError(t, err)
+		assert.Equal(t, want, string(content), option)
+	}
+}
+
+// The real Ansible makes the same changes as the commands, shows them first, and stops if a file has changed since.
+func TestSlowTasksOfActions(t *testing.T) {
 	links := createFiles(t)
 	var play Play
 	play.StartProblem("a problem")
@@ -113,19 +153,7 @@ func TestSlowTasksOfActions(t *testing.T) {
 		play.AddFix(nodeFix)
 	}
 
-	var playbook strings.Builder
-	require.NoError(t, play.Write(&playbook, "an introduction"))
-	path := filepath.Join(t.TempDir(), "fix.yml")
-	require.NoError(t, os.WriteFile(path, []byte(playbook.String()), 0o600))
-
-	runPlaybook := func(args ...string) (string, error) {
-		args = append(args, "-i", "localhost,", "-c", "local", "-e", "ansible_become=false",
-			"-e", "ansible_python_interpreter={{ansible_playbook_python}}", path)
-		ansible := exec.CommandContext(t.Context(), "ansible-playbook", args...)
-		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1")
-		output, err := ansible.CombinedOutput()
-		return string(output), err
-	}
+	runPlaybook := newPlayer(t, &play)
 
 	output, err := runPlaybook("--check", "--diff")
 	require.NoError(t, err, output)

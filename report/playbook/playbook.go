@@ -6,6 +6,7 @@
 package playbook
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -29,16 +30,29 @@ type section struct{ items []item }
 
 // An item is either a comment or a task.
 type item struct {
+	heading string
 	comment string
 	task    *mergedTask
+	// isReference is set if the task stands in an earlier section, and is only named here.
+	isReference bool
 }
 
-// A mergedTask is one task of the playbook. It stands for all tasks of a check that differ only in their arguments.
+// A mergedTask is one task of the playbook. It stands for tasks that differ only in their arguments, and that come from
+// the same check or edit the same file.
 type mergedTask struct {
 	checks.Task
-	check      string
-	tags       []string
-	argsByNode map[string][]taskArgs
+	check string
+	// varies holds the names of the arguments that do not have the same value in all calls.
+	varies      map[string]bool
+	callsByNode map[string][]*call
+	// servesSeveralChecks is set if calls of other checks were merged in, so that each call needs its own tags.
+	servesSeveralChecks bool
+}
+
+// A call is one use of a task's module on a node.
+type call struct {
+	args taskArgs
+	tags []string
 }
 
 type taskArgs = map[string]checks.TaskValue
@@ -55,12 +69,17 @@ type Fix struct {
 
 // StartProblem starts the section about the next problem, with a comment that describes it.
 func (p *Play) StartProblem(description string) {
-	p.sections = append(p.sections, &section{})
-	p.AddComment(description)
+	p.sections = append(p.sections, &section{items: []item{{comment: description}}})
 }
 
-// AddComment adds a comment to the current section.
-func (p *Play) AddComment(text string) { p.addItem(item{comment: text}) }
+// AddComment adds a comment to the current section. Its heading is left out if the previous item has the same.
+func (p *Play) AddComment(heading, text string) {
+	current := p.sections[len(p.sections)-1]
+	if current.items[len(current.items)-1].heading != heading {
+		current.items = append(current.items, item{comment: heading})
+	}
+	current.items = append(current.items, item{heading: heading, comment: text})
+}
 
 func (p *Play) addItem(next item) {
 	current := p.sections[len(p.sections)-1]
@@ -92,24 +111,26 @@ func (p *Play) AddFix(fix Fix) {
 func (p *Play) addTask(fix Fix, task checks.Task, earliest int) int {
 	node := fix.Node.Node
 
-	position := p.findTask(earliest, func(other *mergedTask) bool { return other.runs(node, task) })
+	position := p.findTask(earliest, func(other *mergedTask) bool { return other.findCall(node, task) != nil })
 	if position < 0 {
 		position = p.findTask(earliest, func(other *mergedTask) bool { return other.canTake(fix, task) })
 	}
 	if position < 0 {
 		position = len(p.tasks)
-		p.tasks = append(p.tasks, &mergedTask{Task: task, check: fix.Check, argsByNode: map[string][]taskArgs{}})
+		p.tasks = append(p.tasks, &mergedTask{
+			Task:        task,
+			check:       fix.Check,
+			varies:      map[string]bool{},
+			callsByNode: map[string][]*call{},
+		})
 		p.addItem(item{task: p.tasks[position]})
 	}
 
 	merged := p.tasks[position]
-	merged.tags = xslices.SortedUnique(slices.Concat(merged.tags, fix.Tags))
-	if !merged.runs(node, task) {
-		merged.argsByNode[node] = append(merged.argsByNode[node], task.Args)
-	}
+	merged.take(fix, task)
 
 	if current := p.sections[len(p.sections)-1]; !slices.Contains(current.items, item{task: merged}) {
-		p.AddComment("Fixed by an earlier task: " + merged.Name)
+		p.addItem(item{task: merged, isReference: true})
 	}
 	return position
 }
@@ -122,25 +143,60 @@ func (p *Play) findTask(earliest int, matches func(*mergedTask) bool) int {
 	return -1
 }
 
-// runs reports whether t already makes the node do exactly what the task does.
-func (t *mergedTask) runs(node string, task checks.Task) bool {
-	return t.isSameKind(task) && slices.ContainsFunc(t.argsByNode[node], func(args taskArgs) bool {
-		return isSameArgs(args, task.Args)
-	})
+// findCall returns the call with which t already makes the node do what the task does, or nil.
+func (t *mergedTask) findCall(node string, task checks.Task) *call {
+	if !t.isSameKind(task) {
+		return nil
+	}
+
+	for _, call := range t.callsByNode[node] {
+		if isSameArgs(call.args, task.Args) {
+			return call
+		}
+	}
+	return nil
 }
 
 // canTake reports whether the task can be merged into t.
 func (t *mergedTask) canTake(fix Fix, task checks.Task) bool {
-	// A second set of arguments for one node needs a loop, which changes the meaning of keywords such as "register".
-	needsLoop := len(t.argsByNode[fix.Node.Node]) > 0
-	return t.check == fix.Check && t.isSameKind(task) && (!needsLoop || len(t.Keywords) == 0)
+	// A loop changes the meaning of keywords such as "register".
+	canLoop := len(t.Keywords) == 0
+
+	switch {
+	case !t.isSameKind(task):
+		return false
+	case t.check == fix.Check && t.Name == task.Name && !t.servesSeveralChecks:
+		return canLoop || len(t.callsByNode[fix.Node.Node]) == 0
+	}
+
+	path, hasPath := task.Args["path"].(checks.TaskText)
+	return canLoop && hasPath && t.Args["path"] == path && !t.varies["path"]
 }
 
-// isSameKind reports whether the task differs from t at most in the values of its arguments.
+// take merges the task into t.
+func (t *mergedTask) take(fix Fix, task checks.Task) {
+	node := fix.Node.Node
+	if existing := t.findCall(node, task); existing != nil {
+		existing.tags = xslices.SortedUnique(slices.Concat(existing.tags, fix.Tags))
+		return
+	}
+
+	t.callsByNode[node] = append(t.callsByNode[node], &call{args: task.Args, tags: fix.Tags})
+	for name, value := range task.Args {
+		if !isSameValue(value, t.Args[name]) {
+			t.varies[name] = true
+		}
+	}
+	t.servesSeveralChecks = t.servesSeveralChecks || t.check != fix.Check
+	if t.Name != task.Name {
+		t.Name = fmt.Sprint("Correct ", task.Args["path"])
+	}
+}
+
+// isSameKind reports whether the task differs from t at most in its name and the values of its arguments.
 func (t *mergedTask) isSameKind(task checks.Task) bool {
 	anyValues := func(_, _ checks.TaskValue) bool { return true }
-	return t.Name == task.Name && t.Module == task.Module &&
-		maps.EqualFunc(t.Args, task.Args, anyValues) && isSameArgs(t.Keywords, task.Keywords)
+	return t.Module == task.Module && maps.EqualFunc(t.Args, task.Args, anyValues) && isSameArgs(t.Keywords, task.Keywords)
 }
 
 func isSameArgs(a, b taskArgs) bool { return maps.EqualFunc(a, b, isSameValue) }

@@ -8,18 +8,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
 
 type yamlMap = map[string]any
 
-// writeTasks returns the tasks of the fixes as a YAML parser reads them.
-func writeTasks(t *testing.T, fixes ...Fix) []yamlMap {
+type parsedPlay struct {
+	Tasks []yamlMap
+	Vars  yamlMap
+}
+
+// writePlay returns the play with the fixes, as a YAML parser reads it.
+func writePlay(t *testing.T, fixes ...Fix) parsedPlay {
 	t.Helper()
 	var play Play
 	play.StartProblem("a problem")
-	for _, fix := range fixes {
-		play.AddFix(fix)
+	for _, nodeFix := range fixes {
+		play.AddFix(nodeFix)
 	}
 
 	var text strings.Builder
@@ -27,9 +33,9 @@ func writeTasks(t *testing.T, fixes ...Fix) []yamlMap {
 
 	document, err := platform.ParseYAML([]byte(text.String()))
 	require.NoError(t, err, text.String())
-	var plays []struct{ Tasks []yamlMap }
+	var plays []parsedPlay
 	require.NoError(t, document.Load(&plays), text.String())
-	return plays[0].Tasks
+	return plays[0]
 }
 
 func touchTask(path string) checks.Task {
@@ -98,12 +104,12 @@ func TestTasksAreMerged(t *testing.T) {
 	for name, test := range tests {
 		test.want["name"] = "Touch"
 		test.want["tags"] = []any{"hosts.self"}
-		assert.Equal(t, []yamlMap{test.want}, writeTasks(t, test.fixes...), name)
+		assert.Equal(t, []yamlMap{test.want}, writePlay(t, test.fixes...).Tasks, name)
 	}
 }
 
 func TestMergingKeepsTheOrderOfEachFix(t *testing.T) {
-	tasks := writeTasks(t, fixOn("a", reloadTask), fixOn("b", touchTask("/x"), reloadTask))
+	tasks := writePlay(t, fixOn("a", reloadTask), fixOn("b", touchTask("/x"), reloadTask)).Tasks
 
 	assert.Equal(t, []any{"Reload", "Touch", "Reload"}, taskNames(tasks))
 	assert.Equal(t, `inventory_hostname in ["a"]`, tasks[0]["when"])
@@ -115,11 +121,24 @@ func TestTagsSelectOnlyTheChangesOfTheirCheck(t *testing.T) {
 	same.Check, same.Tags = "hosts.nodes", []string{"hosts.nodes"}
 	other.Check, other.Tags = "hosts.syntax", []string{"hosts.syntax"}
 
-	tasks := writeTasks(t, fixOn("a", touchTask("/x")), same, other)
+	tasks := writePlay(t, fixOn("a", touchTask("/x")), same, other).Tasks
 
 	require.Len(t, tasks, 2)
 	assert.Equal(t, []any{"hosts.nodes", "hosts.self"}, tasks[0]["tags"])
 	assert.Equal(t, []any{"hosts.syntax"}, tasks[1]["tags"])
+}
+
+func TestEditsOfOneFileShareATaskAndKeepTheirTags(t *testing.T) {
+	other := fixOn("a", fix.ReplaceTask("Second", "/x", "b", ""))
+	other.Check, other.Tags = "hosts.nodes", []string{"hosts.nodes"}
+
+	tasks := writePlay(t, fixOn("a", fix.ReplaceTask("First", "/x", "a", "")), other).Tasks
+
+	require.Equal(t, []any{"Correct /x"}, taskNames(tasks))
+	assert.Equal(t, []any{
+		yamlMap{"regexp": "a", "tags": []any{"hosts.self"}},
+		yamlMap{"regexp": "b", "tags": []any{"hosts.nodes"}},
+	}, tasks[0]["loop"])
 }
 
 func TestTaskWithKeywordsGetsNoLoop(t *testing.T) {
@@ -127,7 +146,7 @@ func TestTaskWithKeywordsGetsNoLoop(t *testing.T) {
 	first.Keywords = taskArgs{"register": checks.TaskText("result"), "when": checks.TaskExpression("ready")}
 	second.Keywords = first.Keywords
 
-	tasks := writeTasks(t, fixOn("a", first, second), fixOn("b", first))
+	tasks := writePlay(t, fixOn("a", first, second), fixOn("b", first)).Tasks
 
 	require.Len(t, tasks, 2)
 	assert.Equal(t, "ready", tasks[0]["when"])
@@ -140,12 +159,13 @@ func TestPlayStartsWithItsPreconditions(t *testing.T) {
 	rhel.Node = checks.Vantage{Node: "b", Phase: checks.Preinstall, OS: checks.OS{ID: "rocky"}}
 	rhel.Steps[0].Preconditions = []checks.Precondition{{Path: "/etc/x", Pattern: `^x\s`, Expected: "it has x"}}
 
-	tasks := writeTasks(t, ubuntu, rhel)
+	play := writePlay(t, ubuntu, rhel)
+	tasks := play.Tasks
 
 	require.Len(t, tasks, 4)
 	assert.Equal(t, `inventory_hostname in ["b"]`, tasks[0]["when"], "only RHEL asks rpm")
 	assert.Equal(t, []any{"/etc/x", "/opt/zextras/.version", "/var/lib/dpkg/status"}, tasks[1]["loop"])
-	assert.Contains(t, tasks[2]["loop"],
+	assert.Contains(t, play.Vars["expected_state"],
 		yamlMap{"path": "/etc/x", "pattern": `^x\s`, "expected": "it has x", "must_match": true, "nodes": []any{"b"}})
 	assert.Equal(t, "Reload", tasks[3]["name"])
 }
@@ -153,7 +173,7 @@ func TestPlayStartsWithItsPreconditions(t *testing.T) {
 // Any text is read back as it was written, in a list item as well as in a mapping.
 func FuzzScalar(f *testing.F) {
 	for _, seed := range []string{
-		"", "no", "0644", "a: b", "a #b", "it's \"x\"", `^\s+`, "a\nb\n", " a\nb\n", "a\n\nb\n", "a\u2028- b", "a\u0085b", "e1", "a\x7f",
+		"", "no", "0644", "a: b", "a #b", "it's \"x\"", `^\s+`, "a\nb\n", " a\nb\n", "a\n\nb\n", "a\u2028- b", "a\u0085b", "e1", "a\n  b", "a, b", "a\x7f",
 	} {
 		f.Add(seed)
 	}

@@ -98,9 +98,20 @@ func (p *Play) writePreconditions(out *yamlWriter) {
     text: "{{ (checked_files.results | selectattr('item', '==', item.path) | first).content | default('') | b64decode }}"
   any_errors_fatal: true
   when: inventory_hostname in item.nodes | default([inventory_hostname])
+  loop: "{{ expected_state }}"  # See the end of this file.
   loop_control:
-    label: "{{ item.path }}"
-  loop:`)
+    label: "{{ item.path }}"`)
+	out.blankLine()
+}
+
+// writeExpectedState writes the variable that lists the preconditions. It follows the tasks, which matter more to
+// the reader.
+func (p *Play) writeExpectedState(out *yamlWriter) {
+	if len(p.preconditions) == 0 {
+		return
+	}
+
+	out.lines(indentStep, "vars:\n  expected_state:")
 	for _, precondition := range p.preconditions {
 		fields := []field{
 			{"path", checks.TaskText(precondition.Path)},
@@ -111,7 +122,6 @@ func (p *Play) writePreconditions(out *yamlWriter) {
 		if nodes := xslices.SortedUnique(p.nodesByPrecondition[precondition]); len(nodes) < len(p.nodes) {
 			fields = append(fields, field{"nodes", checks.TaskList(nodes)})
 		}
-		out.listItem(keywordIndent+indentStep, fields)
+		out.listItem(keywordIndent, fields)
 	}
-	out.blankLine()
 }

@@ -1,8 +1,10 @@
 package playbook
 
 import (
+	"cmp"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -48,14 +50,18 @@ tasks:`)
 
 	for _, section := range p.sections {
 		for _, item := range section.items {
-			if item.task != nil {
+			switch {
+			case item.isReference:
+				out.comment(taskIndent, "Fixed by an earlier task: "+item.task.Name)
+			case item.task != nil:
 				item.task.write(&out, len(p.nodes))
-			} else {
+			default:
 				out.comment(taskIndent, item.comment)
 			}
 		}
 		out.blankLine()
 	}
+	p.writeExpectedState(&out)
 
 	_, err := io.WriteString(w, strings.TrimRight(out.text.String(), "\n")+"\n")
 	return err
@@ -64,47 +70,80 @@ tasks:`)
 // write writes the task in its simplest form. Arguments that are the same everywhere stand in the module's call.
 // The others come from a loop, or from the variable per_node.
 func (t *mergedTask) write(out *yamlWriter, nodesInPlay int) {
-	nodes := slices.Sorted(maps.Keys(t.argsByNode))
-	varying := t.varyingArgs()
-	needsLoop := slices.ContainsFunc(nodes, func(node string) bool { return len(t.argsByNode[node]) > 1 })
+	nodes := slices.Sorted(maps.Keys(t.callsByNode))
+	needsLoop := t.servesSeveralChecks ||
+		slices.ContainsFunc(nodes, func(node string) bool { return len(t.callsByNode[node]) > 1 })
 	isSameOnAllNodes := xslices.All(nodes, func(node string) bool {
-		return slices.EqualFunc(t.argsByNode[node], t.argsByNode[nodes[0]], isSameArgs)
+		return slices.EqualFunc(t.callsByNode[node], t.callsByNode[nodes[0]], func(a, b *call) bool {
+			return reflect.DeepEqual(t.varyingFields(a), t.varyingFields(b))
+		})
 	})
-
-	out.listItem(taskIndent, []field{{"name", checks.TaskText(t.Name)}})
-	out.lines(keywordIndent, "tags: ["+strings.Join(t.tags, ", ")+"]")
-	t.writeKeywords(out, nodes, nodesInPlay)
 
 	source := "per_node[inventory_hostname]"
 	if needsLoop {
 		source = "item"
 	}
+
+	out.listItem(taskIndent, []field{{"name", checks.TaskText(t.Name)}})
 	out.lines(keywordIndent, t.Module+":")
-	for _, name := range slices.Sorted(maps.Keys(t.Args)) {
+	for _, name := range slices.SortedFunc(maps.Keys(t.Args), compareArgNames) {
 		value := t.Args[name]
-		if slices.Contains(varying, name) {
+		if t.varies[name] {
 			value = checks.TaskExpression("{{ " + source + "." + name + " }}")
 		}
 		out.field(keywordIndent+indentStep, name, value)
 	}
+	t.writeKeywords(out, nodes, nodesInPlay)
 
 	switch {
-	case len(varying) == 0:
-	case isSameOnAllNodes:
+	case !isSameOnAllNodes:
+		t.writePerNodeVariable(out, nodes, needsLoop)
+	case needsLoop:
 		out.lines(keywordIndent, "loop:")
-		for _, args := range t.argsByNode[nodes[0]] {
-			out.listItem(keywordIndent+indentStep, selectFields(args, varying))
+		for _, call := range t.callsByNode[nodes[0]] {
+			out.listItem(keywordIndent+indentStep, t.varyingFields(call))
 		}
-	default:
-		t.writePerNodeVariable(out, nodes, varying, needsLoop)
 	}
 }
 
+// compareArgNames sorts the arguments that name a task's file first, and the others by name.
+func compareArgNames(a, b string) int {
+	rank := func(name string) int { return slices.Index([]string{"path", "dest"}, name) }
+	return cmp.Or(rank(b)-rank(a), strings.Compare(a, b))
+}
+
+// varyingFields returns what distinguishes a call from the other calls of the task.
+func (t *mergedTask) varyingFields(c *call) []field {
+	fields := xslices.Map(slices.SortedFunc(maps.Keys(t.varies), compareArgNames), func(name string) field {
+		return field{name, c.args[name]}
+	})
+	if t.servesSeveralChecks {
+		fields = append(fields, field{"tags", checks.TaskList(c.tags)})
+	}
+	return fields
+}
+
+// itemTagConditions do for each item of a loop what the keyword "tags" does for a task.
+var itemTagConditions = []string{
+	"ansible_run_tags | intersect(item.tags + ['all', 'tagged']) | length > 0",
+	"ansible_skip_tags | intersect(item.tags) | length == 0",
+}
+
 func (t *mergedTask) writeKeywords(out *yamlWriter, nodes []string, nodesInPlay int) {
-	var conditions []string
+	var tags, conditions []string
 	if len(nodes) < nodesInPlay {
 		conditions = append(conditions, nodeCondition(nodes))
 	}
+
+	if t.servesSeveralChecks {
+		tags = []string{"always"}
+		conditions = append(conditions, itemTagConditions...)
+	} else {
+		for _, call := range slices.Concat(slices.Collect(maps.Values(t.callsByNode))...) {
+			tags = append(tags, call.tags...)
+		}
+	}
+	out.field(keywordIndent, "tags", checks.TaskList(xslices.SortedUnique(tags)))
 
 	for _, name := range slices.Sorted(maps.Keys(t.Keywords)) {
 		if name == "when" {
@@ -136,7 +175,7 @@ func conditionsOf(when checks.TaskValue) []string {
 	return nil
 }
 
-func (t *mergedTask) writePerNodeVariable(out *yamlWriter, nodes, varying []string, needsLoop bool) {
+func (t *mergedTask) writePerNodeVariable(out *yamlWriter, nodes []string, needsLoop bool) {
 	if needsLoop {
 		out.lines(keywordIndent, `loop: "{{ per_node[inventory_hostname] | default([]) }}"`)
 	}
@@ -145,33 +184,14 @@ func (t *mergedTask) writePerNodeVariable(out *yamlWriter, nodes, varying []stri
 	const nodeIndent = keywordIndent + 2*indentStep
 	for _, node := range nodes {
 		out.lines(nodeIndent, scalar(node)+":")
-		for _, args := range t.argsByNode[node] {
+		for _, call := range t.callsByNode[node] {
 			if needsLoop {
-				out.listItem(nodeIndent+indentStep, selectFields(args, varying))
+				out.listItem(nodeIndent+indentStep, t.varyingFields(call))
 			} else {
-				out.fields(nodeIndent+indentStep, selectFields(args, varying))
+				out.fields(nodeIndent+indentStep, t.varyingFields(call))
 			}
 		}
 	}
-}
-
-// varyingArgs returns the sorted names of the arguments that do not always have the same value.
-func (t *mergedTask) varyingArgs() []string {
-	varies := map[string]bool{}
-	for _, calls := range t.argsByNode {
-		for _, args := range calls {
-			for name, value := range args {
-				if !isSameValue(value, t.Args[name]) {
-					varies[name] = true
-				}
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(varies))
-}
-
-func selectFields(args taskArgs, names []string) []field {
-	return xslices.Map(names, func(name string) field { return field{name, args[name]} })
 }
 
 // nodeCondition returns the condition that limits a task to the nodes, whose names must not need escaping.

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -45,6 +46,11 @@ func (w *yamlWriter) field(indent int, name string, value checks.TaskValue) {
 	case checks.TaskText:
 		w.lines(indent, name+": "+literalText(string(value)))
 	case checks.TaskList:
+		if inline := strings.Join(value, ", "); inlineListPattern.MatchString(inline) && xslices.All(value, isPlainScalar) {
+			w.lines(indent, name+": ["+inline+"]")
+			return
+		}
+
 		w.lines(indent, name+":")
 		for _, text := range value {
 			w.lines(indent+indentStep, "- "+literalText(text))
@@ -70,10 +76,13 @@ var (
 	jinjaStartPattern = regexp.MustCompile(`\{[{%#]`)
 
 	// plainScalarPattern matches text that needs no quotes, unless it is one of the specialScalars.
-	plainScalarPattern = regexp.MustCompile(`^[A-Za-z/]([\w ./@=+,'"()\[\]-]*[\w./)\]])?$`)
+	plainScalarPattern = regexp.MustCompile(`^[A-Za-z/]([\w ./@=+'"()\[\]-]*[\w./)\]])?$`)
 
-	// blockScalarPattern matches whole lines of ASCII, none of which starts or ends with a space.
-	blockScalarPattern = regexp.MustCompile(`^([!-~]([ -~]*[!-~])?\n)+$`)
+	// blockScalarPattern matches several lines of ASCII. None is empty or ends with a space, and the first is not indented.
+	blockScalarPattern = regexp.MustCompile(`^[!-~]([ -~]*[!-~])?\n([ -~]*[!-~](\n|$))*$`)
+
+	// inlineListPattern matches a list of names that is short enough for one line.
+	inlineListPattern = regexp.MustCompile(`^[\w., -]{0,100}$`)
 )
 
 // specialScalars are the words that YAML 1.1 does not read as text.
@@ -90,13 +99,21 @@ func literalText(text string) string {
 	return scalar(text)
 }
 
+func isPlainScalar(text string) bool {
+	return plainScalarPattern.MatchString(text) && !slices.Contains(specialScalars, strings.ToLower(text))
+}
+
 // scalar returns text as a YAML string, in the style that is easiest to read.
 func scalar(text string) string {
 	switch {
-	case plainScalarPattern.MatchString(text) && !slices.Contains(specialScalars, strings.ToLower(text)):
+	case isPlainScalar(text):
 		return text
 	case blockScalarPattern.MatchString(text):
-		return "|\n  " + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n  ")
+		header := "|-"
+		if strings.HasSuffix(text, "\n") {
+			header = "|"
+		}
+		return strings.ReplaceAll(header+"\n"+strings.TrimSuffix(text, "\n"), "\n", "\n  ")
 	case strings.ContainsAny(text, `\"`) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }):
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
 	}
