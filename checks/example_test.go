@@ -36,7 +36,7 @@ var swappinessCheck = &checks.Check{
 	Title:   "The kernel avoids swapping",
 	Why:     "A JVM whose heap is swapped out pauses for a long time.",
 	Manual:  "sysctl vm.swappiness",
-	Remedy:  checks.RunHere("sysctl -w vm.swappiness=10"),
+	Remedy:  checks.Fixf("Make the kernel swap less.").RunHere("sysctl -w vm.swappiness=10"),
 	Sources: []platform.Source{platform.SourcePolicy},
 	Probes:  []checks.AnyProbe{swappinessProbe},
 }

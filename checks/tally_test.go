@@ -51,7 +51,7 @@ func TestTally(t *testing.T) {
 	for i := range 3 * checks.MaxListedFindings {
 		node := fmt.Sprintf("n%d", i/(checks.MaxListedFindings/10))
 		target := fmt.Sprint(i % (checks.MaxListedFindings / 10))
-		finding := often.Warn(checks.Inferred(node), target, "slow").WithRemedy(checks.RunHere("restart it"))
+		finding := often.Warn(checks.Inferred(node), target, "slow").WithRemedy(checks.Fixf("Restart it."))
 
 		if i == 0 {
 			finding = finding.CausedBy(seldom.Ref(target))
@@ -59,7 +59,7 @@ func TestTally(t *testing.T) {
 		identical.Add(finding)
 	}
 
-	identical.Add(often.Warn(checks.Inferred("n0"), "7", "slow").WithRemedy(checks.Run("stop it")))
+	identical.Add(often.Warn(checks.Inferred("n0"), "7", "slow").WithRemedy(checks.Fixf("Stop it.")))
 	findings = identical.Findings()
 	require.Len(t, findings, checks.MaxListedFindings/10+1)
 	require.Equal(t, "n0 and 29 other nodes", findings[7].Evidence["from"].String())

@@ -55,18 +55,6 @@ func TestWithoutName(t *testing.T) {
 	assert.Equal(t, "/: full", checks.Textf("%s: full", "/").WithoutName("/"), "a name this short is not replaced")
 }
 
-// A remedy names the node where it is pasted, unless the name is not safe for a shell.
-func TestRemedy(t *testing.T) {
-	remedy := checks.Advise("free some space").
-		Then(checks.RunHere("df -h"), checks.RunOn("svc2", "df -h"), checks.RunOn("$(reboot)", "df -h"))
-	assert.Equal(t, "# free some space\ndf -h\n# on svc2\ndf -h\ndf -h", remedy.String(),
-		"the catalogue shows it without a vantage")
-	assert.Equal(t, "# free some space\n# on svc1\ndf -h\n# on svc2\ndf -h\ndf -h", remedy.ForVantage("svc1").String())
-	assert.Equal(t, "# on each node that sees it\ndf -h", checks.RunHere("df -h").ForVantage("").String())
-	assert.Equal(t, "# on svc3\ndf -h", checks.Run("df -h").OnNode("svc3").String())
-	assert.True(t, checks.Run("df -h").Repeatable()[0].Repeatable)
-}
-
 // The name is also replaced inside an error.
 func TestWithoutNameInAnError(t *testing.T) {
 	message := checks.Textf("%s after %s: %v", "svc1:25", time.Second, errors.New("svc1 refused"))

@@ -19,7 +19,7 @@ func BenchmarkRender(b *testing.B) {
 			}[i%6]
 			target := fmt.Sprintf("mbox%d.example.com:%d/tcp", i/10, 8000+i%10)
 			fixture.add(newFinding(status, fmt.Sprintf("network.port%d", i%10), target, "%s does not answer", target).
-				Got("no response within 1 s").Want("open").WithRemedy(checks.Run("nft list ruleset    # on " + target)))
+				Got("no response within 1 s").Want("open").WithRemedy(remedyAnywhere("nft list ruleset    # on " + target)))
 		}
 
 		report := fixture.report(Options{})

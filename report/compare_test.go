@@ -174,7 +174,7 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 	for _, node := range []string{"svc1", "svc2"} {
 		ping := withVantage(node,
 			newFinding(checks.Fail, "network.ping", "mbox1.example.com", "mbox1.example.com does not respond"))
-		older.add(ping.WithRemedy(checks.RunHere("ip route get " + node)))
+		older.add(ping.WithRemedy(remedyHere("ip route get " + node)))
 		newer.add(withVantage(node, newFinding(checks.Pass, "network.ping", "mbox1.example.com", "responds")))
 	}
 

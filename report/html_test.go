@@ -146,7 +146,7 @@ func TestHTMLIsSelfContained(t *testing.T) {
 			newFinding(checks.Fail, "dns.mx", hostile, "%s", hostile).
 				Got("%s", hostile).
 				WithEvidence(hostile, "%s", hostile).
-				WithRemedy(checks.Run(hostile).Then(checks.Advise(hostile))),
+				WithRemedy(remedyAnywhere(hostile).Then(adviceRemedy(hostile))),
 		),
 		withVantage(hostile, newFinding(checks.Pass, "dns.mx", hostile, "%s", hostile)),
 		newBlocked("dns.forward", hostile, "dns.mx", hostile),
@@ -250,7 +250,7 @@ func TestNodeStates(t *testing.T) {
 				Check:   "postgres.paused",
 				Target:  "postgres",
 				Message: "according to " + b,
-				Steps:   checks.RunOn(a, "resume"),
+				Steps:   remedyOn(a, "resume"),
 			},
 			nodeStateHealthy,
 			nodeStateHealthy,
@@ -260,7 +260,7 @@ func TestNodeStates(t *testing.T) {
 				Check:   "mesh.autopilot",
 				Target:  "mesh",
 				Message: b + " is unhealthy",
-				Steps:   checks.RunOn(b, "restart"),
+				Steps:   remedyOn(b, "restart"),
 			},
 			nodeStateHealthy,
 			nodeStateFaulty,

@@ -68,7 +68,7 @@ func TestJUnitStatuses(t *testing.T) {
 
 	for _, status := range []checks.Status{checks.Pass, checks.Fail, checks.Unknown, checks.Skip, checks.Warn} {
 		fixture.add(newFinding(status, "dns."+string(status), "mbox1.example.com", "<said>\tso").
-			WithRemedy(checks.Run("dig")))
+			WithRemedy(remedyAnywhere("dig")))
 	}
 
 	fixture.add(newFinding(checks.Pass, "dns.skip", "mbox2.example.com", "fine"),

@@ -35,7 +35,7 @@ func renderOnScreen(t *testing.T, s scenario, height int) string {
 }
 
 func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
-	fixture := localFaultScenario(func(string) checks.Remedy { return checks.RunHere("echo 'it' > /etc/x").Repeatable() })
+	fixture := localFaultScenario(func(string) checks.Remedy { return remedyHere("echo 'it' > /etc/x").Repeatable() })
 	const once = "the clock of the node is not synchronised (on all 15 nodes)"
 	got := renderOnScreen(t, fixture, 0)
 	assert.Contains(t, got, "NOT READY: 1 cause (15 failed)")
@@ -56,15 +56,15 @@ func TestRemediesOfSeveralNodes(t *testing.T) {
 	}
 
 	assert.Equal(t, "# on svc1 and svc2\nreboot",
-		fix(func(node string) checks.Remedy { return checks.RunOn(node, "reboot") }),
+		fix(func(node string) checks.Remedy { return remedyOn(node, "reboot") }),
 		"a step that is not repeatable is not run through Ansible")
 	assert.Equal(t, "# on svc1 and svc2\necho {{fqdn}}", fix(func(string) checks.Remedy {
-		return checks.RunHere("echo {{fqdn}}").Repeatable()
+		return remedyHere("echo {{fqdn}}").Repeatable()
 	}))
 	assert.Equal(t, `# on the control node
 ansible svc1.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc1.example.com'
 ansible svc2.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc2.example.com'`,
-		fix(func(node string) checks.Remedy { return checks.RunHere("hostname " + node).Repeatable() }))
+		fix(func(node string) checks.Remedy { return remedyHere("hostname " + node).Repeatable() }))
 }
 
 func TestDifferentMessagesAreDifferentCauses(t *testing.T) {
@@ -78,7 +78,7 @@ func TestOneTargetIsOneEntryWhateverItsRemedies(t *testing.T) {
 	for _, node := range platformNodes[1:] {
 		fixture.add(withVantage(node,
 			newFinding(checks.Fail, "network.port", "svc1.example.com:389/tcp", "closed to %s", node)).
-			WithRemedy(checks.RunOn("svc1", "ufw allow from "+node)))
+			WithRemedy(remedyOn("svc1", "ufw allow from "+node)))
 	}
 
 	got := render(t, WriteMarkdown, fixture.report(Options{}))
@@ -126,13 +126,13 @@ func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {
 }
 
 func TestNoPartOfAdviceBecomesACommand(t *testing.T) {
-	s := localFaultScenario(func(string) checks.Remedy { return checks.Advise(strings.Repeat("reboot ", 40)) })
+	s := localFaultScenario(func(string) checks.Remedy { return adviceRemedy(strings.Repeat("reboot ", 40)) })
 	assert.Regexp(t, `fix +# reboot.*\n +# reboot.*\n +# reboot.*\n\n`, renderOnScreen(t, s, 0))
 }
 
 // The terminal wraps long commands, so even a short report, or its first fix, may not fit on the screen.
 func TestLongFixLeavesTheVerdictVisible(t *testing.T) {
-	s := localFaultScenario(func(string) checks.Remedy { return checks.Run(strings.Repeat("x", 24*maxPageWidth)) })
+	s := localFaultScenario(func(string) checks.Remedy { return remedyAnywhere(strings.Repeat("x", 24*maxPageWidth)) })
 	assert.Regexp(t, `\nNOT READY.*\nFIRST\n.*clock.synchronized.*\n +fix +see above\n$`, renderOnScreen(t, s, 24))
 }
 
@@ -158,7 +158,7 @@ func TestSpareLinesAreUsedForFixes(t *testing.T) {
 	fixture := scenario{run: newRun("svc1")}
 	for i := range maxPageLines / 2 {
 		fixture.add(newFinding(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").
-			WithRemedy(checks.Run("install it")))
+			WithRemedy(remedyAnywhere("install it")))
 	}
 	assert.Equal(t, maxPageLines, strings.Count(renderOnScreen(t, fixture, 0), "\n"))
 }

@@ -133,7 +133,7 @@ func TestMarkdownIsText(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
 	s.add(newFinding(checks.Fail, "a.b", "x", "<script> *bold* [link](http://x) @all").
 		Got("```\n# a heading").
-		WithRemedy(checks.Run("echo ````")))
+		WithRemedy(remedyAnywhere("echo ````")))
 
 	output := render(t, WriteMarkdown, s.report(Options{}))
 	require.Contains(t, output, `\<script\> \*bold\* \[link\](http://x) \@all`)

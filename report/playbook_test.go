@@ -69,12 +69,12 @@ func TestPlaybookOrder(t *testing.T) {
 
 	_, tasks := renderPlaybook(t,
 		failureOn("a", "hosts.self",
-			automatableRemedy("one").Then(checks.Remedy{}.RunHere("look").Repeatable(), automatableRemedy("two"))),
+			automatableRemedy("one").Then(remedyHere("look").Repeatable(), automatableRemedy("two"))),
 		failureOn("a", "system.locale", automatableRemedy("locale")),
 		failureOn("b", "system.locale", automatableRemedy("locale")),
 		warning, failureOn("", "clock.timezone", automatableRemedy("zone").OnNode("b")),
 		failureOn("a", "services.units", automatableRemedy("start")),
-		failureOn("b", "services.units", checks.Remedy{}.RunHere("start")))
+		failureOn("b", "services.units", remedyHere("start")))
 
 	assert.Equal(t, []string{`["a"] name`, `["a"] one`, `["a"] two`, `locale`, `["b"] zone`, `["a"] start`},
 		tasks)
@@ -90,9 +90,9 @@ func TestPlaybookExplainsOmittedFixes(t *testing.T) {
 	waived.Waived = &checks.Waived{Node: "b"}
 
 	tests := map[string]checks.Finding{
-		"look at it and decide": failureOn("a", "hosts.self", checks.Remedy{}.RunHere("x").Repeatable()),
-		"a cluster":             failureOn("a", "kafka.brokers", checks.Remedy{}.RunHere("x")),
-		"disks or data":         failureOn("a", "storage.disks", checks.Remedy{}.RunHere("mkfs").Then(automatableRemedy("x"))),
+		"look at it and decide": failureOn("a", "hosts.self", remedyHere("x").Repeatable()),
+		"a cluster":             failureOn("a", "kafka.brokers", remedyHere("x")),
+		"disks or data":         failureOn("a", "storage.disks", remedyHere("mkfs").Then(automatableRemedy("x"))),
 		"needs a decision":      failureOn("a", "hosts.self", automatableRemedy("x\x1b")),
 		"not in the inventory":  failureOn("control", "hosts.self", automatableRemedy("x")),
 		"a pattern":             failureOn("a,b", "hosts.self", automatableRemedy("x")),
@@ -111,7 +111,7 @@ func TestPlaybookExplainsOmittedFixes(t *testing.T) {
 
 func TestPlaybookKeepsTextAsText(t *testing.T) {
 	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
-	f := failureOn("a", "hosts.self", checks.Remedy{{Advice: task}}.Then(automatableRemedy(command)))
+	f := failureOn("a", "hosts.self", adviceRemedy(task).Then(automatableRemedy(command)))
 	f.Message = checks.Textf("%s", task)
 	playbook, tasks := renderPlaybook(t, f)
 	assert.Equal(t, []string{strings.TrimSpace(command)}, tasks)

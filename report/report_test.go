@@ -155,7 +155,7 @@ func TestNewSanitisesEverything(t *testing.T) {
 			Message:  checks.Textf(bad),
 			Reason:   checks.Textf(bad),
 			Evidence: map[string]checks.Text{bad: checks.Textf(bad)},
-			Remedy:   checks.RunOn(bad, bad).Then(checks.Advise(bad)),
+			Remedy:   remedyOn(bad, bad).Then(adviceRemedy(bad)),
 			Sources:  []platform.Source{{Title: bad, Address: "https://example.com", Detail: bad}},
 			Cause:    &cause,
 			Waived:   &checks.Waived{Reason: bad, Node: bad},
@@ -240,7 +240,7 @@ func TestOwnStatus(t *testing.T) {
 		Title:   "t",
 		Why:     "w",
 		Manual:  "m",
-		Remedy:  checks.Run("fix"),
+		Remedy:  remedyAnywhere("fix"),
 		Sources: []platform.Source{platform.SourcePolicy},
 		Probes:  probes,
 	}
@@ -340,7 +340,7 @@ func hostileReport(a, b, c string) Report {
 					b,
 				).
 					WithEvidence(c, "%s", a).
-					WithRemedy(checks.Run(c).Then(checks.Advise(c))),
+					WithRemedy(remedyAnywhere(c).Then(adviceRemedy(c))),
 				checks.Finding{
 					Check:   fakeCheck("x.y"),
 					Target:  fmt.Sprint(b, i),

@@ -226,24 +226,24 @@ func faultsScenario() scenario {
 		Status:  checks.Warn,
 		Message: checks.Textf("%s has one node: meetings stop with it", "videoServers"),
 		Sources: []platform.Source{platform.SourceManualScenarioHA},
-		Remedy:  checks.Advise("name a second node in [videoServers]"),
+		Remedy:  adviceRemedy("name a second node in [videoServers]"),
 	})
 
 	fixture.add(newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:4",
 		"the name stands before the address: the system skips the line").
 		Got("svc1.example.com 172.16.0.11").Want("172.16.0.11 svc1.example.com svc1").
-		WithRemedy(checks.Run("sed -i '4s/.*/172.16.0.11 svc1.example.com svc1/' /etc/hosts")))
+		WithRemedy(remedyAnywhere("sed -i '4s/.*/172.16.0.11 svc1.example.com svc1/' /etc/hosts")))
 
 	for _, node := range platformNodes[1:] {
 		fixture.add(newFinding(checks.Fail, "hosts.nodes", fqdn(node), "%s is not in /etc/hosts", fqdn(node)).
 			Want("ADDRESS %s %s", fqdn(node), node).
-			WithRemedy(checks.Run("echo 'ADDRESS " + fqdn(node) + " " + node + "' >> /etc/hosts")))
+			WithRemedy(remedyAnywhere("echo 'ADDRESS " + fqdn(node) + " " + node + "' >> /etc/hosts")))
 	}
 
 	fixture.add(newFinding(checks.Fail, "hosts.duplicates", "wsc2.example.com",
 		"%s has 2 addresses: 172.16.0.24 and 172.16.0.25", "wsc2.example.com").
 		Got("/etc/hosts:18, /etc/hosts:19").Want("one of these lines").
-		WithRemedy(checks.Advise("keep one line for each node, and comment out the others: a name that has two addresses answers with either")))
+		WithRemedy(adviceRemedy("keep one line for each node, and comment out the others: a name that has two addresses answers with either")))
 
 	fixture.pass("hosts.localhost", 4)
 	fixture.pass("system.os", 12)
@@ -255,7 +255,7 @@ func faultsScenario() scenario {
 		fixture.add(newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", p.port), "port %s is held by %s",
 			fmt.Sprintf("%d/tcp", p.port), p.program).
 			Got("0.0.0.0:%d held by %s", p.port, p.program).Want("free before the installation").
-			WithRemedy(checks.Run("systemctl disable --now postfix nginx")))
+			WithRemedy(remedyAnywhere("systemctl disable --now postfix nginx")))
 	}
 
 	fixture.add(newFinding(checks.Skip, "system.rhel-repositories", "", "not RHEL"))
@@ -270,7 +270,7 @@ func faultsScenario() scenario {
 		Want("3 of 3").
 		WithEvidence("address", "172.16.0.12").
 		WithEvidence("path", "1  10.0.0.1  0.4 ms\n2  no answer").
-		WithRemedy(checks.Run("ip -br addr                # on svc2\nping -c 3 10.0.0.1         # on svc2")))
+		WithRemedy(remedyAnywhere("ip -br addr                # on svc2\nping -c 3 10.0.0.1         # on svc2")))
 
 	for _, port := range []string{
 		"389/tcp", "5432/tcp", "8008/tcp", "8300/tcp", "8301/tcp", "8301/udp", "8302/tcp", "8302/udp", "9092/tcp",
@@ -285,7 +285,7 @@ func faultsScenario() scenario {
 	fixture.add(newFinding(checks.Warn, "repository.channel", "/etc/apt/sources.list.d/zextras.list",
 		"zextras.list uses rc: not for production").
 		Got("deb https://repo.zextras.io/rc/ubuntu noble main").Want("release").WithEvidence("line", "1").
-		WithRemedy(checks.Run("sed -i 's#/rc/#/release/#' /etc/apt/sources.list.d/zextras.list")))
+		WithRemedy(remedyAnywhere("sed -i 's#/rc/#/release/#' /etc/apt/sources.list.d/zextras.list")))
 
 	return fixture
 }
@@ -335,7 +335,7 @@ func fleetScenario() scenario {
 		Status:  checks.Fail,
 		Sources: []platform.Source{platform.SourceKafkaDocs},
 		Message: checks.Textf("%s has broker_id=4, and the three must be 1, 2, 3", fqdn("svc3")),
-		Remedy:  checks.Advise("broker_id=3 in [kafka]"),
+		Remedy:  adviceRemedy("broker_id=3 in [kafka]"),
 	})
 
 	for _, node := range platformNodes {
@@ -344,7 +344,7 @@ func fleetScenario() scenario {
 			newFinding(checks.Fail, "hosts.nodes", fqdn("wsc2"), "%s is not in /etc/hosts", fqdn("wsc2")).
 				Got("no line").
 				WithEvidence("line of", "%s", node).
-				WithRemedy(checks.Run("echo '172.16.0.25 wsc2.example.com wsc2' >> /etc/hosts"))))
+				WithRemedy(remedyAnywhere("echo '172.16.0.25 wsc2.example.com wsc2' >> /etc/hosts"))))
 
 		if node == "svc2" {
 			continue
@@ -352,18 +352,18 @@ func fleetScenario() scenario {
 
 		fixture.add(withVantage(node,
 			newFinding(checks.Fail, "network.ping", fqdn("svc2"), "%s does not answer", fqdn("svc2")).
-				Got("0 of 3 answered").WithRemedy(checks.Run("ip -br addr    # on svc2"))))
+				Got("0 of 3 answered").WithRemedy(remedyAnywhere("ip -br addr    # on svc2"))))
 		fixture.add(withVantage(node, newBlocked("network.port", fqdn("svc2")+":8301/tcp", "network.ping", fqdn("svc2"))))
 	}
 
 	fixture.add(withVantage("mbox1",
 		newFinding(checks.Fail, "storage.opt-mount", "/opt", "/opt is not a mount of its own").
-			Got("/dev/sda1 /").Want("a file system for /opt").WithRemedy(checks.Run("mount /dev/sdb1 /opt"))))
+			Got("/dev/sda1 /").Want("a file system for /opt").WithRemedy(remedyAnywhere("mount /dev/sdb1 /opt"))))
 
 	for _, node := range []string{"mta1", "mta2", "proxy1"} {
 		fixture.add(withVantage(node,
 			newFinding(checks.Warn, "clock.offset", "ntp.example.com", "the clock is 240 ms off").
-				WithRemedy(checks.Run("chronyc makestep")).
+				WithRemedy(remedyAnywhere("chronyc makestep")).
 				WithMeasurement(&checks.Metric{Name: "clock_offset_seconds", Doc: "How far the clock is ahead."}, 0.24)))
 	}
 
@@ -376,7 +376,7 @@ func outageScenario() scenario {
 	fixture := scenario{run: newRun("svc1")}
 	fixture.pass("hosts.syntax", 5)
 	fixture.add(newFinding(checks.Fail, "network.ping", fqdn("svc2"), "%s does not respond", fqdn("svc2")).
-		WithRemedy(checks.RunOn(fqdn("svc2"), "ip -br addr; ip route")))
+		WithRemedy(remedyOn(fqdn("svc2"), "ip -br addr; ip route")))
 
 	for _, finding := range []checks.Finding{
 		newFinding(checks.Fail, "kafka.quorum", "kafka", "the quorum is lost"),
@@ -389,7 +389,7 @@ func outageScenario() scenario {
 	}
 
 	fixture.add(newFinding(checks.Fail, "mesh.leader", "mesh", "the mesh has no leader").
-		WithRemedy(checks.Run("systemctl restart service-discover")).
+		WithRemedy(remedyAnywhere("systemctl restart service-discover")).
 		AsOutage())
 	fixture.add(newBlocked("kafka.brokers", fqdn("svc2"), "network.ping", fqdn("svc2")))
 	return fixture
@@ -441,7 +441,7 @@ func waiversScenario() scenario {
 	day, night := parseDate("2027-01-31"), parseDate("2026-07-01T22:00+02:00")
 	fixture.pass("hosts.syntax", 5)
 	ports := newFinding(checks.Fail, "system.ports", "25/tcp", "port 25/tcp is held by master").
-		WithRemedy(checks.Run("systemctl disable --now postfix"))
+		WithRemedy(remedyAnywhere("systemctl disable --now postfix"))
 	ports.Waived = &checks.Waived{Until: day, Reason: "the relay moves <soon> | in January"}
 	mtu := newFinding(checks.Warn, "network.mtu", fqdn("svc3"), "the path MTU is 1400")
 	mtu.Waived = ports.Waived
@@ -476,7 +476,7 @@ func hostileScenario() scenario {
 			"red \x1b[31m, bell \a, \u009b2J, zero\u200bwidth, \xff\xfe, ]]> & <b>").
 			Got("first\r\nsecond\tcell\x00").
 			WithEvidence("a\u2066b", "z̷̧̢̨̛̛̛̛a̶l̷g̵o").
-			WithRemedy(checks.Run("rm -rf \x1b[8m/ # hidden\necho fine")),
+			WithRemedy(remedyAnywhere("rm -rf \x1b[8m/ # hidden\necho fine")),
 		newFinding(checks.Fail, "hosts.syntax", "\x1b[2J\u202egnp.exe", "the same target, another message"),
 		newFinding(checks.Warn, "dns.mx", "\ufeffexample.com", "ends in a lone \xc3"),
 		newFinding("passed", "dns.mx", "forged", "a status that there is none of"),

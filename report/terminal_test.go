@@ -145,7 +145,7 @@ func TestTTYFitsOnAScreen(t *testing.T) {
 				"%s is wrong in way %d of many, and it takes a while to say so in words", fqdn("svc2"), i).
 				Got("this").
 				Want("that").
-				WithRemedy(checks.RunOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
+				WithRemedy(remedyOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
 			fixture.add(f)
 		}
 	}
@@ -182,7 +182,7 @@ func TestTTYGroupsByRemedy(t *testing.T) {
 		findings = append(findings,
 			newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d is held by program%d",
 				1000+i, i).
-				WithRemedy(checks.Run("systemctl disable --now everything")))
+				WithRemedy(remedyAnywhere("systemctl disable --now everything")))
 	}
 
 	got := renderEntries(t, newRun("svc1"), findings...)
@@ -198,7 +198,7 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 		findings = append(
 			findings,
 			newFinding(checks.Fail, "hosts.nodes", name, "%s is not in /etc/hosts", name).
-				WithRemedy(checks.Run("echo "+name)),
+				WithRemedy(remedyAnywhere("echo "+name)),
 		)
 	}
 
@@ -213,11 +213,11 @@ func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:4", "reversed").
 			Got("a 1").
 			Want("1 a").
-			WithRemedy(checks.Run("edit")),
+			WithRemedy(remedyAnywhere("edit")),
 		newFinding(checks.Fail, "hosts.syntax", "/etc/hosts:5", "reversed").
 			Got("b 2").
 			Want("2 b").
-			WithRemedy(checks.Run("edit")))
+			WithRemedy(remedyAnywhere("edit")))
 
 	require.Equal(t, `TO FIX
   ✗ hosts.syntax  ×2
@@ -268,11 +268,11 @@ func TestTTYCauseOnPlatform(t *testing.T) {
 func TestTTYCommandsStayWhole(t *testing.T) {
 	command := "sed -i 's/one thing, and: another/" + strings.Repeat("x", 60) + "/' /etc/hosts   # here, too"
 	got := renderEntries(t, newRun("svc1"),
-		newFinding(checks.Fail, "a.b", "", "said").WithRemedy(checks.Run(command)),
+		newFinding(checks.Fail, "a.b", "", "said").WithRemedy(remedyAnywhere(command)),
 		newFinding(checks.Fail, "a.d", "", "said").
-			WithRemedy(checks.Run("grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:")),
+			WithRemedy(remedyAnywhere("grep -A5 ^tags: /etc/patroni/config.yml   # RHEL: patroni.yml; remove nofailover and failover_priority, then:")),
 		newFinding(checks.Fail, "a.c", "", "said").
-			WithRemedy(checks.Advise(
+			WithRemedy(adviceRemedy(
 				"change the line that stands there, and then, after that, change all of the others",
 			)))
 

@@ -54,7 +54,7 @@ func newCheck(id string, probe checks.AnyProbe, needs ...*checks.Check) *checks.
 		Title:   "t",
 		Why:     "w",
 		Manual:  "m",
-		Remedy:  checks.Run("the remedy"),
+		Remedy:  checks.Remedy{{Run: "the remedy"}},
 		Sources: []platform.Source{testSource},
 		Probes:  []checks.AnyProbe{probe},
 		Needs:   needs,

@@ -181,7 +181,7 @@ func TestFindingsAreCompletedFromTheCatalogueAndSorted(t *testing.T) {
 
 	judge := constantJudge(
 		checkB.Pass(n1, "mbox10", "p"),
-		checkB.Fail(n1, "mbox9", "f").WithRemedy(checks.Run("its own")).WithSources(platform.SourcePolicy),
+		checkB.Fail(n1, "mbox9", "f").WithRemedy(checks.Remedy{{Run: "its own"}}).WithSources(platform.SourcePolicy),
 		checkA.Warn(n1, "z", "w"), checkA.Pass(n1, "y", "p"),
 	)
 

@@ -1,114 +1,83 @@
 package subjects_test
 
 import (
-	"encoding/json"
-	"maps"
+	"go/ast"
+	"go/types"
+	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 )
 
-var (
-	// lineNumberPattern matches a command that addresses a line by its number. Inserting before line 1 and starting
-	// at line 0 are allowed, because they stay right when the file changes.
-	lineNumberPattern   = regexp.MustCompile(`\bsed .*(?:['"; ][1-9]\d*(?:,\d+)? ?(?:s[/|#]|[acd]\b|\{)|['"](?:[2-9]|\d\d+)i\b)|\b(?:vim?|nano|editor) \+\d+|\bNR ?== ?\d`)
-	processIDPattern    = regexp.MustCompile(`\b(?:ps|lsof|strace|top) [^|;\n]*-\w*p ?\d+|\b(?:kill|jstack|jcmd|systemctl status)(?: -\w+)* \d+|--pid[ =]\d+|/proc/\d\d+|_backend\(\d+|\bpid ?(?:=|IN \() ?\d+`)
-	exampleValuePattern = regexp.MustCompile(`[\w.-]*\bexample\.(?:com|net|org)\b|\b(?:192\.0\.2|198\.51\.100|203\.0\.113|(?:10\.\d+|172\.16|192\.168)\.\d+)\.[1-9]\d*`)
-	shellCommentPattern = regexp.MustCompile(`(?m)(^|\s)# [^'\n]*$`)
-)
-
-// findFragileValues returns the parts of commands that could be wrong an hour later, such as line numbers and
-// process IDs, and the example names and addresses that do not occur in the input.
-func findFragileValues(commands, input string) []string {
-	commands = shellCommentPattern.ReplaceAllString(commands, "")
-
-	fragile := slices.Concat(lineNumberPattern.FindAllString(commands, -1), processIDPattern.FindAllString(commands, -1))
-	for _, value := range exampleValuePattern.FindAllString(commands, -1) {
-		if !strings.Contains(input, value) {
-			fragile = append(fragile, value)
-		}
+func recordedCases(t *testing.T, module *checks.Module) []checkstest.Case {
+	t.Helper()
+	dir := filepath.Join("..", "checks", module.Name, "testdata")
+	if files, _ := filepath.Glob(filepath.Join(dir, "*.txtar")); len(files) == 0 {
+		return nil
 	}
-	return fragile
+	return checkstest.ReadCases(t, module, dir)
 }
 
-func TestFindFragileValues(t *testing.T) {
-	for _, command := range []string{
-		"sed -i '12s/^/# /' f",
-		"sed -i -e '3,4d' f",
-		"vi +3 f",
-		"stop $(ps -o unit= -p 1412)",
-		"kill -9 77",
-		"dig mbox1.example.com",
-		"ping 192.0.2.1",
-	} {
-		assert.NotEmpty(t, findFragileValues(command, ""), command)
-	}
-	assert.Empty(t, findFragileValues("sed -i '1i 10.0.0.1 a' f; psql -p 5432   # as for example.com", "10.0.0.1"))
-}
-
-// The remedy for each problem of each recorded case can be pasted at any later time, and has no example values.
-func TestSlowRemediesHoldOnlyWhatIsKnownAndLasts(t *testing.T) {
+func TestSlowObservedTextReachesNoFix(t *testing.T) {
 	for _, module := range programSuite(t).Modules() {
 		t.Run(module.Name, func(t *testing.T) {
-			for name, judged := range judgeInAnotherDomain(t, module) {
-				for _, finding := range judged.findings {
-					assertRemedyLasts(t, name, finding, judged.input)
-				}
+			t.Parallel()
+			for _, testCase := range recordedCases(t, module) {
+				checkstest.RequireNoInjectionByOneNode(t, module, testCase)
 			}
 		})
 	}
 }
 
-func assertRemedyLasts(t *testing.T, caseName string, finding checks.Finding, input string) {
-	if finding.Status != checks.Fail && finding.Status != checks.Warn {
-		return
-	}
-
-	remedy := finding.Remedy
-	if len(remedy) == 0 {
-		remedy = finding.Check.Remedy
-	}
-	for _, step := range remedy {
-		assert.Empty(t, findFragileValues(step.Run, input), "%s: %s: %s", caseName, finding.Check.ID, step.Run)
-	}
-}
-
-// A judgedCase holds the findings of a case, and the text of everything that the judge was given.
-type judgedCase struct {
-	findings []checks.Finding
-	input    string
-}
-
-// judgeInAnotherDomain judges a module's cases with elsewhere.com in place of example.com, so that an example name
-// in a remedy cannot be mistaken for an observed one.
-func judgeInAnotherDomain(t *testing.T, module *checks.Module) map[string]judgedCase {
-	t.Helper()
-	files := map[string]string{}
-	for _, pattern := range []string{"*.ini", "*.txtar", "scopes/*", "variants/*"} {
-		maps.Copy(files, readFiles(t, testdataDir(module), pattern))
-	}
-
-	judged := map[string]judgedCase{}
-	for name, content := range files {
-		files[name] = strings.ReplaceAll(content, "example", "elsewhere")
-		if strings.HasSuffix(name, ".ini") {
-			judged[name] = judgedCase{judgeInventory(t, module, files[name]), files[name]}
+// A string that was converted to shell.Format would get around the quoting of package shell.
+func TestCommandFormatsAreConstants(t *testing.T) {
+	var converting []string
+	for name, file := range sourceFiles(t) {
+		for node := range ast.Preorder(file) {
+			call, isCall := node.(*ast.CallExpr)
+			if isCall && types.ExprString(call.Fun) == "shell.Format" {
+				converting = append(converting, name)
+			}
 		}
 	}
+	assert.Equal(t, []string{"checks/fix/files.go"}, converting)
+}
 
-	for _, testCase := range recordedCases(t, module, string(checkstest.NewDisk(t, files))) {
-		input, err := json.Marshal([]any{testCase.Seen, testCase.Scope.Topology, testCase.Scope.Settings})
-		require.NoError(t, err)
+var (
+	startsWithSentence = regexp.MustCompile(`^# [^a-z]`)
+	// unreadableFix matches a comment after a command, and psql as root, for whom PostgreSQL has no role.
+	unreadableFix = regexp.MustCompile(`(?m)^[^#\n]*\s\s# |^psql `)
+	ubuntuOnly    = regexp.MustCompile(`(?m)^[^#\n]*\b(apt|apt-get|apt-mark|dpkg|pg_lsclusters|update-locale|locale-gen) `)
+)
 
-		findings, _ := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
-		judged[testCase.Name] = judgedCase{findings, string(input)}
+// Every fix starts with a sentence, and fits the system of its node.
+func TestFixesAreReadable(t *testing.T) {
+	assertReadable := func(check *checks.Check, remedy checks.Remedy) {
+		assert.Regexp(t, startsWithSentence, remedy.String(), check.ID)
+		assert.NotRegexp(t, unreadableFix, remedy.String(), check.ID)
 	}
-	return judged
+
+	for _, module := range programSuite(t).Modules() {
+		for _, check := range module.Checks {
+			assertReadable(check, check.Remedy)
+			onRHEL := check.Remedy.ForSystems(func(string) checks.OS { return checks.OS{ID: "rhel"} })
+			assert.NotRegexp(t, ubuntuOnly, onRHEL.String(), check.ID)
+		}
+
+		for _, testCase := range recordedCases(t, module) {
+			if module.Judge == nil {
+				continue
+			}
+			findings, _ := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
+			for _, finding := range findings {
+				if len(finding.Remedy) > 0 {
+					assertReadable(finding.Check, finding.Remedy)
+				}
+			}
+		}
+	}
 }

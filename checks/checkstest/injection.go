@@ -57,6 +57,51 @@ func RequireNoInjection(t *testing.T, module *checks.Module, cases []Case) {
 	}
 }
 
+// RequireNoInjectionByOneNode is like [RequireNoInjection] for a node that lies. It appends shell commands to each text
+// field of each observation in turn, and leaves all other observations as they are.
+func RequireNoInjectionByOneNode(t *testing.T, module *checks.Module, testCase Case) {
+	t.Helper()
+	suite, err := checks.Assemble(module)
+	require.NoError(t, err)
+
+	for i, observation := range testCase.Seen {
+		fields := map[string]bool{}
+		mapJSONStrings(decodeJSON(t, observation.Data), "", func(field, value string) string {
+			fields[field] = true
+			return value
+		})
+
+		for field := range fields {
+			poisoned := slices.Clone(testCase.Seen)
+			poisoned[i].Data = appendToJSONField(t, observation.Data, field, shellInjectionPayload)
+			if suite.ValidateData(poisoned[i]) != nil {
+				continue
+			}
+
+			findings, _ := module.Judge(testCase.Scope, checks.NewObservations(poisoned))
+			for _, finding := range findings {
+				if strings.Contains(allRemedyText(t, finding.Remedy), "evil") {
+					t.Errorf("%s: %s: %s%s appears in a remedy:\n%s",
+						testCase.Name, finding.Check.ID, observation.Kind, field, finding.Remedy)
+				}
+			}
+		}
+	}
+}
+
+// appendToJSONField returns the document with a suffix appended to each string at the path of keys.
+func appendToJSONField(t *testing.T, document json.RawMessage, path, suffix string) json.RawMessage {
+	t.Helper()
+	changed, err := json.Marshal(mapJSONStrings(decodeJSON(t, document), "", func(field, value string) string {
+		if field == path {
+			return value + suffix
+		}
+		return value
+	}))
+	require.NoError(t, err)
+	return changed
+}
+
 // allRemedyText returns everything of a remedy that can reach a shell or a playbook.
 func allRemedyText(t *testing.T, remedy checks.Remedy) string {
 	t.Helper()
