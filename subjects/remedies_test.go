@@ -3,7 +3,6 @@ package subjects_test
 import (
 	"go/ast"
 	"go/types"
-	"path/filepath"
 	"regexp"
 	"testing"
 
@@ -13,20 +12,11 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func recordedCases(t *testing.T, module *checks.Module) []checkstest.Case {
-	t.Helper()
-	dir := filepath.Join("..", "checks", module.Name, "testdata")
-	if files, _ := filepath.Glob(filepath.Join(dir, "*.txtar")); len(files) == 0 {
-		return nil
-	}
-	return checkstest.ReadCases(t, module, dir)
-}
-
 func TestSlowObservedTextReachesNoFix(t *testing.T) {
 	for _, module := range programSuite(t).Modules() {
 		t.Run(module.Name, func(t *testing.T) {
 			t.Parallel()
-			for _, testCase := range recordedCases(t, module) {
+			for _, testCase := range recordedCases(t, module, testdataDir(module)) {
 				checkstest.RequireNoInjectionByOneNode(t, module, testCase)
 			}
 		})
@@ -39,12 +29,17 @@ func TestCommandFormatsAreConstants(t *testing.T) {
 	for name, file := range sourceFiles(t) {
 		for node := range ast.Preorder(file) {
 			call, isCall := node.(*ast.CallExpr)
-			if isCall && types.ExprString(call.Fun) == "shell.Format" {
+			if !isCall || types.ExprString(call.Fun) != "shell.Format" {
+				continue
+			}
+			if _, isLiteral := call.Args[0].(*ast.BasicLit); !isLiteral {
 				converting = append(converting, name)
 			}
 		}
 	}
-	assert.Equal(t, []string{"checks/fix/files.go"}, converting)
+
+	// Package text quotes its own commands, and the remedies of site checks are the administrator's own shell text.
+	assert.ElementsMatch(t, []string{"checks/fix/files.go", "checks/site/judge.go"}, converting)
 }
 
 var (
@@ -68,7 +63,7 @@ func TestFixesAreReadable(t *testing.T) {
 			assert.NotRegexp(t, ubuntuOnly, onRHEL.String(), check.ID)
 		}
 
-		for _, testCase := range recordedCases(t, module) {
+		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
 			if module.Judge == nil {
 				continue
 			}
