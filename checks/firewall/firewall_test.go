@@ -84,7 +84,7 @@ func TestUFWRules(t *testing.T) {
 func TestUnknownRulesOfUFW(t *testing.T) {
 	for name, host := range map[string]checks.Host{
 		"the unit is stopped": ufwHost("", "inactive"),
-		"too many rules":      ufwHost(strings.Repeat("-A ufw-user-input -j DROP\n", maxRules), "active"),
+		"too many rules":      ufwHost(strings.Repeat("-A ufw-user-input -j DROP\n", maxRules+1), "active"),
 	} {
 		state, err := Read(t.Context(), host)
 		require.NoError(t, err, name)
