@@ -50,7 +50,7 @@ func (s meshState) judgeServices() []checks.Finding {
 	byName := func(a, b serviceInstance) int { return cmp.Compare(a.String(), b.String()) }
 	for _, instance := range slices.SortedStableFunc(maps.Keys(failing), byName) {
 		switch {
-		case xslices.All(ownFailures(instance, failing), healthCheck.isPending):
+		case xslices.All(ownFailures(instance, failing), s.isPending):
 			findings = append(findings, serviceHealthCheck.Unknown(s, instance.String(),
 				"the health check of %s has not run yet: check again in a minute", instance))
 		case s.isDisabledVirusScanner(instance, failing[instance]):
@@ -80,6 +80,11 @@ func (s meshState) judgeServices() []checks.Finding {
 			Got("%s of %s are passing",
 				formatCount(health.Count, "check"), formatCount(len(health.NodesByService), "service")),
 	}
+}
+
+// isPending reports whether the check's own agent has not run it yet.
+func (s meshState) isPending(check healthCheck) bool {
+	return slices.Contains(s.summary.pendingChecks, check.key())
 }
 
 // ownFailures returns the failing checks of an instance. A sidecar's alias check is replaced by the failing checks of

@@ -189,11 +189,31 @@ func fetchServiceHealth(ctx context.Context, client consulClient) apiReply[servi
 		return apiReply[serviceHealth]{Err: reply.Err}
 	}
 
+	markPendingChecks(ctx, client, reply.Value)
 	health := summarizeHealthChecks(reply.Value)
 	if len(health.NodesByService) == 0 && client.isHealthFilteredForAdmin(ctx) {
 		return apiReply[serviceHealth]{Err: classifyAgentError(errFilteredByACL)}
 	}
 	return apiReply[serviceHealth]{Value: health}
+}
+
+// markPendingChecks sets Pending on those checks of the local agent that have not run yet.
+//
+// The catalog alone cannot tell. While a check's status stays the same, its agent sends the output to the catalog only
+// about every five minutes (check_update_interval), so a check that has failed from the start has none there either.
+func markPendingChecks(ctx context.Context, client consulClient, healthChecks []healthCheck) {
+	if !slices.ContainsFunc(healthChecks, healthCheck.mayBePending) {
+		return
+	}
+
+	// If the request fails, no check is marked, and a critical one counts as failed.
+	localChecks := fetchValue[map[string]healthCheck](ctx, client.getWithoutToken, "/v1/agent/checks").Value
+	for i, check := range healthChecks {
+		if local := localChecks[check.CheckID]; check.mayBePending() && local.Node == check.Node {
+			healthChecks[i].Output = local.Output
+			healthChecks[i].Pending = local.Output == ""
+		}
+	}
 }
 
 // summarizeHealthChecks returns the nodes of each service, and the failing checks with their texts shortened.

@@ -123,11 +123,21 @@ type healthCheck struct {
 	ServiceName string `json:"ServiceName,omitempty"`
 	// Notes is the reason that was given for maintenance mode. It is empty unless this check marks maintenance mode.
 	Notes string `json:"Notes,omitempty"`
+	// Pending is set if the check belongs to the probing node, and has not run since its agent was started.
+	// The probe computes it; Consul does not send it.
+	Pending bool `json:"pending,omitempty"`
 }
 
-// isPending reports whether the check has not run since the agent was started. Consul makes a check critical until its
+// mayBePending reports whether the check looks like one that has not run yet. Consul makes a check critical until its
 // first run, which may take a minute. A TCP or HTTP check that has run always has an output.
-func (c healthCheck) isPending() bool { return c.Output == "" && (c.Type == "tcp" || c.Type == "http") }
+func (c healthCheck) mayBePending() bool {
+	return c.Output == "" && (c.Type == "tcp" || c.Type == "http")
+}
+
+// healthCheckKey identifies a health check in the mesh.
+type healthCheckKey struct{ member, checkID string }
+
+func (c healthCheck) key() healthCheckKey { return healthCheckKey{member: c.Node, checkID: c.CheckID} }
 
 // serviceInMaintenance reports whether this is the check that Consul adds in maintenance mode, and returns the ID of
 // the affected service. The ID is empty if the whole node is in maintenance mode.

@@ -53,6 +53,8 @@ type allAgentsSummary struct {
 	idleServers []serverName
 	// unhealthy lists the servers that autopilot reports as unhealthy to any node.
 	unhealthy []serverName
+	// pendingChecks lists the health checks that have not run yet, according to their own agents.
+	pendingChecks []healthCheckKey
 	// failureTolerance is the number of servers that the mesh can lose, according to Consul's autopilot.
 	// It is the lowest value that any node received, or -1 if no node received one.
 	failureTolerance int
@@ -111,6 +113,11 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 	isServer := slices.Contains(state.servers, serverName(state.Vantage))
 	if isServer && (leaderless || state.Contact.State != "") {
 		m.idleServers = append(m.idleServers, serverName(state.Vantage))
+	}
+	for _, check := range state.Services.Value.Failing {
+		if check.Pending {
+			m.pendingChecks = append(m.pendingChecks, check.key())
+		}
 	}
 	if state.seesOnlyItself() {
 		return
