@@ -155,6 +155,10 @@ var (
 		Title:   "Carbonio manual, Carbonio Backup",
 		Address: manualURL + "admincli/carboniobackup.html",
 	}
+	SourceManualCertbotRenewal = Source{
+		Title:   "Carbonio manual, Renewal of a Let's Encrypt certificate",
+		Address: zextrasGitHubURL + "tech-doc/blob/58b8ba9364ea/source/_includes/_adminpanel/le-renew.rst",
+	}
 	SourceManualCertificates = Source{
 		Title:   "Carbonio manual, Deploy a commercial SSL certificate",
 		Address: manualURL + "admincli/security/sslcert.html",

@@ -59,6 +59,7 @@ var catalogue = []*checks.Check{
 	chainCheck,
 	hostnamesCheck,
 	expiryCheck,
+	renewalCheck,
 	strengthCheck,
 	servedCertificateCheck,
 }
@@ -70,7 +71,13 @@ var (
 		Targets: fileTargets,
 		Observe: observeFiles,
 	}
-	portProbe = &checks.Probe[portParams, portData]{Kind: "port", Targets: portTargets, Observe: observePort}
+	portProbe    = &checks.Probe[portParams, portData]{Kind: "port", Targets: portTargets, Observe: observePort}
+	renewalProbe = &checks.LocalProbe[renewalData]{
+		Kind:    "renewal",
+		Root:    "the crontabs of all users are read",
+		Targets: renewalTargets,
+		Observe: observeRenewal,
+	}
 )
 
 var pemCheck = &checks.Check{
@@ -159,6 +166,19 @@ var expiryCheck = &checks.Check{
 	Wants:   certToDeploySetting,
 	Needs:   []*checks.Check{pemCheck},
 	Metrics: []*checks.Metric{remainingValidityMetric},
+}
+
+var renewalCheck = &checks.Check{
+	ID:    "certificate.renewal",
+	Title: "A deployed certificate of Carbonio's certbot is renewed automatically",
+	Why: "Certificates of Let's Encrypt last three months or less, and the package carbonio-certbot leaves the timer " +
+		"that renews them disabled.",
+	Manual:     "su - zextras -c 'certbot certificates'\nsystemctl status carbonio-certbot.timer",
+	Remedy:     checks.Fixf("Install or unmask carbonio-certbot.timer and enable it, or run certbot renew from the crontab of zextras."),
+	Sources:    []platform.Source{platform.SourceManualCertbotRenewal},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.ComponentProxy},
+	Probes:     []checks.AnyProbe{renewalProbe},
 }
 
 var strengthCheck = &checks.Check{

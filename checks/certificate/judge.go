@@ -32,6 +32,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgePort(scope, result, filesByNode[result.Vantage])...)
 	}
 
+	for result := range renewalProbe.Results(observations) {
+		findings = append(findings, judgeRenewal(result))
+	}
+
 	// The key, chain and host name checks apply only to some certificates. If one of these checks produced no finding
 	// for a node that has certificate files, add a "skipped" finding for that node.
 	for _, vantage := range scope.Vantages {
@@ -198,6 +202,11 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 	case untrusted && data.MissingIssuer != "":
 		return chainCheck.Fail(result, certFile, "%s lacks the certificate of a CA", chainFile).
 			WithEvidence("missing", "%s", data.MissingIssuer)
+	case untrusted && slices.ContainsFunc(data.Members, chainCertAlgorithms.hasUnknownSignature):
+		return chainCheck.Unknown(result, certFile,
+			"%s has a signature that carbonio-check cannot verify, such as RSA-PSS with an unusual salt length", chainFile).
+			WithRemedy(checks.Fixf("Verify the chain with OpenSSL.").
+				RunHere("openssl verify -CAfile %s %s", chainFile, certFile).Repeatable())
 	case untrusted:
 		return chainCheck.Fail(result, certFile, "no client trusts %s", certFile).Got("%s", data.Leaf.Untrusted)
 	case data.Disordered:

@@ -109,6 +109,12 @@ type chainCertAlgorithms struct {
 	Root      bool   `json:"root,omitempty"`
 }
 
+// hasUnknownSignature reports whether crypto/x509 does not implement the certificate's signature algorithm.
+// The signature of a root is never verified.
+func (c chainCertAlgorithms) hasUnknownSignature() bool {
+	return !c.Root && c.Signature == x509.UnknownSignatureAlgorithm.String()
+}
+
 // maxChainLength limits how many certificates of a chain are followed and recorded.
 const maxChainLength = 20
 
