@@ -93,7 +93,7 @@ func (c *Check) Pass(basis Basis, target, format string, args ...any) Finding {
 	case !provenance.hasData:
 		return c.missingDataDefect(provenance, Pass, target)
 	case !provenance.complete:
-		return c.CouldNotCheck(provenance, target, "%s", provenance.err)
+		return c.CouldNotCheck(provenance, target, "%s", provenance.err).WithAnswerSample(provenance.err.Sample)
 	}
 	return c.newFinding(provenance, Pass, target, format, args...)
 }
@@ -135,7 +135,7 @@ func (c *Check) UnknownFromProbe(basis Basis, target string) Finding {
 	if probeErr.Code == CodeNotInEdition {
 		return c.Skip(basis, target, "%s", probeErr)
 	}
-	return c.CouldNotCheck(basis, target, "%s", probeErr)
+	return c.CouldNotCheck(basis, target, "%s", probeErr).WithAnswerSample(probeErr.Sample)
 }
 
 // CouldNotCheck returns an unknown finding whose message is "could not check: " and the given reason.
@@ -190,6 +190,16 @@ func (f Finding) WithEvidence(name, format string, args ...any) Finding {
 	}
 	f.Evidence[name] = Textf(format, args...)
 	return f
+}
+
+// WithAnswerSample returns f with the sample of an [UnexpectedAnswerError] as evidence, and the advice to report it.
+// It returns f unchanged if the sample is empty.
+func (f Finding) WithAnswerSample(sample string) Finding {
+	if sample == "" {
+		return f
+	}
+	return f.WithEvidence("answer", "%s", Amount(sample)).
+		WithRemedy(Fixf("If the command works when you run it yourself, paste the answer above into a bug report for carbonio-check."))
 }
 
 // WithRemedy returns f with a specific remedy. If the remedy is refused, the check's general remedy applies instead.

@@ -17,7 +17,20 @@ type ProbeError struct {
 	Code ErrorCode `json:"code"`
 	// Words holds the details: the text of the Go error, or of a server's refusal.
 	Words string `json:"words,omitempty"`
+	// Sample describes an answer that the probe did not understand; see [UnexpectedAnswerError].
+	Sample string `json:"sample,omitempty"`
 }
+
+// An UnexpectedAnswerError reports that a program's output does not have the form that a probe needs.
+type UnexpectedAnswerError struct {
+	// Reason names the command and what is wrong with its output.
+	Reason string
+	// Sample holds the command, its exit status and the shape of its output, without values or secrets.
+	// A maintainer can write a test from it.
+	Sample string
+}
+
+func (e *UnexpectedAnswerError) Error() string { return e.Reason }
 
 // An ErrorCode classifies a [ProbeError]. Observations store the values, so they must not change.
 type ErrorCode string
@@ -69,11 +82,15 @@ const maxErrorDetailBytes = 1 << 10
 
 // ClassifyError converts the error of a probe to a ProbeError. It returns the zero value for nil.
 func ClassifyError(err error) ProbeError {
+	if unexpected, ok := errors.AsType[*UnexpectedAnswerError](err); ok {
+		return ProbeError{Code: CodeOther, Words: errorDetail(err), Sample: unexpected.Sample}
+	}
+
 	switch {
 	case err == nil:
 		return ProbeError{}
 	case errors.Is(err, ErrNotInEdition):
-		return ProbeError{CodeNotInEdition, ErrNotInEdition.Error()}
+		return ProbeError{Code: CodeNotInEdition, Words: ErrNotInEdition.Error()}
 	case errors.Is(err, ErrNoAddress):
 		return ProbeError{Code: CodeNoAddress}
 	case errors.Is(err, context.Canceled):
@@ -81,11 +98,11 @@ func ClassifyError(err error) ProbeError {
 	case errors.Is(err, context.DeadlineExceeded):
 		return ProbeError{Code: CodeTimeout}
 	case IsResourceExhausted(err):
-		return ProbeError{CodeOverloaded, errorDetail(err)}
+		return ProbeError{Code: CodeOverloaded, Words: errorDetail(err)}
 	case errors.Is(err, fs.ErrPermission):
-		return ProbeError{CodePermissionDenied, errorDetail(err)}
+		return ProbeError{Code: CodePermissionDenied, Words: errorDetail(err)}
 	}
-	return ProbeError{CodeOther, errorDetail(err)}
+	return ProbeError{Code: CodeOther, Words: errorDetail(err)}
 }
 
 // errorDetail returns the truncated text of err. It restores the leading slash that the paths of an [fs.FS] lack.

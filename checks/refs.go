@@ -72,6 +72,10 @@ const (
 	PostgresLeaderID      = "postgres.leader"
 	PostgresServerID      = "postgres.server"
 	UpgradeWindowID       = "upgrade.window"
+	AdvancedLicenceID     = "advanced.licence"
+	AdvancedModulesID     = "advanced.modules"
+	BackupModuleID        = "backup.module"
+	ReplicaServiceID      = "replica.service"
 	ResilienceOrderID     = "resilience.order"
 )
 
@@ -148,6 +152,18 @@ func LDAPReachableRef(node string) FindingRef { return FindingRef{DirectoryReach
 
 // DirectoryPasswordsRef returns a reference to the finding that LDAP accepts the passwords stored on the node.
 func DirectoryPasswordsRef(node string) FindingRef { return FindingRef{DirectoryPasswordsID, node} }
+
+// LicenceRef returns a reference to the finding that the licence of Carbonio Advanced is valid.
+func LicenceRef() FindingRef { return FindingRef{AdvancedLicenceID, "licence"} }
+
+// AdvancedRef returns a reference to the finding that Carbonio Advanced responds on a mailstore.
+func AdvancedRef(node string) FindingRef { return FindingRef{AdvancedModulesID, node} }
+
+// BackupModuleRef returns a reference to the finding that the backup of a mailstore runs.
+func BackupModuleRef(node string) FindingRef { return FindingRef{BackupModuleID, node} }
+
+// ReplicationServiceRef returns a reference to the finding that a mailstore's replication service runs.
+func ReplicationServiceRef(node string) FindingRef { return FindingRef{ReplicaServiceID, node} }
 
 // OutboundSMTPRef returns a reference to the finding that the node reaches port 25 on the Internet.
 func OutboundSMTPRef() FindingRef {

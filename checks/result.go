@@ -205,7 +205,7 @@ func decodeObservation(observation *Observation, params, data any) (hasData bool
 	}
 
 	if len(observation.Data) == 0 {
-		return false, cmp.Or(probeErr, ProbeError{CodeDefect, "the observation is empty"})
+		return false, cmp.Or(probeErr, ProbeError{Code: CodeDefect, Words: "the observation is empty"})
 	}
 	if err := json.Unmarshal(observation.Data, data); err != nil {
 		return false, decodingError(err)
@@ -214,5 +214,5 @@ func decodeObservation(observation *Observation, params, data any) (hasData bool
 }
 
 func decodingError(err error) ProbeError {
-	return ProbeError{CodeDefect, fmt.Sprintf("unreadable observation: %v", err)}
+	return ProbeError{Code: CodeDefect, Words: fmt.Sprintf("unreadable observation: %v", err)}
 }

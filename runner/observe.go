@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/secrets"
 )
 
@@ -129,9 +130,13 @@ func Observe(
 		redactor:    secretRedactor{targetNames: plan.targetNames()},
 	}
 	defer o.timerDelays.stop()
-	o.host = secrets.Watch(host, o.redactor.register)
+	host = secrets.Watch(host, o.redactor.register)
 
+	o.host = carbonio.WithAnswerCache(host)
 	attempts := o.runPlan(ctx, plan)
+
+	// A retry needs fresh answers, because the overload may have spoiled the first ones.
+	o.host = carbonio.WithAnswerCache(host)
 	o.retryOverloaded(ctx, plan, attempts)
 
 	observations := slices.Clone(plan.failures)

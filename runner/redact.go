@@ -103,6 +103,7 @@ func rewriteObservationStrings(observation *checks.Observation, rewrite func(key
 	if observation.Unseen != nil {
 		probeErr := *observation.Unseen
 		probeErr.Words = rewrite(serverTextJSONKey, probeErr.Words)
+		probeErr.Sample = rewrite(serverTextJSONKey, probeErr.Sample)
 		observation.Unseen = &probeErr
 	}
 }

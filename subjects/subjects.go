@@ -6,6 +6,7 @@ package subjects
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/advanced"
 	"carbonio-check/checks/backup"
 	"carbonio-check/checks/certificate"
 	"carbonio-check/checks/clock"
@@ -47,6 +48,7 @@ func Assemble() (checks.Suite, error) {
 		dns.Module,
 		network.Module,
 		services.Module,
+		advanced.Module,
 		certificate.Module,
 		s3.Module,
 		backup.Module,

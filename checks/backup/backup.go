@@ -99,7 +99,7 @@ var (
 )
 
 var moduleRunningCheck = &checks.Check{
-	ID:    "backup.module",
+	ID:    checks.BackupModuleID,
 	Title: "The backup module runs, with both of its scanners",
 	Why: "Each mailstore backs up its own accounts. Without the Realtime Scanner, what is deleted between two " +
 		"nights is lost; without SmartScan too, nothing is backed up.",

@@ -203,6 +203,18 @@ func TestBackup(t *testing.T) {
 			files:   fresh,
 			want:    "fail bucket",
 		},
+		"buckets under another key": {
+			command: listBucketsCommand,
+			output:  carbonio.Output("carbonio/buckets-with-backup", "values", "connectors"),
+			files:   fresh,
+			want:    "unknown bucket",
+		},
+		"a bucket's use under another key": {
+			command: listBucketsCommand,
+			output:  carbonio.Output("carbonio/buckets-with-backup", "usage in external backup", "backups"),
+			files:   fresh,
+			want:    "unknown bucket",
+		},
 		"appserver down": {
 			command: getServicesCommand,
 			output:  carbonio.Output("carbonio/no-mailbox"),
@@ -236,6 +248,15 @@ func TestBackup(t *testing.T) {
 func TestTheCommunityEditionHasNoBackup(t *testing.T) {
 	for _, finding := range checkMailstore(t, nil, fstest.MapFS{}) {
 		assert.Equal(t, checks.Skip, finding.Status, finding.Message)
+	}
+}
+
+func TestStoppedBackupFailsOnlyIfLicensed(t *testing.T) {
+	for feature, want := range map[string]string{"backup_basic": "fail backup.module", "other": "skip backup.module"} {
+		outputs := healthyOutputs()
+		outputs[getServicesCommand] = carbonio.Output("carbonio/module-stopped")
+		outputs["carbonio --json core getLicenseInfo"] = carbonio.Output("carbonio/licence", "backup_realtime", feature)
+		assert.Contains(t, checkstest.RenderFindings(checkMailstore(t, outputs, fstest.MapFS{})), want)
 	}
 }
 

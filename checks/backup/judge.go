@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 )
 
@@ -22,14 +23,19 @@ const minBackupToMailSizeRatio = 0.8
 
 type destinationResult = checks.LocalResult[destinationData]
 
-// judge returns the findings of all backup checks. It skips every check on a Community Edition node.
+// judge returns the findings of all backup checks. It skips every check on a node whose edition or licence has no backup.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 
-	isCommunity := map[string]bool{}
+	skipReasons := map[string]string{}
 	for result := range servicesProbe.Results(observations) {
 		data, _ := result.Data()
-		isCommunity[result.Vantage] = data.Community
+		switch {
+		case data.Community:
+			skipReasons[result.Vantage] = "carbonio-advanced, which provides the backup, is not installed"
+		case data.Unlicensed:
+			skipReasons[result.Vantage] = "the licence does not include the backup"
+		}
 		findings = append(findings, judgeServices(result))
 	}
 
@@ -50,12 +56,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for i, finding := range findings {
-		if isCommunity[finding.Vantage] {
-			findings[i] = finding.Check.Skip(checks.Unobserved(finding.Vantage), finding.Target,
-				"carbonio-advanced, which provides the backup, is not installed")
+		if reason := skipReasons[finding.Vantage]; reason != "" {
+			findings[i] = finding.Check.Skip(checks.Unobserved(finding.Vantage), finding.Target, "%s", reason)
 		}
 	}
-	return findings, nil
+	return carbonio.AddCommandCauses(findings), nil
 }
 
 // judgeServices returns a finding on whether the backup module and its two scanners, the real-time scanner and
@@ -72,7 +77,7 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	switch {
 	case data.isStopped(backupModuleServiceName):
 		stopped = backupModuleServiceName
-		finding = moduleRunningCheck.Fail(result, node, "the backup of %s is not running", node)
+		finding = moduleRunningCheck.Fail(result, node, "the backup of %s is not running", node).CausedBy(checks.LicenceRef())
 	case data.isStopped(smartScanServiceName) && data.isStopped(realtimeScannerServiceName):
 		stopped = smartScanServiceName
 		finding = moduleRunningCheck.Fail(result, node,

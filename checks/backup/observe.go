@@ -27,6 +27,8 @@ type targetWithoutParams = checks.Target[checks.NoParams]
 type servicesData struct {
 	// Community is set on the Community Edition, which has no backup.
 	Community bool `json:"community,omitempty"`
+	// Unlicensed is set if the backup module is stopped and the licence does not include it.
+	Unlicensed bool `json:"unlicensed,omitempty"`
 	// Services is keyed by service name, such as "module" or "smartscan-cron".
 	Services map[string]serviceState `json:"services,omitempty"`
 }
@@ -39,18 +41,35 @@ type serviceState struct {
 
 // observeServices returns the state of the backup's services. A missing backup command means the Community Edition.
 func observeServices(ctx context.Context, host checks.Host, _ targetWithoutParams) (servicesData, error) {
-	var reply servicesData
-	err := carbonio.RunJSON(ctx, host, &reply, "backup", "getServices")
+	var reply struct {
+		Services map[string]serviceState `json:"services" carbonio:"required"`
+	}
+	answer, err := carbonio.QueryJSON(ctx, host, &reply, "backup", "getServices")
 	if errors.Is(err, carbonio.ErrCommandMissing) {
 		return servicesData{Community: true}, nil
 	}
-	return servicesData{Services: reply.Services}, err
+	if err != nil {
+		return servicesData{}, err
+	}
+	if reply.Services[backupModuleServiceName].Running == nil {
+		return servicesData{}, answer.Unexpected("does not say whether the module runs")
+	}
+
+	data := servicesData{Services: reply.Services}
+	if data.isStopped(backupModuleServiceName) {
+		// If the licence cannot be read, the module still counts as stopped.
+		if licence, err := carbonio.ReadLicenceWithGrants(ctx, host); err == nil {
+			grant, _ := licence.FindGrant(carbonio.BackupGrantNames...)
+			data.Unlicensed = !grant.Enabled
+		}
+	}
+	return data, nil
 }
 
 // smartScanData holds the time of the last SmartScan.
 type smartScanData struct {
 	// LastRun is the time of the last SmartScan.
-	// It is zero if the undocumented output of Carbonio's command getBackupInfo does not contain the time.
+	// It is zero if Carbonio reports none.
 	LastRun time.Time `json:"last,omitzero"`
 }
 
@@ -59,7 +78,7 @@ func observeSmartScan(ctx context.Context, host checks.Host, _ targetWithoutPara
 	var reply struct {
 		Stat struct {
 			Scan struct {
-				Last json.Number `json:"lastScan"` // Last is a Unix time in milliseconds.
+				Last json.Number `json:"lastScan" carbonio:"required"` // Last is a Unix time in milliseconds.
 			} `json:"scan"`
 		} `json:"backupStat"`
 	}
@@ -199,18 +218,19 @@ type bucketUsage struct {
 
 // observeBucketUsage returns the buckets that are configured in Carbonio, with their uses.
 func observeBucketUsage(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]bucketUsage, error) {
-	type bucket struct {
-		Name, BucketName, URL string
-		Mail                  json.RawMessage `json:"usage in powerstore volumes"`
-		Backup                json.RawMessage `json:"usage in external backup"`
+	var reply struct {
+		Values []struct {
+			Name, BucketName, URL string
+			Mail                  json.RawMessage `json:"usage in powerstore volumes" carbonio:"required"`
+			Backup                json.RawMessage `json:"usage in external backup" carbonio:"required"`
+		} `json:"values" carbonio:"required"`
 	}
-	var reply struct{ Values, Buckets []bucket }
 	if err := carbonio.DecodeBuckets(ctx, host, &reply); err != nil {
 		return nil, err
 	}
 
 	buckets := []bucketUsage{}
-	for _, entry := range append(reply.Values, reply.Buckets...) {
+	for _, entry := range reply.Values {
 		buckets = append(buckets, bucketUsage{
 			Name:   cmp.Or(entry.BucketName, entry.Name),
 			URL:    entry.URL,

@@ -2,34 +2,38 @@ package carbonio
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"carbonio-check/checks"
 )
 
-// ListBuckets returns Carbonio's list of buckets as JSON text.
+// QueryBuckets returns Carbonio's list of buckets.
 //
 // It first runs "core listBuckets". The manual of Carbonio 26.9 does not say whether that command still exists, and
 // documents "powerstore s3Connector list". So that second command is the fallback, and fromConnectors is true if the
-// output comes from the fallback. If neither command works, the output and error are those of "core listBuckets".
-func ListBuckets(ctx context.Context, host checks.Host) (output string, fromConnectors bool, err error) {
-	output, err = Run(ctx, host, "--json", "core", "listBuckets", "all")
-	_, exited := errors.AsType[*checks.ExitError](err)
-	couldNotRun := err != nil && !exited
-	if couldNotRun || strings.Contains(output, `"values"`) {
-		return output, false, err
+// answer comes from the fallback. If neither command works, the answer is that of "core listBuckets".
+func QueryBuckets(ctx context.Context, host checks.Host) (answer Answer, fromConnectors bool, err error) {
+	answer, err = Query(ctx, host, "--json", "core", "listBuckets", "all")
+	if err != nil || answer.listsBuckets() {
+		return answer, false, err
 	}
 
-	connectors, connectorsErr := Run(ctx, host, "--json", "powerstore", "s3Connector", "list")
-	if connectorsErr == nil && strings.Contains(connectors, `"values"`) {
+	connectors, err := Query(ctx, host, "--json", "powerstore", "s3Connector", "list")
+	if err == nil && connectors.listsBuckets() {
 		return connectors, true, nil
 	}
-	return output, false, err
+	return answer, false, nil
 }
 
-// DecodeBuckets runs [ListBuckets] and decodes the response.
+func (a Answer) listsBuckets() bool {
+	return a.Exit == nil && (strings.Contains(a.Output, `"values"`) || strings.Contains(a.Output, "bucketName"))
+}
+
+// DecodeBuckets runs [QueryBuckets] and decodes the response; see [Answer.Decode].
 func DecodeBuckets(ctx context.Context, host checks.Host, into any) error {
-	output, _, err := ListBuckets(ctx, host)
-	return decodeCommandResult("core listBuckets all", output, err, into)
+	answer, _, err := QueryBuckets(ctx, host)
+	if err != nil {
+		return err
+	}
+	return answer.Decode(into)
 }

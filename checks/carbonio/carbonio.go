@@ -1,13 +1,16 @@
 // Package carbonio queries an installed Carbonio for probes, through its command line and its configuration files.
 //
 // The commands run as the user zextras, so they need root, and each starts a JVM. A probe that uses them sets
-// [checks.RootForCarbonioCommands] and [checks.CarbonioCommandTimeout].
+// [checks.RootForCarbonioCommands] and [checks.CarbonioCommandTimeout]. The runner installs [WithAnswerCache], so
+// probes that need the same answer share one JVM.
+//
+// The command line of Carbonio Advanced is closed, and the form of most of its answers is only inferred. So answers are
+// read strictly: a caller names the keys that it needs (see [Answer.Decode]), and any other answer becomes a
+// [checks.UnexpectedAnswerError], never an empty list or a zero.
 package carbonio
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,6 +19,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
 var (
@@ -26,7 +30,11 @@ var (
 	ErrAppserverDown = errors.New("carbonio-appserver does not respond to the carbonio command")
 )
 
+// AppserverUnit is the service that executes the commands of Carbonio Advanced.
+const AppserverUnit = "carbonio-appserver"
+
 const (
+	commandName = "carbonio"
 	// appserverDownMessage is what the carbonio command prints if it cannot reach carbonio-appserver.
 	appserverDownMessage = "Unable to communicate with server"
 	// exitCommandNotFound is the exit status of a shell that cannot find a program.
@@ -35,9 +43,25 @@ const (
 
 var ansiEscapePattern = regexp.MustCompile("\x1b\\[[0-9;?]*[a-zA-Z]")
 
-// Run runs "carbonio ARGS" and returns its output without colour codes.
-func Run(ctx context.Context, host checks.Host, args ...string) (string, error) {
-	output, err := host.Zextras(ctx, "carbonio", args...)
+// An Answer is the result of a carbonio command that has run to its end.
+type Answer struct {
+	// Output is the standard output, without colour codes.
+	Output string
+	// Exit is nil if the exit status is 0.
+	Exit *checks.ExitError
+
+	args []string
+	host checks.Host
+}
+
+// Query runs "carbonio ARGS". It returns an error only if the command could not run, or could not reach
+// carbonio-appserver. On the Community Edition it runs only the subcommand "prov", which is the only one there.
+func Query(ctx context.Context, host checks.Host, args ...string) (Answer, error) {
+	if !slices.Contains(args, "prov") && InstalledEdition(host) == checks.EditionCommunity {
+		return Answer{}, checks.ErrNotInEdition
+	}
+
+	output, err := host.Zextras(ctx, commandName, args...)
 
 	// Remove colour codes only if there are any, because that copies the output, which can be very large: it can list
 	// all accounts of a mailstore.
@@ -45,96 +69,70 @@ func Run(ctx context.Context, host checks.Host, args ...string) (string, error) 
 		output = ansiEscapePattern.ReplaceAllString(output, "")
 	}
 
-	exitErr, failed := errors.AsType[*checks.ExitError](err)
+	exit, failed := errors.AsType[*checks.ExitError](err)
 	switch {
-	case failed && !slices.Contains(args, "prov") && isCommunityEdition(host):
-		return "", checks.ErrNotInEdition
-	case errors.Is(err, fs.ErrNotExist), failed && exitErr.Code == exitCommandNotFound:
-		return "", ErrCommandMissing
-	case strings.Contains(output, appserverDownMessage), failed && strings.Contains(exitErr.Stderr, appserverDownMessage):
-		return "", ErrAppserverDown
+	case errors.Is(err, fs.ErrNotExist), failed && exit.Code == exitCommandNotFound:
+		return Answer{}, ErrCommandMissing
+	case strings.Contains(output, appserverDownMessage), failed && strings.Contains(exit.Stderr, appserverDownMessage):
+		return Answer{}, ErrAppserverDown
+	case err != nil && !failed:
+		return Answer{}, err
 	}
-	return output, err
+	return Answer{Output: output, Exit: exit, args: args, host: host}, nil
 }
 
-// isCommunityEdition reports whether the Community Edition is installed, whose carbonio command has only the subcommand
-// "prov".
-func isCommunityEdition(host checks.Host) bool {
-	if host.Files == nil {
-		return false
+// Run is like [Query], but returns only the output. An exit status other than 0 is returned as a *[checks.ExitError].
+func Run(ctx context.Context, host checks.Host, args ...string) (string, error) {
+	answer, err := Query(ctx, host, args...)
+	if answer.Exit != nil {
+		return answer.Output, answer.Exit
 	}
-	exists, err := host.Exists(advancedEditionCLIPath)
-	return !exists && err == nil
+	return answer.Output, err
 }
 
-// A RefusedError is an error message that the carbonio command returned instead of a response.
-type RefusedError struct{ Words string }
+// QueryJSON runs "carbonio --json ARGS" and decodes its response; see [Answer.Decode].
+func QueryJSON(ctx context.Context, host checks.Host, into any, args ...string) (Answer, error) {
+	answer, err := Query(ctx, host, append([]string{"--json"}, args...)...)
+	if err != nil {
+		return answer, err
+	}
+	return answer, answer.Decode(into)
+}
 
-func (e *RefusedError) Error() string { return "carbonio: " + e.Words }
-
-// RunJSON runs "carbonio --json ARGS" and decodes its response.
-// If into is a *[json.RawMessage], a successful command need not return a response.
+// RunJSON is like [QueryJSON] for a caller that needs to test nothing but the required keys.
 func RunJSON(ctx context.Context, host checks.Host, into any, args ...string) error {
-	output, err := Run(ctx, host, append([]string{"--json"}, args...)...)
-	return decodeCommandResult(strings.Join(args, " "), output, err, into)
+	_, err := QueryJSON(ctx, host, into, args...)
+	return err
 }
 
-// decodeCommandResult decodes the output of a command that ended with runErr, and returns the most telling error.
-func decodeCommandResult(command, output string, runErr error, into any) error {
-	decodeErr := decodeResponseEnvelope(output, into)
+// Unexpected returns the error for an answer that the caller cannot use. The reason continues a sentence whose subject
+// is the command, such as "does not list brokers".
+func (a Answer) Unexpected(format string, args ...any) error {
+	// Further arguments may be long lists of accounts.
+	subcommand := xslices.Filter(a.args, func(arg string) bool { return !strings.HasPrefix(arg, "-") })
+	subcommand = subcommand[:min(len(subcommand), 2)]
 
-	// If Carbonio refused the command, prefer its error message to the less informative exit status.
-	if _, refused := errors.AsType[*RefusedError](decodeErr); refused {
-		return decodeErr
+	return &checks.UnexpectedAnswerError{
+		Reason: commandName + " " + strings.Join(subcommand, " ") + " " + fmt.Sprintf(format, args...),
+		Sample: a.sample(),
 	}
-	if runErr != nil {
-		return runErr
-	}
-	if decodeErr != nil {
-		return fmt.Errorf("carbonio %s printed no JSON that can be read: %w", command, decodeErr)
-	}
-	return nil
 }
 
-// decodeResponseEnvelope decodes the response in {"ok": true, "response": …}, and ignores any text before it.
-// If "ok" is false, it returns a *RefusedError with the text of "error" or "message".
-func decodeResponseEnvelope(output string, into any) error {
-	start := strings.Index(output, "{")
-	if start < 0 {
-		return errors.New("there is none")
-	}
-
-	var envelope struct {
-		OK       *bool           `json:"ok"`
-		Response json.RawMessage `json:"response"`
-		Message  string          `json:"message"`
-		Error    json.RawMessage `json:"error"`
-	}
-	if err := json.Unmarshal([]byte(output[start:]), &envelope); err != nil {
-		return err
-	}
-
-	if envelope.OK != nil && !*envelope.OK {
-		var details struct{ Message string }
-		// If the server's error has another structure, decoding fails and the raw JSON is quoted instead.
-		_ = json.Unmarshal(envelope.Error, &details)
-		return &RefusedError{cmp.Or(details.Message, envelope.Message, string(envelope.Error), "it gives no reason")}
-	}
-
-	if len(envelope.Response) == 0 {
-		if _, isRaw := into.(*json.RawMessage); isRaw && envelope.OK != nil {
-			return nil
-		}
-		return errors.New("it has no response")
-	}
-	return json.Unmarshal(envelope.Response, into)
-}
-
-// CommandRemedy returns a remedy that runs "carbonio ARGS" as zextras on a node.
-// It returns nil if an argument is empty or not safe for a shell.
-func CommandRemedy(node string, args ...string) checks.Remedy {
-	if !checks.IsShellSafe(args...) {
+// RequireSuccess returns an error with a sample of the answer, unless the exit status is 0.
+func (a Answer) RequireSuccess() error {
+	if a.Exit == nil {
 		return nil
 	}
-	return checks.RunOn(node, "su - zextras -c 'carbonio "+strings.Join(args, " ")+"'")
+	return &checks.UnexpectedAnswerError{Reason: a.Exit.Error(), Sample: a.sample()}
+}
+
+// AddCommandCauses returns the findings with possible causes added to those that are unknown because of
+// [ErrAppserverDown]. Otherwise one stopped service would leave many checks unknown without an explanation.
+func AddCommandCauses(findings []checks.Finding) []checks.Finding {
+	for i, finding := range findings {
+		if finding.Status == checks.Unknown && strings.Contains(finding.Message.String(), ErrAppserverDown.Error()) {
+			findings[i] = finding.CausedBy(checks.AdvancedRef(finding.Vantage), checks.UnitRef(AppserverUnit, finding.Vantage))
+		}
+	}
+	return findings
 }

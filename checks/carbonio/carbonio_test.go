@@ -21,7 +21,7 @@ func hostWithOutput(text string, err error) checks.Host {
 
 // communityHost has the carbonio command of the Community Edition, which knows only prov.
 var communityHost = checks.Host{
-	Files:   checkstest.FakeFiles(nil),
+	Files:   checkstest.FakeFiles(map[string]string{commandPath[1:]: ""}),
 	Zextras: hostWithOutput("usage: …", &checks.ExitError{Name: "carbonio", Code: 1}).Zextras,
 }
 
@@ -31,6 +31,49 @@ func TestCommunityEdition(t *testing.T) {
 	_, err = Run(t.Context(), communityHost, "core", "getAllOperations")
 	require.ErrorIs(t, err, checks.ErrNotInEdition)
 	require.Equal(t, checks.CodeNotInEdition, checks.ClassifyError(err).Code)
+}
+
+func TestCommunityEditionStartsNoJVM(t *testing.T) {
+	host := communityHost
+	host.Zextras = func(context.Context, string, ...string) (string, error) {
+		t.Error("the command was run")
+		return "", nil
+	}
+
+	_, _, err := QueryBuckets(t.Context(), host)
+	require.ErrorIs(t, err, checks.ErrNotInEdition)
+}
+
+func TestMissingKeyIsNoEmptyValue(t *testing.T) {
+	for response, wantMissing := range map[string]string{
+		`{"values":[]}`:                    "",
+		`{"values":[{"running":false}]}`:   "",
+		`{"accounts":[{"running":true}]}`:  "values",
+		`{"values":null}`:                  "values",
+		`{"values":[{"running":true},{}]}`: "running",
+		`{"values":[],"byName":{"a":{}}}`:  "running",
+	} {
+		type entry struct {
+			Running *bool `json:"running" carbonio:"required"`
+		}
+		var reply struct {
+			Values []entry `json:"values" carbonio:"required"`
+			ByName map[string]entry
+		}
+
+		err := RunJSON(t.Context(), hostWithOutput(carbonio.Output("carbonio/empty", "{}", response), nil), &reply, "a", "b")
+		if wantMissing == "" {
+			require.NoError(t, err, response)
+		} else {
+			require.EqualError(t, err, `carbonio a b printed an answer without "`+wantMissing+`"`, response)
+		}
+	}
+}
+
+func TestAttributeWithoutAValueIsNotEmpty(t *testing.T) {
+	host := hostWithOutput(carbonio.Output("carbonio/brokers", `"value"`, `"current"`), nil)
+	_, err := ReadAttribute(t.Context(), host, "brokers", "global")
+	require.EqualError(t, err, "carbonio config get lists brokers without a value")
 }
 
 func TestRunJSON(t *testing.T) {
@@ -76,7 +119,7 @@ func TestRunJSON(t *testing.T) {
 		"unexpected JSON type": {
 			hostWithOutput(carbonio.Output("carbonio/empty", "{}", "[1]"), nil),
 			0,
-			"printed no JSON that can be read",
+			`printed an unexpected type for "response"`,
 		},
 		"no response field": {hostWithOutput(`{"ok":true}`, nil), 0, "it has no response"},
 		"a failure":         {hostWithOutput("", exit), 0, "carbonio exited with status 1"},
@@ -104,6 +147,12 @@ func FuzzDecode(f *testing.F) {
 			require.True(t, json.Valid([]byte(text[strings.Index(text, "{"):])), "accepted text that is not JSON")
 		}
 	})
+}
+
+func FuzzLicence(f *testing.F) {
+	f.Add(carbonio.Output("carbonio/licence"))
+	f.Add(carbonio.Output("carbonio/licence-of-modules"))
+	f.Fuzz(func(t *testing.T, text string) { _, _ = ReadLicenceWithGrants(t.Context(), hostWithOutput(text, nil)) })
 }
 
 func TestLocalConfig(t *testing.T) {
@@ -136,13 +185,6 @@ func TestLocalConfig(t *testing.T) {
 	_, err = LocalConfig(checks.Host{Files: checkstest.DenyingFS{}}, "x")
 	require.ErrorContains(t, err, "run carbonio-check as root")
 	require.ErrorIs(t, err, fs.ErrPermission)
-}
-
-func TestRemedy(t *testing.T) {
-	require.Equal(t, "# on a\nsu - zextras -c 'carbonio core listBuckets all'",
-		CommandRemedy("a", "core", "listBuckets", "all").String())
-	require.Empty(t, CommandRemedy("a", "core", "x'; reboot"))
-	require.Empty(t, CommandRemedy("a", ""))
 }
 
 func FuzzParseServer(f *testing.F) {

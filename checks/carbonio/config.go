@@ -1,7 +1,6 @@
 package carbonio
 
 import (
-	"cmp"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -21,19 +20,31 @@ const localConfigPath = "/opt/zextras/conf/localconfig.xml"
 // "server" followed by the server's name.
 func ReadAttribute(ctx context.Context, host checks.Host, attribute string, owner ...string) (string, error) {
 	var response struct {
-		Values []struct{ Attribute, Value, InheritedValue string }
+		Values []struct {
+			Attribute             string `json:"attribute" carbonio:"required"`
+			Value, InheritedValue *string
+		} `json:"values" carbonio:"required"`
 	}
 	args := slices.Concat([]string{"config", "get"}, owner, []string{attribute})
-	if err := RunJSON(ctx, host, &response, args...); err != nil {
+	answer, err := QueryJSON(ctx, host, &response, args...)
+	if err != nil {
 		return "", err
 	}
 
 	for _, entry := range response.Values {
-		if entry.Attribute == attribute {
-			return cmp.Or(entry.Value, entry.InheritedValue), nil
+		if entry.Attribute != attribute {
+			continue
 		}
+
+		switch {
+		case entry.Value != nil && (*entry.Value != "" || entry.InheritedValue == nil):
+			return *entry.Value, nil
+		case entry.InheritedValue != nil:
+			return *entry.InheritedValue, nil
+		}
+		return "", answer.Unexpected("lists %s without a value", attribute)
 	}
-	return "", fmt.Errorf("carbonio config get does not list %s", attribute)
+	return "", answer.Unexpected("does not list %s", attribute)
 }
 
 // HasZooKeeper reports whether the node's Kafka keeps its metadata in ZooKeeper, as it did up to Carbonio 25.6.
@@ -88,34 +99,49 @@ func LocalConfig(host checks.Host, key string) (string, error) {
 
 // EnabledServices returns the values of zimbraServiceEnabled that LDAP has for this node: "mta", "antivirus".
 func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
-	output, err := ServerAttributes(ctx, host)
+	answer, err := queryServer(ctx, host)
 	if err != nil {
 		return nil, err
 	}
-	return parseEnabledServices(output)
+
+	services, hasServer := parseEnabledServices(answer.Output)
+	if !hasServer {
+		return nil, answer.Unexpected("printed no server")
+	}
+	return services, nil
 }
 
 // ServerAttributes returns the output of "carbonio prov gs" for this node, with zimbraServiceEnabled and the
 // given attributes.
 func ServerAttributes(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
+	answer, err := queryServer(ctx, host, attributes...)
+	return answer.Output, err
+}
+
+func queryServer(ctx context.Context, host checks.Host, attributes ...string) (Answer, error) {
 	server, err := LocalConfig(host, "zimbra_server_hostname")
 	if err != nil {
-		return "", err
+		return Answer{}, err
 	}
-	return Run(ctx, host, append([]string{"prov", "-l", "gs", server, "zimbraServiceEnabled"}, attributes...)...)
+
+	answer, err := Query(ctx, host, append([]string{"prov", "-l", "gs", server, "zimbraServiceEnabled"}, attributes...)...)
+	if err != nil {
+		return answer, err
+	}
+	return answer, answer.RequireSuccess()
 }
 
 var enabledServicePattern = regexp.MustCompile(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)
 
 // parseEnabledServices returns the services in the output of "carbonio prov gs", which starts with "# name HOST".
-func parseEnabledServices(output string) ([]string, error) {
+func parseEnabledServices(output string) (services []string, hasServer bool) {
 	if !strings.Contains("\n"+output, "\n# name ") {
-		return nil, errors.New("carbonio prov gs printed no server")
+		return nil, false
 	}
 
-	services := []string{}
+	services = []string{}
 	for _, match := range enabledServicePattern.FindAllStringSubmatch(output, -1) {
 		services = append(services, match[1])
 	}
-	return services, nil
+	return services, true
 }

@@ -6,6 +6,8 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 )
 
 // Deprecated: Use [ErrCommandMissing].
@@ -24,6 +26,15 @@ func Buckets(ctx context.Context, host checks.Host, into any) error {
 	return DecodeBuckets(ctx, host, into)
 }
 
+// Deprecated: Use [QueryBuckets].
+func ListBuckets(ctx context.Context, host checks.Host) (text string, connectors bool, err error) {
+	answer, connectors, err := QueryBuckets(ctx, host)
+	if answer.Exit != nil {
+		err = answer.Exit
+	}
+	return answer.Output, connectors, err
+}
+
 // Deprecated: Use [ReadAttribute].
 func Config(ctx context.Context, host checks.Host, attribute string, of ...string) (string, error) {
 	return ReadAttribute(ctx, host, attribute, of...)
@@ -37,8 +48,13 @@ func Postfix(ctx context.Context, host checks.Host, names ...string) (map[string
 // Deprecated: Use [RelayHost].
 func Relay(host checks.Host) (setting, value string, err error) { return RelayHost(host) }
 
-// Deprecated: Use [CommandRemedy].
-func Remedy(node string, words ...string) checks.Remedy { return CommandRemedy(node, words...) }
+// Deprecated: Use [checks.Fixf] and [fix.AsZextras].
+func Remedy(node string, words ...string) checks.Remedy {
+	if !shell.IsPlain(words...) {
+		return nil
+	}
+	return checks.Remedy{}.RunOn(node, "%s", fix.AsZextras("carbonio %s", words))
+}
 
 // Deprecated: Use [ServerAttributes].
 func Server(ctx context.Context, host checks.Host, attributes ...string) (string, error) {

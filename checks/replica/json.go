@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 )
@@ -38,37 +37,4 @@ func (b *lenientBool) UnmarshalJSON(raw []byte) error {
 		return fmt.Errorf("%s is neither true nor false", checks.TruncateErrorDetail(string(raw)))
 	}
 	return nil
-}
-
-// licenceQuantity is a number in a licence, which Carbonio writes as 99, "99" or "unlimited".
-type licenceQuantity int
-
-// UnmarshalJSON decodes the quantity. Anything that is not a number becomes 0.
-func (q *licenceQuantity) UnmarshalJSON(raw []byte) error {
-	value, _ := strconv.Atoi(strings.Trim(string(raw), `"`))
-	*q = licenceQuantity(value)
-	return nil
-}
-
-// licenceDate is a date in a licence, which Carbonio writes as a Unix time in milliseconds or as text.
-type licenceDate time.Time
-
-// UnmarshalJSON decodes the date. The end of a perpetual licence is empty, null or 0, and gives the zero time.
-func (d *licenceDate) UnmarshalJSON(raw []byte) error {
-	text := strings.Trim(string(raw), `"`)
-	if text == "" || text == "0" || text == "null" {
-		return nil
-	}
-
-	if millis, err := strconv.ParseInt(text, 10, 64); err == nil && millis > 0 {
-		*d = licenceDate(time.UnixMilli(millis).UTC())
-		return nil
-	}
-	for _, layout := range []string{time.RFC3339, time.DateTime, time.DateOnly} {
-		if date, err := time.Parse(layout, text); err == nil {
-			*d = licenceDate(date)
-			return nil
-		}
-	}
-	return fmt.Errorf("%q is no date that is known", checks.TruncateErrorDetail(text))
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 )
 
@@ -31,10 +32,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		}
 	}
 
+	replicated := countReplicatedAccounts(observations)
 	for result := range licenceProbe.Results(observations) {
 		if !replicationOff[result.Vantage] {
 			findings = append(findings,
-				downgradeIfReplicationUncertain(judgeLicence(scope, result), result, intentUnknown))
+				downgradeIfReplicationUncertain(judgeLicence(scope, result, replicated), result, intentUnknown))
 		}
 	}
 	for result := range replicationServiceProbe.Results(observations) {
@@ -60,7 +62,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range activateScriptProbe.Results(observations) {
 		findings = append(findings, judgeActivateScript(scope, result)...)
 	}
-	return findings, nil
+	return carbonio.AddCommandCauses(findings), nil
 }
 
 // downgradeIfReplicationUncertain turns a failure into an unknown finding if the probing node cannot tell whether the
@@ -86,8 +88,24 @@ func skipReplicationChecks(result brokersResult) []checks.Finding {
 	return findings
 }
 
-// judgeLicence returns a finding on whether the licence is valid, includes replication, and does not end soon.
-func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) checks.Finding {
+// countReplicatedAccounts returns the number of accounts with a replica on all mailstores that were probed.
+func countReplicatedAccounts(observations checks.Observations) int {
+	// With --of, several nodes report the same mailstore.
+	byMailstore := map[string]int{}
+	for result := range accountsProbe.Results(observations) {
+		data, _ := result.Data()
+		byMailstore[result.Target.Name] = max(byMailstore[result.Target.Name], data.Replicated)
+	}
+
+	total := 0
+	for _, count := range byMailstore {
+		total += count
+	}
+	return total
+}
+
+// judgeLicence returns a finding on whether the licence is valid and covers the replicated accounts.
+func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, licenceData], replicated int) checks.Finding {
 	target := result.Target.Name
 	licence, ok := result.Data()
 	if !ok {
@@ -97,20 +115,27 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 	hasEndDate := !licence.Ends.IsZero()
 	daysLeft := int(licence.Ends.Sub(result.At) / (24 * time.Hour))
 
+	warnsOfTerms := !result.Target.Ask.OnlyReplication
+
 	switch {
 	case licence.Expired, hasEndDate && licence.Ends.Before(result.At):
-		return licenceCheck.Fail(result, target, "the licence has expired").Got("%s", licence.formatEndDate())
+		return licenceCheck.Fail(result, target, "the licence has expired").
+			Got("%s", licence.formatEndDate()).
+			CausedBy(checks.LicenceRef())
 	case licence.NotYetValid:
-		return licenceCheck.Fail(result, target, "the licence is not valid yet")
+		return licenceCheck.Fail(result, target, "the licence is not valid yet").CausedBy(checks.LicenceRef())
 	case licence.Included == nil || !*licence.Included:
 		return licenceCheck.Fail(result, target, "the licence does not include the replication of mailboxes").
 			Got("a licence of type %q without %s", licence.Type, replicationFeatureName).
 			Want("%s enabled", replicationFeatureName)
 
-	case licence.Seats > 0 && licence.Accounts > licence.Seats:
+	case licence.Quantity > 0 && replicated > licence.Quantity:
+		return licenceCheck.Warn(result, target,
+			"%d accounts have a replica, but the licence covers the replication of %d", replicated, licence.Quantity)
+	case warnsOfTerms && licence.Seats > 0 && licence.Accounts > licence.Seats:
 		return licenceCheck.Warn(result, target,
 			"there are %d accounts, and the licence is for %d", licence.Accounts, licence.Seats)
-	case hasEndDate && daysLeft < licenceExpiryWarnSetting.Value(scope):
+	case warnsOfTerms && hasEndDate && daysLeft < carbonio.LicenceWarnDaysSetting.Value(scope):
 		return licenceCheck.Warn(result, target, "the licence expires in %d days", daysLeft).
 			Got("%s", licence.formatEndDate())
 

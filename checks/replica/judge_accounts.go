@@ -52,7 +52,8 @@ func judgeAccounts(result accountsResult) checks.Finding {
 		}
 	case data.LDAPError != "":
 		return accountReplicasCheck.Unknown(result, mailstore,
-			"could not check which accounts have no replica: the directory did not list them: %s", data.LDAPError)
+			"could not check which accounts have no replica: the directory did not list them: %s", data.LDAPError).
+			WithAnswerSample(data.LDAPSample)
 	case data.Accounts == 0:
 		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
 	case data.Replicated == 0:
@@ -141,7 +142,8 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	if count == 0 {
 		if data.LDAPError != "" {
 			return orphanedReplicasCheck.Unknown(result, mailstore,
-				"could not check which accounts exist: the directory did not list them: %s", data.LDAPError)
+				"could not check which accounts exist: the directory did not list them: %s", data.LDAPError).
+				WithAnswerSample(data.LDAPSample)
 		}
 		return orphanedReplicasCheck.Pass(result, mailstore,
 			"every replica belongs to an account on %s, and is on a mailstore", mailstore)

@@ -192,13 +192,13 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 	return judgeMailstoreMissingInConsul(result, habeat)
 }
 
-// isFullMailstoreName reports whether name is fully qualified and, if there is an inventory, one of its mailstores.
+// isFullMailstoreName reports whether name is fully qualified and, if all mailstores are known, one of them.
 func isFullMailstoreName(scope checks.Scope, name string) bool {
-	inInventory := slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore),
+	isListed := slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore),
 		func(node platform.Node) bool {
 			return strings.EqualFold(node.Name, name)
 		})
-	return platform.IsValidFQDN(name) && (inInventory || scope.Topology.Inventory == nil)
+	return platform.IsValidFQDN(name) && (isListed || !scope.Topology.KnowsAllNodesWith(platform.ComponentMailstore))
 }
 
 // judgeInvalidWatchedHostname returns the failure for a habeat configuration whose watched host is not a mailstore's

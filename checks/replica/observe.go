@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -15,13 +14,8 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// These are the three names under which a licence may list mailbox replication: as an add-on (new licences), as a
-// feature, or as a module (old licences).
-const (
-	replicationAddonName   = "replica_addon"
-	replicationFeatureName = "ha_basic"
-	replicationModuleName  = "ZxHA"
-)
+// replicationFeatureName is the name under which the manual tells administrators to look for replication in the licence.
+const replicationFeatureName = "ha_basic"
 
 const (
 	maxBrokers = 32
@@ -43,57 +37,26 @@ type licenceData struct {
 	Seats       int       `json:"seats"`
 }
 
-// observeLicence returns the licence, and registers its token as a secret so that it appears in no output.
-func observeLicence(ctx context.Context, host checks.Host, _ targetWithoutParams) (licenceData, error) {
-	var reply struct {
-		Type, AuthenticationToken   string
-		Expired, NotYetValid        bool
-		DateEnd                     licenceDate
-		AccountCount, LicensedUsers licenceQuantity
-		Features                    []struct {
-			Name     string
-			Quantity licenceQuantity
-			Enabled  bool
-		}
-		Editions []struct {
-			Name     string
-			Quantity licenceQuantity
-		}
-		Modules map[string]struct {
-			Quantity licenceQuantity
-			Licensed bool
-		}
-	}
-	err := carbonio.RunJSON(ctx, host, &reply, "core", "getLicenseInfo")
-	host.RegisterSecret(reply.AuthenticationToken)
+// observeLicence returns the parts of the licence that replication depends on.
+func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[licenceParams]) (licenceData, error) {
+	licence, err := carbonio.ReadLicenceWithGrants(ctx, host)
 	if err != nil {
 		return licenceData{}, err
 	}
 
-	licence := licenceData{
-		Type:        reply.Type,
-		Expired:     reply.Expired,
-		NotYetValid: reply.NotYetValid,
-		Ends:        time.Time(reply.DateEnd),
-		Accounts:    int(reply.AccountCount),
-		Seats:       int(reply.LicensedUsers),
+	data := licenceData{
+		Type:        licence.Type,
+		Expired:     licence.Expired,
+		NotYetValid: licence.NotYetValid,
+		Ends:        licence.Ends,
+		Accounts:    licence.Accounts,
+		Seats:       licence.Seats,
 	}
-
-	for _, edition := range reply.Editions {
-		// Carbonio's admin panel treats an add-on as active if its quantity is positive.
-		if edition.Name == replicationAddonName && edition.Quantity > 0 {
-			licence.Included, licence.Quantity = new(true), int(edition.Quantity)
-		}
+	if grant, found := licence.FindGrant(carbonio.ReplicationGrantNames...); found {
+		data.Included = &grant.Enabled
+		data.Quantity = grant.Quantity
 	}
-	if module, ok := reply.Modules[replicationModuleName]; ok {
-		licence.Included, licence.Quantity = &module.Licensed, int(module.Quantity)
-	}
-	for _, feature := range reply.Features {
-		if feature.Name == replicationFeatureName {
-			licence.Included, licence.Quantity = &feature.Enabled, int(feature.Quantity)
-		}
-	}
-	return licence, nil
+	return data, nil
 }
 
 // replicationServiceData is the state of the replication service on one mailstore.
@@ -113,13 +76,14 @@ func observeReplicationService(
 			StartError string `json:"could_not_start_because"`
 		} `json:"services"`
 	}
-	if err := carbonio.RunJSON(ctx, host, &reply, target.Ask.Command, "getServices"); err != nil {
+	answer, err := carbonio.QueryJSON(ctx, host, &reply, target.Ask.Command, "getServices")
+	if err != nil {
 		return replicationServiceData{}, err
 	}
 
 	module := reply.Services["module"]
 	if module.Running == nil {
-		return replicationServiceData{}, fmt.Errorf("carbonio %s getServices does not say whether its module runs", target.Ask.Command)
+		return replicationServiceData{}, answer.Unexpected("does not say whether its module runs")
 	}
 	return replicationServiceData{
 		Running:    *module.Running,
@@ -201,20 +165,22 @@ func countGlobalAdministrators(ctx context.Context, host checks.Host, _ targetWi
 
 // searchLDAPAccounts returns the set of accounts and resources that match an LDAP filter, in lower case.
 func searchLDAPAccounts(ctx context.Context, host checks.Host, filter string) (map[string]bool, error) {
-	output, err := carbonio.Run(ctx, host, "prov", "-l", "sa", filter, "types", "accounts,resources")
+	answer, err := carbonio.Query(ctx, host, "prov", "-l", "sa", filter, "types", "accounts,resources")
 	if err != nil {
+		return nil, err
+	}
+	if err := answer.RequireSuccess(); err != nil {
 		return nil, err
 	}
 
 	names := map[string]bool{}
-	for line := range strings.Lines(strings.ToLower(output)) {
+	for line := range strings.Lines(strings.ToLower(answer.Output)) {
 		name := strings.TrimSpace(line)
 		if name == "" {
 			continue
 		}
 		if !strings.Contains(name, "@") || strings.ContainsAny(name, " \t") {
-			return nil, errors.New(
-				"carbonio prov sa printed something else than accounts: " + checks.TruncateErrorDetail(name))
+			return nil, answer.Unexpected("printed something else than accounts: %s", checks.TruncateErrorDetail(name))
 		}
 		names[name] = true
 	}

@@ -65,6 +65,8 @@ type accountsData struct {
 	// LDAPError is the error from listing the accounts in LDAP.
 	// If it is set, the probe could not find out which accounts lack a replica.
 	LDAPError string `json:"unlisted,omitempty"`
+	// LDAPSample describes the answer behind LDAPError, if it was not understood.
+	LDAPSample string `json:"unlisted_sample,omitempty"`
 }
 
 // problemAccount is an account with its worst replication problem.
@@ -84,25 +86,34 @@ type replicaPosition struct{ sequence, item lenientInt }
 
 // accountStatus is one account in the output of Carbonio's command getAccountStatus.
 type accountStatus struct {
-	Name     string          `json:"accountName"`
+	Name     string          `json:"accountName" carbonio:"required"`
 	ID       string          `json:"accountId"`
-	Paused   lenientBool     `json:"paused"`
-	Sequence lenientInt      `json:"sequence"`
-	Replicas []replicaStatus `json:"replicas"`
+	Paused   *lenientBool    `json:"paused" carbonio:"required"`
+	Sequence *lenientInt     `json:"sequence" carbonio:"required"`
+	Replicas []replicaStatus `json:"replicas" carbonio:"required"`
 }
 
 // replicaStatus is one replica in the output of Carbonio's command getAccountStatus.
 type replicaStatus struct {
-	Destination string       `json:"destination"`
-	Available   *lenientBool `json:"available"`
+	Destination string       `json:"destination" carbonio:"required"`
+	Available   *lenientBool `json:"available" carbonio:"required"`
 	Connected   *lenientBool `json:"canConnectToKafka"`
-	Priority    lenientInt   `json:"priority"`
-	Sequence    lenientInt   `json:"sequence"`
+	Priority    *lenientInt  `json:"priority"`
+	Sequence    *lenientInt  `json:"sequence"`
 	Item        lenientInt   `json:"itemId"`
 }
 
+// position returns the replica's progress. An unavailable replica need not have a sequence number.
 func (r replicaStatus) position() replicaPosition {
-	return replicaPosition{sequence: r.Sequence, item: r.Item}
+	position := replicaPosition{item: r.Item}
+	if r.Sequence != nil {
+		position.sequence = *r.Sequence
+	}
+	return position
+}
+
+func (r replicaStatus) hasSamePriorityAs(other replicaStatus) bool {
+	return r.Priority != nil && other.Priority != nil && *r.Priority == *other.Priority
 }
 
 // observeAccounts compares the replicas that Carbonio lists for a mailstore with its accounts in LDAP, and returns
@@ -127,6 +138,7 @@ func observeAccounts(ctx context.Context, host checks.Host, target checks.Target
 	data := accountsData{Problems: map[replicaProblem]int{}}
 	if ldapErr != nil {
 		data.LDAPError = checks.ClassifyError(ldapErr).String()
+		data.LDAPSample = checks.ClassifyError(ldapErr).Sample
 		inLDAP = nil
 	}
 
@@ -160,20 +172,22 @@ func listMailstoreAccounts(
 }
 
 // fetchAccountStatuses runs Carbonio's command getAccountStatus with a selector, "mailHost" or "accounts", and returns
-// the accounts. If it returns no error, the field Available of every replica is non-nil.
+// the accounts.
 func fetchAccountStatuses(
 	ctx context.Context, host checks.Host, subcommand, selector, value string,
 ) ([]accountStatus, error) {
 	var reply struct {
-		Values []accountStatus `json:"values"`
+		Values []accountStatus `json:"values" carbonio:"required"`
 	}
-	if err := carbonio.RunJSON(ctx, host, &reply, subcommand, "getAccountStatus", selector, value); err != nil {
+	answer, err := carbonio.QueryJSON(ctx, host, &reply, subcommand, "getAccountStatus", selector, value)
+	if err != nil {
 		return nil, err
 	}
 
+	lacksSequence := func(replica replicaStatus) bool { return bool(*replica.Available) && replica.Sequence == nil }
 	for _, account := range reply.Values {
-		if slices.ContainsFunc(account.Replicas, func(replica replicaStatus) bool { return replica.Available == nil }) {
-			return nil, fmt.Errorf("carbonio %s getAccountStatus does not say whether replicas are available", subcommand)
+		if slices.ContainsFunc(account.Replicas, lacksSequence) {
+			return nil, answer.Unexpected(`printed an available replica without "sequence"`)
 		}
 	}
 	return reply.Values, nil
@@ -226,11 +240,11 @@ func (p accountsParams) classifyReplica(
 		return problemUnavailable
 	case replica.Connected != nil && !bool(*replica.Connected):
 		return problemNoKafka
-	case bool(account.Paused):
+	case bool(*account.Paused):
 		return problemPaused
 	case account.replicaLag(replica) > int64(p.MaxLag):
 		return problemStalled
-	case slices.ContainsFunc(earlier, func(other replicaStatus) bool { return other.Priority == replica.Priority }):
+	case slices.ContainsFunc(earlier, replica.hasSamePriorityAs):
 		return problemEqualPriority
 	}
 	return ""
@@ -239,13 +253,14 @@ func (p accountsParams) classifyReplica(
 // replicaLag returns the number of changes that a replica is behind the account. It returns 0 while the account's or
 // the replica's mailstore is down, because Carbonio then reports that mailstore's sequence number as 0.
 func (a accountStatus) replicaLag(replica replicaStatus) int64 {
-	if replica.Sequence <= 0 {
+	sequence := replica.position().sequence
+	if sequence <= 0 {
 		return 0
 	}
-	return int64(max(a.Sequence-replica.Sequence, 0))
+	return int64(max(*a.Sequence-sequence, 0))
 }
 
-// isPossibleMailstore reports whether the inventory lists the destination as a mailstore, or there is no inventory.
+// isPossibleMailstore reports whether the destination is one of the mailstores, or they are not known.
 func (p accountsParams) isPossibleMailstore(destination string) bool {
 	return len(p.Mailstores) == 0 ||
 		slices.ContainsFunc(p.Mailstores, func(mailstore string) bool {

@@ -55,6 +55,9 @@ func TestObserveLicence(t *testing.T) {
 			output: carbonio.Output("carbonio/licence-of-modules"),
 			want:   `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
 		},
+		{output: licenceWith("ha_basic", "mail_replica", "replica_addon", "other"), want: wantComplete},
+		{output: licenceWith("features", "rights", "editions", "plans"), want: "carbonio core getLicenseInfo lists no features"},
+		{output: carbonio.Output("carbonio/empty"), want: `carbonio core getLicenseInfo printed an answer without "type"`},
 		{output: licenceWith("ha_basic", "other"), want: wantComplete},
 		{
 			output: licenceWith("ha_basic", "other", `addon","quantity":"1000"`, `addon","quantity":"0"`),
@@ -73,7 +76,7 @@ func TestObserveLicence(t *testing.T) {
 			Learned: func(s string) { learned = append(learned, s) },
 		}
 
-		got := observeAsJSON(t, licenceProbe, host, checks.Target[checks.NoParams]{})
+		got := observeAsJSON(t, licenceProbe, host, checks.Target[licenceParams]{})
 		require.Equal(t, test.want, got)
 
 		if test.want == wantComplete {
@@ -252,12 +255,20 @@ func TestObserveAccounts(t *testing.T) {
 		"LDAP is down": {
 			first:     withReplicas(replicaJSON(mbox2, true, true, 10, 5000)),
 			addresses: "ERROR: service.FAILURE (system failure)",
-			want:      `{"accounts":1,"replicated":1,"unlisted":"carbonio prov sa printed something else than accounts: error: service.failure (system failure)"}`,
+			want: `{"accounts":1,"replicated":1,` +
+				`"unlisted":"carbonio prov sa printed something else than accounts: error: service.failure (system failure)",` +
+				`"unlisted_sample":"# real: carbonio prov -l sa (zimbraMailHost=host.example.com) types accounts,resources, ` +
+				`exit status 0, first lines\nERROR: service.FAILURE (system failure)"}`,
+		},
+		"an available replica without its position": {
+			first:     withReplicas(`{"destination":"mbox2.example.com","available":true}`),
+			addresses: ann,
+			want:      `carbonio MailReplica getAccountStatus printed an available replica without "sequence"`,
 		},
 		"an unknown output format": {
 			first:     withReplicas(`{"destination":"mbox2.example.com"}`),
 			addresses: ann,
-			want:      "carbonio MailReplica getAccountStatus does not say whether replicas are available",
+			want:      `carbonio MailReplica getAccountStatus printed an answer without "available"`,
 		},
 	}
 
@@ -278,6 +289,30 @@ func TestObserveAccounts(t *testing.T) {
 
 	require.Equal(t, "x)(uid=* is no name of a mailstore",
 		observeAsJSON(t, accountsProbe, checks.Host{}, checks.Target[accountsParams]{Name: "x)(uid=*"}))
+}
+
+func TestAccountsUnderAnotherKeyAreNotMissing(t *testing.T) {
+	host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{
+		"carbonio --json ha getAccountStatus mailHost " + mbox1: carbonio.Output("carbonio/list", "values", "accounts"),
+	})}
+
+	require.Equal(t, `carbonio ha getAccountStatus printed an answer without "values"`,
+		observeAsJSON(t, accountsProbe, host, checks.Target[accountsParams]{Name: mbox1, Ask: accountsParams{Command: "ha"}}))
+}
+
+func TestDiscoveredMailstores(t *testing.T) {
+	scope := checkstest.Scope(checkstest.Node(mbox1, "10.0.0.21", platform.ComponentMailstore))
+	scope.Topology.Inventory = nil
+	scope.Topology.Discovery = &platform.Discovery{}
+	require.True(t, platformMayReplicate(scope), "other mailstores may exist while LDAP cannot be read")
+
+	scope.Topology.Discovery.KnownComponents = []platform.Component{platform.ComponentMailstore}
+	require.False(t, platformMayReplicate(scope), "a single mailstore replicates nothing")
+
+	scope.Topology.Nodes = append(scope.Topology.Nodes, checkstest.Node(mbox2, "10.0.0.22", platform.ComponentMailstore))
+	targets, err := accountTargets(scope, checks.Host{})
+	require.NoError(t, err)
+	require.Equal(t, []string{mbox1, mbox2}, targets[0].Ask.Mailstores)
 }
 
 // Account names are personal data, so only the worst accounts are kept. The order of the input does not matter.
@@ -451,7 +486,7 @@ func FuzzParse(f *testing.F) {
 		raw, err := json.Marshal(word)
 		require.NoError(t, err)
 
-		for _, into := range []json.Unmarshaler{new(licenceDate), new(lenientInt), new(lenientBool)} {
+		for _, into := range []json.Unmarshaler{new(lenientInt), new(lenientBool)} {
 			_ = into.UnmarshalJSON(raw)
 		}
 	})

@@ -11,6 +11,7 @@ package replica
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
 	"carbonio-check/platform"
 )
 
@@ -18,7 +19,7 @@ import (
 var Module = &checks.Module{
 	Name:        "replica",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{targetMailstoreSetting, maxLagSetting, licenceExpiryWarnSetting},
+	Settings:    []checks.AnySetting{targetMailstoreSetting, maxLagSetting, carbonio.LicenceWarnDaysSetting},
 	Judge:       judge,
 	Conclude:    concludePromotability,
 	RemedyScope: checks.RemedyInCluster,
@@ -45,21 +46,12 @@ var maxLagSetting = &checks.Setting[int]{
 	Within:  checks.Between(0, 1_000_000_000),
 }
 
-var licenceExpiryWarnSetting = &checks.Setting[int]{
-	Key:     "policy.licence_days",
-	Default: 30,
-	Unit:    "days",
-	Doc:     "How many days before the end of the licence there is a warning.",
-	Sources: []platform.Source{platform.SourcePolicy},
-	Within:  checks.Between(0, 3650),
-}
-
 var (
-	licenceProbe = &checks.LocalProbe[licenceData]{
+	licenceProbe = &checks.Probe[licenceParams, licenceData]{
 		Kind:    "licence",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: platformWideTargetFunc("licence"),
+		Targets: licenceTargets,
 		Observe: observeLicence,
 		Certain: checks.AlwaysConclusive[licenceData],
 	}
@@ -112,9 +104,9 @@ var (
 
 var licenceCheck = &checks.Check{
 	ID:     "replica.licence",
-	Title:  "The licence includes the replication of mailboxes, and does not end soon",
+	Title:  "The licence includes the replication of mailboxes, for every account that has a replica",
 	Why:    "Without it the service that replicates does not start, and no replica can be promoted.",
-	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -A2",
+	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -e mail_replica -A2",
 	Remedy: checks.Fixf("Extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"),
@@ -122,7 +114,7 @@ var licenceCheck = &checks.Check{
 	},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,
-	Probes:     []checks.AnyProbe{licenceProbe, brokersProbe},
+	Probes:     []checks.AnyProbe{licenceProbe, accountsProbe, brokersProbe},
 }
 
 var brokersCheck = &checks.Check{
@@ -143,7 +135,7 @@ var brokersCheck = &checks.Check{
 }
 
 var replicationServiceCheck = &checks.Check{
-	ID:    "replica.service",
+	ID:    checks.ReplicaServiceID,
 	Title: "The service that replicates mailboxes runs on this mailstore",
 	Why: "While it is stopped, the changes of this mailstore's accounts reach no replica, and none of the " +
 		"replicas that it holds can be promoted.",

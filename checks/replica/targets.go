@@ -12,16 +12,34 @@ import (
 
 type targetWithoutParams = checks.Target[checks.NoParams]
 
-// platformMayReplicate reports whether the platform has Kafka and at least two mailstores.
-// Without an inventory it returns true, and Carbonio's own configuration later shows whether replication is set up.
+// platformMayReplicate reports whether the platform may have Kafka and at least two mailstores.
+// Only an inventory rules out Kafka. Without one, Carbonio's own configuration later shows whether replication is set up.
 func platformMayReplicate(scope checks.Scope) bool {
 	topology := scope.Topology
-	return topology.Inventory == nil ||
-		len(topology.NodesWith(platform.ComponentMailstore)) > 1 && len(topology.NodesWith(platform.ComponentKafka)) > 0
+	if topology.KnowsAllNodesWith(platform.ComponentMailstore) && len(topology.NodesWith(platform.ComponentMailstore)) < 2 {
+		return false
+	}
+	return topology.Inventory == nil || len(topology.NodesWith(platform.ComponentKafka)) > 0
+}
+
+// licenceParams tells the judge of the licence which warnings it must give itself.
+type licenceParams struct {
+	// OnlyReplication is set if advanced.licence is selected too, which warns of the licence's end and of its seats.
+	OnlyReplication bool `json:"only_replication,omitempty"`
+}
+
+// licenceTargets returns the licence as the only target, or none if the platform cannot replicate mailboxes.
+func licenceTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[licenceParams], error) {
+	if !platformMayReplicate(scope) {
+		return nil, nil
+	}
+
+	params := licenceParams{OnlyReplication: scope.IsSelected(checks.AdvancedLicenceID)}
+	return []checks.Target[licenceParams]{{Name: "licence", Ask: params}}, nil
 }
 
 // platformWideTargetFunc returns a function that lists what a probe examines, for something that all mailstores share,
-// such as the licence. The list has a single item with the given name. It is empty if the platform cannot replicate
+// such as the brokers. The list has a single item with the given name. It is empty if the platform cannot replicate
 // mailboxes.
 func platformWideTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWithoutParams, error) {
 	return func(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
@@ -63,7 +81,7 @@ type accountsParams struct {
 	Command string `json:"command"`
 	// MaxLag is the number of changes that a replica may be behind.
 	MaxLag int `json:"lag"`
-	// Mailstores lists all mailstores of the inventory. It is empty if there is no inventory.
+	// Mailstores lists all mailstores of the platform. It is empty if they are not all known.
 	Mailstores []string `json:"mailstores,omitempty"`
 }
 
@@ -78,7 +96,7 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 	}
 
 	params := accountsParams{Command: replicaSubcommand(scope), MaxLag: maxLagSetting.Value(scope)}
-	if scope.Topology.Inventory != nil {
+	if scope.Topology.KnowsAllNodesWith(platform.ComponentMailstore) {
 		params.Mailstores = xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore),
 			func(n platform.Node) string {
 				return n.Name

@@ -36,11 +36,12 @@ func TestParseBuckets(t *testing.T) {
 			bothBuckets,
 			append(accessKeys, accessKeys...),
 		},
-		"text before the JSON":       {"Loading\n" + carbonio.Output("carbonio/buckets"), bothBuckets[:1], accessKeys},
-		"none":                       {carbonio.JSONListing(), nil, nil},
-		"nothing":                    {"", nil, nil},
-		"text that is not a listing": {"Unable to connect\n", nil, nil},
-		"an error in JSON":           {carbonio.Output("carbonio/refused"), nil, nil},
+		"text before the JSON":              {"Loading\n" + carbonio.Output("carbonio/buckets"), bothBuckets[:1], accessKeys},
+		"none":                              {carbonio.JSONListing(), nil, nil},
+		"text that is empty":                {"", nil, nil},
+		"text that is not a listing":        {"Unable to connect\n", nil, nil},
+		"text that is JSON of another form": {carbonio.Output("carbonio/buckets", "bucketName", "title"), nil, accessKeys},
+		"an error in JSON":                  {carbonio.Output("carbonio/refused"), nil, nil},
 		"a command for a UUID, in JSON": {
 			carbonio.Output("carbonio/buckets", sampleUUID, "$(reboot)"),
 			nil,
@@ -112,7 +113,7 @@ func TestObserveCarbonio(t *testing.T) {
 		volumesCommand = "carbonio --json powerstore getAllVolumes"
 	)
 
-	listing := carbonio.Output("carbonio/buckets", "carbonio-ha", "hsm", "powerstore", "other")
+	listing := carbonio.Output("carbonio/buckets", "carbonio-ha", "hsm", `[{"server":"mbox1.example.com","volume":"centralized-ha"},{"server":"mbox2.example.com","volume":"centralized-ha"}]`, `"unused"`)
 	connectionOK := carbonio.Output("carbonio/connection-ok")
 	volumes := carbonio.Output("carbonio/volumes")
 
@@ -151,7 +152,8 @@ func TestObserveCarbonio(t *testing.T) {
 			}, map[string]*checks.ExitError{testCommand: {Name: "carbonio", Code: 3}}),
 			want: `{"buckets":[{"uuid":"` + sampleUUID +
 				`","name":"hsm","test":{"ok":false,"exit":3,"output":"connection ok"}}],` +
-				`"unread":"getAllVolumes printed no JSON"}`,
+				`"unread":"carbonio powerstore getAllVolumes printed no JSON",` +
+				`"volumes_sample":"# real: carbonio --json powerstore getAllVolumes, exit status 0, first lines\n?"}`,
 		},
 		"not the exact success message": {
 			host: fakeCarbonioHost(map[string]string{
@@ -160,14 +162,17 @@ func TestObserveCarbonio(t *testing.T) {
 				volumesCommand: volumes,
 			}, nil),
 			want: `{"buckets":[{"uuid":"` + sampleUUID +
-				`","name":"hsm","test":{"ok":false,"exit":0,"output":"connection ok?"}}],` +
+				`","name":"hsm","test":{"ok":false,"exit":0,"output":"connection ok?",` +
+				`"unseen":"carbonio core testS3Connection reported neither a success nor a failure",` +
+				`"sample":"# real: carbonio core testS3Connection ` + sampleUUID + `, exit status 0, first lines\nconnection ok?"}}],` +
 				`"primaries":[{"name":"centralized-ha","current":true,"centralized":true,"store":"S3"}]}`,
 		},
 		"the service is down": {
 			host: fakeCarbonioHost(map[string]string{}, map[string]*checks.ExitError{
 				listCommand: {Name: "carbonio", Code: 1, Stderr: "Unable to connect"},
 			}),
-			want: `{"unlisted":"carbonio exited with status 1: Unable to connect"}`,
+			want: `{"unlisted":"carbonio exited with status 1: Unable to connect",` +
+				`"list_sample":"# real: carbonio --json core listBuckets all, exit status 1, first lines\nUnable to connect"}`,
 		},
 		"no carbonio command": {
 			host:    fakeCarbonioHost(nil, nil),

@@ -1,6 +1,9 @@
 package s3
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+)
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var buckets []bucketResult
@@ -27,5 +30,5 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range benchmarkProbe.Results(observations) {
 		findings = append(findings, judgeBenchmark(BenchmarkLimits(scope), result)...)
 	}
-	return findings, nil
+	return carbonio.AddCommandCauses(findings), nil
 }

@@ -59,7 +59,8 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 
 	switch {
 	case data.VolumesErr != "":
-		return volumesCheck.Unknown(result, node, "the primary volumes could not be read: %s", data.VolumesErr)
+		return volumesCheck.Unknown(result, node, "the primary volumes could not be read: %s", data.VolumesErr).
+			WithAnswerSample(data.VolumesSample)
 	case len(currentLocal) > 0:
 		var remedy checks.Remedy
 		if len(centralized) == 1 {
@@ -89,9 +90,10 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 // judgeBucketUsages returns a finding for each bucket that holds volumes.
 // A bucket without volumes is skipped, because it serves another purpose such as backups.
 func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioData) []checks.Finding {
-	if data.ListErr != "" {
+	if reason := cmp.Or(data.ListErr, data.UsagesErr); reason != "" {
 		return []checks.Finding{
-			volumesCheck.Unknown(result, "buckets", "the buckets could not be listed: %s", data.ListErr),
+			volumesCheck.Unknown(result, "buckets", "the buckets could not be listed: %s", reason).
+				WithAnswerSample(data.ListSample),
 		}
 	}
 
@@ -154,7 +156,7 @@ func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
 		return []checks.Finding{carbonioConnectionCheck.UnknownFromProbe(result, node)}
 	case data.ListErr != "":
 		return []checks.Finding{carbonioConnectionCheck.Unknown(result, node,
-			"the buckets could not be listed: %s", data.ListErr)}
+			"the buckets could not be listed: %s", data.ListErr).WithAnswerSample(data.ListSample)}
 	case len(data.Buckets) == 0:
 		return []checks.Finding{carbonioConnectionCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
@@ -172,10 +174,11 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 		return carbonioConnectionCheck.Unknown(result, target,
 			"not tested: there are more than %d buckets", maxTestedBuckets)
 	case test.RunErr != "":
-		return carbonioConnectionCheck.Unknown(result, target, "could not be tested: %s", test.RunErr)
+		return carbonioConnectionCheck.Unknown(result, target, "could not be tested: %s", test.RunErr).
+			WithAnswerSample(test.Sample)
 	case !test.OK:
 		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then repeat Carbonio's test.").
-			RunHere("%s", fix.AsZextras("carbonio core testS3Connection %s", bucket.UUID))
+			RunHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
 			"Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).

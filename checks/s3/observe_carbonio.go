@@ -28,6 +28,12 @@ type carbonioData struct {
 	Primaries []primaryVolume `json:"primaries,omitempty"`
 	// VolumesErr is the reason why the volumes could not be read.
 	VolumesErr string `json:"unread,omitempty"`
+	// UsagesErr is set if the list of buckets does not say which volumes use them.
+	UsagesErr string `json:"usages_unread,omitempty"`
+
+	// ListSample and VolumesSample describe an answer that was not understood.
+	ListSample    string `json:"list_sample,omitempty"`
+	VolumesSample string `json:"volumes_sample,omitempty"`
 }
 
 // A carbonioBucket is a bucket that is configured in Carbonio.
@@ -51,8 +57,11 @@ type connectionTest struct {
 	OK     bool   `json:"ok"`
 	Exit   int    `json:"exit"`
 	Output string `json:"output,omitempty"`
-	// RunErr is the reason why the command could not be run.
+	// RunErr is the reason why the command could not be run, or why its output was not understood.
 	RunErr string `json:"unseen,omitempty"`
+	Sample string `json:"sample,omitempty"`
+	// IsConnector is set if the test was "carbonio powerstore s3Connector test".
+	IsConnector bool `json:"connector,omitempty"`
 }
 
 // A primaryVolume is a primary volume of this mailstore. A nil field means that Carbonio did not report the value.
@@ -67,7 +76,7 @@ type primaryVolume struct {
 func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (carbonioData, error) {
 	var data carbonioData
 
-	output, err := carbonio.Run(ctx, host, "--json", "core", "listBuckets", "all")
+	listing, fromConnectors, err := carbonio.QueryBuckets(ctx, host)
 	switch {
 	case ctx.Err() != nil:
 		return data, ctx.Err()
@@ -78,42 +87,92 @@ func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[chec
 		return data, nil
 	}
 
-	buckets, secrets, err := parseBucketList(output)
-	if err != nil {
-		data.ListErr = err.Error()
+	buckets, secrets, err := parseBucketList(listing.Output)
+	switch {
+	case listing.Exit != nil:
+		data.ListErr, data.ListSample = describeError(listing.RequireSuccess(), secrets)
+		return data, nil
+	case err != nil:
+		data.ListErr, data.ListSample = describeError(listing.Unexpected("%s", err), secrets)
+	case len(buckets) > 0 && !strings.Contains(strings.ToLower(listing.Output), "powerstore"):
+		data.UsagesErr, data.ListSample = describeError(listing.Unexpected("does not say which volumes use the buckets"), secrets)
 	}
+
 	for i := range min(len(buckets), maxTestedBuckets) {
-		buckets[i].Test = runCarbonioConnectionTest(ctx, host, buckets[i].UUID, secrets)
+		buckets[i].Test = runCarbonioConnectionTest(ctx, host, buckets[i].UUID, fromConnectors, secrets)
 	}
 	data.Buckets = buckets
 
-	output, err = carbonio.Run(ctx, host, "--json", "powerstore", "getAllVolumes")
-	if err == nil {
-		data.Primaries, err = parseVolumes(output)
-	}
-	if err != nil {
-		data.VolumesErr = redactErrorText(err.Error(), secrets)
+	if data.Primaries, err = queryPrimaryVolumes(ctx, host); err != nil {
+		data.VolumesErr, data.VolumesSample = describeError(err, secrets)
 	}
 	return data, ctx.Err()
 }
 
-var connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
+// queryPrimaryVolumes returns the primary volumes of this mailstore.
+func queryPrimaryVolumes(ctx context.Context, host checks.Host) ([]primaryVolume, error) {
+	answer, err := carbonio.Query(ctx, host, "--json", "powerstore", "getAllVolumes")
+	if err != nil {
+		return nil, err
+	}
+	if err := answer.RequireSuccess(); err != nil {
+		return nil, err
+	}
+
+	volumes, err := parseVolumes(answer.Output)
+	if err != nil {
+		return nil, answer.Unexpected("%s", err)
+	}
+	return volumes, nil
+}
+
+// describeError returns the text of an error, and the sample of an unexpected answer, without the secrets.
+func describeError(err error, secrets []string) (text, sample string) {
+	return redactErrorText(err.Error(), secrets), redactErrorText(checks.ClassifyError(err).Sample, secrets)
+}
+
+var (
+	connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
+	// connectionErrorPattern matches the words of a failed test. The exit status of such a test is not documented.
+	connectionErrorPattern = regexp.MustCompile(`(?i)could not|cannot|unable|fail|error|exception|denied|refused`)
+	// usagePattern matches the reply to a command that the installed release does not have.
+	usagePattern = regexp.MustCompile(`(?im)unknown (command|module|action)|^\s*(usage|syntax)\b`)
+)
 
 // runCarbonioConnectionTest runs Carbonio's own test of a bucket, which passes if it prints "connection ok" and exits
-// with 0. The Carbonio manual documents no other output, so the output is recorded as it is, without the secrets.
-func runCarbonioConnectionTest(ctx context.Context, host checks.Host, uuid string, secrets []string) *connectionTest {
-	output, err := carbonio.Run(ctx, host, "core", "testS3Connection", uuid)
+// with 0. The Carbonio manual documents no other output, so the output of a failure is recorded as it is, without the
+// secrets. Output that reads like neither is not understood.
+func runCarbonioConnectionTest(
+	ctx context.Context, host checks.Host, uuid string, isConnector bool, secrets []string,
+) *connectionTest {
+	test := &connectionTest{IsConnector: isConnector}
+	answer, err := carbonio.Query(ctx, host, append(test.subcommand(), uuid)...)
+	if err != nil {
+		test.RunErr = redactErrorText(err.Error(), secrets)
+		return test
+	}
 
 	// Redaction comes first, because a secret that is cut in two is no longer recognised.
-	output = truncateOutput(platform.Redact(platform.RedactValues(output, secrets)))
+	test.Output = truncateOutput(platform.Redact(platform.RedactValues(answer.Output, secrets)))
+	if answer.Exit != nil {
+		test.Exit = answer.Exit.Code
+		test.Output = strings.TrimSpace(test.Output + "\n" + redactErrorText(answer.Exit.Stderr, secrets))
+	}
 
-	if exit, exited := errors.AsType[*checks.ExitError](err); exited {
-		return &connectionTest{Exit: exit.Code, Output: strings.TrimSpace(output + "\n" + redactErrorText(exit.Stderr, secrets))}
+	test.OK = answer.Exit == nil && connectionOKPattern.MatchString(test.Output)
+	hasFailed := answer.Exit != nil || connectionErrorPattern.MatchString(test.Output)
+	if !test.OK && (!hasFailed || usagePattern.MatchString(test.Output)) {
+		test.RunErr, test.Sample = describeError(answer.Unexpected("reported neither a success nor a failure"), secrets)
 	}
-	if err != nil {
-		return &connectionTest{RunErr: redactErrorText(err.Error(), secrets)}
+	return test
+}
+
+// subcommand returns the arguments of the carbonio command that precede the bucket's UUID.
+func (t connectionTest) subcommand() []string {
+	if t.IsConnector {
+		return []string{"powerstore", "s3Connector", "test"}
 	}
-	return &connectionTest{OK: connectionOKPattern.MatchString(output), Output: output}
+	return []string{"core", "testS3Connection"}
 }
 
 // truncateOutput returns at most maxOutputBytes of the output, as valid UTF-8 without surrounding white space.

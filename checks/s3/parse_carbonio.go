@@ -26,6 +26,7 @@ func parseBucketList(output string) (buckets []carbonioBucket, secrets []string,
 		tree = parseTextBucketList(output)
 	}
 
+	hasUnknownBucket := false
 	walkJSONObjects(tree, "", func(_ string, object map[string]any) {
 		secrets = append(secrets, findSecrets(object)...)
 
@@ -33,17 +34,27 @@ func parseBucketList(output string) (buckets []carbonioBucket, secrets []string,
 			UUID: scalarField(object, "uuid", "bucketConfigurationId", "id"),
 			Name: scalarField(object, "bucketName", "bucket_name"),
 		}
-		if uuidPattern.MatchString(bucket.UUID) && bucket.Name != "" {
+		switch {
+		case bucket.Name == "":
+		case uuidPattern.MatchString(bucket.UUID):
 			bucket.Usages = findVolumeUsages(object)
 			buckets = append(buckets, bucket)
+		default:
+			hasUnknownBucket = true
 		}
 	})
 
-	seemsToListBuckets := strings.Contains(output, "bucketName") || !isJSON && strings.TrimSpace(output) != ""
-	if len(buckets) == 0 && seemsToListBuckets {
-		return nil, secrets, errors.New("the output of listBuckets has an unknown form")
+	if hasUnknownBucket || len(buckets) == 0 && !isEmptyListing(tree) {
+		return nil, secrets, errors.New("printed a list of buckets in an unknown form")
 	}
 	return buckets, secrets, nil
+}
+
+// isEmptyListing reports whether a response is {"values": []}. No other response proves that there is no bucket.
+func isEmptyListing(response any) bool {
+	object, _ := response.(map[string]any)
+	values, isList := object["values"].([]any)
+	return isList && len(values) == 0
 }
 
 // findSecrets returns the values of the object's credential fields.
@@ -164,7 +175,7 @@ func boolField(object map[string]any, names ...string) *bool {
 func parseVolumes(output string) ([]primaryVolume, error) {
 	tree, ok := decodeJSONResponse(output)
 	if !ok {
-		return nil, errors.New("getAllVolumes printed no JSON")
+		return nil, errors.New("printed no JSON")
 	}
 
 	var volumes []primaryVolume
@@ -185,7 +196,7 @@ func parseVolumes(output string) ([]primaryVolume, error) {
 	})
 
 	if len(volumes) == 0 {
-		return nil, errors.New("getAllVolumes lists no primary volume in a known form")
+		return nil, errors.New("lists no primary volume in a known form")
 	}
 	return volumes, nil
 }

@@ -349,6 +349,7 @@ var volumesCheck = &checks.Check{
 		platform.SourceManualStorages,
 	},
 	Phases:     healthPhaseList,
+	Scenarios:  []checks.Scenario{checks.HA},
 	Components: mailstoreComponentList,
 	Probes:     carbonioProbeList,
 }

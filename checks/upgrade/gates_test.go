@@ -62,7 +62,7 @@ func TestStores(t *testing.T) {
 		`^warn.*\n.*\(Custom_S3\)`:              {"S3", "Custom_S3"},
 		`^pass`:                                 nil,
 		`^unknown`:                              {"storeType", "kind"},
-		`^unknown.*\n.*unknown form`:            {`"values"`, `"others"`},
+		`^unknown.*\n.*without "values"`:        {`"values"`, `"others"`},
 	}
 
 	for want, changes := range tests {
@@ -118,7 +118,7 @@ func TestLicenceLimits(t *testing.T) {
 		"it has a version but no type": {changes: []string{`"type"`, `"kind"`}, want: `^pass`},
 		"it has neither version nor type": {
 			changes: []string{`"type"`, `"kind"`, noVersion, ""},
-			want:    `^fail.*\n.*no licence is active`,
+			want:    `^unknown.*\n.*without "type"`,
 		},
 	}
 

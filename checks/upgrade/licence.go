@@ -25,9 +25,14 @@ type licenceData struct {
 func observeLicence(ctx context.Context, host checks.Host) (licenceData, error) {
 	// The reply is decoded loosely, because the types of its fields are not documented.
 	var reply map[string]any
-	if err := carbonio.RunJSON(ctx, host, &reply, "core", "getLicenseInfo"); err != nil {
+	answer, err := carbonio.QueryJSON(ctx, host, &reply, "core", "getLicenseInfo")
+	if err != nil {
 		return licenceData{}, err
 	}
+	if reply["type"] == nil && reply["carbonioVersion"] == nil {
+		return licenceData{}, answer.Unexpected(`printed an answer without "type"`)
+	}
+
 	field := func(name string) string {
 		if reply[name] == nil {
 			return ""
@@ -77,13 +82,14 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 	licence, hasData := result.Data()
 	if !hasData {
 		return licenceCheck.UnknownFromProbe(result, target).
-			CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
+			CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage), checks.AdvancedRef(result.Vantage))
 	}
 	exceedsLimit := !licence.MaxRelease.IsZero() && licence.MaxRelease.Before(newRelease)
 
 	switch {
 	case licence.Expired:
-		return licenceCheck.Fail(result, target, "the licence has expired: the playbook stops and asks")
+		return licenceCheck.Fail(result, target, "the licence has expired: the playbook stops and asks").
+			CausedBy(checks.LicenceRef())
 
 	case licence.InstalledRelease.IsZero() && !licence.Present:
 		return licenceCheck.Fail(result, target, "no licence is active: the playbook stops and asks")

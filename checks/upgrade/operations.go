@@ -3,7 +3,6 @@ package upgrade
 import (
 	"context"
 	"encoding/json"
-	"errors"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
@@ -15,16 +14,13 @@ type runningOperationsData struct {
 }
 
 func observeRunningOperations(ctx context.Context, host checks.Host) (runningOperationsData, error) {
-	// OperationList is a pointer, so that a missing list is not mistaken for an empty one.
-	var reply struct{ OperationList *[]json.RawMessage }
+	var reply struct {
+		OperationList []json.RawMessage `json:"operationList" carbonio:"required"`
+	}
 	if err := carbonio.RunJSON(ctx, host, &reply, "core", "getAllOperations"); err != nil {
 		return runningOperationsData{}, err
 	}
-
-	if reply.OperationList == nil {
-		return runningOperationsData{}, errors.New("carbonio core getAllOperations lists no operations, not even none")
-	}
-	return runningOperationsData{Count: len(*reply.OperationList)}, nil
+	return runningOperationsData{Count: len(reply.OperationList)}, nil
 }
 
 func judgeRunningOperations(result checks.LocalResult[runningOperationsData]) checks.Finding {
@@ -33,7 +29,7 @@ func judgeRunningOperations(result checks.LocalResult[runningOperationsData]) ch
 
 	switch {
 	case !hasData:
-		return runningOperationsCheck.UnknownFromProbe(result, node)
+		return runningOperationsCheck.UnknownFromProbe(result, node).CausedBy(checks.AdvancedRef(node))
 	case data.Count > 0:
 		return runningOperationsCheck.Fail(result, node,
 			"%s: the upgrade would interrupt running operations (%d)", node, data.Count)

@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -19,7 +18,10 @@ type s3Connector struct {
 
 func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, error) {
 	var reply struct {
-		Values []struct{ BucketName, StoreType string }
+		Values []struct {
+			BucketName string
+			StoreType  string `json:"storeType" carbonio:"required"`
+		} `json:"values" carbonio:"required"`
 	}
 	if err := carbonio.DecodeBuckets(ctx, host, &reply); err != nil {
 		return nil, err
@@ -31,10 +33,6 @@ func observeS3Connectors(ctx context.Context, host checks.Host) ([]s3Connector, 
 			Bucket: checks.TruncateErrorDetail(bucket.BucketName),
 			Type:   checks.TruncateErrorDetail(bucket.StoreType),
 		})
-	}
-
-	if reply.Values == nil || slices.ContainsFunc(connectors, func(c s3Connector) bool { return c.Type == "" }) {
-		return nil, errors.New("the list of buckets has an unknown form, or names no types")
 	}
 	return connectors, nil
 }
@@ -58,7 +56,8 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 
 	connectors, hasData := result.Data()
 	if !hasData {
-		return s3ConnectorsCheck.UnknownFromProbe(result, target).CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage))
+		return s3ConnectorsCheck.UnknownFromProbe(result, target).
+			CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage), checks.AdvancedRef(result.Vantage))
 	}
 
 	var affected []string

@@ -1,0 +1,90 @@
+// Package advanced checks the licence and the modules of Carbonio Advanced, which every scenario depends on.
+//
+// Each mailstore runs the carbonio command. The Community Edition has neither a licence nor modules, so both checks are
+// skipped there, and no command runs. This file declares the checks and probes. licence.go and modules.go each hold one
+// probe and its judge.
+package advanced
+
+import (
+	"errors"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/platform"
+)
+
+// Module holds the checks of Carbonio Advanced and their judge.
+var Module = &checks.Module{
+	Name:     "advanced",
+	Checks:   []*checks.Check{modulesCheck, licenceCheck},
+	Settings: []checks.AnySetting{carbonio.LicenceWarnDaysSetting},
+	Judge:    judge,
+}
+
+var (
+	modulesProbe = &checks.LocalProbe[modulesData]{
+		Kind:    "modules",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: checks.ThisNode,
+		Observe: observeModules,
+		// On an overloaded machine, the carbonio command may give up on a service that runs.
+		Certain: func(data modulesData) bool { return !data.Unreachable },
+	}
+	licenceProbe = &checks.LocalProbe[licenceData]{
+		Kind:    "licence",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: checks.ThisNode,
+		Observe: observeLicence,
+		Certain: checks.AlwaysConclusive[licenceData],
+	}
+)
+
+var modulesCheck = &checks.Check{
+	ID:    checks.AdvancedModulesID,
+	Title: "Carbonio Advanced responds, and each module that is licensed and in use runs",
+	Why: "Logins, the storage of mail and the backup depend on these modules. They run inside the mailbox service, " +
+		"which counts as running even if none of them has started.",
+	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
+	Remedy: checks.Fixf("Find out from the mailbox's log why Carbonio Advanced has not started. " +
+		"It needs its PostgreSQL databases and the mesh.").
+		RunHere("grep -E 'FATAL|PSQLException' /opt/zextras/log/mailbox.log").
+		Repeatable(),
+	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("advanced_status.sh")},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.ComponentMailstore},
+	Probes:     []checks.AnyProbe{modulesProbe},
+}
+
+var licenceCheck = &checks.Check{
+	ID:    checks.AdvancedLicenceID,
+	Title: "The licence is valid, covers all accounts, and does not end soon",
+	Why: "The licensed features, such as the backup and ActiveSync, depend on it. A provider's licence must also be " +
+		"validated online before each deadline.",
+	Manual:     "su - zextras -c 'carbonio core getLicenseInfo'",
+	Remedy:     checks.Fixf("Get a new or extended subscription from Zextras, then activate its token in the Admin Panel under Subscriptions."),
+	Sources:    []platform.Source{platform.SourceManualLicense, platform.SourcePolicy.WithDetail("licence_days")},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.ComponentMailstore},
+	Probes:     []checks.AnyProbe{licenceProbe},
+}
+
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	var findings []checks.Finding
+	for result := range modulesProbe.Results(observations) {
+		findings = append(findings, judgeModules(scope, result)...)
+	}
+	for result := range licenceProbe.Results(observations) {
+		findings = append(findings, judgeLicence(scope, result))
+	}
+	return carbonio.AddCommandCauses(findings), nil
+}
+
+// explainMissingCommand returns checks.ErrNotInEdition for a node that has no carbonio command, and otherwise err.
+func explainMissingCommand(host checks.Host, err error) error {
+	if errors.Is(err, carbonio.ErrCommandMissing) && carbonio.InstalledEdition(host) != checks.EditionAdvanced {
+		return checks.ErrNotInEdition
+	}
+	return err
+}

@@ -1,0 +1,120 @@
+package advanced
+
+import (
+	"context"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+)
+
+const (
+	day = 24 * time.Hour
+	// defaultValidationWarning is the time before a validation deadline at which there is a warning, if Carbonio does not
+	// report the last validation.
+	defaultValidationWarning = 3 * day
+)
+
+// licenceData holds the terms of the licence; see [carbonio.Licence].
+type licenceData struct {
+	Type               string    `json:"type"`
+	Perpetual          bool      `json:"perpetual,omitempty"`
+	Expired            bool      `json:"expired,omitempty"`
+	NotYetValid        bool      `json:"not_yet_valid,omitempty"`
+	Ends               time.Time `json:"ends,omitzero"`
+	Accounts           int       `json:"accounts,omitempty"`
+	Seats              int       `json:"seats,omitempty"`
+	Maintenance        string    `json:"maintenance,omitempty"`
+	MaintenanceEnds    time.Time `json:"maintenance_ends,omitzero"`
+	LastValidation     time.Time `json:"last_validation,omitzero"`
+	ValidationDeadline time.Time `json:"validation_deadline,omitzero"`
+}
+
+func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (licenceData, error) {
+	licence, err := carbonio.ReadLicence(ctx, host)
+	return licenceData{
+		Type:               licence.Type,
+		Perpetual:          licence.Perpetual,
+		Expired:            licence.Expired,
+		NotYetValid:        licence.NotYetValid,
+		Ends:               licence.Ends,
+		Accounts:           licence.Accounts,
+		Seats:              licence.Seats,
+		Maintenance:        licence.Maintenance,
+		MaintenanceEnds:    licence.MaintenanceEnds,
+		LastValidation:     licence.LastValidation,
+		ValidationDeadline: licence.ValidationDeadline,
+	}, explainMissingCommand(host, err)
+}
+
+var validationRemedy = checks.Fixf("Make sure that this mailstore reaches the licence server api.zextras.io on port 443.").
+	RunHere("carbonio-check network.outbound").
+	Repeatable().
+	Then(checks.Fixf("Then renew the subscription in the Admin Panel."))
+
+// judgeLicence returns the finding on the licence as one mailstore reports it. All mailstores share one licence.
+func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) checks.Finding {
+	target := checks.LicenceRef().Target()
+	licence, ok := result.Data()
+	if !ok {
+		return licenceCheck.UnknownFromProbe(result, target)
+	}
+
+	warningPeriod := time.Duration(carbonio.LicenceWarnDaysSetting.Value(scope)) * day
+	isWithin := func(date time.Time, period time.Duration) bool { return !date.IsZero() && date.Sub(result.At) < period }
+	hasPassed := func(date time.Time) bool { return isWithin(date, 0) }
+
+	switch {
+	case licence.Type == carbonio.LicenceTypeNone:
+		return licenceCheck.Warn(result, target, "no licence has been activated, so the licensed features are off")
+	case licence.Expired, hasPassed(licence.Ends):
+		finding := licenceCheck.Fail(result, target, "the licence has expired")
+		if hasPassed(licence.Ends) {
+			finding = finding.Got("on %s", formatDate(licence.Ends))
+		}
+		return finding
+	case licence.NotYetValid:
+		return licenceCheck.Fail(result, target, "the licence is not valid yet").
+			CausedBy(checks.ClockOffsetRef(result.Vantage)).
+			WithRemedy(checks.Fixf("Ask Zextras for a licence that is valid today."))
+	case hasPassed(licence.ValidationDeadline):
+		return licenceCheck.Fail(result, target, "the licence was not validated online before its deadline, %s",
+			formatDate(licence.ValidationDeadline)).
+			WithRemedy(validationRemedy)
+
+	case isWithin(licence.ValidationDeadline, licence.validationWarningPeriod()):
+		return licenceCheck.Warn(result, target, "the licence must be validated online by %s",
+			formatDate(licence.ValidationDeadline)).
+			WithRemedy(validationRemedy)
+	case isWithin(licence.Ends, warningPeriod):
+		return licenceCheck.Warn(result, target, "the licence expires in %d days", int(licence.Ends.Sub(result.At)/day)).
+			Got("on %s", formatDate(licence.Ends))
+	case licence.Seats > 0 && licence.Accounts > licence.Seats:
+		return licenceCheck.Warn(result, target,
+			"there are %d accounts, and the licence is for %d", licence.Accounts, licence.Seats)
+
+	case licence.Perpetual && (licence.Maintenance == "expired" || hasPassed(licence.MaintenanceEnds)):
+		return licenceCheck.Warn(result, target,
+			"the maintenance of the perpetual licence has expired, so newer releases are not covered")
+	case licence.Perpetual && licence.Maintenance == "invalid":
+		return licenceCheck.Warn(result, target, "the maintenance of the perpetual licence is not valid")
+	case licence.Perpetual && isWithin(licence.MaintenanceEnds, warningPeriod):
+		return licenceCheck.Warn(result, target, "the maintenance of the perpetual licence ends on %s",
+			formatDate(licence.MaintenanceEnds))
+
+	case licence.Ends.IsZero():
+		return licenceCheck.Pass(result, target, "the licence is valid, and states no end")
+	}
+	return licenceCheck.Pass(result, target, "the licence is valid until %s", formatDate(licence.Ends))
+}
+
+// validationWarningPeriod returns how long before the validation deadline there is a warning. The normal interval
+// between validations is not public, so the period is the last third of the time from one to the deadline.
+func (l licenceData) validationWarningPeriod() time.Duration {
+	if l.LastValidation.IsZero() {
+		return defaultValidationWarning
+	}
+	return l.ValidationDeadline.Sub(l.LastValidation) / 3
+}
+
+func formatDate(date time.Time) checks.Amount { return checks.Amount(date.UTC().Format(time.DateOnly)) }

@@ -1,0 +1,56 @@
+package carbonio
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xtime"
+)
+
+// slowHost returns a host with a cache. Its commands take three seconds, and print their last argument.
+func slowHost(runs *atomic.Int32) checks.Host {
+	return WithAnswerCache(checks.Host{Zextras: func(ctx context.Context, _ string, args ...string) (string, error) {
+		runs.Add(1)
+		xtime.Sleep(ctx, 3*time.Second)
+		return args[len(args)-1], ctx.Err()
+	}})
+}
+
+func TestEachQuestionIsAskedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var runs atomic.Int32
+		host := slowHost(&runs)
+
+		var callers sync.WaitGroup
+		for _, question := range []string{"a", "a", "b", "a"} {
+			callers.Go(func() {
+				output, err := Run(t.Context(), host, "core", question)
+				assert.NoError(t, err)
+				assert.Equal(t, question, output)
+			})
+		}
+		callers.Wait()
+		assert.EqualValues(t, 2, runs.Load())
+	})
+}
+
+func TestTimeoutIsNotCached(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		host := slowHost(new(atomic.Int32))
+		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		_, err := Run(impatient, host, "a")
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		_, err = Run(t.Context(), host, "a")
+		require.NoError(t, err)
+	})
+}
