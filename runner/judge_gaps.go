@@ -129,12 +129,15 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 		if observation.Unseen.Code == checks.CodeNotInEdition {
 			return check.Skip(basis, "", "%s", observation.Unseen)
 		}
-		return check.CouldNotCheck(basis, "", "%s", observation.Unseen)
+		return check.CouldNotCheck(basis, "", "%s", observation.Unseen).WithAnswerSample(observation.Unseen.Sample)
 	}
 
 	switch {
 	case len(observations) > 0:
-		return check.Unknown(basis, "", "checked, but without a result")
+		// A judge must explain every target that it leaves out, with a finding of status Skip.
+		finding := check.Unknown(basis, "", "%s", checks.DefectMessage("%s was checked, but without a result", check.ID))
+		finding.Defect = true
+		return finding
 	case check.Wants != nil:
 		return check.Skip(basis, "", "%s", notConfiguredReason(check.Wants))
 	case c.allProbesPlanned(module, check, node):

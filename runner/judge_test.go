@@ -77,7 +77,7 @@ func TestCheckWithoutFindingsNeverPasses(t *testing.T) {
 		message      string
 	}{
 		{nil, checks.Skip, "nothing to check"},
-		{[]checks.Observation{newObservation("1", nil)}, checks.Unknown, "checked, but without a result"},
+		{[]checks.Observation{newObservation("1", nil)}, checks.Unknown, checks.DefectMessage("m.a was checked, but without a result")},
 		{
 			[]checks.Observation{newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})},
 			checks.Unknown,

@@ -3,6 +3,7 @@ package subjects_test
 import (
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +12,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
+	"carbonio-check/runner"
 )
 
 // A reviewer can tell a correction from a regression only if the case says what it is meant to show.
@@ -160,4 +163,35 @@ func namesInCase(testCase checkstest.Case) map[string]bool {
 		names[strings.ToLower(observation.Target.Name)] = true
 	}
 	return names
+}
+
+// A check whose probes ran must give a result, if only a skip with the reason. The runner reports a defect otherwise.
+func TestEveryProbedCheckHasAResult(t *testing.T) {
+	suite := programSuite(t)
+	for _, module := range suite.Modules() {
+		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+			for _, finding := range judgeWithRunner(t, suite, module, testCase) {
+				// Many cases record only some of a check's probes.
+				if finding.Defect && hasAllProbes(testCase, finding.Check, finding.Vantage) {
+					t.Errorf("%s %s: from %s: %s", module.Name, testCase.Name, finding.Vantage, finding.Message)
+				}
+			}
+		}
+	}
+}
+
+// judgeWithRunner returns the findings of a module for a case, after the runner has filled their gaps.
+func judgeWithRunner(t *testing.T, suite checks.Suite, module *checks.Module, testCase checkstest.Case) []checks.Finding {
+	selection, err := runner.Select(suite, []string{module.Name})
+	require.NoError(t, err)
+
+	return runner.Judge(suite, runner.MergedRun{Asked: selection, Scope: testCase.Scope, Observations: testCase.Seen}).Findings
+}
+
+func hasAllProbes(testCase checkstest.Case, check *checks.Check, vantage string) bool {
+	return xslices.All(check.Probes, func(probe checks.AnyProbe) bool {
+		return !probe.Needed() || slices.ContainsFunc(testCase.Seen, func(observation checks.Observation) bool {
+			return observation.Vantage == vantage && observation.Kind == probe.Name()
+		})
+	})
 }

@@ -49,6 +49,10 @@ func (m controllerResult) judgeCollections() []checks.Finding {
 			findings = append(findings, m.judgeDependency(name, minVersions[name]))
 		}
 	}
+
+	if len(findings) == 0 {
+		return []checks.Finding{collectionsCheck.Skip(m, m.Vantage, "Carbonio is installed, so no collection is needed now")}
+	}
 	return findings
 }
 

@@ -94,6 +94,8 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 		findings = append(findings,
 			replicasCheck.Unknown(c.provenance, clusterTarget, "there is no replica: every database node accepts writes").
 				CausedBy(leaderCheck.Ref(clusterTarget)))
+	} else if len(readiness) == 0 {
+		findings = append(findings, replicasCheck.Skip(c.provenance, clusterTarget, "the leader is the only member that was found"))
 	}
 
 	clusters := c.toToleranceClusters(available)
