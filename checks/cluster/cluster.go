@@ -64,8 +64,8 @@ func CausedByMembers[M Member](finding checks.Finding, check *checks.Check, memb
 	return finding
 }
 
-// UnknownWithoutInventory returns the finding for a run without an inventory.
-// Such a run usually knows only the local node, so it cannot judge the whole cluster.
+// UnknownWithoutInventory returns the finding for a cluster whose members are not all known. That is the case if there
+// is no inventory, and the discovery was turned off or could not read the cluster's configuration.
 func UnknownWithoutInventory(check *checks.Check, basis checks.Basis, target, service string) checks.Finding {
 	return check.Unknown(basis, target, "without an inventory it is unknown which nodes run %s", service)
 }

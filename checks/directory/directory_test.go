@@ -277,14 +277,11 @@ func FuzzResponses(f *testing.F) {
 	})
 }
 
-// Without Carbonio's CA files, the probing node cannot judge the issuer, so a missing certificate is no warning.
+// A missing certificate is a warning even without Carbonio's CA files, which are needed only to judge an issuer.
 func TestMissingCertificateWithoutKnownCA(t *testing.T) {
 	server := serverWithCSNs("a", csn1)
 	server.LDAP.Certificate = &peer.Certificate{None: true}
 
 	state := stateWithInventory(t, server)
-	require.Equal(t, checks.Pass, state.judgeReachable(state.Members[0]).Status)
-
-	state.CarbonioCAFiles = 1
 	require.Equal(t, checks.Warn, state.judgeReachable(state.Members[0]).Status)
 }

@@ -14,7 +14,11 @@ import (
 func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var clusters []checks.Cluster
+	isServerListComplete := knowsAllServers(scope, false)
+
 	for _, state := range buildDirectoryStates(scope, observations) {
+		isServerListComplete = isServerListComplete && state.knowsAllServers
+
 		stateFindings, stateClusters := state.judgeAllChecks()
 		findings = append(findings, stateFindings...)
 		clusters = append(clusters, stateClusters...)
@@ -24,10 +28,10 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		findings = append(findings, judgePasswords(result))
 	}
 	for result := range replicationToolsProbe.Results(observations) {
-		findings = append(findings, judgeReplicationTools(scope, result)...)
+		findings = append(findings, judgeReplicationTools(scope, result, isServerListComplete)...)
 	}
 	for result := range canaryProbe.Results(observations) {
-		findings = append(findings, judgeCanary(scope, result)...)
+		findings = append(findings, judgeCanary(result, isServerListComplete)...)
 	}
 	return findings, clusters
 }
@@ -57,7 +61,7 @@ func (d directoryState) judgeReplication() []checks.Finding {
 		for _, check := range []*checks.Check{serverIDCheck, syncAgreementsCheck, csnCheck, entryCountCheck} {
 			findings = append(findings, d.skipForSingleServer(check, server))
 		}
-		// Even without an inventory, cn=monitor can show that the server replicates from servers that were not probed.
+		// Even if not all servers are known, cn=monitor can show that the server replicates from servers that were not probed.
 		return append(findings, d.judgeLinksInMonitor(server))
 	}
 
@@ -77,12 +81,12 @@ func unknownWithoutInventory(check *checks.Check, basis checks.Basis, target str
 	return cluster.UnknownWithoutInventory(check, basis, target, "a directory server")
 }
 
-// skipAsOnlyServerOfKind returns a skipped finding with the message "the platform has only one <description>". Without
-// an inventory the platform may have more servers than are known, so the finding is unknown instead of skipped.
+// skipAsOnlyServerOfKind returns a skipped finding with the message "the platform has only one <description>". If the
+// platform may have more servers than are known, the finding is unknown instead of skipped.
 func (d directoryState) skipAsOnlyServerOfKind(
 	check *checks.Check, server *serverState, description string,
 ) checks.Finding {
-	if !d.hasInventory {
+	if !d.knowsAllServers {
 		return unknownWithoutInventory(check, d, server.Name)
 	}
 	return check.Skip(d, server.Name, "the platform has only one %s", description)

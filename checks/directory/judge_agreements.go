@@ -41,8 +41,8 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	})
 	duplicateRID := config.findDuplicateRID()
 
-	// Without an inventory, an unexpected replication agreement may point to a valid master that was not probed.
-	mayHaveUnknownMaster := len(unexpected) > 0 && !d.hasInventory
+	// If not all servers are known, an unexpected agreement may point to a valid master that was not probed.
+	mayHaveUnknownMaster := len(unexpected) > 0 && !d.knowsAllServers
 
 	switch {
 	case server.Replica && len(providers) == 0 && mayHaveUnknownMaster:

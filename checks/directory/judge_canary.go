@@ -19,7 +19,7 @@ type canaryResult = checks.ProbeResult[serversParams, []canaryWrite]
 var writeRefusalCodes = []uint16{ldap.LDAPResultReferral, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultOther}
 
 // judgeCanary returns one finding for each master on which a test entry was to be written.
-func judgeCanary(scope checks.Scope, result canaryResult) []checks.Finding {
+func judgeCanary(result canaryResult, isServerListComplete bool) []checks.Finding {
 	writes, _ := result.Data()
 	if len(writes) == 0 {
 		return []checks.Finding{canaryCheck.UnknownFromProbe(result, directoryTarget)}
@@ -27,9 +27,9 @@ func judgeCanary(scope checks.Scope, result canaryResult) []checks.Finding {
 
 	return xslices.Map(writes, func(write canaryWrite) checks.Finding {
 		// judgeCanaryWrite skips the check if there is no other LDAP server to which the test entry could replicate.
-		// Without an inventory such servers may exist undetected, so a skipped finding is changed to unknown.
+		// If such servers may exist undetected, the skipped finding is changed to unknown.
 		finding := judgeCanaryWrite(result, write)
-		if finding.Status == checks.Skip && scope.Topology.Inventory == nil {
+		if finding.Status == checks.Skip && !isServerListComplete {
 			return unknownWithoutInventory(canaryCheck, result, write.Node)
 		}
 		return finding

@@ -18,9 +18,9 @@ const maxReconnectDelay = 70 * time.Second
 // judgeLinksInMonitor checks that all of a server's replication links are up, according to cn=monitor.
 func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding {
 	switch {
-	case d.hasInventory && len(d.Members) == 1:
+	case d.knowsAllServers && len(d.Members) == 1:
 		return d.skipForSingleServer(replicationLinksCheck, server)
-	case d.hasInventory && d.isOnlyMaster(server):
+	case d.knowsAllServers && d.isOnlyMaster(server):
 		return d.skipAsOnlyServerOfKind(replicationLinksCheck, server, "master: it replicates from no other")
 	case server.isResponding() != cluster.Yes:
 		return d.unknownForServer(replicationLinksCheck, server)

@@ -36,7 +36,7 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	for _, certificate := range []*peer.Certificate{server.LDAP.Certificate, server.LDAPS.Certificate} {
 		fault := server.certificateFault(certificate, d.At)
 		// Without Carbonio's CA certificates, the probing node cannot tell whether an issuer is trusted.
-		issuerIsUnverifiable := d.CarbonioCAFiles == 0 && (fault == peer.UntrustedCA || fault == peer.NoCertificate)
+		issuerIsUnverifiable := d.CarbonioCAFiles == 0 && fault == peer.UntrustedCA
 		if fault != "" && !issuerIsUnverifiable {
 			return d.reportCertificateFault(node, certificate, fault)
 		}

@@ -17,8 +17,9 @@ func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluste
 	clusters := d.readAndWriteClusters(readers, writers)
 
 	if len(d.Members) == 1 {
-		if !d.hasInventory {
-			return unknownWithoutInventory(failureToleranceCheck, d, directoryTarget), nil
+		if !d.knowsAllServers {
+			unknown := unknownWithoutInventory(failureToleranceCheck, d, directoryTarget)
+			return cluster.CausedByMembers(unknown, reachableCheck, d.Members), nil
 		}
 		return failureToleranceCheck.Skip(d, directoryTarget,
 			"there is only one directory server: none can be lost"), clusters
@@ -41,10 +42,10 @@ func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluste
 
 // readAndWriteClusters returns up to two clusters, from which failure tolerance is computed. The cluster "directory"
 // lists the servers that can serve reads. The cluster "directory writes" lists the masters that can accept writes, and
-// is left out if it would list the same servers. Without an inventory the result is nil, because the known servers may
-// be only a part of the directory.
+// is left out if it would list the same servers. The result is nil if the known servers may be only a part of the
+// directory.
 func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult[*serverState]) []checks.Cluster {
-	if !d.hasInventory {
+	if !d.knowsAllServers {
 		return nil
 	}
 
@@ -93,16 +94,15 @@ func (d directoryState) describeAvailability(readers cluster.PollResult[*serverS
 	return checks.JoinTexts(facts, "; "), remedy
 }
 
-// judgeSpareServers returns the verdict on how many servers are left for reads and for writes. Without an inventory,
-// the check passes if two masters work. With fewer working masters and no inventory, the check is unknown, because a
-// spare server may exist that was not probed.
+// judgeSpareServers returns the verdict on how many servers are left for reads and for writes. It is unknown if the
+// platform may have servers that were not probed.
 func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*serverState]) checks.Finding {
 	masterCount := len(d.masters())
 	hasSpareReader := readers.AtLeast(2)
 	hasEnoughWriters := writers.AtLeast(min(2, masterCount))
 
 	switch {
-	case !d.hasInventory && (hasSpareReader == cluster.No || writers.AtLeast(2) == cluster.No):
+	case !d.knowsAllServers:
 		return unknownWithoutInventory(failureToleranceCheck, d, directoryTarget)
 	case readers.None() == cluster.Yes:
 		finding := failureToleranceCheck.Fail(d, directoryTarget, "no directory server responds")
@@ -157,8 +157,8 @@ func (d directoryState) isCutOffFromReplication(server *serverState) bool {
 		return true
 	case d.isOnlyMaster(server):
 		return false
-	case !d.hasInventory:
-		// Without an inventory, only a server with no replication agreement at all is known to be isolated.
+	case !d.knowsAllServers:
+		// If not all servers are known, only a server with no agreement at all is known to be isolated.
 		// Any agreement may point to a valid server that was not probed.
 		return len(known.Config.Agreements) == 0
 	}

@@ -19,19 +19,19 @@ const (
 )
 
 // judgeReplicationTools returns a finding for zmreplchk and, if the platform has several masters, one for zmldapmmrtool.
-func judgeReplicationTools(scope checks.Scope, result replicationToolsResult) []checks.Finding {
-	data, ok := result.Data()
-	if !ok {
-		return []checks.Finding{replicationToolsCheck.UnknownFromProbe(result, replchkTarget)}
-	}
-
+func judgeReplicationTools(scope checks.Scope, result replicationToolsResult, isServerListComplete bool) []checks.Finding {
+	data, hasData := result.Data()
 	expected := directorySnapshot{Members: newServerStates(listLDAPServers(scope.Topology))}
-	if len(expected.Members) < 2 {
-		if scope.Topology.Inventory == nil {
-			return []checks.Finding{unknownWithoutInventory(replicationToolsCheck, result, replchkTarget)}
-		}
+	replicates := len(data.Replchk.Parsed) > 0 || len(data.MMRTool.Parsed.Agreements) > 0
+
+	switch {
+	case len(expected.Members) < 2 && isServerListComplete && knowsAllServers(scope, replicates):
 		return []checks.Finding{replicationToolsCheck.Skip(result, replchkTarget,
 			"the platform has only one directory server: nothing is replicated")}
+	case !hasData:
+		return []checks.Finding{replicationToolsCheck.UnknownFromProbe(result, replchkTarget)}
+	case len(expected.Members) < 2:
+		return []checks.Finding{unknownWithoutInventory(replicationToolsCheck, result, replchkTarget)}
 	}
 
 	findings := []checks.Finding{judgeReplchk(result, data, expected)}

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/platform"
 )
 
@@ -129,20 +131,45 @@ func readLocalPasswords(host checks.Host, node platform.Node) (map[string]string
 	return passwords, nil
 }
 
-// readConfiguredMasters returns the masters in Carbonio's local configuration, for a run without an inventory.
+// readConfiguredMasters returns the masters in Carbonio's local configuration, for a topology that has none.
 func readConfiguredMasters(ctx context.Context, host checks.Host) []ldapServer {
 	// A read error is ignored, because the passwords were just read from the same file.
 	urls, _ := carbonio.LocalConfig(host, "ldap_master_url")
 
 	var masters []ldapServer
 	for ldapURL := range strings.FieldsSeq(urls) {
-		master := ldapServer{Name: ldapURLHost(ldapURL)}
-		if addresses, err := host.Network.Lookup(ctx, master.Name); err == nil && len(addresses) > 0 {
-			master.Address = addresses[0]
+		for _, name := range hostsBehind(host, ldapURLHost(ldapURL)) {
+			master := ldapServer{Name: name}
+			if addresses, err := host.Network.Lookup(ctx, name); err == nil && len(addresses) > 0 {
+				master.Address = addresses[0]
+			}
+			masters = append(masters, master)
 		}
-		masters = append(masters, master)
 	}
 	return masters
+}
+
+// hostsBehind returns the LDAP servers that the host of an LDAP URL stands for. The HA playbook sets it to localhost,
+// where HAProxy forwards to the masters. No certificate is valid for localhost, so the masters are contacted directly.
+func hostsBehind(host checks.Host, urlHost string) []string {
+	address, _ := netip.ParseAddr(urlHost) // A name gives the zero address.
+	if !strings.EqualFold(urlHost, "localhost") && !address.IsLoopback() {
+		return []string{urlHost}
+	}
+
+	// The error is ignored, because a node without HAProxy has no such file.
+	config, _ := host.ReadFile(cluster.HAProxyConfigPath)
+
+	var names []string
+	for _, server := range cluster.ParseHAProxyServers(config) {
+		if server.Port == ldapPort {
+			names = append(names, server.Host)
+		}
+	}
+	if len(names) == 0 {
+		return []string{urlHost}
+	}
+	return names
 }
 
 // tryPasswords logs in to one master with each password, and returns which ones the master accepted.

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"testing"
@@ -20,6 +21,7 @@ func TestPasswords(t *testing.T) {
 		node        platform.Component
 		certified   string
 		noInventory bool
+		masterURL   string
 		want        checks.Status
 		wantText    string
 	}{
@@ -36,6 +38,22 @@ func TestPasswords(t *testing.T) {
 			noInventory: true,
 			want:        checks.Pass,
 			wantText:    "zimbra_ldap_password",
+		},
+		"behind HAProxy": {
+			node:        platform.ComponentMailstore,
+			certified:   secondMaster,
+			noInventory: true,
+			masterURL:   "ldap://localhost:389",
+			want:        checks.Pass,
+			wantText:    "zimbra_ldap_password",
+		},
+		"another server answers behind HAProxy": {
+			node:        platform.ComponentMailstore,
+			certified:   "other.example.com",
+			noInventory: true,
+			masterURL:   "ldap://localhost:389",
+			want:        checks.Unknown,
+			wantText:    "could not check",
 		},
 		"that of Postfix is old": {
 			node:        platform.ComponentMTA,
@@ -78,7 +96,8 @@ func TestPasswords(t *testing.T) {
 				"opt/zextras/conf/localconfig.xml": localConfig(
 					"zimbra_ldap_password", "of-today", "ldap_amavis_password", "of-today", "ldap_postfix_password",
 					"of-old", "ldap_nginx_password", "of-old",
-					"ldap_master_url", "ldap://"+firstMaster+":389 ldap://"+secondMaster+":389"),
+					"ldap_master_url", cmp.Or(test.masterURL, "ldap://"+firstMaster+":389 ldap://"+secondMaster+":389")),
+				"etc/haproxy/haproxy.cfg": "server ldap-1 " + firstMaster + ":389\nserver ldap-2 " + secondMaster + ":389 backup\n",
 			})
 
 			env.host.Network = checkstest.FakeNetwork{

@@ -3,10 +3,12 @@ package directory
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
 type serversResult = checks.ProbeResult[serversParams, directorySnapshot]
@@ -19,9 +21,8 @@ type directoryState struct {
 	serversResult
 	directorySnapshot
 	scope checks.Scope
-	// hasInventory is false if the servers were discovered without an inventory. Usually only one is known then,
-	// and there may be others.
-	hasInventory bool
+	// knowsAllServers is false if the platform may have more LDAP servers than were probed.
+	knowsAllServers bool
 	// serversFromAllVantages holds the servers as observed from every node, including this one.
 	serversFromAllVantages []*serverState
 }
@@ -69,8 +70,24 @@ func newDirectoryState(scope checks.Scope, result serversResult) directoryState 
 		serversResult:     result,
 		directorySnapshot: snapshot,
 		scope:             scope,
-		hasInventory:      scope.Topology.Inventory != nil,
+		knowsAllServers:   knowsAllServers(scope, slices.ContainsFunc(snapshot.Members, (*serverState).mayReplicate)),
 	}
+}
+
+// knowsAllServers reports whether the topology has every LDAP server. A node that has neither an inventory nor a
+// discovery, and no other node in /etc/hosts, is taken for a single server, unless there are signs of replication.
+func knowsAllServers(scope checks.Scope, mayReplicate bool) bool {
+	return xslices.All(serverComponents, scope.Topology.KnowsAllNodesWith) || scope.IsSingleServer() && !mayReplicate
+}
+
+// mayReplicate reports whether the server shows a sign of replication, or could not be read. s.Last must not be nil.
+// Only a master among several has a server ID.
+func (s *serverState) mayReplicate() bool {
+	hasServerID := func(csn string) bool { return !strings.Contains(csn, "#"+unsetServerID+"#") }
+	return s.isResponding() != cluster.Yes ||
+		len(s.Last.Links) > 0 ||
+		s.Config != nil && len(s.Config.Agreements) > 0 ||
+		slices.ContainsFunc(s.Last.CSNs, hasServerID)
 }
 
 // isResponding reports whether the server responded to an LDAP request, even if with an error.

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
 )
 
 func upServer(node string, replica bool) *serverState {
@@ -207,13 +208,6 @@ func TestStopped(t *testing.T) {
 
 // Without an inventory, the verdicts on the known servers stay the same. Only the failure tolerance becomes unknown.
 func TestSeveralWithoutInventory(t *testing.T) {
-	unsure := []string{
-		"one_left",
-		"provider_with_a_size_limit",
-		"read_only_master_seen_from_a_mailstore",
-		"stopped_only_from_here",
-	}
-
 	for _, testCase := range checkstest.ReadCases(t, Module, "testdata") {
 		if testCase.Scope.Topology.Inventory == nil {
 			continue
@@ -221,10 +215,7 @@ func TestSeveralWithoutInventory(t *testing.T) {
 
 		known, _ := judgeDirectory(testCase.Scope, checks.NewObservations(testCase.Seen))
 		want := problemStatuses(known)
-
-		if slices.Contains(unsure, testCase.Name) {
-			want["tolerance "+directoryTarget] = checks.Unknown
-		}
+		want["tolerance "+directoryTarget] = checks.Unknown
 
 		testCase.Scope.Topology.Inventory = nil
 		findings, clusters := judgeDirectory(testCase.Scope, checks.NewObservations(testCase.Seen))
@@ -252,7 +243,7 @@ func TestUnlisted(t *testing.T) {
 		"two at work": {
 			members: []*serverState{upServer("a", false), upServer("b", false)},
 			judge:   toleranceFinding,
-			want:    checks.Pass,
+			want:    checks.Unknown,
 		},
 		"one of two": {
 			members: []*serverState{upServer("a", false), downServer("b", false)},
@@ -317,7 +308,7 @@ func TestUnlisted(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			v := stateWithInventory(t, test.members...)
-			v.hasInventory = false
+			v.knowsAllServers = false
 			f := test.judge(v)
 			require.Equal(t, test.want, f.Status, f.Message)
 			require.False(t, f.Stopped)
@@ -332,4 +323,19 @@ func toleranceFinding(v directoryState) checks.Finding {
 
 func agreementsFindingOf(i int) func(directoryState) checks.Finding {
 	return func(v directoryState) checks.Finding { return v.judgeAgreements(v.Members[i]) }
+}
+
+// A single server has nothing unknown, whether it was discovered or is only assumed to be alone.
+func TestSingleServer(t *testing.T) {
+	for _, discovery := range []*platform.Discovery{nil, {KnownComponents: serverComponents}} {
+		state := stateWithInventory(t, serverWithCSNs("a"))
+		scope := checkstest.Scope(checkstest.Node("a", "10.0.0.1", platform.ComponentDirectory))
+		scope.Topology.Discovery = discovery
+		state = newDirectoryState(scope, state.serversResult)
+
+		tolerance, _ := state.judgeFailureTolerance()
+		for _, finding := range append(state.judgeReplication(), tolerance, state.judgeFutureCSNs()) {
+			require.Equal(t, checks.Skip, finding.Status, finding.Check.ID)
+		}
+	}
 }

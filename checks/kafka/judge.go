@@ -18,7 +18,7 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 		findings = append(findings, state.judgeWholeCluster()...)
 		findings = append(findings, state.judgeFailureTolerance(services))
 
-		if state.hasInventory() {
+		if state.knowsAllBrokers() {
 			clusters = append(clusters, services...)
 			spare, _ := cluster.FailureTolerance(services[0])
 			worksFromSomeNode = worksFromSomeNode || spare >= 0

@@ -35,15 +35,15 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	if wantID != "" && id != wantID {
 		return brokersCheck.Fail(broker, node, "%s responds as broker %s", node, id).
 			Got("%s", id).
-			Want("%s (broker_id in the inventory)", wantID).
-			WithRemedy(checks.Fixf("Compare the broker's ID with its broker_id in the inventory, which is %s.", wantID).
+			Want("%s (%s)", wantID, c.expectedIDSource()).
+			WithRemedy(checks.Fixf("Look at the broker's ID. It must be %s, according to %s.", wantID, c.expectedIDSource()).
 				RunOn(node, "%s", showBrokerIDCommand).
 				Repeatable())
 	}
 
 	duplicates := xslices.Filter(c.responding, func(b brokerState) bool { return b.ID == broker.ID && b.Node() != node })
 	if len(duplicates) > 0 {
-		remedy := checks.Fixf("Compare the IDs of the brokers. Each needs its own, as broker_id in the inventory states.")
+		remedy := checks.Fixf("Compare the IDs of the brokers. Each needs its own.")
 		finding := brokersCheck.Fail(broker, node,
 			"%s responds as broker %s, and so does %s", node, id, duplicates[0].Node()).
 			Got("%s", id).
@@ -137,9 +137,9 @@ func (b brokerState) describeProblem() string {
 	return cmp.Or(b.Contact.String(), "responds, but does not describe its cluster: "+b.Contact.Words)
 }
 
-// judgeUnexpectedBrokers returns a warning if the cluster lists brokers that are not in the inventory.
+// judgeUnexpectedBrokers returns a warning if the cluster lists brokers that are not in the topology.
 func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
-	if !c.hasInventory() {
+	if !c.knowsAllBrokers() {
 		return nil
 	}
 
@@ -153,6 +153,12 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 		return nil
 	}
 	slices.Sort(unexpected)
+
+	if c.scope.Topology.Inventory == nil {
+		return []checks.Finding{brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that the discovery did not find").
+			Got("%s", strings.Join(unexpected, ", ")).
+			WithRemedy(checks.Fixf("Check again, because a broker may have just joined."))}
+	}
 
 	warning := brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that the inventory does not name").
 		Got("%s", strings.Join(unexpected, ", ")).

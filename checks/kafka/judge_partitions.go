@@ -174,10 +174,10 @@ func formatTopicCounts(partitions []partitionState) checks.Text {
 
 // judgeReplicationFactor checks that every partition has enough replicas, whether or not they are in sync.
 func (c clusterState) judgeReplicationFactor() checks.Finding {
-	if !c.hasInventory() && len(c.nodeByID) == 1 {
+	if !c.knowsAllBrokers() && len(c.nodeByID) == 1 {
 		return c.unknownWithoutInventory(replicationFactorCheck)
 	}
-	if c.hasInventory() && len(c.Members) == 1 {
+	if c.knowsAllBrokers() && len(c.Members) == 1 {
 		return replicationFactorCheck.Skip(c, clusterTarget, "there is only one broker: nothing can be replicated")
 	}
 

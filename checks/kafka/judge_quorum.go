@@ -62,7 +62,7 @@ func (c clusterState) judgeController() checks.Finding {
 	case len(controllers) == 0:
 		return controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
 			CausedBy(quorumCheck.Ref(clusterTarget))
-	case !c.hasInventory():
+	case !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(controllerCheck)
 	case controllers[0] == noControllerLabel:
 		return withReports(controllerCheck.Fail(c, clusterTarget, "there is no controller")).AsOutage()
@@ -93,7 +93,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 			"no controller responds to the brokers yet: %s respond, enough to elect one",
 			c.formatBrokerCount(len(c.responding)))
 		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
-	case c.quorum == nil && c.controllerUnreachable && c.hasInventory():
+	case c.quorum == nil && c.controllerUnreachable && c.knowsAllBrokers():
 		finding := quorumCheck.Fail(c, clusterTarget,
 			"the quorum is lost: no controller responds to the brokers, and no metadata can be changed").
 			Got("%s respond, and none reaches a controller", c.formatBrokerCount(len(c.responding))).
@@ -103,7 +103,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
 	case c.quorum == nil:
 		return quorumCheck.CouldNotCheck(c, clusterTarget, "%s", kraftBrokers[0].QuorumError)
-	case c.quorum.Leader < 0 && !c.hasInventory():
+	case c.quorum.Leader < 0 && !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(quorumCheck)
 	case c.quorum.Leader < 0:
 		return quorumCheck.Fail(c, clusterTarget, "the quorum has no leader in epoch %d", c.quorum.Epoch).
@@ -111,8 +111,8 @@ func (c clusterState) judgeQuorum() checks.Finding {
 			AsOutage()
 	}
 
-	if c.hasInventory() && !c.hasExpectedVoters() {
-		remedy := checks.Fixf("Compare the voters and IDs on each broker with broker_id in the inventory.")
+	if c.knowsAllBrokers() && !c.hasExpectedVoters() {
+		remedy := checks.Fixf("Compare the voters and IDs on each broker with %s.", c.expectedIDSource())
 		command := showPropertiesCommand("controller.quorum.voters|node.id|process.roles")
 		finding := quorumCheck.Fail(c, clusterTarget, "the voters are not the brokers of the inventory").
 			Got("%s", strings.Join(c.voterNodes(), ", ")).
@@ -192,7 +192,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 			Want("ZooKeeper, before 25.9").
 			WithRemedy(checks.Fixf("Check the release (--release), and which playbook installed Kafka."))
 	}
-	if !c.hasInventory() {
+	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(quorumCheck)
 	}
 	return quorumCheck.Pass(c, clusterTarget,

@@ -132,7 +132,7 @@ func (c clusterState) nodesOutsideInventory() (nodes, working []string) {
 // judgeFailureTolerance checks that Kafka can lose at least one more broker. services is the result of
 // toToleranceClusters.
 func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Finding {
-	if !c.hasInventory() {
+	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(failureToleranceCheck)
 	}
 

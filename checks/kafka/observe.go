@@ -24,10 +24,7 @@ const maxMetadataEntries = 100_000
 
 // brokerTargets lists what the Kafka probe examines: one item for each broker of the platform.
 func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerParams], error) {
-	var idByNode map[string]string
-	if scope.Topology.Inventory != nil {
-		idByNode = scope.Topology.Inventory.KnownValuesByHost("broker_id")
-	}
+	idByNode := scope.Topology.BrokerIDs()
 
 	var targets []checks.Target[brokerParams]
 	for _, node := range scope.Topology.NodesWith(platform.ComponentKafka) {

@@ -184,7 +184,18 @@ func (c clusterState) Proof() checks.Provenance {
 	return checks.Combine(c.Members...)
 }
 
-func (c clusterState) hasInventory() bool { return c.scope.Topology.Inventory != nil }
+// knowsAllBrokers reports whether every broker that should exist was probed, thanks to an inventory or a discovery.
+func (c clusterState) knowsAllBrokers() bool {
+	return c.scope.Topology.KnowsAllNodesWith(platform.ComponentKafka)
+}
+
+// expectedIDSource returns the origin of the IDs that the brokers should have.
+func (c clusterState) expectedIDSource() string {
+	if c.scope.Topology.Inventory == nil {
+		return "the cluster's configuration"
+	}
+	return "broker_id in the inventory"
+}
 
 // isInOtherCluster reports whether the broker belongs to a different cluster than most brokers do.
 func (c clusterState) isInOtherCluster(broker brokerState) bool {

@@ -21,34 +21,41 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	writable := slices.ContainsFunc(slices.Collect(maps.Values(states)), clusterState.acceptsWrites)
 	isOutageRefuted := func(*checks.Check) bool { return writable }
 
+	// stateSeenFrom returns the cluster as a node observed it. The state has no members if that node did not probe Patroni.
+	stateSeenFrom := func(vantage string) clusterState {
+		state := states[vantage]
+		state.scope = scope
+		return state
+	}
+
 	for _, vantage := range scope.Vantages {
-		state, probedPatroni := states[vantage.Node]
-		if probedPatroni {
+		state := stateSeenFrom(vantage.Node)
+		if len(state.Members) > 0 {
 			clusterFindings, services := state.judgeCluster()
 			findings = append(findings, cluster.ClearRefutedOutages(clusterFindings, isOutageRefuted)...)
 			clusters = append(clusters, services...)
 		} else if !isPatroniCluster(scope) {
-			findings = append(findings, judgeWithoutCluster(scope, vantage.Node, observations)...)
+			findings = append(findings, state.judgeWithoutCluster(vantage.Node, observations)...)
 		}
 
-		findings = append(findings, state.judgeLogins(scope, vantage.Node, observations)...)
+		findings = append(findings, state.judgeLogins(vantage.Node, observations)...)
 		if isPatroniCluster(scope) && len(expectedHAProxyPorts(scope, vantage.Node)) == 0 {
 			findings = append(findings, skippedHAProxyFinding(scope, vantage.Node))
 		}
 	}
 
-	if isPatroniCluster(scope) {
-		for result := range systemdUnitsProbe.Results(observations) {
+	for result := range serverProbe.Results(observations) {
+		findings = append(findings, stateSeenFrom(result.Vantage).judgeServer(result))
+	}
+
+	for result := range systemdUnitsProbe.Results(observations) {
+		if isPatroniCluster(scope) || isLoneDiscoveredMember(scope, result.Vantage, observations) {
 			findings = append(findings, judgeSystemdUnits(result))
 		}
 	}
 
 	for result := range haproxyProbe.Results(observations) {
-		// Look up the database cluster as the node that runs HAProxy observed it. If that node did not probe Patroni,
-		// the lookup returns an empty state. The HAProxy check needs the state's scope field even then, so that field
-		// is set below.
-		state := states[result.Vantage]
-		state.scope = scope
+		state := stateSeenFrom(result.Vantage)
 		for _, port := range expectedHAProxyPorts(scope, result.Target.Name) {
 			findings = append(findings, state.judgeHAProxyPort(result, port))
 		}
@@ -98,56 +105,86 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 		findings = append(findings, replicasCheck.Skip(c.provenance, clusterTarget, "the leader is the only member that was found"))
 	}
 
+	if !knowsAllDatabaseNodes(c.scope) {
+		return c.limitToKnownMembers(findings), nil
+	}
+
 	clusters := c.toToleranceClusters(available)
 	return append(findings, c.judgeFailureTolerance(clusters[0], readiness)), clusters
+}
+
+// limitToKnownMembers returns the findings for a cluster that may have more members than were probed. Patroni forgets a
+// member that is down, and the PostgreSQL of such a member may even accept writes.
+func (c clusterState) limitToKnownMembers(findings []checks.Finding) []checks.Finding {
+	unknown := func(check *checks.Check) checks.Finding {
+		return cluster.UnknownWithoutInventory(check, c.provenance, clusterTarget, "PostgreSQL")
+	}
+
+	for i, finding := range findings {
+		needsAllMembers := finding.Check == memberListAgreementCheck || finding.Check == leaderCheck
+		if needsAllMembers && finding.Target == clusterTarget && finding.Status == checks.Pass {
+			findings[i] = unknown(finding.Check)
+		}
+	}
+	return append(findings, unknown(failureToleranceCheck))
 }
 
 // judgeWithoutCluster returns the findings for a platform with fewer than two known database nodes. Normally the checks
 // of the Patroni cluster are then skipped. If Patroni is installed on the probing node, a cluster does exist but its
 // members are not known, so the findings are unknown instead.
-func judgeWithoutCluster(scope checks.Scope, vantage string, observations checks.Observations) []checks.Finding {
+func (c clusterState) judgeWithoutCluster(vantage string, observations checks.Observations) []checks.Finding {
 	hasPatroni := isPatroniInstalled(vantage, observations)
 	unobserved := checks.Unobserved(vantage)
 
 	var findings []checks.Finding
 	for _, check := range allChecks {
-		// Leave out the checks that are based on a PostgreSQL login, because they also work without Patroni.
-		if check == versionCheck || check.Wants != nil {
+		worksWithoutPatroni := check == serverCheck || check == versionCheck || check.Wants != nil
+		if worksWithoutPatroni || check == patroniUnitCheck && isLoneDiscoveredMember(c.scope, vantage, observations) {
 			continue
 		}
 
 		switch {
+		case c.scope.Topology.Inventory != nil:
+			findings = append(findings, check.Skip(unobserved, "",
+				"the inventory has fewer than two database nodes: PostgreSQL runs without Patroni"))
+		case knowsAllDatabaseNodes(c.scope):
+			findings = append(findings, check.Skip(unobserved, "",
+				"the platform has fewer than two database nodes, so PostgreSQL runs without Patroni"))
 		case hasPatroni:
 			findings = append(findings, check.Unknown(unobserved, clusterTarget,
 				"Patroni is installed on %s, but without an inventory the other members of its cluster are unknown", vantage))
-		case scope.Topology.Inventory == nil:
-			findings = append(findings, check.Skip(unobserved, "",
-				"without an inventory fewer than two database nodes are known, and no cluster to look at"))
 		default:
 			findings = append(findings, check.Skip(unobserved, "",
-				"the inventory has fewer than two database nodes: PostgreSQL runs without Patroni"))
+				"without an inventory fewer than two database nodes are known, and no cluster to look at"))
 		}
 	}
 
 	for result := range loginProbe.Results(observations) {
-		if data, _ := result.Data(); result.Vantage == vantage && data.Version > 0 {
-			findings = append(findings, judgePostgresVersion(scope, result, result.Target.Node, data.Version))
+		if result.Vantage == vantage {
+			findings = append(findings, c.judgeVersionFromLogin(result))
 		}
 	}
 	return findings
 }
 
+// isLoneDiscoveredMember reports whether a discovery found Patroni on the node, but not the whole cluster. That happens
+// when this Patroni has stopped, so the state of its unit is the most useful finding.
+func isLoneDiscoveredMember(scope checks.Scope, node string, observations checks.Observations) bool {
+	return scope.Topology.Discovery != nil && !knowsAllDatabaseNodes(scope) && isPatroniInstalled(node, observations)
+}
+
 // isPatroniInstalled reports whether the node has Patroni's systemd unit.
 func isPatroniInstalled(node string, observations checks.Observations) bool {
-	isPatroni := func(unit systemd.Unit) bool {
-		return unit.Name == patroniUnit && unit.Load != systemd.LoadStateNotFound
-	}
 	for result := range systemdUnitsProbe.Results(observations) {
-		if units, _ := result.Data(); result.Vantage == node && slices.ContainsFunc(units, isPatroni) {
+		if units, _ := result.Data(); result.Vantage == node && slices.ContainsFunc(units, isInstalledPatroni) {
 			return true
 		}
 	}
 	return false
+}
+
+func isInstalledPatroni(unit systemd.Unit) bool {
+	return unit.Name == patroniUnit && unit.Load != systemd.LoadStateNotFound
 }
 
 // Unknown returns an unknown finding about the whole database cluster. Its causes are the findings on the members that

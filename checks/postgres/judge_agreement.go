@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 )
 
@@ -105,10 +106,16 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			"the cluster lists %s twice", formatNames(duplicates)).
 			Got("%s", evidence).
 			Want("every member once")
-	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
+	case len(unexpected) > 0 && !knowsAllDatabaseNodes(c.scope):
 		return c.Unknown(memberListAgreementCheck,
 			"without an inventory only a part of the cluster was asked, which also lists %s", formatNames(unexpected)).
 			Got("%s", evidence)
+	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
+		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
+			"the cluster has a member that HAProxy does not know: %s", formatNames(unexpected)).
+			Got("%s", evidence).
+			Want("only members that are in haproxy.cfg").
+			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni there.", cluster.HAProxyConfigPath))
 	case len(unexpected) > 0:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
 			"the cluster has a member that is not in the inventory: %s", formatNames(unexpected)).

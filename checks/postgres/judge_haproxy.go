@@ -33,7 +33,7 @@ func (b haproxyBackendNode) receivesTraffic() bool { return b.isUp() || b.lacksH
 // skippedHAProxyFinding returns the finding for a node of a clustered platform that is not expected to run HAProxy.
 func skippedHAProxyFinding(scope checks.Scope, vantage string) checks.Finding {
 	unobserved := checks.Unobserved(vantage)
-	if scope.Topology.Inventory == nil {
+	if !knowsAllDatabaseNodes(scope) {
 		return haproxyCheck.Skip(unobserved, "", "without an inventory it is unknown which nodes need HAProxy")
 	}
 	return haproxyCheck.Skip(unobserved, "", "a directory server has no HAProxy: it needs port 389 itself")
@@ -54,7 +54,7 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 			Got("no listener").
 			Want("haproxy").
 			WithRemedy(checks.Fixf("Start or reload HAProxy if its configuration is valid, and read its log.").
-				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", haproxyConfigPath))
+				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath))
 	}
 	if process != "" && process != "haproxy" {
 		remedy := checks.Fixf("Find the program that occupies the port.").
@@ -206,9 +206,9 @@ func (c clusterState) nodesWith(component platform.Component) []string {
 	return xslices.Map(c.scope.Topology.NodesWith(component), func(node platform.Node) string { return node.Name })
 }
 
-// matchBackends returns HAProxy's servers that belong to a node with the component. In the playbook's haproxy.cfg,
-// database servers are named after their nodes, and LDAP servers are numbered in inventory order. A server with any
-// other name is matched by its address.
+// matchBackends returns HAProxy's servers that belong to a node with the component. A server is matched by its address
+// or its host in haproxy.cfg. Failing that, its name decides: in the playbook's haproxy.cfg, database servers are named
+// after their nodes, and LDAP servers are numbered in inventory order.
 func (c clusterState) matchBackends(
 	servers []haproxyServer, component platform.Component, port int,
 ) []haproxyBackendNode {
@@ -216,15 +216,24 @@ func (c clusterState) matchBackends(
 
 	var backends []haproxyBackendNode
 	for _, server := range servers {
-		for i, node := range nodes {
-			matchesName := component == platform.ComponentDatabase && strings.EqualFold(server.Name, node.Name)
-			matchesNumber := component == platform.ComponentDirectory && server.Name == "ldap-"+strconv.Itoa(i+1)
-			matchesAddress := server.Address != "" && server.Address == node.AddressWithPort(port)
-			if matchesName || matchesNumber || matchesAddress {
-				backends = append(backends, haproxyBackendNode{haproxyServer: server, node: node.Name})
-				break
+		i := slices.IndexFunc(nodes, func(node platform.Node) bool { return server.leadsTo(node, port) })
+		for j := 0; i < 0 && j < len(nodes); j++ {
+			matchesName := component == platform.ComponentDatabase && strings.EqualFold(server.Name, nodes[j].Name)
+			matchesNumber := component == platform.ComponentDirectory && server.Name == "ldap-"+strconv.Itoa(j+1)
+			if matchesName || matchesNumber {
+				i = j
 			}
+		}
+
+		if i >= 0 {
+			backends = append(backends, haproxyBackendNode{haproxyServer: server, node: nodes[i].Name})
 		}
 	}
 	return backends
+}
+
+// leadsTo reports whether HAProxy forwards the server's connections to a port of the node.
+func (s haproxyServer) leadsTo(node platform.Node, port int) bool {
+	return s.Address != "" &&
+		(s.Address == node.AddressWithPort(port) || strings.EqualFold(s.Address, joinHostPort(node.Name, port)))
 }

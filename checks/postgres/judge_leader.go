@@ -62,8 +62,8 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	if len(possibleLeaders) == len(c.Members) {
 		return c.Unknown(leaderCheck, "no member reports whether it is the leader")
 	}
-	// Without an inventory, the leader may be a node that was not probed.
-	if len(possibleLeaders) > 0 || c.scope.Topology.Inventory == nil {
+	// If not all database nodes are known, the leader may be one that was not probed.
+	if len(possibleLeaders) > 0 || !knowsAllDatabaseNodes(c.scope) {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}

@@ -16,7 +16,7 @@ var carbonioDatabases = []string{
 
 // judgeLogins returns the findings that are based on the PostgreSQL logins from one probing node.
 // All nodes hold the same databases, so the database owners are judged only on the first node that accepted the login.
-func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observations checks.Observations) []checks.Finding {
+func (c clusterState) judgeLogins(vantage string, observations checks.Observations) []checks.Finding {
 	var findings, unknownOwners []checks.Finding
 	ownersJudged := false
 
@@ -38,8 +38,8 @@ func (c clusterState) judgeLogins(scope checks.Scope, vantage string, observatio
 		}
 
 		findings = append(findings,
-			judgeConnections(scope, result, data),
-			judgeReplicationSlots(scope, result, data),
+			c.markOutageIfNeeded(judgeConnections(c.scope, result, data)),
+			judgeReplicationSlots(c.scope, result, data),
 			judgeCollation(result, data),
 		)
 		if !ownersJudged {
@@ -62,8 +62,19 @@ func (c clusterState) judgeFailedLogin(result loginResult, data sqlSessionData) 
 		return connectionsCheck.Skip(result, node, "PostgreSQL on %s is not running yet", node)
 	}
 
-	finding := explainFailedLogin(result, data)
-	if leader, ok := c.soleLeader(); ok && leader.Node() == node {
+	// The check postgres.server warns about a local server that is starting.
+	if data.Refusal.Code == sqlStateCannotConnectNow && result.Vantage == node && !isPatroniCluster(c.scope) {
+		return connectionsCheck.Skip(result, node, "PostgreSQL on %s is not running yet", node)
+	}
+	return c.markOutageIfNeeded(c.explainFailedLogin(result, data))
+}
+
+// markOutageIfNeeded marks a failure on a node as an outage if that node is the leader, or the only database node.
+func (c clusterState) markOutageIfNeeded(finding checks.Finding) checks.Finding {
+	leader, hasLeader := c.soleLeader()
+	isOnlyServer := knowsAllDatabaseNodes(c.scope) && !isPatroniCluster(c.scope)
+
+	if isOnlyServer || hasLeader && leader.Node() == finding.Target {
 		return finding.AsOutage()
 	}
 	return finding
@@ -83,18 +94,23 @@ func findingAfterFailedLogin(check *checks.Check, result loginResult, login chec
 }
 
 // explainFailedLogin returns a finding whose status and message depend on how the login failed.
-func explainFailedLogin(result loginResult, data sqlSessionData) checks.Finding {
+func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	refusal := data.Refusal
 	_, hasData := result.Data()
+	showLog := showServerLogRemedy(node, isPatroniCluster(c.scope))
 
 	switch {
 	case !hasData:
 		return connectionsCheck.UnknownFromProbe(result, node).
-			CausedBy(memberListAgreementCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
+			CausedBy(memberListAgreementCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"), serverCheck.Ref(node))
+	case data.SocketError != "":
+		return connectionsCheck.Skip(result, node,
+			"logins.postgres is not configured, and the user postgres cannot log in through the socket: %s", data.SocketError)
 	case data.Contact.State != "":
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
-			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"))
+			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp")).
+			CausedBy(serverCheck.Ref(node))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s, whose identity could not be verified: %s", node, data.UnverifiedReason).
@@ -104,12 +120,12 @@ func explainFailedLogin(result loginResult, data sqlSessionData) checks.Finding 
 		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
 			Got("%s", refusal.Message).
 			Want("free connections").
-			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
+			WithRemedy(noFreeConnectionRemedy(node))
 	case refusal.Code == sqlStateCannotConnectNow:
 		return connectionsCheck.Warn(result, node, "PostgreSQL on %s does not accept logins at the moment", node).
 			Got("%s", refusal.Message).
 			Want("logins").
-			WithRemedy(showJournalRemedy(node))
+			WithRemedy(showLog)
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
 			"PostgreSQL on %s does not accept the login that the configuration names", node).
@@ -118,7 +134,7 @@ func explainFailedLogin(result loginResult, data sqlSessionData) checks.Finding 
 	return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins", node).
 		Got("%s: %s", refusal.Code, refusal.Message).
 		Want("logins").
-		WithRemedy(showJournalRemedy(node))
+		WithRemedy(showLog)
 }
 
 // judgeConnections checks that a server has connections to spare.
@@ -130,6 +146,15 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 	}
 
 	usage := checks.Textf("%d of %d connections", data.Connections, data.MaxConnections)
+
+	// The probe's own session is counted too. It may have got one of the connections that are reserved for superusers.
+	if data.ReservedConnections > 0 && data.Connections > data.MaxConnections-data.ReservedConnections {
+		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
+			Got("%s; the last %d are only for superusers", usage, data.ReservedConnections).
+			Want("free connections").
+			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
+	}
+
 	maxPercent := connectionUsageSetting.Value(scope)
 	if data.Connections*100 > data.MaxConnections*maxPercent {
 		return connectionsCheck.Warn(result, node, "PostgreSQL on %s uses %s", node, usage).
@@ -209,8 +234,8 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 		return slices.Contains(carbonioDatabases, d.Name)
 	})
 	if len(databases) == 0 {
-		remedy := checks.Fixf("Create the databases on a database connector. Each has a command, such as carbonio-files-db-bootstrap.").
-			Run("carbonio-mailbox-db-bootstrap carbonio_adm 127.0.0.1")
+		remedy := checks.Fixf("Create the databases on a database connector, each with its own command, such as:\n" +
+			"PGPASSWORD=… carbonio-files-db-bootstrap carbonio_adm 127.0.0.1")
 		warning := databaseOwnersCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
 			Got("none").
 			Want("%s", formatNames(carbonioDatabases)).

@@ -115,6 +115,15 @@ func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, 
 	return warning, true
 }
 
+// judgeVersionFromLogin checks the version of a server without Patroni, which only a login reveals.
+func (c clusterState) judgeVersionFromLogin(result loginResult) checks.Finding {
+	data, _ := result.Data()
+	if data.Version <= 0 {
+		return findingAfterFailedLogin(versionCheck, result, c.judgeFailedLogin(result, data))
+	}
+	return judgePostgresVersion(c.scope, result, result.Target.Node, data.Version)
+}
+
 // judgePostgresVersion checks that a node runs the supported major version of PostgreSQL.
 func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, version int) checks.Finding {
 	release := scope.Vantage(node).Release

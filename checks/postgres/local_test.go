@@ -47,6 +47,7 @@ func TestObserveHAProxy(t *testing.T) {
 	anyIPv4 := netip.MustParseAddr("0.0.0.0")
 
 	host := checks.Host{
+		Files: checkstest.FakeFiles(nil),
 		Machine: checkstest.FakeMachine{Sockets: []checks.Listener{
 			{Protocol: "tcp", Address: anyIPv4, Port: 5432, Process: "haproxy"},
 			// Each HAProxy thread has its own socket.
@@ -243,6 +244,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 
 	host := checks.Host{
+		Files: checkstest.FakeFiles(nil),
 		Machine: checkstest.FakeMachine{Sockets: []checks.Listener{
 			{Protocol: "tcp", Address: localhostAddresses[0], Port: 389, Process: "haproxy"},
 			{Protocol: "tcp", Address: localhostAddresses[0], Port: 7000, Process: "haproxy"},

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/internal/xtime"
@@ -36,8 +37,9 @@ type haproxyData struct {
 // An haproxyServer is a server to which HAProxy forwards connections, as listed in HAProxy's statistics.
 type haproxyServer struct {
 	// Proxy is the section of haproxy.cfg that defines the server, such as "region_one" or "ldap_service_back".
-	Proxy   string `json:"proxy"`
-	Name    string `json:"name"`
+	Proxy string `json:"proxy"`
+	Name  string `json:"name"`
+	// Address comes from the statistics, or else from haproxy.cfg, where it may have a host name.
 	Address string `json:"address,omitempty"`
 	// Status is a value such as "UP", "DOWN", "UP 1/2", "no check" or "MAINT".
 	Status string `json:"status"`
@@ -83,7 +85,23 @@ func observeHAProxy(ctx context.Context, host checks.Host, _ parameterlessTarget
 	if err != nil {
 		data.StatsError = err.Error()
 	}
+	addConfiguredAddresses(host, data.Servers)
 	return data, nil
+}
+
+// addConfiguredAddresses gives the servers their addresses from haproxy.cfg, because by default the statistics hide them.
+// It leaves out a name that several sections use.
+func addConfiguredAddresses(host checks.Host, servers []haproxyServer) {
+	// The error is ignored, because the servers can also be recognized by their names.
+	config, _ := host.ReadFile(cluster.HAProxyConfigPath)
+	configured := cluster.ParseHAProxyServers(config)
+
+	for i, server := range servers {
+		sameName := xslices.Filter(configured, func(other cluster.HAProxyServer) bool { return other.Name == server.Name })
+		if server.Address == "" && len(sameName) == 1 {
+			servers[i].Address = joinHostPort(sameName[0].Host, sameName[0].Port)
+		}
+	}
 }
 
 // haproxyPortOwners returns the process that listens on each of HAProxy's ports. Carbonio connects to localhost,

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"strconv"
 	"strings"
 
@@ -25,6 +24,11 @@ type loginParams struct {
 	platform.Login
 	// Socket is the path of PostgreSQL's Unix socket. It is set only if the probed server runs on the local node.
 	Socket string `json:"socket,omitempty"`
+	// Loopback is set if the probed server runs on the local node, so that 127.0.0.1 may lead to it.
+	Loopback bool `json:"loopback,omitempty"`
+	// AsPostgres is set if no login is configured. The probe then connects to the socket as the system user postgres,
+	// which needs no password.
+	AsPostgres bool `json:"as_postgres,omitempty"`
 	// Unverified is set if the administrator allows the login without a verified certificate.
 	Unverified bool `json:"unverified,omitempty"`
 	// Unconfirmed is set if not even a valid certificate allows the login; see [platform.Node.MayReceiveLogins].
@@ -34,24 +38,28 @@ type loginParams struct {
 type loginResult = checks.ProbeResult[loginParams, sqlSessionData]
 
 // sqlSessionData is the state that PostgreSQL on one node reports in a session.
-// If the login failed, the field Contact, UnverifiedReason or Refusal gives the reason, and all other fields are empty.
+// If the login failed, one of the first four fields gives the reason, and all other fields are empty.
 type sqlSessionData struct {
 	// Contact is the connection failure, such as a refusal or a timeout, if there was one.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// UnverifiedReason explains why the server's identity could not be verified, in which case no login was sent.
 	UnverifiedReason string       `json:"insecure,omitempty"`
 	Refusal          loginRefusal `json:"refusal,omitzero"`
+	// SocketError explains why the user postgres could not log in through the socket without a password.
+	SocketError string `json:"socket_error,omitempty"`
 
 	// Version is server_version_num, such as 160004 for PostgreSQL 16.4.
 	Version    int  `json:"version,omitempty"`
 	InRecovery bool `json:"recovery,omitempty"`
 	// ReadOnly is set if default_transaction_read_only is on for all users and databases.
-	ReadOnly       bool                `json:"read_only,omitempty"`
-	MaxConnections int                 `json:"limit,omitempty"`
-	Connections    int                 `json:"connections,omitempty"`
-	Databases      []databaseOwnership `json:"databases,omitempty"`
-	Slots          []replicationSlot   `json:"slots,omitempty"`
-	Collations     *collationData      `json:"collations,omitempty"`
+	ReadOnly       bool `json:"read_only,omitempty"`
+	MaxConnections int  `json:"limit,omitempty"`
+	// ReservedConnections is the part of MaxConnections that only superusers may use.
+	ReservedConnections int                 `json:"reserved,omitempty"`
+	Connections         int                 `json:"connections,omitempty"`
+	Databases           []databaseOwnership `json:"databases,omitempty"`
+	Slots               []replicationSlot   `json:"slots,omitempty"`
+	Collations          *collationData      `json:"collations,omitempty"`
 }
 
 // A loginRefusal is the error with which PostgreSQL rejected a login.
@@ -94,7 +102,8 @@ type replicationSlot struct {
 // pg_read_all_stats. If the column is null, any session with a database and a user counts.
 const serverStateQuery = `SELECT current_setting('server_version_num'), pg_is_in_recovery(),
  coalesce((SELECT setting FROM pg_settings WHERE name = 'default_transaction_read_only' AND source NOT IN ('user', 'database', 'database user')), 'off'),
- current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL));
+ current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL)),
+ current_setting('superuser_reserved_connections');
 SELECT datname, pg_get_userbyid(datdba) FROM pg_database WHERE NOT datistemplate ORDER BY datname;
 SELECT slot_name, active, coalesce(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint,
  coalesce(to_jsonb(s)->>'wal_status', '') FROM pg_replication_slots s ORDER BY slot_name LIMIT 100`
@@ -112,6 +121,12 @@ var errUnexpectedResults = errors.New("the results are not those of the query")
 
 // observeLogin logs in to one PostgreSQL server over the best available transport, and returns the server's state.
 func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlSessionData, error) {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
+	defer cancel()
+
+	if target.Ask.AsPostgres {
+		return logInAsPostgres(ctx, host, target)
+	}
 	if target.Address == "" {
 		return sqlSessionData{}, checks.ErrNoAddress
 	}
@@ -123,62 +138,129 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 		return sqlSessionData{}, fmt.Errorf("password: %w", err)
 	}
 
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
-	defer cancel()
-
-	var data sqlSessionData
+	var data, localRefusal sqlSessionData
 	for _, transport := range allowedTransports(host, target) {
-		isSocket := transport.socketPath != ""
-		network := host.Network
-		if isSocket {
-			network = peer.OwnerVerifyingLocalDialer(host, "postgres")
+		data, err = transport.logInAndQuery(ctx, target.Ask.User, password)
+		if transport.isLocal && data.Refusal.Code != "" {
+			localRefusal = data
 		}
-		data, err = transport.logInAndQuery(ctx, &progressRecordingDialer{Network: network}, target, password)
 
-		// The next transport (Unix socket, TLS or plain TCP) is tried only if this one is unusable.
-		// A rejected password is never sent again.
-		socketUnusable := isSocket &&
+		// The next transport is tried only if this one is unusable. A rejected password is never sent again.
+		isUnusableLocally := transport.isLocal &&
 			(err != nil || data.Contact.State != "" || data.Refusal.Code == sqlStateInvalidAuthorization)
-		tryNext := socketUnusable || data.UnverifiedReason != ""
+		tryNext := isUnusableLocally || data.UnverifiedReason != ""
 		if !tryNext || ctx.Err() != nil {
 			break
 		}
 	}
+
+	// A server that listens only locally has rejected the login. It is not down.
+	if data.Contact.State == peer.Refused && localRefusal.Refusal.Code != "" {
+		return localRefusal, nil
+	}
 	return data, err
 }
 
-// A loginTransport is one way to reach PostgreSQL: a Unix socket, TLS or plain TCP.
+// logInAsPostgres returns the state of the local server, which lets the system user postgres in through its socket.
+// An administrator may have changed that, or moved the socket, so a failure is no fault unless it hits every client.
+func logInAsPostgres(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlSessionData, error) {
+	host.Network = postgresUserNetwork{Network: host.Network, dialAsUser: host.DialAsUser}
+	transport := socketTransport(host, target.Ask.Socket)
+
+	data, err := transport.logInAndQuery(ctx, postgresUser, "")
+	switch {
+	case ctx.Err() != nil:
+		return data, err
+	case data.Refusal.isAuthFailure():
+		return sqlSessionData{SocketError: data.Refusal.Message}, nil
+	case data.Contact.State != "":
+		return sqlSessionData{SocketError: "it " + data.Contact.String()}, nil
+	case err != nil:
+		return sqlSessionData{SocketError: checks.TruncateErrorDetail(innermostError(err).Error())}, nil
+	}
+	return data, nil
+}
+
+// innermostError returns the error at the end of the chain, without the addresses that the outer ones add.
+func innermostError(err error) error {
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return err
+}
+
+// A postgresUserNetwork connects to Unix sockets as the system user postgres.
+type postgresUserNetwork struct {
+	checks.Network
+	dialAsUser func(ctx context.Context, user, socketPath string) (net.Conn, error)
+}
+
+func (n postgresUserNetwork) Dial(ctx context.Context, _, socketPath string) (net.Conn, error) {
+	return n.dialAsUser(ctx, postgresUser, socketPath)
+}
+
+// A loginTransport is one way to reach PostgreSQL: a Unix socket, the loopback address, TLS or plain TCP.
 type loginTransport struct {
-	socketPath string
+	network checks.Network
+	// protocol is "unix" or "tcp".
+	protocol, address string
+	// isLocal is set if the server proves its identity by the user that runs it.
+	isLocal bool
 	// tlsConfig is nil if the transport is not encrypted.
 	tlsConfig *tls.Config
 }
 
-// allowedTransports returns the kinds of connection (Unix socket, TLS or plain TCP) over which the login may be sent,
-// safest first. A false server could use an md5 or even a SCRAM login to guess the password offline. The server must
-// therefore prove its identity, unless the administrator has waived that.
+func socketTransport(host checks.Host, path string) loginTransport {
+	network := peer.OwnerVerifyingLocalDialer(host, postgresUser)
+	return loginTransport{network: network, protocol: "unix", address: path, isLocal: true}
+}
+
+// loopbackTransport returns the transport to a PostgreSQL that listens on 127.0.0.1. It does not trust a listener of
+// root, because that may be HAProxy, which would forward the login to another node.
+func loopbackTransport(host checks.Host) loginTransport {
+	ownerOf := host.Owner
+	host.Owner = func(conn net.Conn) (string, error) {
+		owner, err := ownerOf(conn)
+		if owner == "root" {
+			return "", errors.New("a process of root may be a proxy")
+		}
+		return owner, err
+	}
+
+	network := peer.OwnerVerifyingLocalDialer(host, postgresUser)
+	return loginTransport{network: network, protocol: "tcp", address: loopbackAddress, isLocal: true}
+}
+
+// allowedTransports returns the kinds of connection over which the login may be sent, safest first. A false server
+// could use an md5 or even a SCRAM login to guess the password offline. The server must therefore prove its identity,
+// unless the administrator has waived that.
 func allowedTransports(host checks.Host, target checks.Target[loginParams]) []loginTransport {
 	var transports []loginTransport
 	if target.Ask.Socket != "" {
-		transports = append(transports, loginTransport{socketPath: target.Ask.Socket})
+		transports = append(transports, socketTransport(host, target.Ask.Socket))
+	}
+	if target.Ask.Loopback && host.Owner != nil {
+		transports = append(transports, loopbackTransport(host))
+	}
+
+	overNetwork := func(tlsConfig *tls.Config) loginTransport {
+		return loginTransport{network: host.Network, protocol: "tcp", address: target.Address, tlsConfig: tlsConfig}
 	}
 
 	roots, _ := peer.TrustedRoots(host)
-	transports = append(transports, loginTransport{tlsConfig: &tls.Config{RootCAs: roots, ServerName: target.Node}})
+	transports = append(transports, overNetwork(&tls.Config{RootCAs: roots, ServerName: target.Node}))
 
 	if target.Ask.Unverified {
 		unverifiedTLS := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // The administrator allows this.
-		plainTCP := loginTransport{}
-		transports = append(transports, loginTransport{tlsConfig: unverifiedTLS}, plainTCP)
+		transports = append(transports, overNetwork(unverifiedTLS), overNetwork(nil))
 	}
 	return transports
 }
 
 // logInAndQuery opens a session over the transport and returns the server's state, or the reason why the login failed.
-func (t loginTransport) logInAndQuery(
-	ctx context.Context, dialer *progressRecordingDialer, target checks.Target[loginParams], password string,
-) (sqlSessionData, error) {
-	config, err := t.newConfig(ctx, dialer, target, password)
+func (t loginTransport) logInAndQuery(ctx context.Context, user, password string) (sqlSessionData, error) {
+	dialer := &progressRecordingDialer{Network: t.network}
+	config, err := t.newConfig(ctx, dialer, user, password)
 	if err != nil {
 		return sqlSessionData{}, err
 	}
@@ -235,35 +317,31 @@ func (t loginTransport) describeFailedLogin(
 // newConfig returns a connection configuration that depends only on its arguments, and not on environment variables
 // or the user's files.
 func (t loginTransport) newConfig(
-	ctx context.Context, network checks.Network, target checks.Target[loginParams], password string,
+	ctx context.Context, network checks.Network, user, password string,
 ) (*pgconn.Config, error) {
-	server, err := netip.ParseAddrPort(target.Address)
-	if err != nil {
-		return nil, err
-	}
 	config, err := pgconn.ParseConfig(
 		"host=localhost user=x password=x dbname=x sslmode=disable connect_timeout=0 target_session_attrs=any")
 	if err != nil {
 		return nil, errors.New("the PG… variables of the environment cannot be used")
 	}
 
-	config.Host = server.Addr().String()
-	config.Port = server.Port()
-	config.User = target.Ask.User
+	config.User = user
 	config.Password = password
 	config.Database = maintenanceDatabase
 	config.TLSConfig = t.tlsConfig
 	config.Fallbacks = nil
-	config.RuntimeParams = map[string]string{"application_name": "carbonio-check"}
+	// The search path keeps a superuser's session from calling functions that another user has created.
+	config.RuntimeParams = map[string]string{"application_name": "carbonio-check", "search_path": "pg_catalog"}
 	config.RequireAuth = allowedAuthMethods
+	if password == "" {
+		config.RequireAuth = "none"
+	}
 	config.MaxProtocolMessageBodyLen = maxServerMessageBytes
 
-	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
-	config.DialFunc = func(_ context.Context, protocol, address string) (net.Conn, error) {
-		if t.socketPath != "" {
-			protocol, address = "unix", t.socketPath
-		}
-		conn, err := network.Dial(ctx, protocol, address)
+	// The transport decides where the connection goes, so the host in the configuration is never used.
+	config.LookupFunc = func(context.Context, string) ([]string, error) { return []string{"127.0.0.1"}, nil }
+	config.DialFunc = func(context.Context, string, string) (net.Conn, error) {
+		conn, err := network.Dial(ctx, t.protocol, t.address)
 		if err != nil {
 			return nil, err
 		}
@@ -309,18 +387,19 @@ func parseServerState(results []*pgconn.Result) (sqlSessionData, error) {
 		return sqlSessionData{}, errUnexpectedResults
 	}
 	state, databases, slots := results[0], results[1], results[2]
-	hasExpectedColumns := hasColumnCount(state, 5) && hasColumnCount(databases, 2) && hasColumnCount(slots, 4)
+	hasExpectedColumns := hasColumnCount(state, 6) && hasColumnCount(databases, 2) && hasColumnCount(slots, 4)
 	if !hasExpectedColumns || len(state.Rows) != 1 || len(slots.Rows) > maxResponseListLength {
 		return sqlSessionData{}, errUnexpectedResults
 	}
 
 	stateRow := state.Rows[0]
 	data := sqlSessionData{
-		Version:        parseCount(stateRow[0]),
-		InRecovery:     string(stateRow[1]) == "t",
-		ReadOnly:       string(stateRow[2]) == "on",
-		MaxConnections: parseCount(stateRow[3]),
-		Connections:    parseCount(stateRow[4]),
+		Version:             parseCount(stateRow[0]),
+		InRecovery:          string(stateRow[1]) == "t",
+		ReadOnly:            string(stateRow[2]) == "on",
+		MaxConnections:      parseCount(stateRow[3]),
+		Connections:         parseCount(stateRow[4]),
+		ReservedConnections: max(0, parseCount(stateRow[5])),
 	}
 	if data.Version <= 0 || data.MaxConnections <= 0 || data.Connections < 0 {
 		return sqlSessionData{}, errUnexpectedResults

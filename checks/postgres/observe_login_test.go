@@ -67,7 +67,7 @@ func serveHealthySession(backend *pgproto3.Backend) {
 	_ = backend.Flush()
 
 	replyToQuery(backend, [][][]string{
-		{{"160004", "f", "on", "500", "61"}},
+		{{"160004", "f", "on", "500", "61", "3"}},
 		{{"core", "core"}, {"ha", "carbonio_adm"}},
 		{{"svc2_example_com", "t", "0", "reserved"}, {"old", "f", "3221225472", "extended"}},
 	})
@@ -113,11 +113,12 @@ func TestObserveSQL(t *testing.T) {
 		serveScript(t, func(b *pgproto3.Backend, _ net.Conn) { serveHealthySession(b) }))
 	require.NoError(t, err)
 	require.Equal(t, sqlSessionData{
-		Version:        160004,
-		ReadOnly:       true,
-		MaxConnections: 500,
-		Connections:    61,
-		Databases:      []databaseOwnership{{"core", "core"}, {"ha", "carbonio_adm"}},
+		Version:             160004,
+		ReadOnly:            true,
+		MaxConnections:      500,
+		ReservedConnections: 3,
+		Connections:         61,
+		Databases:           []databaseOwnership{{"core", "core"}, {"ha", "carbonio_adm"}},
 		Slots: []replicationSlot{
 			{Name: "svc2_example_com", Active: true, RetainedBytes: 0, WALStatus: "reserved"},
 			{Name: "old", Active: false, RetainedBytes: 3 << 30, WALStatus: "extended"},

@@ -1,10 +1,11 @@
-// Package postgres checks the database cluster: Patroni on every database node, PostgreSQL behind it, and HAProxy in
-// front of it.
+// Package postgres checks PostgreSQL. An HA platform has a database cluster: Patroni on every database node, PostgreSQL
+// behind it, and HAProxy in front of it. Any other platform has one server, which systemd starts.
 //
-// There are four probes. observe_patroni.go reads Patroni's REST API on every database node, and observe_login.go
-// runs SQL queries if a login is configured. observe_local.go reads the systemd units and the HAProxy statistics of
-// the local node. The Patroni and SQL results are combined into one clusterState for each node that ran the probes
-// (state.go), and each state is judged separately. Start reading at judgePostgres in judge.go.
+// There are five probes. observe_patroni.go reads Patroni's REST API on every database node. observe_login.go runs SQL
+// queries, with a configured login or as the local user postgres. observe_server.go tests whether the local PostgreSQL
+// accepts connections, and observe_local.go reads the systemd units and the HAProxy statistics of the local node. The
+// Patroni and SQL results are combined into one clusterState for each node that ran the probes (state.go), and each
+// state is judged separately. Start reading at judgePostgres in judge.go.
 //
 // Patroni elects the leader through a lock in a distributed configuration store (DCS), which in Carbonio is Consul.
 // Messages call the DCS "the store". The playbook is Carbonio's HA setup for Ansible.
@@ -12,8 +13,8 @@ package postgres
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
-	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/platform"
 )
@@ -34,7 +35,7 @@ var Module = &checks.Module{
 }
 
 var allChecks = []*checks.Check{
-	memberListAgreementCheck, leaderLockCheck, leaderCheck, replicasCheck,
+	serverCheck, memberListAgreementCheck, leaderLockCheck, leaderCheck, replicasCheck,
 	failoverPausedCheck, timelineCheck, configurationCheck, pendingRestartCheck,
 	patroniUnitCheck, haproxyCheck, connectionsCheck, replicationSlotsCheck,
 	databaseOwnersCheck, collationCheck, versionCheck, failureToleranceCheck,
@@ -51,11 +52,8 @@ const (
 	haproxyStatsPort = 7000
 )
 
-const (
-	// postgresUser is the system user that runs PostgreSQL, and the superuser as whom that user logs in locally.
-	postgresUser      = "postgres"
-	haproxyConfigPath = "/etc/haproxy/haproxy.cfg"
-)
+// postgresUser is the system user that runs PostgreSQL, and the superuser as whom that user logs in locally.
+const postgresUser = "postgres"
 
 // These are parts of the commands with which an administrator checks by hand.
 const (
@@ -71,7 +69,7 @@ var (
 )
 
 var loginSetting = checks.LoginSetting("logins.postgres",
-	"The PostgreSQL user to log in as, and where the password is: a file or an environment variable. This login reads the version, the role of each server and the owners of the databases.",
+	"The PostgreSQL user to log in as, and where the password is: a file or an environment variable. This login reads the version, the role of each server and the owners of the databases. Without it, root on a database node reads that node's server through its socket, as the user postgres.",
 	"{user: carbonio_adm, password: {file: /root/carbonio-inventory_postgrespassword}}",
 	platform.SourceManualTroubleshooting.WithDetail("databases"))
 
@@ -81,7 +79,7 @@ var unverifiedLoginNodesSetting = &checks.Setting[[]string]{
 	Key: "logins.postgres_unverified",
 	Doc: "The database nodes that may be logged in to over the network although their certificate cannot be " +
 		"verified, or without TLS. To all others the login is sent only over TLS with a certificate that is " +
-		"valid for the node's name, or over the local socket.",
+		"valid for the node's name, or to a process of the user postgres on the node that runs the check.",
 	Sample:  "[svc1.example.com, svc2.example.com]",
 	Sources: []platform.Source{platform.SourcePolicy},
 }
@@ -126,6 +124,12 @@ var loginProbe = &checks.Probe[loginParams, sqlSessionData]{
 	Observe: observeLogin,
 }
 
+var serverProbe = &checks.Probe[checks.NoParams, serverData]{
+	Kind:    "server",
+	Targets: serverTargets,
+	Observe: observeServer,
+}
+
 var systemdUnitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
 	Kind:    "service",
 	Targets: systemdUnitTargets,
@@ -142,6 +146,24 @@ var (
 	patroniProbeList      = []checks.AnyProbe{patroniProbe}
 	patroniAndLoginProbes = []checks.AnyProbe{patroniProbe, loginProbe}
 )
+
+var serverCheck = &checks.Check{
+	ID:    checks.PostgresServerID,
+	Title: "PostgreSQL runs on this database node, and accepts connections",
+	Why: "Files, Tasks, Chats and the Advanced modules keep their data in PostgreSQL. If the only server is down, they " +
+		"all fail, and every service of the mesh whose name ends in -db is critical.",
+	Manual: "pg_isready -h 127.0.0.1   # on RHEL, it is in /usr/pgsql-16/bin",
+	Remedy: checks.Fixf("Look at the units that start PostgreSQL, and at its port.").
+		RunHere("systemctl list-units --all 'postgresql*' 'patroni*'\nss -lntp 'sport = :%d'", postgresPort).
+		Repeatable(),
+	Sources: []platform.Source{
+		platform.SourceManualTroubleshooting.WithDetail("databases"),
+		platform.SourceInstallPlaybook.WithDetail("the database connectors use 127.0.0.1:5432"),
+	},
+	Phases:     healthPhaseOnly,
+	Components: []platform.Component{platform.ComponentDatabase},
+	Probes:     []checks.AnyProbe{serverProbe},
+}
 
 var memberListAgreementCheck = &checks.Check{
 	ID:    checks.PostgresAgreementID,
@@ -322,7 +344,7 @@ var patroniUnitCheck = &checks.Check{
 	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
 		"systemctl is-active postgresql@16-main.service patroni.service",
 	Remedy: checks.Fixf("Start only Patroni at boot, and not PostgreSQL's own unit.").
-		RunHere("systemctl disable %s", shell.PerOS(shell.Commandf("postgresql.service"), shell.Commandf("postgresql-16.service"))).
+		RunHere("systemctl disable %s", serverUnit).
 		Do(fix.EnableUnit{Unit: patroniUnit}),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_patroni")},
 	Phases:     healthPhaseOnly,
@@ -338,7 +360,7 @@ var haproxyCheck = &checks.Check{
 	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
 		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
 	Remedy: checks.Fixf("Validate HAProxy's configuration, and find out in its log why a health check fails.").
-		RunHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", haproxyConfigPath).
+		RunHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath).
 		Repeatable(),
 	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg")},
 	Phases:  healthPhaseOnly,

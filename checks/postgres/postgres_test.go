@@ -2,7 +2,9 @@ package postgres
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -57,6 +59,8 @@ func singleObservation(t *testing.T, vantage, kind, node string, data any) check
 
 func TestTargets(t *testing.T) {
 	members := []string{"member svc1.example.com 10.0.0.1:8008", "member svc2.example.com 10.0.0.2:8008"}
+	const server = "server svc1.example.com 10.0.0.1:5432"
+	asRoot := checks.Host{DialAsUser: func(context.Context, string, string) (net.Conn, error) { return nil, nil }}
 	withSecret := checks.Host{Secret: func(platform.SecretRef) (string, error) { return "", nil }}
 	withLogin := twoDatabaseScope("svc1.example.com", true)
 	loginSetting.Set(withLogin.Settings,
@@ -72,7 +76,7 @@ func TestTargets(t *testing.T) {
 		"database node": {
 			scope: twoDatabaseScope("svc1.example.com", true),
 			host:  checks.Host{},
-			want:  append(members, "service svc1.example.com "),
+			want:  append(members, server, "service svc1.example.com "),
 		},
 		"connector": {
 			scope: twoDatabaseScope("mbox1.example.com", true),
@@ -85,18 +89,28 @@ func TestTargets(t *testing.T) {
 			want:  append(members, "haproxy mta1.example.com "),
 		},
 		"no inventory":      {scope: twoDatabaseScope("mbox1.example.com", false), host: checks.Host{}, want: members},
-		"one database node": {scope: one, host: checks.Host{}, want: nil},
+		"one database node": {scope: one, host: checks.Host{}, want: []string{"server svc1.example.com 127.0.0.1:5432"}},
+		"root on a database node": {
+			scope: twoDatabaseScope("svc1.example.com", true),
+			host:  asRoot,
+			want:  append(members, "sql svc1.example.com ", server, "service svc1.example.com "),
+		},
+		"root on a connector": {
+			scope: twoDatabaseScope("mbox1.example.com", true),
+			host:  asRoot,
+			want:  append(members, "haproxy mbox1.example.com "),
+		},
 		"a login, and no secrets": {
 			scope: withLogin,
 			host:  checks.Host{},
-			want:  append(members, "service svc1.example.com "),
+			want:  append(members, server, "service svc1.example.com "),
 		},
 		"a login": {
 			scope: withLogin,
 			host:  withSecret,
 			want: append(members,
 				"sql svc1.example.com 10.0.0.1:5432", "sql svc2.example.com 10.0.0.2:5432",
-				"service svc1.example.com "),
+				server, "service svc1.example.com "),
 		},
 	}
 
@@ -111,7 +125,7 @@ func TestTargets(t *testing.T) {
 			}
 		}
 
-		require.Equal(t, test.want, got, name)
+		require.ElementsMatch(t, test.want, got, name)
 	}
 
 	require.Equal(t, []int{389, 7000},
@@ -152,7 +166,7 @@ func TestOneDatabaseNode(t *testing.T) {
 	}
 
 	for _, c := range allChecks {
-		if c != versionCheck && c.Wants == nil { // The other checks depend on a login.
+		if c != serverCheck && c != versionCheck && c.Wants == nil { // The other checks need no Patroni.
 			require.Equal(t, checks.Skip, outcomes[c], c.ID)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 )
@@ -18,6 +19,15 @@ var (
 
 	showJournalCommand = shell.Commandf("journalctl -u patroni -n 50")
 	listMembersCommand = patronictl("list")
+	// serverUnit is the unit that starts PostgreSQL if there is no Patroni.
+	serverUnit = shell.PerOS(shell.Commandf("postgresql.service"), shell.Commandf("postgresql-%d.service", supportedMajorVersion))
+	// showServerLogCommand shows the log of a PostgreSQL without Patroni. On RHEL, the server writes to the journal only
+	// until it has opened its own log, which has a file for each day of the week.
+	showServerLogCommand = shell.PerOS(
+		shell.Commandf("tail -n 20 /var/log/postgresql/postgresql-*-main.log"),
+		shell.Commandf("journalctl -u %s -n 20\ntail -n 20 %s/log/postgresql-$(LC_ALL=C date +%%a).log",
+			serverUnit, dataDir(supportedMajorVersion)),
+	)
 	// showWALDiskCommand shows whether the disk that holds the WAL is full.
 	showWALDiskCommand = shell.PerOS(
 		shell.Commandf("df -h /var/lib/postgresql/*/main/pg_wal"),
@@ -63,6 +73,31 @@ func (m clusterMember) majorVersionOrSupported() int {
 
 func showJournalRemedy(node string) checks.Remedy {
 	return checks.Fixf("Look for the reason in Patroni's log.").RunOn(node, "%s", showJournalCommand).Repeatable()
+}
+
+// showServerLogRemedy returns the command that shows the log of Patroni, or else of PostgreSQL itself.
+func showServerLogRemedy(node string, usesPatroni bool) checks.Remedy {
+	if usesPatroni {
+		return showJournalRemedy(node)
+	}
+	return checks.Fixf("Look for the reason in PostgreSQL's log.").RunOn(node, "%s", showServerLogCommand).Repeatable()
+}
+
+// startServerRemedy returns the commands that start a PostgreSQL without Patroni. They do not disturb a server that
+// runs but listens elsewhere.
+func startServerRemedy(node string) checks.Remedy {
+	return checks.Fixf("Start PostgreSQL.").
+		RunOn(node, "systemctl start %s", serverUnit).
+		Then(checks.Fixf("If that does not help, read its log. It must listen on 127.0.0.1, port %d.", postgresPort).
+			RunOn(node, "%s", showServerLogCommand))
+}
+
+// noFreeConnectionRemedy returns the command that lists the clients of a server on which even a superuser cannot log in.
+// The title of each server process names its user, database and client.
+func noFreeConnectionRemedy(node string) checks.Remedy {
+	return checks.Fixf("Find out which clients hold the connections, and restart the service that has too many.").
+		RunOn(node, "ps -u %s -o args", postgresUser).
+		Repeatable()
 }
 
 func showJournalAndDiskRemedy(node string) checks.Remedy {
@@ -175,9 +210,9 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 		remedy = remedy.RunHere(
 			`grep -q '^\s*server\s\+%[1]s\s' %[2]s ||`+"\n"+
 				`  sed -i --follow-symlinks '/^\s*server\s\+%[3]s\s/a\    server %[1]s %[4]s:5432 maxconn 500 check port 8008' %[2]s`,
-			node, haproxyConfigPath, anchor.Name, leader.findListedMember(target).Host)
+			node, cluster.HAProxyConfigPath, anchor.Name, leader.findListedMember(target).Host)
 	}
 
 	return remedy.Then(checks.Fixf("Reload HAProxy if the file is valid.").
-		RunHere("haproxy -c -f %s && systemctl reload haproxy", haproxyConfigPath))
+		RunHere("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
 }

@@ -14,6 +14,9 @@ import (
 // postgresSocketPath is the Unix socket on which PostgreSQL accepts local logins, on both Ubuntu and RHEL.
 const postgresSocketPath = "/var/run/postgresql/.s.PGSQL.5432"
 
+// loopbackAddress is where the services on a database node reach PostgreSQL if there is no cluster.
+const loopbackAddress = "127.0.0.1:5432"
+
 // A parameterlessTarget names the thing that a probe examines, such as a node, for a probe that has no parameters.
 type parameterlessTarget = checks.Target[checks.NoParams]
 
@@ -21,6 +24,26 @@ type parameterlessTarget = checks.Target[checks.NoParams]
 // least two database nodes.
 func isPatroniCluster(scope checks.Scope) bool {
 	return len(scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
+}
+
+// knowsAllDatabaseNodes reports whether the topology has every database node, from an inventory or from a discovery.
+func knowsAllDatabaseNodes(scope checks.Scope) bool {
+	return scope.Topology.KnowsAllNodesWith(platform.ComponentDatabase)
+}
+
+// serverTargets lists the PostgreSQL server of the local node, if that is a database node. Other nodes are left out,
+// because a single server may listen only on the loopback address.
+func serverTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
+	node := scope.Node(scope.Self().Node)
+	if !node.Has(platform.ComponentDatabase) {
+		return nil, nil
+	}
+
+	address := loopbackAddress
+	if isPatroniCluster(scope) && node.Address.IsValid() {
+		address = node.AddressWithPort(postgresPort)
+	}
+	return []parameterlessTarget{{Name: node.Name, Node: node.Name, Address: address}}, nil
 }
 
 // patroniTargets lists what the Patroni probe examines: the address of Patroni's API on every database node. The list
@@ -35,12 +58,12 @@ func patroniTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, e
 	}), nil
 }
 
-// loginTargets lists what the login probe examines: the PostgreSQL server on every database node. The list is empty if
-// no login is configured.
+// loginTargets lists what the login probe examines: the PostgreSQL server on every database node if a login is
+// configured, and otherwise only the local one.
 func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginParams], error) {
 	login := loginSetting.Value(scope)
 	if login.User == "" || host.Secret == nil {
-		return nil, nil
+		return socketLoginTargets(scope, host), nil
 	}
 
 	var targets []checks.Target[loginParams]
@@ -52,6 +75,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 			Unconfirmed: !node.MayReceiveLogins(),
 		}
 		if host.Files != nil && isThisNode(scope.Self().Node) {
+			params.Loopback = true
 			if exists, _ := host.Exists(postgresSocketPath); exists {
 				params.Socket = postgresSocketPath
 			}
@@ -67,11 +91,22 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	return targets, nil
 }
 
+// socketLoginTargets lists the local server if we can log in to it as the user postgres, which needs root.
+func socketLoginTargets(scope checks.Scope, host checks.Host) []checks.Target[loginParams] {
+	node := scope.Node(scope.Self().Node)
+	if host.DialAsUser == nil || !node.Has(platform.ComponentDatabase) {
+		return nil
+	}
+
+	params := loginParams{Socket: postgresSocketPath, AsPostgres: true}
+	return []checks.Target[loginParams]{{Name: node.Name, Node: node.Name, Ask: params}}
+}
+
 // systemdUnitTargets lists the nodes whose systemd units the probe reads. That is the local node if it is a database
 // node that may be part of a Patroni cluster, and no node otherwise.
 func systemdUnitTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
 	node := scope.Node(scope.Self().Node)
-	mayBeClustered := isPatroniCluster(scope) || scope.Topology.Inventory == nil
+	mayBeClustered := isPatroniCluster(scope) || !knowsAllDatabaseNodes(scope)
 	if !mayBeClustered || !node.Has(platform.ComponentDatabase) {
 		return nil, nil
 	}
@@ -93,7 +128,7 @@ func haproxyTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, e
 // HAProxy on every node except the LDAP servers, which need port 389 themselves (install_haproxy, haproxy.cfg).
 func expectedHAProxyPorts(scope checks.Scope, nodeName string) []int {
 	node := scope.Node(nodeName)
-	if scope.Topology.Inventory == nil || !isPatroniCluster(scope) || node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
+	if !knowsAllDatabaseNodes(scope) || !isPatroniCluster(scope) || node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
 		return nil
 	}
 

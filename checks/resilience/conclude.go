@@ -38,6 +38,9 @@ type platformState struct {
 func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	clusters = slices.Concat(clusters, placeholdersForMissingClusters(scope, findings, clusters))
 	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
+	if len(clusters) == 0 && scope.Topology.IsPartlyDiscovered() {
+		return []checks.Finding{unknownWithoutAllNodes(checks.Inferred(""))}
+	}
 	if len(clusters) == 0 {
 		return nil
 	}
@@ -71,7 +74,33 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 	for _, node := range services.possiblyWorkingNodes() {
 		conclusions = append(conclusions, state.judgeNodeLoss(node))
 	}
+	if !scope.Topology.IsMembershipKnown() && !scope.IsSingleServer() {
+		conclusions = limitToKnownNodes(conclusions, provenance)
+	}
 	return append(conclusions, state.judgeRestartOrder(scope.Topology))
+}
+
+// limitToKnownNodes returns the conclusions for a platform that may have more nodes and clusters than were checked.
+// A problem stays a problem, but nothing can pass.
+func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenance) []checks.Finding {
+	for i, finding := range conclusions {
+		switch {
+		case finding.Status != checks.Pass:
+		case finding.Target == platformTarget:
+			conclusions[i] = unknownWithoutAllNodes(provenance)
+			conclusions[i].Evidence = finding.Evidence
+		default:
+			conclusions[i] = failureToleranceCheck.Unknown(provenance, finding.Target,
+				"it is unknown what stops if %s fails, because not all nodes are known", finding.Target).
+				CausedBy(failureToleranceCheck.Ref(platformTarget))
+		}
+	}
+	return conclusions
+}
+
+func unknownWithoutAllNodes(provenance checks.Provenance) checks.Finding {
+	return failureToleranceCheck.Unknown(provenance, platformTarget,
+		"not all nodes are known, so a cluster may be missing; an inventory (-i) names them")
 }
 
 // soleProbingNode returns the node that observed all the clusters, or "" if several nodes did.

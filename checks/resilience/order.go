@@ -14,7 +14,7 @@ import (
 // judgeRestartOrder returns a finding that lists groups of nodes to restart one group after another, and the services
 // that stop while each group is down. It skips the check unless every cluster is known to be healthy.
 func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Finding {
-	if topology.Inventory == nil {
+	if !topology.IsMembershipKnown() {
 		return restartOrderCheck.Skip(p.provenance, platformTarget,
 			"the inventory (-i) is needed to tell which nodes share a component")
 	}
@@ -25,18 +25,45 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 		return restartOrderCheck.Skip(p.provenance, platformTarget, "first bring back %s", strings.Join(failed, ", "))
 	}
 
-	rounds := p.services.planRestartRounds(topology.Nodes)
+	// A discovery does not learn which nodes run Files, for example. Two nodes that restart together could be the only
+	// ones, so each node then gets a round of its own.
+	nodes, unknownComponents := keepKnownComponents(topology)
+	rounds := slices.Collect(slices.Chunk(nodes, 1))
+	if len(unknownComponents) == 0 {
+		rounds = p.services.planRestartRounds(nodes)
+	}
 	describeLoss := func(node string) string { return p.services.impactOfLosing(node).String() }
 
 	var lines []string
 	for i, round := range rounds {
-		impact := cluster.DescribeRestartImpact(topology.Nodes, round, describeLoss)
+		impact := cluster.DescribeRestartImpact(nodes, round, describeLoss)
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(round), ", "), impact))
 	}
 
-	return restartOrderCheck.Pass(p.provenance, platformTarget,
+	finding := restartOrderCheck.Pass(p.provenance, platformTarget,
 		"%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
 		Got("%s", strings.Join(lines, "\n"))
+	if len(unknownComponents) > 0 {
+		return finding.WithEvidence("not considered", "%s; these may stop too, and only an inventory (-i) names their nodes",
+			strings.Join(unknownComponents, ", "))
+	}
+	return finding
+}
+
+// keepKnownComponents returns the nodes with only those components whose nodes are all known, and the names of the
+// other components.
+func keepKnownComponents(topology platform.Topology) (nodes []platform.Node, unknownComponents []string) {
+	for _, node := range topology.Nodes {
+		node.Components = xslices.Filter(node.Components, topology.KnowsAllNodesWith)
+		nodes = append(nodes, node)
+	}
+
+	for _, info := range platform.Components {
+		if !topology.KnowsAllNodesWith(info.Component) {
+			unknownComponents = append(unknownComponents, info.Name)
+		}
+	}
+	return nodes, unknownComponents
 }
 
 // planRestartRounds returns groups of nodes that can be down together. Each node joins the first group that it fits.

@@ -20,6 +20,9 @@ var Module = &checks.Module{
 	BlamesNoNode: true,
 }
 
+// severalServers lists the scenarios in which a platform can lose one node and keep another.
+var severalServers = []checks.Scenario{checks.MultiServer, checks.HA}
+
 var failureToleranceCheck = &checks.Check{
 	ID:    "resilience.tolerance",
 	Title: "The loss of one more node stops nothing that a healthy platform survives",
@@ -33,7 +36,8 @@ var failureToleranceCheck = &checks.Check{
 		platform.SourceManualScenarioHA,
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml.j2: the mesh decides who leads; server.properties.j2: min.isr 2 of 2 replicas"),
 	},
-	Phases: []checks.Phase{checks.Health},
+	Phases:    []checks.Phase{checks.Health},
+	Scenarios: severalServers,
 }
 
 // restartOrderCheck is a check and not a separate command because the restart order follows from the clusters that the
@@ -43,8 +47,9 @@ var restartOrderCheck = &checks.Check{
 	Title: "It is known which nodes can be restarted together, and in which order",
 	Why: "For a kernel update each node has to restart. One after the other takes a night; two that should not " +
 		"be down together take a service with them.",
-	Manual:  "carbonio-check resilience     # after each restart, before the next",
-	Remedy:  checks.Fixf("First bring back the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),
-	Sources: []platform.Source{platform.SourceManualScenarioHA},
-	Phases:  []checks.Phase{checks.Health},
+	Manual:    "carbonio-check resilience     # after each restart, before the next",
+	Remedy:    checks.Fixf("First bring back the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),
+	Sources:   []platform.Source{platform.SourceManualScenarioHA},
+	Phases:    []checks.Phase{checks.Health},
+	Scenarios: severalServers,
 }

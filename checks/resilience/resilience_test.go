@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -193,6 +194,37 @@ func TestOrder(t *testing.T) {
 		"first bring back svc3.example.com (Kafka")
 	require.Equal(t, checks.Skip, orderFinding(clustersWithUnobserved("mesh")).Status,
 		"resilience.tolerance says what was not seen")
+
+	// A discovery does not know every node with Docs, so no two nodes restart together.
+	scope.Topology.Inventory = nil
+	scope.Topology.Discovery = &platform.Discovery{KnownComponents: []platform.Component{platform.ComponentMailstore}}
+	discovered := orderFinding(referenceClusters())
+	require.Equal(t, checks.Pass, discovered.Status)
+	require.Contains(t, discovered.Message.String(), "8 rounds")
+	require.NotContains(t, discovered.Evidence["seen"].String(), "Docs")
+	require.Contains(t, discovered.Evidence["not considered"].String(), "Docs")
+}
+
+// Nothing passes unless all nodes are known, because a whole cluster may be missing. Problems are still reported.
+func TestUnknownMembership(t *testing.T) {
+	statuses := func(discovery *platform.Discovery, clusters []checks.Cluster) []checks.Status {
+		topology := platform.Topology{Nodes: []platform.Node{{Name: svc1}, {Name: svc2}}, Discovery: discovery}
+		findings := toleranceFindings(checks.Scope{Topology: topology}, nil, clusters)
+		return xslices.SortedUnique(xslices.Map(findings, func(f checks.Finding) checks.Status { return f.Status }))
+	}
+	partial := &platform.Discovery{Gaps: []platform.DiscoveryGap{{Source: platform.DiscoveredInLDAP}}}
+
+	require.Equal(t, []checks.Status{checks.Pass}, statuses(&platform.Discovery{}, referenceClusters()))
+	require.Equal(t, []checks.Status{checks.Unknown}, statuses(nil, referenceClusters()))
+	require.Equal(t, []checks.Status{checks.Unknown}, statuses(partial, referenceClusters()))
+	require.Equal(t, []checks.Status{checks.Unknown}, statuses(partial, nil))
+	require.Contains(t, statuses(partial, referenceClusters(svc2, svc3)), checks.Fail)
+}
+
+func TestNotNeededOnASingleServer(t *testing.T) {
+	for _, check := range Module.Checks {
+		require.ElementsMatch(t, []checks.Scenario{checks.MultiServer, checks.HA}, check.Scenarios, check.ID)
+	}
 }
 
 // The findings for each state of the platform match a golden file, whatever the order of the clusters.
@@ -246,7 +278,7 @@ func TestConclude(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{
+			scope := checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}, Nodes: []platform.Node{
 				checkstest.Node(svc1, "", platform.ComponentKafka),
 				checkstest.Node(svc2, "", platform.ComponentKafka),
 				checkstest.Node(svc3, "", platform.ComponentKafka),

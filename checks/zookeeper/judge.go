@@ -31,7 +31,7 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 			finding.Vantage = state.Vantage
 			findings = append(findings, finding)
 		}
-		if state.hasInventory() {
+		if state.knowsAllServers() {
 			clusters = append(clusters, summary)
 		}
 	}
@@ -143,7 +143,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 			Got("%s", leaderNames).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(e.leaders...))
-	case !e.hasInventory():
+	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(serverModeCheck)
 	case e.isSingleServer():
 		return serverModeCheck.Pass(e, ensembleTarget, "a single server needs no leader")
@@ -213,7 +213,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 			Got("%s", zxidList).
 			Want("within %d changes of %s (policy)", maxFollowerLag, leader.Node()).
 			WithRemedy(showMembershipRemedy(diverged...).Then(readLogs.Repeatable()))
-	case !e.hasInventory():
+	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(transactionLagCheck)
 	case len(zxids) == 1:
 		finding := transactionLagCheck.Unknown(e, ensembleTarget, "no follower reports its last transaction (zxid)")
@@ -244,12 +244,12 @@ func describeZxidDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	return checks.Text{}, false
 }
 
-// judgeRegisteredBrokers compares the Kafka brokers that are registered in ZooKeeper with those in the inventory.
+// judgeRegisteredBrokers compares the Kafka brokers that are registered in ZooKeeper with those that should exist.
 func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
-	if !e.hasInventory() {
+	if !e.scope.Topology.KnowsAllNodesWith(platform.ComponentKafka) {
 		return e.unknownWithoutInventory(registeredBrokersCheck)
 	}
-	idByNode := e.scope.Topology.Inventory.KnownValuesByHost("broker_id")
+	idByNode := e.scope.Topology.BrokerIDs()
 	if len(idByNode) == 0 {
 		return registeredBrokersCheck.Skip(e, ensembleTarget, "the inventory names no broker_id")
 	}
@@ -292,6 +292,10 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 			Got("brokers %s", registered).
 			WithRemedy(checks.Fixf("Add them to [kafka] in the inventory, or stop them."))
 	}
+	if e.scope.Topology.Inventory == nil {
+		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered").
+			Got("brokers %s", registered)
+	}
 	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker of the inventory is registered").
 		Got("brokers %s", registered)
 }
@@ -299,7 +303,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 // judgeFailureTolerance checks that the ensemble can lose at least one more server.
 func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Finding {
 	switch {
-	case !e.hasInventory():
+	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(failureToleranceCheck)
 	case len(summary.Unseen) > 0:
 		finding := failureToleranceCheck.Unknown(e, ensembleTarget, "not every server could be checked")

@@ -100,13 +100,16 @@ func (e ensembleState) Proof() checks.Provenance {
 	return checks.Combine(observed...)
 }
 
-func (e ensembleState) hasInventory() bool { return e.scope.Topology.Inventory != nil }
+// knowsAllServers reports whether every server that should exist was probed, thanks to an inventory or a discovery.
+func (e ensembleState) knowsAllServers() bool {
+	return e.scope.Topology.KnowsAllNodesWith(platform.ComponentZooKeeper)
+}
 
 func (e ensembleState) hasOneLeader() bool { return len(e.leaders) == 1 }
 
-// isSingleServer reports whether the inventory names only one server, and that server runs standalone.
+// isSingleServer reports whether the platform has only one server, and that server runs standalone.
 func (e ensembleState) isSingleServer() bool {
-	return e.hasInventory() && len(e.Members) == 1 && e.Members[0].Mode == modeStandalone
+	return e.knowsAllServers() && len(e.Members) == 1 && e.Members[0].Mode == modeStandalone
 }
 
 // voterHosts returns the voters that the leader lists. It returns nil unless there is exactly one leader.

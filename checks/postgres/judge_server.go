@@ -1,0 +1,65 @@
+package postgres
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// judgeServer checks that a database node's own PostgreSQL accepts connections.
+func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, serverData]) checks.Finding {
+	node := result.Target.Node
+	data, ok := result.Data()
+
+	switch {
+	case !ok:
+		return serverCheck.UnknownFromProbe(result, node)
+	case data.acceptsLogins():
+		return serverCheck.Pass(result, node, "PostgreSQL on %s accepts connections", node)
+	case c.isReplicaStarting(node):
+		return serverCheck.Skip(result, node, "PostgreSQL on %s is not running yet", node)
+	}
+
+	usesPatroni := isPatroniCluster(c.scope) || slices.ContainsFunc(data.Units, isInstalledPatroni)
+	showLog := showServerLogRemedy(node, usesPatroni)
+
+	var finding checks.Finding
+	switch data.Refusal.Code {
+	case "":
+		finding = serverCheck.Fail(result, node, "PostgreSQL on %s %s", node, data.Contact).
+			Got("%s: %s", result.Target.Address, data.Contact).
+			WithRemedy(serverCheck.Remedy.Then(showLog))
+
+		// A PostgreSQL that belongs to Patroni must not be started by systemd, so the units must be known.
+		if data.Contact.State == peer.Refused && len(data.Units) > 0 && !usesPatroni {
+			finding = finding.WithRemedy(startServerRemedy(node))
+		}
+	case sqlStateCannotConnectNow:
+		finding = serverCheck.Warn(result, node, "PostgreSQL on %s is starting or shutting down", node).
+			Got("%s", data.Refusal.Message).
+			WithRemedy(showLog)
+	case sqlStateTooManyConnections:
+		finding = serverCheck.Fail(result, node, "PostgreSQL on %s has no free connection", node).
+			Got("%s", data.Refusal.Message).
+			WithRemedy(noFreeConnectionRemedy(node)).
+			CausedBy(connectionsCheck.Ref(node))
+	default:
+		finding = serverCheck.Fail(result, node, "PostgreSQL on %s refuses every client", node).
+			Got("%s: %s", data.Refusal.Code, data.Refusal.Message).
+			WithRemedy(showLog).
+			CausedBy(connectionsCheck.Ref(node))
+	}
+	finding = finding.Want("a server that accepts connections")
+
+	if !usesPatroni {
+		return finding.AsOutage()
+	}
+	// In a cluster, another member may do the work, and Patroni's checks know more about the reason.
+	return finding.CausedBy(
+		patroniUnitCheck.Ref(node),
+		memberListAgreementCheck.Ref(node),
+		replicasCheck.Ref(node),
+		leaderCheck.Ref(clusterTarget),
+	)
+}
