@@ -83,15 +83,6 @@ func ClearRefutedOutages(findings []checks.Finding, isWorking func(*checks.Check
 	return findings
 }
 
-// RunOnEach returns a remedy that runs the same command on each member.
-func RunOnEach[M Member](members []M, command string) checks.Remedy {
-	var remedy checks.Remedy
-	for _, member := range members {
-		remedy = append(remedy, checks.RunOn(member.Node(), command)...)
-	}
-	return remedy
-}
-
 // RunOnMembers returns the remedy followed by the same commands for each member. It returns nil if there are no members,
 // so that the check's general remedy applies.
 func RunOnMembers[M Member](remedy checks.Remedy, members []M, commands shell.Command) checks.Remedy {

@@ -41,8 +41,18 @@ func AtWork(findings []checks.Finding, works func(*checks.Check) bool) []checks.
 	return ClearRefutedOutages(findings, works)
 }
 
-// Deprecated: Use [RunOnEach].
-func On[M Member](members []M, command string) checks.Remedy { return RunOnEach[M](members, command) }
+// Deprecated: Use [RunOnMembers].
+func On[M Member](members []M, command string) checks.Remedy {
+	if command == "" {
+		return nil
+	}
+
+	var remedy checks.Remedy
+	for _, member := range members {
+		remedy = append(remedy, checks.Step{Node: member.Node(), Run: command})
+	}
+	return remedy
+}
 
 // Deprecated: Use [ViewsByVantage].
 func Views[Ask, Seen any, M Member](
