@@ -4,6 +4,7 @@ package systemd
 
 import (
 	"context"
+	"fmt"
 
 	"carbonio-check/checks"
 )
@@ -11,8 +12,12 @@ import (
 // Deprecated: Use [LoadStateNotFound].
 const Missing = LoadStateNotFound
 
-// Deprecated: Use [SystemctlIfExists].
-func Command(verb, unit string) string { return SystemctlIfExists(verb, unit) }
+// Command returns a shell command that runs "systemctl VERB UNIT", and does nothing if the unit is gone.
+//
+// Deprecated: Use the actions of package fix, which quote the unit's name.
+func Command(verb, unit string) string {
+	return fmt.Sprintf("if systemctl cat %s >/dev/null; then systemctl %s %[1]s; fi", unit, verb)
+}
 
 // Deprecated: Use [UnitDetails].
 type History = UnitDetails
