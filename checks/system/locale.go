@@ -47,6 +47,16 @@ type localeData struct {
 type localeFile struct {
 	Path string            `json:"path"`
 	Vars map[string]string `json:"vars"`
+	// IsLink is set if the file is a symbolic link to /etc/locale.conf, as /etc/default/locale is on Ubuntu 24.04.
+	IsLink bool `json:"link,omitempty"`
+}
+
+// realPath returns the file that a fix edits. Ansible's backup of a symbolic link fails on some file systems.
+func (f localeFile) realPath() string {
+	if f.IsLink {
+		return rhelLocalePath
+	}
+	return f.Path
 }
 
 const (
@@ -106,7 +116,9 @@ func readLocaleFiles(host checks.Host) ([]localeFile, error) {
 		vars := parseShellAssignments(content)
 		maps.DeleteFunc(vars, func(key, _ string) bool { return !isLocaleVariable(key) })
 		if path != etcEnvironmentPath || len(vars) > 0 {
-			files = append(files, localeFile{path, vars})
+			target, _ := fs.ReadLink(host.Files, path[1:])
+			isLink := target == rhelLocalePath || target == "../locale.conf"
+			files = append(files, localeFile{Path: path, Vars: vars, IsLink: isLink})
 		}
 	}
 	return files, nil

@@ -26,8 +26,8 @@ func (d localeData) remedy(os checks.OS) checks.Remedy {
 		files = []localeFile{{Path: chooseByDistribution(os, ubuntuLocalePath, rhelLocalePath)}}
 	}
 	for _, file := range files {
-		if lang := file.Vars["LANG"]; !isUSEnglishUTF8(lang) {
-			action := setSystemLocale{Path: file.Path, Observed: lang}
+		if !isUSEnglishUTF8(file.Vars["LANG"]) {
+			action := setSystemLocale{File: file}
 			remedy = remedy.Then(checks.Fixf("Set the system locale in %s.", file.Path).Automate(action))
 		}
 	}
@@ -58,7 +58,7 @@ func disableOverridesRemedy(files []localeFile) checks.Remedy {
 		})
 
 		if len(overrides) > 0 {
-			action := commentOutVariables{Path: file.Path, Observed: overrides}
+			action := commentOutVariables{Path: file.realPath(), Observed: overrides}
 			remedy = remedy.Then(checks.Fixf("Comment out the other locales in %s.", file.Path).Automate(action))
 		}
 	}
@@ -87,24 +87,21 @@ func (generateLocale) Automation() checks.Automation {
 }
 
 // setSystemLocale sets LANG to en_US.UTF-8 in one of the system's locale files.
-type setSystemLocale struct {
-	Path string
-	// Observed is the current value of LANG. It is empty if the file has none.
-	Observed string
-}
+type setSystemLocale struct{ File localeFile }
 
 // Command implements [checks.Action].
 func (a setSystemLocale) Command() shell.Command {
 	ubuntu := shell.Commandf("update-locale LANG=en_US.UTF-8")
-	if a.Path != ubuntuLocalePath {
-		ubuntu = shell.Commandf("update-locale --locale-file %s LANG=en_US.UTF-8", a.Path)
+	if a.File.Path != ubuntuLocalePath {
+		ubuntu = shell.Commandf("update-locale --locale-file %s LANG=en_US.UTF-8", a.File.Path)
 	}
 	return shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
 }
 
 // Automation implements [checks.AutomatableAction].
 func (a setSystemLocale) Automation() checks.Automation {
-	if !shell.IsHarmless(a.Observed) {
+	observed := a.File.Vars["LANG"]
+	if !shell.IsHarmless(observed) {
 		return checks.Automation{}
 	}
 
@@ -113,7 +110,7 @@ func (a setSystemLocale) Automation() checks.Automation {
 			Name:   "Set the system locale",
 			Module: "ansible.builtin.lineinfile",
 			Args: map[string]checks.TaskValue{
-				"path":   checks.TaskText(a.Path),
+				"path":   checks.TaskText(a.File.realPath()),
 				"regexp": checks.TaskText(assignmentPattern("LANG")),
 				"line":   checks.TaskText("LANG=en_US.UTF-8"),
 				"create": checks.TaskFlag(true),
@@ -121,7 +118,7 @@ func (a setSystemLocale) Automation() checks.Automation {
 				"backup": checks.TaskFlag(true),
 			},
 		}},
-		Preconditions: []checks.Precondition{requireVariable(a.Path, "LANG", a.Observed)},
+		Preconditions: []checks.Precondition{requireVariable(a.File.Path, "LANG", observed)},
 	}
 }
 

@@ -130,8 +130,8 @@ func TestObserve(t *testing.T) {
 			},
 			want: localeData{
 				[]localeFile{
-					{ubuntuLocalePath, map[string]string{"LANG": "en_US.UTF-8", "LC_ALL": ""}},
-					{etcEnvironmentPath, map[string]string{"LC_ALL": "C"}},
+					{Path: ubuntuLocalePath, Vars: map[string]string{"LANG": "en_US.UTF-8", "LC_ALL": ""}},
+					{Path: etcEnvironmentPath, Vars: map[string]string{"LC_ALL": "C"}},
 				},
 				false,
 				[]string{"en_US.utf8"},
@@ -151,8 +151,8 @@ func TestObserve(t *testing.T) {
 			},
 			want: localeData{
 				[]localeFile{
-					{ubuntuLocalePath, map[string]string{"LANG": "en_US.UTF-8"}},
-					{rhelLocalePath, map[string]string{"LANG": "C.UTF-8"}},
+					{Path: ubuntuLocalePath, Vars: map[string]string{"LANG": "en_US.UTF-8"}},
+					{Path: rhelLocalePath, Vars: map[string]string{"LANG": "C.UTF-8"}},
 				},
 				true,
 				[]string{"en_US.utf8"},
