@@ -200,7 +200,7 @@ func isAppserverStarting(ctx context.Context, host checks.Host) bool {
 	return units[0].Active == "activating" || units[0].For > 0 && units[0].For < appserverStartupTime
 }
 
-// judgeModules returns a finding on whether Carbonio Advanced responds, and one for each stopped module.
+// judgeModules returns a finding on whether Carbonio Advanced responds, and one for each module.
 func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
@@ -217,20 +217,16 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 		return []checks.Finding{finding.CausedBy(startupCauses(scope, node)...)}
 	}
 
-	var running []string
-	var stopped []checks.Finding
+	findings := []checks.Finding{modulesCheck.Pass(result, node, "Carbonio Advanced responds on %s", node)}
 	for _, module := range data.Modules {
 		if module.Running {
-			running = append(running, module.Name)
+			findings = append(findings,
+				modulesCheck.Pass(result, checks.ServiceTarget(module.Name, node), "the module %s is running", module.Name))
 		} else {
-			stopped = append(stopped, judgeStoppedModule(scope, result, module, data.LicenceError))
+			findings = append(findings, judgeStoppedModule(scope, result, module, data.LicenceError))
 		}
 	}
-
-	summary := modulesCheck.Pass(result, node, "Carbonio Advanced responds, and %d of its %d modules run",
-		len(running), len(data.Modules)).
-		WithEvidence("running", "%s", strings.Join(running, ", "))
-	return append([]checks.Finding{summary}, stopped...)
+	return findings
 }
 
 // startupCauses returns references to the findings that can explain why modules have not started on a mailstore.
