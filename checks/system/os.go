@@ -63,6 +63,8 @@ type osData struct {
 	Minimized    bool   `json:"minimized"`
 	// MinimizedErr is set if the probe could not find out whether Ubuntu is minimized.
 	MinimizedErr checks.ProbeError `json:"minimized_unseen,omitzero"`
+	// Unregistered is set if subscription-manager manages the repositories, but the node is not registered with it.
+	Unregistered bool `json:"unregistered,omitempty"`
 }
 
 func observeOS(_ context.Context, host checks.Host) (osData, error) {
@@ -71,6 +73,7 @@ func observeOS(_ context.Context, host checks.Host) (osData, error) {
 		Architecture: host.Machine.Architecture(),
 		Minimized:    minimized,
 		MinimizedErr: optionalProbeError(err),
+		Unregistered: isUnregistered(host),
 	}, nil
 }
 

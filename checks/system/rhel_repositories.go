@@ -24,7 +24,7 @@ var rhelRepositoriesCheck = &checks.Check{
 		platform.SourceManualRequirements.WithDetail("RHEL 8 and 9"),
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
 	},
-	Probes: []checks.AnyProbe{rhelRepositoriesProbe},
+	Probes: []checks.AnyProbe{rhelRepositoriesProbe, osProbe},
 }
 
 var rhelRepositoriesProbe = checks.NewLocalProbe("repositories", observeEnabledRepositories)
@@ -45,6 +45,18 @@ func observeEnabledRepositories(ctx context.Context, host checks.Host) ([]string
 	}
 	slices.Sort(ids)
 	return ids, err
+}
+
+// unmanagedReposPattern matches the setting in rhsm.conf with which "subscription-manager repos" does nothing and
+// succeeds.
+var unmanagedReposPattern = regexp.MustCompile(`(?m)^manage_repos[ \t]*[=:][ \t]*0`)
+
+// isUnregistered reports whether the node is known to lack the certificate of a subscription, although
+// subscription-manager manages its repositories.
+func isUnregistered(host checks.Host) bool {
+	config, configErr := host.ReadFile("etc/rhsm/rhsm.conf")
+	hasCertificate, certificateErr := host.Exists("etc/pki/consumer/cert.pem")
+	return configErr == nil && certificateErr == nil && !hasCertificate && !unmanagedReposPattern.MatchString(config)
 }
 
 // A requiredRepository is a RHEL repository that Carbonio's packages depend on.
@@ -128,7 +140,7 @@ func idContainsAny(id string, keywords ...string) bool {
 // warning, because the node only misses updates.
 //
 // The remedy is no task of the playbook, because it depends on a subscription or a cloud that the node cannot verify.
-func judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
+func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
 	var missing []string
 	var commands []shell.Command
 	for _, repository := range requiredRepositories(result.node.OS, result.data) {
@@ -136,6 +148,13 @@ func judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
 			missing = append(missing, repository.name)
 			commands = append(commands, repository.enable)
 		}
+	}
+
+	if len(missing) == 0 && input.stopsAtSubscription(result.node) {
+		return rhelRepositoriesCheck.Warn(result, result.Vantage,
+			"the repositories are enabled, but the node has no subscription, so the playbook stops when it calls subscription-manager").
+			WithRemedy(checks.Fixf("Register the node. If a cloud or a mirror serves its repositories, run this instead.").
+				RunHere("subscription-manager config --rhsm.manage_repos=0"))
 	}
 
 	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.
@@ -152,4 +171,19 @@ func judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
 		Want("BaseOS, AppStream, CodeReady, EPEL").
 		WithRemedy(checks.Fixf("Enable %s. If an ID is not known, dnf repolist --disabled shows the right one.", missing).
 			RunHere("%s", shell.Lines(commands...)))
+}
+
+// stopsAtSubscription reports whether the installation playbook will run on the node, and fail to enable Red Hat's
+// repositories. Without an inventory, Carbonio is installed in another way.
+func (input judgeInput) stopsAtSubscription(node checks.Vantage) bool {
+	if node.OS.ID != "rhel" || node.Phase != checks.Preinstall || input.scope.Topology.Inventory == nil {
+		return false
+	}
+
+	for result := range osProbe.Results(input.observations) {
+		if data, _ := result.Data(); result.Vantage == node.Node {
+			return data.Unregistered
+		}
+	}
+	return false
 }

@@ -87,7 +87,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		judgeEachNode(input, cpuCheck, cpuProbe, judgeCPU),
 		judgeEachNode(input, memoryCheck, memoryProbe, judgeMemory),
 		judgeSysctlConsistency(input),
-		judgeEachNode(input, rhelRepositoriesCheck, rhelRepositoriesProbe, judgeRHELRepositories),
+		judgeEachNode(input, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories),
 	), nil
 }
 
