@@ -106,8 +106,8 @@ func (s dnfSection) findFilter(p Package) hold {
 	return hold{}
 }
 
-// versionedSpecPattern captures the name and the version in "NAME-[EPOCH:]VERSION…" and in yum's "EPOCH:NAME-VERSION…".
-var versionedSpecPattern = regexp.MustCompile(`^(?:\d+:)?(.+?)-(?:\d+:)?(\d+(?:[.*-].*)?)$`)
+// versionedSpecPattern captures the name and the version in "NAME-[EPOCH:]VERSION…".
+var versionedSpecPattern = regexp.MustCompile(`^(.+?)-(?:\d+:)?(\d+(?:[.*-].*)?)$`)
 
 // matchesNewerVersion reports whether a pattern for packages matches a newer version of an installed one.
 // See "Specifying packages" in dnf(8).

@@ -281,6 +281,9 @@ func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) check
 	if isOneWord || !isListEntry(rejected.Raw) && !isWritable(rejected.Raw) {
 		remedy = checks.Fixf("Turn the lines of %s that are no entries into comments.", file).Do(commentOutStrayLines{file})
 	}
+	if remedy.IsRefused() && n.isCarbonioFile(file) {
+		return n.replaceFileRemedy(file)
+	}
 	if remedy.IsRefused() {
 		return sentence
 	}
