@@ -60,7 +60,7 @@ func TestHeldByDNF(t *testing.T) {
 		"in the system's":       {map[string]string{pgdg: "[pgdg16]\n", "etc/yum.repos.d/a.repo": "[appstream]\nexclude=postgresql*\n"}, ""},
 		"in PostgreSQL's":       {map[string]string{pgdg: "[pgdg-common]\n[pgdg16]\nexclude=postgresql*\n"}, "postgresql16-server"},
 		"a version lock":        {map[string]string{locks: "# carbonio-mta-0:1-1.*\ncarbonio-core-0:26.6.0-1.*\n"}, "carbonio-core"},
-		"a lock in yum's form":         {map[string]string{locks: "0:postgresql16-server-16.4-1.*\n"}, ""},
+		"a lock in yum's form":  {map[string]string{locks: "0:postgresql16-server-16.4-1.*\n"}, ""},
 		"an excluded version":   {map[string]string{locks: "!carbonio-mta-0:26.9.0-1.*\n!carbonio-core-0:25.3.0-1.*\n"}, "carbonio-mta"},
 		"the plugin switched off": {
 			map[string]string{locks: "carbonio-core-0:26.6.0-1.*\n", plugin: "[main]\nenabled=0\nlocklist=/" + locks + "\n"}, "",

@@ -2,6 +2,7 @@ package repository
 
 import (
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -88,9 +89,7 @@ func TestOtherKeysSurvive(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{zextrasKeyring: "", test.keyring: test.content}
-			for file, content := range test.sources {
-				files[file] = content
-			}
+			maps.Copy(files, test.sources)
 
 			disk := pasteAllRemedies(t, files)
 
