@@ -11,10 +11,7 @@ import (
 	"carbonio-check/platform"
 )
 
-var (
-	showFirewallCommands = firewall.ShowRules{}.Command()
-	showNetworkCommands  = shell.Commandf("ip -br addr\nip route\nnft list ruleset")
-)
+var showNetworkCommands = shell.Commandf("ip -br addr\nip route\nnft list ruleset")
 
 // allowPingRemedy returns the remedy for a node that ignores pings. It does not name that node.
 func allowPingRemedy() checks.Remedy {
