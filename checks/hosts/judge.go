@@ -16,7 +16,10 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	tally := scope.NewTally()
 	for result := range nsswitchProbe.Results(observations) {
-		tally.Add(judgeLookupOrder(result, scope.Topology.MailDomain()))
+		order, _ := result.Data()
+		finding := judgeLookupOrder(result, scope.Topology.MailDomain())
+		redirectTasks(finding.Remedy, nsswitchPath, order.LinkTarget)
+		tally.Add(finding)
 	}
 
 	fleet := collectHostsFiles(scope, observations, tally)
@@ -32,6 +35,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	unlisted := fleet.nodesMissingFromAnyFile(scope.Topology, addressless)
 	for _, file := range fleet.files {
 		findings := append(file.judgeSingleFileChecks(), file.judgeNodes(tally, addressless, unlisted)...)
+		for _, finding := range findings {
+			redirectTasks(finding.Remedy, hostsPath, file.LinkTarget)
+		}
 		tally.Add(appendStepsToRemedies(findings, fleet.persistRemedies[file.Vantage])...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(addressless)) {

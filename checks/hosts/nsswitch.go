@@ -25,6 +25,8 @@ type nssLookupOrder struct {
 	// ResolvedStopped is set if the service "resolve" is listed but systemd-resolved is not running.
 	ResolvedStopped bool                 `json:"stopped,omitempty"`
 	Flaw            text.EncodingProblem `json:"flaw,omitzero"`
+	// LinkTarget is the file that nsswitch.conf leads to, if it is a symbolic link.
+	LinkTarget string `json:"link,omitempty"`
 }
 
 // An nssService is one source of host names in nsswitch.conf, such as "files" or "dns".
@@ -67,6 +69,7 @@ func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[c
 	}
 
 	order := parseNsswitch(content)
+	order.LinkTarget = readLinkTarget(host, target.Name)
 	order.Flaw, _ = text.FindMisreading(content, func(content string) any { return parseNsswitch(content) })
 
 	// Test whether systemd is running, as sd_booted(3) does.

@@ -24,6 +24,8 @@ type hostsFileData struct {
 	// Flaw is an encoding problem of /etc/hosts.
 	// It is recorded separately because the recorded text, whose comments are stripped, no longer shows it.
 	Flaw text.EncodingProblem `json:"flaw,omitzero"`
+	// LinkTarget is the file that /etc/hosts leads to, if it is a symbolic link.
+	LinkTarget string `json:"link,omitempty"`
 }
 
 func observeHostsFile(
@@ -33,7 +35,11 @@ func observeHostsFile(
 	if errors.Is(err, fs.ErrNotExist) {
 		return hostsFileData{Missing: true}, nil
 	}
-	return hostsFileData{Text: stripComments(content), Flaw: findFileEncodingProblem(content)}, err
+	return hostsFileData{
+		Text:       stripComments(content),
+		Flaw:       findFileEncodingProblem(content),
+		LinkTarget: readLinkTarget(host, target.Name),
+	}, err
 }
 
 // stripComments returns a hosts file without its comments, because people note passwords in comments. Line numbers do

@@ -249,9 +249,12 @@ func (fleet allHostsFiles) correctAllFilesRemedy(node platform.Node, actual []ne
 			continue
 		}
 
+		steps := file.correctAddressRemedy(node, lines[0]).Then(fleet.persistRemedies[file.Vantage])
+		redirectTasks(steps, hostsPath, file.LinkTarget)
+
 		// Label every step of the remedy with the node whose file is wrong, even a step that is advice and not a
 		// command.
-		for _, step := range file.correctAddressRemedy(node, lines[0]).Then(fleet.persistRemedies[file.Vantage]) {
+		for _, step := range steps {
 			step.Node = file.Vantage
 			step.Here = false
 			remedy = append(remedy, step)

@@ -129,6 +129,14 @@ func TestRemediesKeepAliasesCommentsAndLinks(t *testing.T) {
 		string(after))
 }
 
+func TestTasksEditTheTargetOfALink(t *testing.T) {
+	disk := checkstest.NewDisk(t, map[string]string{"etc/static/hosts": localLine})
+	require.NoError(t, os.Symlink("static/hosts", filepath.Join(string(disk), "etc/hosts")))
+
+	task := findingCase{check: ownHostnameCheck}.find(t, disk.Files()).Remedy[0].Automation.Tasks[0]
+	require.Equal(t, checks.TaskText("/etc/static/hosts"), task.Args["path"])
+}
+
 func TestAShortNameOfAnotherMachineIsNotWritten(t *testing.T) {
 	const text = localLine + coreLine + mbox2Line + "10.9.0.2 mbox1.example.net mbox1\n"
 	require.Equal(t, text+"10.0.0.2 mbox1.example.com\n", applyRemedies(t, text, rootCauses(t, text)))
