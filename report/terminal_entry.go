@@ -139,18 +139,20 @@ func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []de
 	return rows
 }
 
-// The evidence keys that [checks.Finding.Got] and [checks.Finding.Want] set.
+// The evidence keys that [checks.Finding.Got], [checks.Finding.Want] and [checks.Finding.WithAnswerSample] set.
 const (
-	evidenceGot  = "seen"
-	evidenceWant = "want"
+	evidenceGot    = "seen"
+	evidenceWant   = "want"
+	evidenceAnswer = "answer"
 )
 
 // gotAndWantRows returns the rows for the observed value and the expected value, as far as they are present.
+// An answer that was not understood counts as observed. It is not wrapped, so that it can be pasted into a bug report.
 func gotAndWantRows(evidence map[string]string) []detailRow {
 	var rows []detailRow
-	for _, name := range []string{evidenceGot, evidenceWant} {
+	for _, name := range []string{evidenceGot, evidenceWant, evidenceAnswer} {
 		if text, ok := evidence[name]; ok {
-			rows = append(rows, detailRow{label: name, text: text})
+			rows = append(rows, detailRow{label: name, text: text, isCommand: name == evidenceAnswer})
 		}
 	}
 	return rows
@@ -160,7 +162,7 @@ func gotAndWantRows(evidence map[string]string) []detailRow {
 func allEvidenceRows(evidence map[string]string) []detailRow {
 	rows := gotAndWantRows(evidence)
 	for _, name := range slices.Sorted(maps.Keys(evidence)) {
-		if name != evidenceGot && name != evidenceWant {
+		if name != evidenceGot && name != evidenceWant && name != evidenceAnswer {
 			rows = append(rows, detailRow{label: name, text: evidence[name]})
 		}
 	}

@@ -4,7 +4,7 @@ package carbonio
 // report. The description has the format of the files in fixtures/carbonio:
 //
 //	# real: carbonio --json core listBuckets all (Carbonio 26.9.0), exit status 0, values removed
-//	{"ok":true,"response":{"buckets":[{"bucketName":"","secret":""}]}}
+//	{"ok":true,"response":{"buckets":[{"bucketName":"","secret":null}]}}
 
 import (
 	"encoding/json"
@@ -114,6 +114,11 @@ func removeValues(value any) any {
 				name = dataKeyPlaceholder
 			}
 			object[name] = mergeShapes(object[name], removeValues(value[key]))
+
+			// The runner would replace even an empty secret with its marker, which is not valid JSON.
+			if object[name] == "" && platform.IsSecretName(name) {
+				object[name] = nil
+			}
 		}
 		return object
 	}

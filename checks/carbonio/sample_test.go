@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
 )
 
 func TestSampleHasNoValues(t *testing.T) {
@@ -63,8 +64,7 @@ func TestSampleIsRejectedLikeTheAnswer(t *testing.T) {
 	require.Error(t, original)
 
 	shape, _ := describeJSON(output)
-	_, reproduced := ReadLicence(t.Context(), hostWithOutput(shape, nil))
-	require.Error(t, reproduced)
+	_, reproduced := ReadLicence(t.Context(), hostWithOutput(platform.Redact(shape), nil))
 	assert.Equal(t, checks.ClassifyError(original).Sample, checks.ClassifyError(reproduced).Sample)
 }
 

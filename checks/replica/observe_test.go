@@ -313,6 +313,9 @@ func TestDiscoveredMailstores(t *testing.T) {
 	targets, err := accountTargets(scope, checks.Host{})
 	require.NoError(t, err)
 	require.Equal(t, []string{mbox1, mbox2}, targets[0].Ask.Mailstores)
+
+	scope.Vantages[0].Edition = checks.EditionCommunity
+	require.False(t, platformMayReplicate(scope), "the Community Edition has no replicas")
 }
 
 // Account names are personal data, so only the worst accounts are kept. The order of the input does not matter.

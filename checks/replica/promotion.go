@@ -35,6 +35,9 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 	prerequisites := promotionPrerequisites(accounts, findings)
 	clusterFindings := xslices.Filter(findings, func(finding checks.Finding) bool { return finding.Check.Clusters })
 	causes := refsOfFailures(slices.Concat(prerequisites, clusterFindings))
+	if accounts.Status == checks.Unknown {
+		causes = append(causes, checks.AdvancedRef(accounts.Vantage))
+	}
 
 	switch {
 	case len(stopped) > 0:

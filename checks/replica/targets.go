@@ -12,9 +12,13 @@ import (
 
 type targetWithoutParams = checks.Target[checks.NoParams]
 
-// platformMayReplicate reports whether the platform may have Kafka and at least two mailstores.
+// platformMayReplicate reports whether the platform may have Carbonio Advanced, Kafka and at least two mailstores.
 // Only an inventory rules out Kafka. Without one, Carbonio's own configuration later shows whether replication is set up.
 func platformMayReplicate(scope checks.Scope) bool {
+	if scope.Edition() == checks.EditionCommunity {
+		return false
+	}
+
 	topology := scope.Topology
 	if topology.KnowsAllNodesWith(platform.ComponentMailstore) && len(topology.NodesWith(platform.ComponentMailstore)) < 2 {
 		return false
