@@ -91,10 +91,8 @@ type setSystemLocale struct{ File localeFile }
 
 // Command implements [checks.Action].
 func (a setSystemLocale) Command() shell.Command {
-	ubuntu := shell.Commandf("update-locale LANG=en_US.UTF-8")
-	if a.File.Path != ubuntuLocalePath {
-		ubuntu = shell.Commandf("update-locale --locale-file %s LANG=en_US.UTF-8", a.File.Path)
-	}
+	// The file is named because the default differs between Ubuntu 22.04 and 24.04.
+	ubuntu := shell.Commandf("update-locale --locale-file %s LANG=en_US.UTF-8", a.File.Path)
 	return shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
 }
 
