@@ -1,6 +1,7 @@
 package carbonio
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,6 +13,11 @@ import (
 	"carbonio-check/platform"
 )
 
+// withResponse returns the output of a successful command with the given response, without the final newline.
+func withResponse(response string) string {
+	return strings.TrimSpace(carbonio.Output("carbonio/empty", "{}", response))
+}
+
 func TestSampleHasNoValues(t *testing.T) {
 	const header = "# real: carbonio --json config get server host.example.com x (Carbonio 26.9.0), exit status "
 
@@ -21,21 +27,21 @@ func TestSampleHasNoValues(t *testing.T) {
 		want   string
 	}{
 		"JSON": {
-			output: `{"ok":true,"response":{"accounts":[{"name":"ann@acme.net","size":3},{"paused":true,"tags":["a"]}]}}`,
+			output: withResponse(`{"accounts":[{"name":"ann@acme.net","size":3},{"paused":true,"tags":["a"]}]}`),
 			want: "0, values removed\n" +
-				`{"ok":true,"response":{"accounts":[{"name":"","paused":false,"size":0,"tags":[""]}]}}`,
+				withResponse(`{"accounts":[{"name":"","paused":false,"size":0,"tags":[""]}]}`),
 		},
 		"names as keys": {
-			output: `{"response":{"mail.acme.net":{"a":1},"ann@acme.net":{"b":null},"58fa4ca2-31dd-4209":{"s3Type":"x"}}}`,
-			want:   "0, values removed\n" + `{"response":{"NAME":{"a":0,"b":null,"s3Type":""}}}`,
+			output: withResponse(`{"mail.acme.net":{"a":1},"ann@acme.net":{"b":null},"58fa4ca2-31dd-4209":{"s3Type":"x"}}`),
+			want:   "0, values removed\n" + withResponse(`{"NAME":{"a":0,"b":null,"s3Type":""}}`),
 		},
 		"a refusal": {
 			output: carbonio.Output("carbonio/refused"),
 			want:   "0, values removed\n" + `{"error":{"message":""},"ok":false}`,
 		},
 		"JSON that is cut off in a secret": {
-			output: `{"ok":true,"response":{"customer":"Acme","secret":"hunt`,
-			want:   "0, first lines\n" + `{"ok":true,"response":{"customer":"","secret [redacted]`,
+			output: strings.TrimSuffix(withResponse(`{"customer":"Acme","secret":"hunt`), "}"),
+			want:   "0, first lines\n" + strings.TrimSuffix(withResponse(`{"customer":"","secret [redacted]`), "}"),
 		},
 		"text": {
 			output: "\n  authenticationToken    hunter2\nann@acme.net on mail.acme.net 10.1.2.3\n3\n4\n5\n6\n",
