@@ -127,7 +127,7 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 	if target.Ask.AsPostgres {
 		return logInAsPostgres(ctx, host, target)
 	}
-	if target.Address == "" {
+	if target.Address == "" && !target.Ask.Loopback {
 		return sqlSessionData{}, checks.ErrNoAddress
 	}
 	if target.Ask.Unconfirmed && !target.Ask.Unverified {
@@ -140,6 +140,12 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 
 	var data, localRefusal sqlSessionData
 	for _, transport := range allowedTransports(host, target) {
+		// The local node can be reached without an address, but only by the local transports.
+		if transport.address == "" {
+			data, err = sqlSessionData{}, checks.ErrNoAddress
+			break
+		}
+
 		data, err = transport.logInAndQuery(ctx, target.Ask.User, password)
 		if transport.isLocal && data.Refusal.Code != "" {
 			localRefusal = data
@@ -154,8 +160,9 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 		}
 	}
 
-	// A server that listens only locally has rejected the login. It is not down.
-	if data.Contact.State == peer.Refused && localRefusal.Refusal.Code != "" {
+	// If a server that can be reached only locally has rejected the login, that is the reason. It is not down.
+	isOnlyLocal := data.Contact.State == peer.Refused || errors.Is(err, checks.ErrNoAddress)
+	if isOnlyLocal && localRefusal.Refusal.Code != "" {
 		return localRefusal, nil
 	}
 	return data, err

@@ -116,6 +116,11 @@ func TestLoginOverLoopback(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, wantLogins, logins.Load(), owner)
 		require.Equal(t, wantLogins == 1, data.Version > 0, owner)
+
+		// A node that /etc/hosts maps only to a loopback address has no address.
+		targets[0].Address = ""
+		data, err = observeLogin(timeoutContext(t, time.Minute), host, targets[0])
+		require.Equal(t, wantLogins == 1, err == nil && data.Version > 0, owner)
 	}
 }
 
