@@ -5,8 +5,10 @@ package checks
 import (
 	"context"
 	"iter"
+	"strings"
 	"time"
 
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -155,7 +157,12 @@ func (f Finding) With(name, format string, args ...any) Finding {
 }
 
 // Deprecated: Use [Finding.WithRemedy].
-func (f Finding) Fix(remedy Remedy, words ...string) Finding { return f.WithRemedy(remedy, words...) }
+func (f Finding) Fix(remedy Remedy, words ...string) Finding {
+	if !shell.IsPlain(words...) {
+		return f
+	}
+	return f.WithRemedy(remedy)
+}
 
 // Deprecated: Use [Finding.WithSources].
 func (f Finding) Per(sources ...platform.Source) Finding { return f.WithSources(sources...) }
@@ -175,8 +182,8 @@ func (f Finding) Summing() Finding { return f.AsGroup() }
 // Deprecated: Use [Finding.InGroup].
 func (f Finding) PartOf(sum Finding) Finding { return f.InGroup(sum) }
 
-// Deprecated: Use [IsShellSafe].
-func Plain(words ...string) bool { return IsShellSafe(words...) }
+// Deprecated: Use [shell.IsPlain].
+func Plain(words ...string) bool { return shell.IsPlain(words...) }
 
 // Deprecated: Use [FindingRef].
 type Need = FindingRef
@@ -409,8 +416,35 @@ func (n NodeList) Each() iter.Seq2[string, string] { return n.All() }
 // Deprecated: Use [Remedy.OnNode].
 func (r Remedy) On(node string) Remedy { return r.OnNode(node) }
 
-// Deprecated: Use [Remedy.Automatable].
-func (r Remedy) Mends(state string) Remedy { return r.Automatable(state) }
+// Deprecated: Use [Fixf] and [Remedy.Run].
+func Run(commands string) Remedy { return unquotedRemedy(Step{Run: commands}) }
+
+// Deprecated: Use [Fixf] and [Remedy.RunHere].
+func RunHere(commands string) Remedy { return unquotedRemedy(Step{Run: commands, Here: true}) }
+
+// Deprecated: Use [Fixf] and [Remedy.RunOn].
+func RunOn(node, commands string) Remedy { return unquotedRemedy(Step{Run: commands, Node: node}) }
+
+func unquotedRemedy(step Step) Remedy {
+	if step.Run == "" {
+		return nil
+	}
+	return Remedy{step}
+}
+
+// Deprecated: Use [Fixf].
+func Advise(sentence string) Remedy { return Remedy{{Advice: sentence}} }
+
+// Deprecated: Use [Remedy.Automate].
+func (r Remedy) Mends(state string) Remedy {
+	steps := r.Repeatable()
+	for i, step := range steps {
+		if step.Repeatable {
+			steps[i].State = state
+		}
+	}
+	return steps
+}
 
 // Deprecated: Use [Remedy.ForVantage].
 func (r Remedy) From(vantage string) Remedy { return r.ForVantage(vantage) }
@@ -418,8 +452,18 @@ func (r Remedy) From(vantage string) Remedy { return r.ForVantage(vantage) }
 // Deprecated: Use [TranslateOldCheckName].
 func Today(check, target string) (string, string) { return TranslateOldCheckName(check, target) }
 
-// Deprecated: Use [SetHostnameRemedy].
-func SetHostname(v Vantage, current string) Remedy { return SetHostnameRemedy(v, current) }
+// Deprecated: Use HostnameRemedy of package fix.
+func SetHostname(v Vantage, current string) Remedy {
+	if !platform.IsValidFQDN(v.Node) {
+		return nil
+	}
+
+	remedy := RunHere("hostnamectl set-hostname " + v.Node)
+	if v.Phase != Preinstall && !strings.EqualFold(current, v.Node) {
+		return remedy
+	}
+	return remedy.Mends("uname -n; cat /etc/hostname")
+}
 
 // Deprecated: Use [Scope.WithSelectedChecks].
 func (s Scope) Asking(asked func(id string) bool) Scope { return s.WithSelectedChecks(asked) }

@@ -203,8 +203,8 @@ func (f Finding) WithAnswerSample(sample string) Finding {
 }
 
 // WithRemedy returns f with a specific remedy. If the remedy is refused, the check's general remedy applies instead.
-func (f Finding) WithRemedy(remedy Remedy, untrusted ...string) Finding {
-	if IsShellSafe(untrusted...) && !remedy.IsRefused() {
+func (f Finding) WithRemedy(remedy Remedy) Finding {
+	if !remedy.IsRefused() {
 		f.Remedy = remedy
 	}
 	return f

@@ -226,7 +226,7 @@ func (r Remedy) String() string {
 }
 
 // FitRemedies rewrites the remedy of each finding for the operating systems of the nodes on which it runs.
-// A node that ran no probes is assumed to have the system of the node that made the finding, or else of the first node.
+// A node that ran no probes is assumed to have the system of the platform's first node.
 func (s Scope) FitRemedies(findings []Finding) {
 	systems := map[string]OS{}
 	var firstSystem OS
@@ -238,7 +238,7 @@ func (s Scope) FitRemedies(findings []Finding) {
 	for i := range findings {
 		finding := &findings[i]
 		finding.Remedy = finding.Remedy.ForSystems(func(node string) OS {
-			return cmp.Or(systems[node], systems[finding.Vantage], firstSystem)
+			return cmp.Or(systems[cmp.Or(node, finding.Vantage)], firstSystem)
 		})
 	}
 }

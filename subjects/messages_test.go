@@ -42,8 +42,8 @@ var (
 	textArgumentByMethod = map[string]int{
 		"Pass": 2, "Warn": 2, "Fail": 2, "Skip": 2, "Unknown": 2, "CouldNotCheck": 2, "Want": 0,
 	}
-	// textArgumentByRemedyFunction gives the position of the text for each function that creates a remedy.
-	textArgumentByRemedyFunction = map[string]int{"Run": 0, "RunHere": 0, "RunOn": 1, "Advise": 0}
+	// textArgumentByRemedyFunction gives the position of the format for each function that creates or extends a remedy.
+	textArgumentByRemedyFunction = map[string]int{"Fixf": 0, "Run": 0, "RunHere": 0, "RunOn": 1, "Commandf": 0}
 
 	formatVerbPattern = regexp.MustCompile(`%[^a-z%]*[a-z]`)
 )
@@ -87,7 +87,7 @@ func findTextArgument(node ast.Node) (label string, argument ast.Expr) {
 
 	label = selector.Sel.Name
 	position, found := textArgumentByMethod[label]
-	if qualifier, ok := selector.X.(*ast.Ident); ok && qualifier.Name == "checks" {
+	if !found {
 		position, found = textArgumentByRemedyFunction[label]
 		label = "Fix"
 	}
