@@ -25,7 +25,7 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 		return reachableCheck.Fail(d, node, "%s %s", node, contact).
 			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
 			Want("LDAP on 389/tcp").
-			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp")).
+			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp"), checks.UnitRef("carbonio-openldap", node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
 	case server.StartTLSError != "":
 		return reachableCheck.Fail(d, node, "%s refuses StartTLS on port 389", node).

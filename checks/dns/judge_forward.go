@@ -78,6 +78,10 @@ func (v probingNode) judgeWrongReplies(
 	if onlyMissing && !node.Address.IsValid() {
 		finding = finding.CausedBy(checks.HostsEntryRef(node.Name))
 	}
+	// A discovered node that does not respond either may be retired, which the check network.ping reports.
+	if onlyMissing && node.Address.IsValid() && len(node.ListedIn) > 0 {
+		finding = finding.CausedBy(checks.PingRef(node.Name))
+	}
 	// If the expected address comes from /etc/hosts, the mistake may be there and not in DNS.
 	if !onlyMissing && node.AddressFrom == hostsPath {
 		finding = finding.CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name)).

@@ -146,10 +146,16 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 
 	remedy := checks.Fixf("Find out whether the node's mesh agent runs and was set up.").
 		RunOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
+
+	// A server in LDAP whose name does not even resolve may be retired, which the check hosts.nodes reports.
+	causes := unreachableNodeCauses(node)
+	if isInLDAP && !s.scope.Node(node).Address.IsValid() {
+		causes = append(causes, checks.HostsEntryRef(node))
+	}
 	return membersCheck.Fail(s, node, "%s is not in the mesh", node).
 		Got("no member").
 		Want("alive").
-		CausedBy(unreachableNodeCauses(node)...).
+		CausedBy(causes...).
 		WithRemedy(remedy.Repeatable())
 }
 
