@@ -233,6 +233,15 @@ func TestMailstoreFindsTheClustersBehindHAProxy(t *testing.T) {
 	assert.Empty(t, describeGaps(topology))
 }
 
+func TestMailstoreFindsKafkaWhileLDAPIsDown(t *testing.T) {
+	p := newHAPlatform(t, "mbox1.example.com", platform.ComponentMailstore)
+	p.setLocalConfig("ldap_master_url", "ldap://localhost:389")
+	p.files["etc/haproxy/haproxy.cfg"] = haproxyConfig
+	delete(p.servers, "10.0.0.1:389")
+
+	assert.Len(t, p.discover().NodesWith(platform.ComponentKafka), 3)
+}
+
 func TestLiveMembersDoNotCompleteADiscovery(t *testing.T) {
 	p := newServiceNode(t)
 	delete(p.servers, "10.0.0.4:7000")

@@ -57,10 +57,12 @@ func (d *discoverer) readKafkaConfig(ctx context.Context) properties {
 }
 
 // queryKafka asks the first broker that replies. A node without a broker could read the list of brokers only by
-// starting a JVM, so it tries the nodes on which the manual puts Kafka: those with ZooKeeper or a mesh server.
+// starting a JVM, so it tries the service nodes, on which the manual puts Kafka beside the other clusters.
 func (d *discoverer) queryKafka(ctx context.Context) kafkaReply {
 	candidates := d.nodes.with(platform.ComponentKafka)
-	for _, node := range d.nodes.with(platform.ComponentZooKeeper, platform.ComponentMesh) {
+	serviceNodes := d.nodes.with(
+		platform.ComponentZooKeeper, platform.ComponentMesh, platform.ComponentDirectory, platform.ComponentDatabase)
+	for _, node := range serviceNodes {
 		if !node.Has(platform.ComponentKafka) {
 			candidates = append(candidates, node)
 		}

@@ -133,7 +133,10 @@ func (s *nodeSet) find(candidate platform.Node) *platform.Node {
 			return &s.nodes[i]
 		}
 	}
-	if isLocalOnly(candidate.Address) || slices.Contains(s.ownAddresses, candidate.Address) {
+
+	// A host that /etc/hosts lists apart from this node stays a node of its own.
+	isNeighbour := slices.ContainsFunc(s.neighbours, func(node platform.Node) bool { return node.Name == candidate.Name })
+	if isLocalOnly(candidate.Address) || slices.Contains(s.ownAddresses, candidate.Address) && !isNeighbour {
 		return s.self()
 	}
 	return nil
