@@ -18,8 +18,12 @@ func (d localeData) remedy(os checks.OS) checks.Remedy {
 	files := d.systemLocaleFiles(os)
 	remedy := disableOverridesRemedy(slices.Concat(files, d.filesWithPath(etcEnvironmentPath)))
 
-	if !slices.ContainsFunc(d.Generated, isUSEnglishUTF8) {
-		remedy = remedy.Then(d.generateLocaleRemedy(os))
+	isMissing := !slices.ContainsFunc(d.Generated, isUSEnglishUTF8)
+	switch {
+	case isMissing && isRHEL(os):
+		remedy = remedy.Then(checks.Fixf("Install the locale en_US.UTF-8.").Automate(fix.InstallPackage{Name: "glibc-langpack-en"}))
+	case isMissing && d.NoGenerator:
+		remedy = remedy.Then(checks.Fixf("Install the program that generates locales.").Automate(fix.InstallPackage{Name: "locales"}))
 	}
 
 	if len(files) == 0 {
@@ -31,19 +35,12 @@ func (d localeData) remedy(os checks.OS) checks.Remedy {
 			remedy = remedy.Then(checks.Fixf("Set the system locale in %s.", file.Path).Automate(action))
 		}
 	}
+
+	// Generating comes last, so that the playbook can edit both files in one task.
+	if isMissing && !isRHEL(os) {
+		remedy = remedy.Then(checks.Fixf("Generate the locale en_US.UTF-8.").Automate(generateLocale{}))
+	}
 	return remedy
-}
-
-func (d localeData) generateLocaleRemedy(os checks.OS) checks.Remedy {
-	if isRHEL(os) {
-		return checks.Fixf("Install the locale en_US.UTF-8.").Automate(fix.InstallPackage{Name: "glibc-langpack-en"})
-	}
-
-	remedy := checks.Fixf("Generate the locale en_US.UTF-8.")
-	if d.NoGenerator {
-		remedy = remedy.Automate(fix.InstallPackage{Name: "locales"})
-	}
-	return remedy.Automate(generateLocale{})
 }
 
 // disableOverridesRemedy returns the steps that comment out each variable that overrides the system locale.
@@ -74,9 +71,12 @@ func (generateLocale) Command() shell.Command {
 }
 
 // Automation implements [checks.AutomatableAction]. ansible.builtin has no module for locales.
+// The first task makes the change to /etc/locale.gen that locale-gen would make, but with a diff and a backup.
 func (generateLocale) Automation() checks.Automation {
-	return checks.Automation{Tasks: []checks.Task{{
-		Name:   "Generate the locale, and enable it in /etc/locale.gen",
+	enable := localeLineTask("/etc/locale.gen", `^[# \t]*en_US\.UTF-8 UTF-8`, "en_US.UTF-8 UTF-8")
+
+	return checks.Automation{Tasks: []checks.Task{enable, {
+		Name:   "Generate the locale",
 		Module: "ansible.builtin.command",
 		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText("locale-gen --keep-existing en_US.UTF-8")},
 		Keywords: map[string]checks.TaskValue{
@@ -92,7 +92,8 @@ type setSystemLocale struct{ File localeFile }
 // Command implements [checks.Action].
 func (a setSystemLocale) Command() shell.Command {
 	// The file is named because the default differs between Ubuntu 22.04 and 24.04.
-	ubuntu := shell.Commandf("update-locale --locale-file %s LANG=en_US.UTF-8", a.File.Path)
+	// Without --no-checks, update-locale refuses a locale that is not generated yet.
+	ubuntu := shell.Commandf("update-locale --no-checks --locale-file %s LANG=en_US.UTF-8", a.File.Path)
 	return shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
 }
 
@@ -104,19 +105,24 @@ func (a setSystemLocale) Automation() checks.Automation {
 	}
 
 	return checks.Automation{
-		Tasks: []checks.Task{{
-			Name:   "Set the system locale",
-			Module: "ansible.builtin.lineinfile",
-			Args: map[string]checks.TaskValue{
-				"path":   checks.TaskText(a.File.realPath()),
-				"regexp": checks.TaskText(assignmentPattern("LANG")),
-				"line":   checks.TaskText("LANG=en_US.UTF-8"),
-				"create": checks.TaskFlag(true),
-				"mode":   checks.TaskText("0644"),
-				"backup": checks.TaskFlag(true),
-			},
-		}},
+		Tasks:         []checks.Task{localeLineTask(a.File.realPath(), assignmentPattern("LANG"), "LANG=en_US.UTF-8")},
 		Preconditions: []checks.Precondition{requireVariable(a.File.Path, "LANG", observed)},
+	}
+}
+
+// localeLineTask returns a task that replaces the line that matches the pattern, or else adds the line.
+func localeLineTask(path, pattern, line string) checks.Task {
+	return checks.Task{
+		Name:   "Configure the locale",
+		Module: "ansible.builtin.lineinfile",
+		Args: map[string]checks.TaskValue{
+			"path":   checks.TaskText(path),
+			"regexp": checks.TaskText(pattern),
+			"line":   checks.TaskText(line),
+			"create": checks.TaskFlag(true),
+			"mode":   checks.TaskText("0644"),
+			"backup": checks.TaskFlag(true),
+		},
 	}
 }
 
