@@ -183,6 +183,19 @@ func (b *playbookBuilder) addTasks(result Result, steps checks.Remedy, reporting
 			Tags:  []string{result.Subject(), result.Check},
 			Steps: xslices.Map(stepsByNode[node], func(step checks.Step) checks.Automation { return *step.Automation }),
 		})
+		for _, step := range stepsByNode[node] {
+			b.requireAddresses(step.Automation.Addresses)
+		}
+	}
+}
+
+// requireAddresses makes the play verify each address on the node that has it, if that node took part in the run.
+func (b *playbookBuilder) requireAddresses(addresses []checks.NodeAddress) {
+	for _, written := range addresses {
+		owner := b.vantages[written.Node]
+		if wasProbed := owner.Phase != ""; wasProbed && b.exclusionReasons[written.Node] == "" {
+			b.play.RequireAddress(owner, written.Address)
+		}
 	}
 }
 

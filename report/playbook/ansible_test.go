@@ -1,6 +1,7 @@
 package playbook
 
 import (
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -138,6 +139,20 @@ func TestSlowTagsSelectTheItemsOfASharedTask(t *testing.T) {
 		content, err := os.ReadFile(path)
 		require.NoError(t, err)
 		assert.Equal(t, want, string(content), option)
+	}
+}
+
+func TestSlowPlayStopsIfAnAddressHasMoved(t *testing.T) {
+	for address, isHere := range map[string]bool{"127.0.0.1": true, "192.0.2.1": false} {
+		fixOnLocalhost := fixOn("localhost", checks.Task{Name: "Ping", Module: "ansible.builtin.ping"})
+		var play Play
+		play.StartProblem("a problem")
+		play.AddFix(fixOnLocalhost)
+		play.RequireAddress(fixOnLocalhost.Node, netip.MustParseAddr(address))
+
+		output, err := newPlayer(t, &play)()
+		assert.Equal(t, isHere, err == nil, output)
+		assert.Equal(t, isHere, strings.Contains(output, "TASK [Ping]"), output)
 	}
 }
 

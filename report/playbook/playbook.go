@@ -90,10 +90,7 @@ func (p *Play) addItem(next item) {
 
 // AddFix adds the tasks of a fix to the current section, or merges them into earlier tasks.
 func (p *Play) AddFix(fix Fix) {
-	if p.nodes == nil {
-		p.nodes = map[string]checks.Vantage{}
-	}
-	p.nodes[fix.Node.Node] = fix.Node
+	p.addNode(fix.Node)
 
 	// A task must not be merged into one that runs before the previous task of the same fix.
 	earliest := 0
@@ -105,6 +102,13 @@ func (p *Play) AddFix(fix Fix) {
 			earliest = p.addTask(fix, task, earliest)
 		}
 	}
+}
+
+func (p *Play) addNode(node checks.Vantage) {
+	if p.nodes == nil {
+		p.nodes = map[string]checks.Vantage{}
+	}
+	p.nodes[node.Node] = node
 }
 
 // addTask makes the fix's node run the task, no sooner than at position earliest. It returns the task's position.

@@ -4,6 +4,8 @@ package playbook
 
 import (
 	"maps"
+	"net/netip"
+	"regexp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -26,6 +28,18 @@ var (
 		Expected:     "Carbonio is not installed",
 	}
 )
+
+// RequireAddress makes the play stop unless the node still has the address, which tasks write on any node.
+// The node becomes a host of the play, even if it has no task.
+func (p *Play) RequireAddress(node checks.Vantage, address netip.Addr) {
+	p.addNode(node)
+	p.require(node.Node, checks.Precondition{
+		// The kernel lists each address of the machine there, followed by its routes.
+		Path:     "/proc/net/fib_trie",
+		Pattern:  `-- ` + regexp.QuoteMeta(address.String()) + `\n( +/.*\n)*? +/32 host LOCAL`,
+		Expected: "the node has the address " + address.String(),
+	})
+}
 
 func (p *Play) require(node string, precondition checks.Precondition) {
 	if p.nodesByPrecondition == nil {
@@ -56,8 +70,8 @@ func (p *Play) requireNotInstalled() (rpmNodes []string) {
 	return rpmNodes
 }
 
-// writePreconditions writes the tasks that compare the nodes with what was observed. If one node differs, all stop,
-// because a node's tasks may write the name or address of another.
+// writePreconditions writes the tasks that compare the nodes with what was observed. If one node differs or cannot be
+// reached, all stop, because a node's tasks may write the name or address of another.
 func (p *Play) writePreconditions(out *yamlWriter) {
 	if rpmNodes := p.requireNotInstalled(); len(rpmNodes) > 0 {
 		out.lines(taskIndent, `
@@ -83,7 +97,8 @@ func (p *Play) writePreconditions(out *yamlWriter) {
   ansible.builtin.slurp:
     src: "{{ item }}"
   register: checked_files
-  failed_when: checked_files is failed and 'file not found' not in checked_files.msg | lower`)
+  failed_when: checked_files is failed and 'file not found' not in checked_files.msg | lower
+  any_errors_fatal: true`)
 	out.field(keywordIndent, "loop", checks.TaskList(xslices.SortedUnique(paths)))
 	out.blankLine()
 
