@@ -57,43 +57,12 @@ func (a startTimeService) Automation() checks.Automation {
 	return checks.Automation{Tasks: tasks, OnlyBeforeInstallation: true}
 }
 
-// setTimeZone sets the system's time zone. Its tasks expect /etc/localtime to be a link.
+// setTimeZone sets the system's time zone.
 type setTimeZone struct{ Zone string }
 
 // Command implements [checks.Action].
 func (a setTimeZone) Command() shell.Command {
 	return shell.Commandf("timedatectl set-timezone %s", a.Zone)
-}
-
-// Automation implements [checks.AutomatableAction].
-func (a setTimeZone) Automation() checks.Automation {
-	// The link itself cannot be compared, because timedatectl writes it as absolute on Ubuntu and as relative on RHEL.
-	zoneFile := "/usr/share/zoneinfo/" + a.Zone
-	compare := checks.Task{
-		Name:   "Find out whether the time zone differs",
-		Module: "ansible.builtin.command",
-		Args:   map[string]checks.TaskValue{"argv": checks.TaskList{"test", "/etc/localtime", "-ef", zoneFile}},
-		Keywords: map[string]checks.TaskValue{
-			"check_mode":   checks.TaskFlag(false),
-			"register":     checks.TaskText("same_zone"),
-			"changed_when": checks.TaskFlag(false),
-			"failed_when":  checks.TaskExpression("same_zone.rc > 1"),
-		},
-	}
-
-	link := asPreview(checks.Task{
-		Name:   "Preview the new time zone",
-		Module: "ansible.builtin.file",
-		Args: map[string]checks.TaskValue{
-			"path":   checks.TaskText("/etc/localtime"),
-			"src":    checks.TaskText(zoneFile),
-			"state":  checks.TaskText("link"),
-			"follow": checks.TaskFlag(false),
-		},
-	})
-	link.Keywords["when"] = checks.TaskExpression("same_zone.rc == 1")
-
-	return checks.Automation{Tasks: []checks.Task{compare, link, timedatectlTask("Set the time zone", "set-timezone", a.Zone)}}
 }
 
 // setHardwareClockToUTC rewrites the hardware clock in UTC. The system clock does not change.

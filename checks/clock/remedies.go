@@ -85,7 +85,7 @@ func (n nodeClock) restartServiceRemedy() checks.Remedy {
 
 // keepOneServiceRemedy returns a remedy that stops all of the time services but the first.
 func (n nodeClock) keepOneServiceRemedy(services []string) checks.Remedy {
-	remedy := checks.Fixf("Keep only %s running.", services[0])
+	remedy := checks.Fixf("If no other machine gets its time from the other time services, keep only %s running.", services[0])
 	for _, service := range services[1:] {
 		remedy = remedy.Do(fix.DisableUnit{Unit: n.unitOf(service)})
 	}
@@ -138,7 +138,7 @@ func (n nodeClock) correctSyntaxRemedy() checks.Remedy {
 func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	file, server := n.timeSourcesFilePath(), n.publicTimeServer()
 
-	remedy := checks.Fixf("Comment out the missing reference clock, and use %s instead.", server)
+	remedy := checks.Fixf("If the reference clock is gone for good and the node may use a public server, use %s instead.", server)
 	for _, device := range n.machine.Config.MissingDevices {
 		remedy = remedy.RunHere(`sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
 	}
@@ -199,25 +199,22 @@ func (n nodeClock) addServerRemedy() checks.Remedy {
 		}
 	}
 
-	return checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or add a server that responds.").
+	return checks.Fixf("If the node may take its time from the Internet, add the public server %s. "+
+		"Otherwise repair your own time servers, or allow outgoing 123/udp to them in the firewall.", public).
 		Do(addServer).
 		Then(n.restartServiceRemedy())
 }
 
 // alignTimeZonesRemedy returns a remedy that moves all nodes into the most common time zone.
-// It is automated only if most nodes are in that zone. Otherwise a person must choose the zone.
+// It is no task of the playbook, because a zone may be intended, and changing it moves every scheduled job.
 func alignTimeZonesRemedy(nodes []nodeClock, common string) checks.Remedy {
 	isAligned := func(node nodeClock) bool { return canonicalTimeZone(node.timeZone()) == common }
-	hasMajority := 2*len(xslices.Filter(nodes, isAligned)) > len(nodes)
 	action := setTimeZone{Zone: common}
 
-	remedy := checks.Fixf("Set the time zone to %s, or choose another one for all nodes.", common)
+	remedy := checks.Fixf("If the different time zones are not intended, set the zone to %s, or choose another one for all nodes. "+
+		"Scheduled jobs then run by the new local time.", common)
 	for _, node := range nodes {
-		switch {
-		case isAligned(node) || node.timeZone() == "":
-		case hasMajority && node.machine.Timedatectl["Timezone"] != "":
-			remedy = remedy.Automate(action).OnNode(node.name)
-		default:
+		if !isAligned(node) && node.timeZone() != "" {
 			remedy = remedy.DoOn(node.name, action)
 		}
 	}

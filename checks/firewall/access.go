@@ -35,6 +35,29 @@ func (s State) AccessFromInternet(port PortRange, destination netip.Addr) Access
 	return s.widestAccess(s.connectionsFromInternet(port, destination))
 }
 
+// HasChoiceFor reports whether somebody has decided who may reach a port. That is so if a rule names the port, or if a
+// rule or a zone admits a whole interface, which may be a VPN that is down.
+// A rule for one of the nodes does not count, because it says nothing about clients.
+func (s State) HasChoiceFor(port PortRange, nodes []netip.Addr) bool {
+	isChoice := func(rule Rule) bool {
+		if !rule.coversPorts(port) || rule.Source.IsSingleIP() && slices.Contains(nodes, rule.Source.Addr()) {
+			return false
+		}
+		namesPort := len(rule.Ports) > 0 && !slices.Contains(rule.Ports, allPorts(port.Protocol))
+		return namesPort || rule.Access == Open && isExternalInterface(rule.Interface)
+	}
+
+	return slices.ContainsFunc(s.Zones, func(zone Zone) bool {
+		admitsInterface := zone.Policy == Open && slices.ContainsFunc(zone.Interfaces, isExternalInterface)
+		return admitsInterface || slices.ContainsFunc(zone.Rules, isChoice)
+	})
+}
+
+// isExternalInterface reports whether an interface is named, and may lead to other machines.
+func isExternalInterface(name string) bool {
+	return name != "" && name != "lo" && !isVirtualBridge(name)
+}
+
 // maxInternetPrefixBits is the prefix length up to which a network is a part of the Internet, and not a chosen source.
 const maxInternetPrefixBits = 7
 
@@ -169,14 +192,15 @@ func (s State) interfaceFor(attempt connection) string {
 // virtualBridgePrefixes start the names of the interfaces behind which a node's own containers and guests are.
 var virtualBridgePrefixes = []string{"docker", "br-", "podman", "cni", "virbr", "lxdbr", "lxcbr"}
 
+func isVirtualBridge(name string) bool {
+	return slices.ContainsFunc(virtualBridgePrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
 // addressesForClients returns the addresses at which other machines can reach the node.
 func (s State) addressesForClients(nodes []netip.Addr) []netip.Addr {
 	var addresses []netip.Addr
 	for _, link := range s.Interfaces {
-		isVirtual := slices.ContainsFunc(virtualBridgePrefixes, func(prefix string) bool {
-			return strings.HasPrefix(link.Name, prefix)
-		})
-		if link.Loopback || isVirtual && !hasAnyAddress(link, nodes) {
+		if link.Loopback || isVirtualBridge(link.Name) && !hasAnyAddress(link, nodes) {
 			continue
 		}
 

@@ -36,6 +36,9 @@ func (a OpenPorts) Remedy() checks.Remedy {
 			"it, so look at the node's other rules, and then at the network or the cloud provider.",
 			ports, a.Firewall.Program).
 			Do(ShowRules{})
+	case a.Firewall.priorityToOpen(a.connections()) < 0:
+		return checks.Fixf("If the rule of %s that closes these ports is not meant to keep the other nodes out, open the "+
+			"ports to those nodes. The new rules take precedence over it.", a.Firewall.Program).Do(a)
 	}
 	return checks.Fixf("Open the blocked ports in %s, only to the nodes that need them.%s",
 		a.Firewall.Program, a.Firewall.zoneHint()).Do(a)
@@ -120,8 +123,8 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 
 	var remedy checks.Remedy
 	if len(a.Ports) > 0 {
-		remedy = checks.Fixf("Open %s to everyone. If clients come only through a load balancer or a mail gateway, "+
-			"open the ports to its address instead.", portTexts(a.Ports)).Do(a)
+		remedy = checks.Fixf("If clients are to reach this node from the Internet, open %s to everyone. If they come only "+
+			"through a VPN, a load balancer or a mail gateway, open the ports to that instead.", portTexts(a.Ports)).Do(a)
 	}
 	if len(closedByRule) > 0 {
 		remedy = remedy.Then(checks.Fixf("Find the rule that closes %s, and delete it unless it is intended.",
@@ -176,22 +179,22 @@ type ClosePorts struct {
 }
 
 // Remedy returns the action with its sentence, for the node that made the finding.
-// It returns advice instead if no firewall is active, or if the commands would lock a node out.
+// It returns advice instead if no firewall is active, or if the commands would lock out a node or a chosen source.
 func (a ClosePorts) Remedy() checks.Remedy {
 	switch {
 	case a.Firewall.Program == None:
 		return checks.Fixf("Close %s at %s in a firewall in front of the node. Neither ufw nor firewalld is active on it. "+
 			"Before you enable one, allow SSH, the ports for clients and the other nodes.", portTexts(a.Ports), a.Address)
-	case a.repeatsUFWRule(), slices.Contains(a.Except, netip.Addr{}):
+	case a.repeatsUFWRule(), a.overridesChosenSource(), slices.Contains(a.Except, netip.Addr{}):
 		return a.Advice()
 	}
-	return checks.Fixf("Close the internal ports at %s, unless a firewall in front of the node does. Administrators and "+
-		"monitoring must then use a private address.%s", a.Address, a.Firewall.zoneHint()).Do(a)
+	return checks.Fixf("If no administrator, monitoring or other program connects to the internal ports at %s, close them "+
+		"there, unless a firewall in front of the node does. Otherwise allow those sources first.%s", a.Address, a.Firewall.zoneHint()).Do(a)
 }
 
 // Advice returns a remedy that leaves the change to a person. Use it if Except may lack a node.
 func (a ClosePorts) Advice() checks.Remedy {
-	return checks.Fixf("Close %s at %s to everybody but the other nodes.", portTexts(a.Ports), a.Address).
+	return checks.Fixf("Close %s at %s to everybody but the other nodes and the administrators.", portTexts(a.Ports), a.Address).
 		Do(ShowRules{a.Firewall.Program})
 }
 
@@ -216,6 +219,24 @@ func (a ClosePorts) Command() shell.Command {
 		commands = shell.Lines(commands, rules.commands())
 	}
 	return commands
+}
+
+// overridesChosenSource reports whether a rule opens one of the ports to an interface or a source, such as an office,
+// that the new rules would shut out. Machines on the node's private networks do not need the public address.
+func (a ClosePorts) overridesChosenSource() bool {
+	isOnPrivateLink := func(source netip.Addr) bool {
+		return source.IsPrivate() && slices.ContainsFunc(a.Firewall.Interfaces, func(link checks.Interface) bool {
+			return containsAddress(link.Addresses, source)
+		})
+	}
+	isOverridden := func(rule Rule) bool {
+		source := rule.Source.Addr()
+		isException := rule.Source.IsSingleIP() && slices.Contains(a.Except, source)
+		namesSource := rule.Source.Bits() > maxInternetPrefixBits && !isException && !isOnPrivateLink(source)
+		return rule.Access == Open && slices.ContainsFunc(a.Ports, rule.coversPorts) && (namesSource || rule.Interface != "")
+	}
+
+	return slices.ContainsFunc(a.Firewall.Zones, func(zone Zone) bool { return slices.ContainsFunc(zone.Rules, isOverridden) })
 }
 
 // repeatsUFWRule reports whether ufw may already have one of the exceptions. It would not move that rule to the top.

@@ -202,3 +202,13 @@ func FuzzParsers(f *testing.F) {
 		State{Zones: []Zone{{IsDefault: true, Rules: rules}}, Interfaces: links}.AccessFromOutside(smtp, nodes)
 	})
 }
+
+func TestClosePortsKeepsChosenSources(t *testing.T) {
+	for _, rule := range []string{"-s 198.51.100.0/24 -p tcp --dport 25", "-s 192.168.7.7", "-i wg0"} {
+		state, err := Read(t.Context(), ufwHost("-A ufw-user-input "+rule+" -j ACCEPT", "active"))
+		require.NoError(t, err)
+
+		action := ClosePorts{Firewall: state, Address: ownAddress, Except: nodes[1:], Ports: []PortRange{smtp}}
+		assert.Equal(t, action.Advice(), action.Remedy(), rule)
+	}
+}

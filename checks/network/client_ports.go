@@ -89,8 +89,14 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
 	portsByAccess := map[firewall.Access][]firewall.PortRange{}
 	var closedServices []string
+	var restricted []firewall.PortRange
 	for _, service := range clientServicesOf(node) {
 		port, access := data.widestAccess(service, nodes)
+		if access == firewall.Closed && data.hasChoiceFor(service, nodes) {
+			restricted = append(restricted, port)
+			continue
+		}
+
 		portsByAccess[access] = append(portsByAccess[access], port)
 		if access == firewall.Closed {
 			closedServices = append(closedServices, service.name)
@@ -108,6 +114,9 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 	case len(uncertain) > 0:
 		return firewallCheck.Skip(result, target,
 			"the rules of %s for %s could not be interpreted", program, formatPortRanges(uncertain))
+	case len(restricted) > 0:
+		return firewallCheck.Skip(result, target,
+			"%s has rules that restrict %s, which is taken to be intended", program, formatPortRanges(restricted))
 	case len(open) == 0:
 		return firewallCheck.Skip(result, target, "nothing listens on a port for clients")
 	}
@@ -133,6 +142,13 @@ func (d clientPortsData) widestAccess(service clientService, nodes []netip.Addr)
 		}
 	}
 	return widestPort, widest
+}
+
+// hasChoiceFor reports whether the firewall's rules show a decision about any port of a service.
+func (d clientPortsData) hasChoiceFor(service clientService, nodes []netip.Addr) bool {
+	return slices.ContainsFunc(service.ports, func(number int) bool {
+		return d.Firewall.HasChoiceFor(firewall.PortRange{Protocol: protocolTCP, First: number}, nodes)
+	})
 }
 
 func formatPortRanges(ports []firewall.PortRange) string {

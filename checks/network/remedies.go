@@ -15,7 +15,8 @@ var showNetworkCommands = shell.Commandf("ip -br addr\nip route\nnft list rulese
 
 // allowPingRemedy returns the remedy for a node that ignores pings. It does not name that node.
 func allowPingRemedy() checks.Remedy {
-	return checks.Fixf("Let the node answer pings, and let ICMP through its firewall. Path MTU discovery needs it too.").
+	return checks.Fixf("If your security policy allows it, let the node answer pings, and let ICMP through its firewall. " +
+		"Path MTU discovery needs ICMP too.").
 		RunHere("sysctl -w net.ipv4.icmp_echo_ignore_all=0")
 }
 

@@ -11,9 +11,11 @@ import (
 // RemoveOldKernelsRemedy returns the remedy for a full /boot. Both apt and dnf keep the running kernel.
 func RemoveOldKernelsRemedy(os checks.OS) checks.Remedy {
 	if os.Family() == "rhel" {
-		return checks.Fixf("Remove the old kernels. dnf asks first.").RunHere("dnf remove --oldinstallonly")
+		return checks.Fixf("If you need no older kernel to fall back on, remove the old kernels. dnf asks first.").
+			RunHere("dnf remove --oldinstallonly")
 	}
-	return checks.Fixf("Remove the old kernels. Read what else apt lists before you agree.").
+	return checks.Fixf("If you need no older kernel to fall back on, remove the old kernels. " +
+		"apt also removes other packages that it considers unused, so agree only if nothing on its list is needed.").
 		RunHere("apt-get autoremove\ndpkg --configure -a")
 }
 
@@ -31,11 +33,15 @@ func ReleaseRemedy(held []Package) checks.Remedy {
 
 	var remedy checks.Remedy
 	if names := namesHeldBy(""); len(names) > 0 {
-		remedy = checks.Fixf("Right before the upgrade, release the packages.").RunHere("apt-mark unhold %s", names)
+		remedy = checks.Fixf("If the reason for holding these packages no longer applies, release them right before the upgrade, "+
+			"which will then replace them.").
+			RunHere("apt-mark unhold %s", names)
 	}
 	if names := namesHeldBy(HeldByVersionLock); len(names) > 0 {
 		remedy = remedy.Then(
-			checks.Fixf("Right before the upgrade, unlock the packages.").RunHere("dnf versionlock delete %s", names))
+			checks.Fixf("If the reason for locking these packages no longer applies, unlock them right before the upgrade, "+
+				"which will then replace them.").
+				RunHere("dnf versionlock delete %s", names))
 	}
 
 	// A pattern in such an option may be meant for other packages too, so a person must edit it.
@@ -44,7 +50,8 @@ func ReleaseRemedy(held []Package) checks.Remedy {
 		if filter := (hold{p.HeldBy, p.HeldIn}); p.HeldBy != "" && p.HeldBy != HeldByVersionLock && !slices.Contains(filters, filter) {
 			filters = append(filters, filter)
 			remedy = remedy.Then(checks.Fixf(
-				"Right before the upgrade, change the option %s in %s so that it no longer hides these packages.", p.HeldBy, p.HeldIn))
+				"If these packages may be upgraded, change the option %s in %s right before the upgrade, "+
+					"so that it no longer hides them.", p.HeldBy, p.HeldIn))
 		}
 	}
 	return remedy

@@ -48,9 +48,14 @@ const zextrasFingerprint = "5DC7680BC4378C471A7FA80F" + zextrasKeyID
 
 // spareKeyringPath returns the file for the vendor's key on a node where keyringPath holds other keys.
 func (v vendor) spareKeyringPath() string {
+	return v.keyringPathFor(v.fingerprint, ".gpg")
+}
+
+// keyringPathFor returns a file beside keyringPath that is named after a key.
+func (v vendor) keyringPathFor(fingerprint, extension string) string {
 	const keyIDLength = 16
-	keyID := v.fingerprint[len(v.fingerprint)-keyIDLength:]
-	return strings.TrimSuffix(v.keyringPath, ".gpg") + "-" + keyID + ".gpg"
+	keyID := fingerprint[max(len(fingerprint)-keyIDLength, 0):]
+	return strings.TrimSuffix(v.keyringPath, ".gpg") + "-" + keyID + extension
 }
 
 // installKey downloads a vendor's key for apt, and writes it to a keyring.
@@ -61,7 +66,7 @@ type installKey struct {
 	vendor vendor
 	// path is the keyring. apt expects an armoured key if its name ends in ".asc", and otherwise a binary one.
 	path string
-	// exists is set if the keyring was observed. It is then written in place, because it may be a symbolic link.
+	// exists is set if the keyring was observed. It is then written in place, which keeps its owner and mode.
 	exists bool
 }
 
@@ -138,6 +143,29 @@ func (a installKey) Automation() checks.Automation {
 			"environment":  checks.TaskExpression("{{ {'CHECK_MODE': ansible_check_mode | string} }}"),
 			"register":     checks.TaskExpression("signing_key"),
 			"changed_when": checks.TaskExpression("signing_key.stdout is search('(?m)^changed: ')"),
+		},
+	}}}
+}
+
+// copyKey copies a public keyring to a file that everybody may read, unless that file exists.
+type copyKey struct{ source, path string }
+
+// Command implements [checks.Action].
+func (a copyKey) Command() shell.Command {
+	return shell.Commandf("{ test -e %s || install -m 644 %s %[1]s; }", a.path, a.source)
+}
+
+// Automation implements [checks.AutomatableAction].
+func (a copyKey) Automation() checks.Automation {
+	return checks.Automation{Tasks: []checks.Task{{
+		Name:   "Copy the signing key to a file that apt can use",
+		Module: "ansible.builtin.copy",
+		Args: map[string]checks.TaskValue{
+			"src":        checks.TaskText(a.source),
+			"remote_src": checks.TaskFlag(true),
+			"dest":       checks.TaskText(a.path),
+			"mode":       checks.TaskText("0644"),
+			"force":      checks.TaskFlag(false),
 		},
 	}}}
 }

@@ -44,7 +44,7 @@ func (n nodeSources) judgeNode() []checks.Finding {
 	}
 
 	nonEmptyFiles := xslices.Filter(n.carbonioFiles, func(file parsedFile) bool { return file.Text != "" })
-	return slices.Concat(
+	return n.withLinkTargets(slices.Concat(
 		judgeEachOrFallback(n.carbonioFiles, n.judgeFile, n.judgeMissingFile()),
 		judgeEachOrFallback(nonEmptyFiles, n.judgeSyntax, n.noCarbonioEntryFinding(syntaxCheck)),
 		n.judgeNonCarbonioFiles(),
@@ -53,7 +53,7 @@ func (n nodeSources) judgeNode() []checks.Finding {
 		judgeEachOrFallback(n.carbonioEntries, n.judgeChannel, n.noCarbonioEntryFinding(channelCheck)),
 		n.judgeKeys(),
 		[]checks.Finding{n.judgePGDG(), n.judgeMixedEntries()},
-	)
+	))
 }
 
 // judgeEachOrFallback returns the finding for each item, or only fallback if there are no items.
@@ -69,6 +69,9 @@ func judgeEachOrFallback[T any](items []T, judgeItem func(T) checks.Finding, fal
 func (n nodeSources) noCarbonioEntryFinding(check *checks.Check) checks.Finding {
 	if n.incompleteReason != "" {
 		return check.Unknown(n, n.standardPath, "%s", n.incompleteReason)
+	}
+	if n.CarbonioMirror != "" {
+		return check.Skip(n, n.CarbonioMirror, "the entry of this mirror is not examined")
 	}
 	return check.Skip(n, n.standardPath, "no Carbonio entry is in use")
 }

@@ -28,7 +28,8 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 			Got("%s", urls).
 			Want("the release channel").
 			WithRemedy(n.propose(
-				checks.Fixf("Replace rc with release in the URL in %s. Installed packages keep their versions.", entry.File),
+				checks.Fixf("If this node is not meant to test release candidates, replace rc with release in the URL in %s. "+
+					"Installed packages keep their versions.", entry.File),
 				n.replaceURLSegment(entry, channelRC, channelRelease)))
 
 	case len(unknownChannels) > 0:

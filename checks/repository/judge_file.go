@@ -27,6 +27,9 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 	case isEmpty && len(n.carbonioEntries) > 0:
 		return sourceFileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.carbonioEntries[0].File)
 
+	case isEmpty && n.CarbonioMirror != "":
+		return sourceFileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.CarbonioMirror)
+
 	case isEmpty:
 		return sourceFileCheck.Fail(n, file.Path, "it is empty, and the playbook will write one for RELEASE instead").
 			WithRemedy(n.addCarbonioRemedy())
@@ -39,6 +42,10 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 func (n nodeSources) judgeMissingFile() checks.Finding {
 	if n.incompleteReason != "" {
 		return n.noCarbonioEntryFinding(sourceFileCheck)
+	}
+
+	if n.CarbonioMirror != "" {
+		return sourceFileCheck.Pass(n, n.CarbonioMirror, "a source in it offers Carbonio's packages")
 	}
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/dnfconf"
 )
 
@@ -120,19 +121,21 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 	return pgdgCheck.Pass(n, pgdgTarget, "%s", n.postgresEntries[0])
 }
 
-var disableModuleRemedy = checks.Fixf("Disable the system's own module postgresql.").RunHere("dnf -qy module disable postgresql")
+var disableModuleRemedy = checks.Fixf("If nothing on this node uses the system's own PostgreSQL, disable its module. " +
+	"Its packages then get no updates.").
+	RunHere("dnf -qy module disable postgresql")
 
 // addPGDGRemedy returns a remedy that configures PostgreSQL's repository on a node that has none.
 func (n nodeSources) addPGDGRemedy() checks.Remedy {
 	if n.usesApt {
 		action := n.addAptRepository(postgres, pgdgListPath, pgdgAptLineFormat)
-		return n.addRepositoryRemedy(checks.Fixf("Add PostgreSQL's repository.%s", keyNote(action.key)), action)
+		return n.addRepositoryRemedy(shell.Sentencef("PostgreSQL's repository.%s", keyNote(action.key)), action)
 	}
 	if !n.isSupportedRelease() {
 		return nil
 	}
 
-	return n.withRefresh(checks.Fixf("Add PostgreSQL's repository.").
+	return n.withRefresh(n.addUnlessMirroredSentence(shell.Sentencef("PostgreSQL's repository.")).
 		RunHere("dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm",
 			n.osRelease).
 		Then(disableModuleRemedy))

@@ -37,6 +37,10 @@ type sourcesData struct {
 	// DNFDefaults holds the signature options in dnf.conf, which apply to a repository that does not set them.
 	DNFDefaults map[string]string `json:"main,omitempty"`
 	Keys        []keyFile         `json:"keys,omitempty"`
+	// PossibleMirrors lists the files with a source that is not recognisably the system's, Carbonio's or PostgreSQL's.
+	PossibleMirrors []string `json:"possible_mirrors,omitempty"`
+	// CarbonioMirror is the one of those from which apt offers Carbonio. It is set only if no entry is named after Carbonio.
+	CarbonioMirror string `json:"carbonio_mirror,omitempty"`
 	// LacksGPG is set if the node has apt but not gpg, which the remedies for keys need.
 	LacksGPG bool `json:"lacks_gpg,omitempty"`
 	// PostgresModule is the content of dnf's state file for the module "postgresql". It is empty without that file.
@@ -46,6 +50,8 @@ type sourcesData struct {
 // A sourceFile is one configuration file of apt or dnf.
 type sourceFile struct {
 	Path string `json:"path"`
+	// LinkTarget is the file that Path leads to, if Path is a symbolic link.
+	LinkTarget string `json:"link_target,omitempty"`
 	// Text is the file's content without its comments and secrets (see stripSecrets).
 	Text    string               `json:"text,omitempty"`
 	ReadErr checks.ProbeError    `json:"unseen,omitzero"`
@@ -82,6 +88,7 @@ func observeSources(ctx context.Context, host checks.Host, _ checks.Target[check
 	errs = append(errs, err)
 
 	data.queryPackageManagers(ctx, host, aptLists)
+	data.findAptMirrors(ctx, host, parseAptLists(aptLists))
 	data.Keys = readKeyFiles(host, data.Files)
 	data.LacksGPG = lacksGPG(host)
 	errs = append(errs, data.readDNFSettings(host))
@@ -116,6 +123,9 @@ func (d *sourcesData) readFiles(host checks.Host, paths []string) (aptLists []so
 
 		if isRelevant {
 			d.Files = append(d.Files, file)
+		}
+		if isRepoFile(filePath) && slices.ContainsFunc(parseSourceFile(filePath, content), repoEntry.mayBeDNFMirror) {
+			d.PossibleMirrors = appendUniqueCapped(d.PossibleMirrors, filePath)
 		}
 		if !isRepoFile(filePath) && file.ReadErr.Code == "" {
 			aptLists = append(aptLists, sourceFile{Path: filePath, Text: content, Flaw: file.Flaw})
@@ -187,7 +197,7 @@ var (
 // isRelevant reports whether the file's name or content refers to Carbonio or PostgreSQL. isRelevant may also be true
 // for a file that could not be read, because that file's content is unknown.
 func readSourceFile(host checks.Host, filePath string) (file sourceFile, content string, isRelevant bool) {
-	file = sourceFile{Path: filePath}
+	file = sourceFile{Path: filePath, LinkTarget: readLinkTarget(host, filePath)}
 	hasRelevantName := isNamedAfterCarbonio(filePath) || isNamedAfterPGDG(filePath)
 
 	content, err := host.ReadFile(filePath)

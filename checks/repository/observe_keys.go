@@ -16,6 +16,8 @@ import (
 type keyFile struct {
 	Path    string `json:"path"`
 	Missing bool   `json:"missing,omitempty"`
+	// IsLink is set if Path is a symbolic link. The other fields then describe its target.
+	IsLink bool `json:"link,omitempty"`
 	// Mode is zero if the file's metadata could not be read.
 	Mode fs.FileMode `json:"mode,omitempty"`
 	// ClosedDir is the first directory on the file's path that other users may not enter.
@@ -104,7 +106,7 @@ func keyFilePath(key string) string {
 }
 
 func readKeyFile(host checks.Host, keyPath string) keyFile {
-	key := keyFile{Path: keyPath, ClosedDir: findInaccessibleDir(host, keyPath)}
+	key := keyFile{Path: keyPath, IsLink: readLinkTarget(host, keyPath) != "", ClosedDir: findInaccessibleDir(host, keyPath)}
 
 	info, err := fs.Stat(host.Files, keyPath[1:])
 	if errors.Is(err, fs.ErrNotExist) {

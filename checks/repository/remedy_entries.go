@@ -103,16 +103,17 @@ func (n nodeSources) hasContent(file string) bool {
 // addRepositoryRemedy returns the remedy for a node that lacks a vendor's repository.
 //
 // On an installed node a person must decide. It may use another channel or be meant to get no updates, and the next
-// update could install another build of PostgreSQL.
-func (n nodeSources) addRepositoryRemedy(sentence checks.Remedy, action addRepository) checks.Remedy {
+// update could install another build of PostgreSQL. A person must also decide if another source may be a mirror.
+func (n nodeSources) addRepositoryRemedy(repository shell.Command, action addRepository) checks.Remedy {
 	if !n.isSupportedRelease() {
 		return nil
 	}
 
+	sentence := n.addUnlessMirroredSentence(repository)
 	if disableRivals := n.disableRivalsRemedy(action); len(disableRivals) > 0 {
 		return n.withRefresh(sentence.Do(action).Then(disableRivals))
 	}
-	if n.node.Phase == checks.Health {
+	if n.node.Phase == checks.Health || len(n.PossibleMirrors) > 0 {
 		return n.propose(sentence, action)
 	}
 	return n.automate(sentence, action)
@@ -129,7 +130,7 @@ func (n nodeSources) disableRivalsRemedy(action addRepository) checks.Remedy {
 	added := parseAptListLine(action.lines[0])
 	for _, rival := range n.entriesOfSameArchive(added) {
 		if !rival.providesPackages() && !maps.Equal(rival.archiveOptions(), added.archiveOptions()) {
-			sentence := checks.Fixf("Disable the entry at %s, whose options conflict with the new one.", rival)
+			sentence := checks.Fixf("If you do not need the entry at %s, disable it, because its options conflict with the new one.", rival)
 			remedy = remedy.Then(sentence.Do(n.disableEntry(rival)).Or(sentence))
 		}
 	}
@@ -149,12 +150,15 @@ func (n nodeSources) entriesOfSameArchive(entry repoEntry) []repoEntry {
 
 // addCarbonioRemedy returns the remedy for a node whose source files have no entry for Carbonio.
 func (n nodeSources) addCarbonioRemedy() checks.Remedy {
+	if n.CarbonioMirror != "" {
+		return checks.Fixf("Keep the mirror in %s. Carbonio's playbooks recognise it only if its URL has zextras in it.", n.CarbonioMirror)
+	}
 	if !n.usesApt && n.hasContent(n.standardPath) {
 		return n.replaceFileRemedy(n.standardPath)
 	}
 
 	action := n.addCarbonioRepository()
-	return n.addRepositoryRemedy(checks.Fixf("Add Carbonio's repository, with the RELEASE channel.%s", keyNote(action.key)), action)
+	return n.addRepositoryRemedy(shell.Sentencef("Carbonio's repository, with the RELEASE channel.%s", keyNote(action.key)), action)
 }
 
 // restoreCarbonioRemedy returns the steps that follow when a remedy has disabled Carbonio's last entry.
@@ -168,7 +172,8 @@ func (n nodeSources) restoreCarbonioRemedy(disabledFile string) checks.Remedy {
 		disableStandardFile = checks.Fixf("Disable %s too, which has no usable entry.", action.path).Do(disableFile{action.path})
 	}
 
-	sentence := checks.Fixf("Then add Carbonio's repository again, with the RELEASE channel and no mirror.%s", keyNote(action.key))
+	sentence := checks.Fixf("If this node is to use no mirror, add Carbonio's repository again, with the RELEASE channel.%s",
+		keyNote(action.key))
 	return disableStandardFile.Then(sentence.Do(action), n.disableRivalsRemedy(action))
 }
 
@@ -179,7 +184,7 @@ func (n nodeSources) replaceFileRemedy(file string) checks.Remedy {
 		return checks.Fixf("Correct Carbonio's entry in %s, as the manual says under Preliminaries, Repositories.", file)
 	}
 
-	remedy := checks.Fixf("Correct %s, or disable it by renaming it.", file).Do(disableFile{file})
+	remedy := checks.Fixf("If you need nothing in %s, such as the address of a mirror, disable it by renaming it; otherwise correct it.", file).Do(disableFile{file})
 	if !slices.ContainsFunc(n.carbonioEntries, func(entry repoEntry) bool { return entry.File != file }) {
 		remedy = remedy.Then(n.restoreCarbonioRemedy(file))
 	}
@@ -246,7 +251,7 @@ func (n nodeSources) disableEntryAtRemedy(location string) checks.Remedy {
 }
 
 func (s packageSystem) disableOneOfTwoRemedy(file string, disable checks.Action) checks.Remedy {
-	return s.withRefresh(checks.Fixf("Disable the entry in %s, and keep the other one.", file).Do(disable))
+	return s.withRefresh(checks.Fixf("If the other entry is the right one, disable the entry in %s.", file).Do(disable))
 }
 
 // disableRejectedRemedy returns the remedy that disables the line or file that the package manager rejects. If that
@@ -266,13 +271,14 @@ func (n nodeSources) disableRejectedRemedy(rejected rejectedSourceList) checks.R
 	case isSystemSourceFile(file):
 		return checks.Fixf("Correct %s. Do not disable it, because the system's own packages come from there.", file)
 	}
-	return n.propose(checks.Fixf("Correct %s, or disable all its entries by renaming it.", file), disableFile{file})
+	return n.propose(checks.Fixf("If nothing needs updates from the repositories in %s, disable them all by renaming it; "+
+		"otherwise correct it.", file), disableFile{file})
 }
 
 // commentOutRejectedRemedy returns the remedy for a line of a .list file that cannot be repaired.
 func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) checks.Remedy {
 	file := rejected.Path
-	sentence := checks.Fixf("Correct the line in %s, or turn it into a comment.", file)
+	sentence := checks.Fixf("If nothing needs updates from the rejected line in %s, turn it into a comment; otherwise correct it.", file)
 
 	remedy := sentence.Do(commentOutLine(file, rejected.Raw))
 
@@ -302,7 +308,7 @@ func isSystemSourceFile(file string) bool {
 // enableEntryRemedy returns the remedy that enables the file's disabled Carbonio entry, or else adds a new entry.
 func (n nodeSources) enableEntryRemedy(file parsedFile) checks.Remedy {
 	disabled := xslices.Filter(file.entries, func(entry repoEntry) bool { return entry.Disabled })
-	sentence := checks.Fixf("Enable Carbonio's entry in %s.", file.Path)
+	sentence := checks.Fixf("If it was not disabled on purpose, enable Carbonio's entry in %s.", file.Path)
 
 	i := slices.IndexFunc(disabled, repoEntry.isCarbonio)
 	switch {
@@ -337,7 +343,7 @@ func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
 	best := slices.MaxFunc(n.carbonioEntries, func(a, b repoEntry) int { return n.rankEntry(a) - n.rankEntry(b) })
 	isSameLine := func(entry repoEntry) bool { return isOneLineList(entry.File) && entry.Raw == best.Raw }
 
-	sentence := checks.Fixf("Keep one entry for Carbonio in %s, and disable the others.", best.File)
+	sentence := checks.Fixf("If this node is to take Carbonio from the entry at %s, disable the others.", best)
 	remedy := sentence
 	isHandled := map[string]bool{}
 	for _, entry := range n.carbonioEntries {

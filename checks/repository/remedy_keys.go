@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -50,12 +51,24 @@ func (k keyFile) holdsOnlyKeyOf(vendor vendor) bool {
 	return isLikelyVendorKey && (k.isBinary() || k.isArmoured())
 }
 
+// isPublicKeyring reports whether the file was seen to begin with a public key.
+func (k keyFile) isPublicKeyring() bool {
+	return k.isBinary() || strings.HasPrefix(strings.TrimSpace(string(k.Head)), armourHeader)
+}
+
+// maySign reports whether the file has the key of the entry's vendor, or any key if the entry is for a mirror.
+func (k keyFile) maySign(entry repoEntry) bool {
+	return slices.Contains(k.Fingerprints, entry.vendor().fingerprint) || len(k.Fingerprints) > 0 && !entry.isOnVendorHost()
+}
+
+func (e repoEntry) isOnVendorHost() bool { return e.mentionsAnyKeyword("//" + e.vendor().host + "/") }
+
 // canReceiveKeyOf reports whether the vendor's key can be written to the file without a loss, and apt can then use it.
 func (k keyFile) canReceiveKeyOf(vendor vendor) bool {
 	extension := path.Ext(k.Path)
 
 	switch {
-	case k.ClosedDir != "", extension != ".gpg" && extension != ".asc":
+	case k.ClosedDir != "", k.IsLink, extension != ".gpg" && extension != ".asc":
 		return false
 	case k.Missing:
 		return true
@@ -100,15 +113,20 @@ func (n nodeSources) keyFileRemedy(key keyFile, entry repoEntry) checks.Remedy {
 		return dnfKeyRemedy(entry)
 	}
 
-	// A wrong path may name a private file or a private directory, such as /root. Those must stay closed.
-	isForPublicKeys := slices.Contains(keyringDirs, path.Dir(key.Path))
+	// A wrong path may name a private file, and a closed directory may hold one. Those must stay closed.
 	isUnreadable := key.ClosedDir == "" && key.Mode.IsRegular() && !key.Missing && key.Mode.Perm()&0o004 == 0
+	isMisplaced := key.ClosedDir != "" || key.findFormatFault(n.usesApt) != keyFileFault{}
 
 	switch {
-	case key.ClosedDir != "" && isForPublicKeys && !key.Missing:
-		return checks.Fixf("Let apt's user enter %s.", key.ClosedDir).RunHere("chmod 755 %s", key.ClosedDir)
+	case key.ClosedDir != "" && strings.HasPrefix(entry.vendor().keyringPath, key.ClosedDir+"/"):
+		return checks.Fixf("If %s holds nothing private, give it the mode 0755. Otherwise copy the key to a directory "+
+			"that everybody may enter, and set signed-by to the copy.", key.ClosedDir).
+			RunHere("ls -lA %s", key.ClosedDir).Repeatable()
 
-	case isUnreadable && (isForPublicKeys || len(key.Fingerprints) > 0):
+	case isMisplaced && key.isPublicKeyring() && key.maySign(entry):
+		return n.copyKeyRemedy(key, entry)
+
+	case isUnreadable && key.isPublicKeyring():
 		return checks.Fixf("Let apt's user read the key.").Automate(makeReadable{key.Path})
 
 	case key.canReceiveKeyOf(entry.vendor()):
@@ -124,12 +142,7 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 	vendor := entry.vendor()
 	keyringPath, install := n.provideKey(vendor)
 
-	actions := slices.Clone(install)
-	for _, other := range n.entriesOfSameArchive(entry) {
-		if action := n.setSignedBy(other, keyringPath); !slices.Contains(actions, checks.AutomatableAction(action)) {
-			actions = append(actions, action)
-		}
-	}
+	actions := slices.Concat(install, n.switchKeyringActions(entry, keyringPath))
 	if !actions.Command().IsRefused() {
 		sentence := shell.Sentencef("Make the entry use a keyring with only the key of %s, %s.%s",
 			vendor.name, keyringPath, keyNote(install))
@@ -142,6 +155,34 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 	}
 	return n.withRefresh(
 		checks.Fixf("Install the signing key of %s.%s", vendor.name, keyNote(install)).Do(install).Then(edit))
+}
+
+// copyKeyRemedy returns the remedy for a good key that apt cannot use where it is. The copy's name tells apt its format,
+// so it needs no conversion.
+func (n nodeSources) copyKeyRemedy(key keyFile, entry repoEntry) checks.Remedy {
+	extension := ".gpg"
+	if key.isArmoured() {
+		extension = ".asc"
+	}
+	action := copyKey{source: key.Path, path: entry.vendor().keyringPathFor(key.Fingerprints[0], extension)}
+
+	actions := slices.Concat(sequence{action}, n.switchKeyringActions(entry, action.path))
+	if actions.Command().IsRefused() {
+		return n.withRefresh(checks.Fixf("Copy the key to a file that apt can use.").Do(action).
+			Then(checks.Fixf("Then set signed-by to %s in each entry for this repository.", action.path)))
+	}
+	return n.automate(checks.Fixf("Copy the key to %s, where apt can use it, and name the copy in the entry.", action.path), actions)
+}
+
+// switchKeyringActions returns the actions that make all entries for the same archive as entry name a keyring.
+func (n nodeSources) switchKeyringActions(entry repoEntry, keyringPath string) sequence {
+	var actions sequence
+	for _, other := range n.entriesOfSameArchive(entry) {
+		if action := n.setSignedBy(other, keyringPath); !slices.Contains(actions, checks.AutomatableAction(action)) {
+			actions = append(actions, action)
+		}
+	}
+	return actions
 }
 
 // setSignedBy returns the action that makes apt verify an entry with the keys in one file.
@@ -166,10 +207,10 @@ func (n nodeSources) setSignedBy(entry repoEntry, keyringPath string) substituti
 // vendorKeyRemedy returns a remedy whose actions make an apt entry rely on its vendor's key.
 // A playbook may apply it only for the vendor's own host, because a mirror may sign with a key of its own.
 func (n nodeSources) vendorKeyRemedy(entry repoEntry, sentence shell.Command, actions sequence) checks.Remedy {
-	if entry.mentionsAnyKeyword("//" + entry.vendor().host + "/") {
+	if entry.isOnVendorHost() {
 		return n.automate(checks.Fixf("%s", sentence), actions)
 	}
-	return n.propose(checks.Fixf("%s If your mirror signs with a key of its own, use that key instead.", sentence), actions)
+	return n.propose(checks.Fixf("If your mirror signs with a key of its own, use that key and skip this. %s", sentence), actions)
 }
 
 // dnfKeyRemedy returns the remedy for a dnf entry whose key is missing or wrong. It downloads and overwrites no key:

@@ -8,30 +8,19 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/checks/fix"
 	"carbonio-check/fixtures/carbonio"
 )
 
-func TestNoPlaybookStartsWhatAnotherNodeMayHaveTakenOver(t *testing.T) {
-	tests := map[string]bool{
-		"carbonio-postfix":        true,
-		"carbonio-files-sidecar":  true,
-		"carbonio-kafka":          false,
-		"carbonio-openldap":       false,
-		"carbonio-appserver":      false,
-		"carbonio-message-broker": false,
-		"service-discover":        false,
-	}
+func TestNoPlaybookStartsAStoppedUnit(t *testing.T) {
+	host := hostWithUnits(nil, unitInState("switched-off", "carbonio-postfix.service", "WantedBy=multi-user.target"))
 
-	for unit, wantAutomated := range tests {
-		assert.Equal(t, wantAutomated, isStartAutomated(unit), unit)
-		assert.Equal(t, wantAutomated, isStartAutomated(unit, "carbonio-other.target"), unit)
-		assert.False(t, isStartAutomated(unit, "carbonio.target"), unit)
-	}
-}
+	findings, _ := runCheck(t, unitsCheck, checkstest.Scope(checkstest.Node("a", "")), host)
 
-func isStartAutomated(units ...string) bool {
-	return automateUnlessClustered(checks.Fixf("Start it."), fix.StartUnit{Unit: units[0]}, units...)[0].Automation != nil
+	require.Len(t, findings, 1)
+	assert.Contains(t, findings[0].Remedy.String(), "on purpose")
+	for _, step := range findings[0].Remedy {
+		assert.Nil(t, step.Automation)
+	}
 }
 
 func TestMaskedUnitsAreNeverEnabled(t *testing.T) {

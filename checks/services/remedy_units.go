@@ -1,7 +1,6 @@
 package services
 
 import (
-	"regexp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -10,7 +9,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-var zmcontrolStartRemedy = checks.Fixf("Start the mail services. The command leaves those alone that are running.").
+var zmcontrolStartRemedy = checks.Fixf("If they were not stopped on purpose, start the mail services. "+
+	"The command leaves those alone that are running.").
 	RunHere("%s", fix.AsZextras("zmcontrol start"))
 
 // startAllRemedy returns the commands that start services which are down together.
@@ -30,7 +30,7 @@ func (n *nodeServices) startAllRemedy(down []serviceStatus) checks.Remedy {
 	if data.canStart("carbonio.target") && !n.OS.UsesZmcontrol() {
 		units = xslices.Filter([]string{"service-discover.target", "carbonio.target"}, data.canStart)
 	}
-	return remedy.Then(checks.Fixf("Start Carbonio's units.").RunHere("systemctl start %s", units))
+	return remedy.Then(checks.Fixf("If they were not stopped on purpose, start Carbonio's units.").RunHere("systemctl start %s", units))
 }
 
 // canStart reports whether the unit exists and is not masked.
@@ -45,6 +45,7 @@ func (d unitsData) isMasked(name string) bool {
 }
 
 // startRemedy returns the commands that start a service, with zmcontrol or systemd as the node requires.
+// They are no tasks of the playbook, because a unit that has not failed was stopped by somebody, perhaps on purpose.
 func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	unit := service.unit
 	data, _ := n.units.Data()
@@ -73,12 +74,12 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		if len(masked) > 0 {
 			return unmaskRemedy(masked)
 		}
-		advice := checks.Fixf("Start %s, now and at boot.", toEnable)
-		return automateUnlessClustered(advice, fix.EnableUnit{Unit: toEnable, Now: true}, unit, toEnable)
+		return checks.Fixf("If %s was not disabled on purpose, start it, now and at boot.", toEnable).
+			Do(fix.EnableUnit{Unit: toEnable, Now: true})
 
 	case problemStopped:
-		showLog := checks.Fixf("Read its log, to learn why it was stopped.").RunHere("journalctl -u %s -n 50", unit)
-		return automateUnlessClustered(checks.Fixf("Start %s.", unit), start, unit).Then(showLog.Repeatable())
+		showLog := checks.Fixf("Read the log of %s, to learn why it was stopped.", unit).RunHere("journalctl -u %s -n 50", unit)
+		return showLog.Repeatable().Then(checks.Fixf("If %s was not stopped on purpose, start it.", unit).Do(start))
 	}
 
 	return checks.Fixf("Find out why %s fails, and restart it when the cause is removed.", unit).
@@ -88,20 +89,6 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.
 func unmaskRemedy(units []string) checks.Remedy {
-	return checks.Fixf("Unmask %s, unless the reason for masking still applies.", units).
+	return checks.Fixf("If the reason for masking no longer applies, unmask %s.", units).
 		RunHere("systemctl unmask %s", units)
-}
-
-// clusteredUnitPattern matches the systemd units that are unsafe to start without knowing the state of the other nodes.
-// Such a unit is a cluster member, starts one, or runs a service that another node may have taken over.
-var clusteredUnitPattern = regexp.MustCompile(
-	`kafka|zookeeper|ldap|directory|patroni|postgres|-db|service-discover|appserver|mailbox|habeat|message-|memcached|^carbonio\.target`)
-
-// automateUnlessClustered returns the advice with an action that starts the given units. The action is proposed for the
-// playbook unless one of the units matches clusteredUnitPattern.
-func automateUnlessClustered(advice checks.Remedy, action checks.AutomatableAction, units ...string) checks.Remedy {
-	if slices.ContainsFunc(units, clusteredUnitPattern.MatchString) {
-		return advice.Do(action)
-	}
-	return advice.Automate(action)
 }

@@ -68,7 +68,8 @@ func (d filesystemData) growRemedy() checks.Remedy {
 	if !shell.IsPlain(d.LogicalVolume) {
 		return nil
 	}
-	return checks.Fixf("Extend the file system into all spare space of its volume group.").
+	return checks.Fixf("If the spare space of the volume group is not meant for other volumes or for snapshots, "+
+		"extend the file system into all of it. This is hard to undo.").
 		RunHere("lvextend --resizefs --extents +100%%FREE /dev/mapper/%s", d.LogicalVolume)
 }
 
@@ -97,7 +98,8 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 		fix.ReloadSystemd{}.Command(),
 		shell.Commandf("mount /opt"),
 	)
-	return checks.Fixf("Create a volume for /opt from the %s that %s has left. This does nothing unless /opt is empty.",
+	return checks.Fixf("If the %s that %s has left is not meant for other volumes or for snapshots, "+
+		"create a volume for /opt from all of it. This does nothing unless /opt is empty.",
 		formatBytes(l.rootFilesystem.SpareBytes), group).
 		RunHere("%s", commands)
 }

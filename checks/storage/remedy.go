@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -55,6 +56,9 @@ func (v mountedVolume) fstabLine() string {
 	case strings.HasPrefix(mount.Type, "ext"):
 		fsckPass = 2
 	}
+	if slices.Contains(mount.Options, "nodev") {
+		options += ",nodev"
+	}
 	return fmt.Sprintf("%s %s %s %s 0 %d", v.preferredFstabSource(), mount.Point, mount.Type, options, fsckPass)
 }
 
@@ -67,7 +71,7 @@ func (v mountedVolume) addToFstabRemedy() checks.Remedy {
 	// Only the fstab line for /opt may be added automatically, by a playbook.
 	// Any other disk may be attached only temporarily, and its line would then delay the boot.
 	canAutomate := v.Mount.Point == optDir && v.hasStableFstabSource()
-	remedy := checks.Fixf("Add %s to /etc/fstab.", v.Mount.Point)
+	remedy := checks.Fixf("If this disk is to stay attached, add %s to /etc/fstab. The boot then waits for it.", v.Mount.Point)
 	remedy = changeConfig(remedy, addFstabEntry{Point: v.Mount.Point, Line: v.fstabLine()}, canAutomate)
 
 	return remedy.Then(checks.Fixf("Then verify the file.").RunHere("findmnt --verify").Repeatable())
@@ -148,7 +152,8 @@ func (v mountedVolume) replaceOptionsRemedy(replacements map[string]string, canA
 
 // unmaskRemedy returns a remedy that unmasks the unit of a mount point. The suffix is ".mount" or ".automount".
 func unmaskRemedy(point, suffix string) checks.Remedy {
-	return checks.Fixf("Unmask the unit that mounts %s.", point).RunHere("systemctl unmask %s", quotedUnitName(point, suffix))
+	return checks.Fixf("If the reason for masking no longer applies, unmask the unit that mounts %s.", point).
+		RunHere("systemctl unmask %s", quotedUnitName(point, suffix))
 }
 
 // mountIfEmptyRemedy returns a remedy that mounts a configured file system, unless that would hide files.

@@ -39,7 +39,9 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 		WithRemedy(remountExecRemedy(data.Point))
 }
 
+// remountExecRemedy returns a remedy that is no task of the playbook, because only a person hardens /tmp.
 func remountExecRemedy(point string) checks.Remedy {
-	return checks.Fixf("Allow programs on %s until the next boot, and run Carbonio's playbook before then.", point).
-		Automate(remount{Point: point, Restrictions: []string{"noexec"}})
+	return checks.Fixf("If your security policy allows it, allow programs on %s until the next boot, "+
+		"and run Carbonio's playbook before then.", point).
+		Do(remount{Point: point, Restrictions: []string{"noexec"}})
 }

@@ -21,7 +21,7 @@ var conflictingSoftwareCheck = &checks.Check{
 	Manual: "systemctl list-units --type=service,socket --state=running\n" +
 		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'     # on Ubuntu\n" +
 		"rpm -qa | grep -E 'postfix|exim|httpd|nginx|cockpit|pgpool'        # on RHEL",
-	Remedy: checks.Fixf("Remove the packages of the program, or stop and disable its service."),
+	Remedy: checks.Fixf("If nothing needs the program any more, remove its packages, or stop and disable its service."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("only Carbonio on a node"),
 		platform.SourceBootstrapScript,
@@ -199,7 +199,9 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software n
 func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
 	if names := xslices.Filter(software.packages, p.ownsPackage); len(names) > 0 {
 		remove := shell.PerOS(shell.Commandf("apt-get remove %s", names), shell.Commandf("dnf remove %s", names))
-		return checks.Fixf("Remove %s, and read what else would be removed before you agree.", p.name).RunHere("%s", remove)
+		return checks.Fixf("If nothing needs %s any more, remove it, which ends all that it serves; otherwise move its work "+
+			"to another machine first. Read what else would be removed before you agree.", p.name).
+			RunHere("%s", remove)
 	}
 
 	if i := slices.IndexFunc(software.listeners, p.ownsListener); i >= 0 && software.listeners[i].Unit != "" {
@@ -207,6 +209,6 @@ func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
 	}
 
 	processes := strings.Join(xslices.Filter(software.processes, p.ownsProcess), ",")
-	return checks.Fixf("Find the service or container that runs %s, then stop and disable it.", p.name).
+	return checks.Fixf("Find the service or container that runs %s. If nothing needs it any more, stop and disable it.", p.name).
 		RunHere("ps -o unit,pid,args -C %s", processes).Repeatable()
 }

@@ -97,8 +97,8 @@ func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 	moves := xslices.Map(xslices.Filter(carbonioDataDirs, exists), func(dir string) shell.Command {
 		return unlessInstalled("mv -T --backup=numbered %s %s", dir, dir+".old")
 	})
-	remedy := checks.Fixf("Rename the old directories, unless this node should keep its data or Carbonio is installed by now. "+
-		"First unmount any disk in them.").
+	remedy := checks.Fixf("If nothing needs the data of the earlier installation, and Carbonio is not installed by now, "+
+		"rename the old directories. The new installation then starts empty. First unmount any disk in them.").
 		RunHere("%s", shell.Lines(moves...))
 
 	return installLeftoversCheck.Fail(result, result.Vantage,

@@ -20,7 +20,7 @@ var localeCheck = &checks.Check{
 		"look for. From 26.12 on the installer also refuses another LANGUAGE, and another locale in its own " +
 		"login, to which ssh forwards that of the control node.",
 	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
-	Remedy: checks.Fixf("Set the system locale to en_US.UTF-8.").RunHere("localectl set-locale LANG=en_US.UTF-8"),
+	Remedy: checks.Fixf("If no other program depends on the present system locale, set it to en_US.UTF-8.").RunHere("localectl set-locale LANG=en_US.UTF-8"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("locale"),
 		platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale, from 26.12"),

@@ -45,7 +45,8 @@ var minimizedUbuntuCheck = &checks.Check{
 	Title:  "Ubuntu Server is not minimized",
 	Why:    "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
 	Manual: "ls /etc/update-motd.d/60-unminimize",
-	Remedy: checks.Fixf("Restore the full Ubuntu Server. If the command is missing, install the package unminimize.").
+	Remedy: checks.Fixf("If the node may be upgraded now, restore the full Ubuntu Server, which upgrades and adds packages. " +
+		"If the command is missing, install the package unminimize.").
 		RunHere("unminimize"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,

@@ -18,7 +18,7 @@ var occupiedPortsCheck = &checks.Check{
 	Why: "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict " +
 		"and continues.",
 	Manual: "ss -Hlntup",
-	Remedy: checks.Fixf("Find the process that has the port, then stop and disable its service.").
+	Remedy: checks.Fixf("Find the process that has the port. If nothing needs it any more, stop and disable its service.").
 		RunHere("ss -lntup").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript.WithDetail("checkPortConflicts"),

@@ -117,15 +117,16 @@ func (l listenerData) stopRemedy() checks.Remedy {
 
 	switch {
 	case l.Process == "docker-proxy":
-		return checks.Fixf("Stop the container that publishes port %d. Disabling Docker's unit would stop all containers.", l.Port).
+		return checks.Fixf("If nothing needs the container that publishes port %d any more, stop it. "+
+			"Disabling Docker's unit would stop all containers.", l.Port).
 			RunHere("docker ps --filter publish=%d/%s", l.Port, l.Protocol).Repeatable()
 
 	case l.Unit == "" && l.Process == systemdProcessName:
-		return checks.Fixf("Find the socket unit that listens on port %d, then stop and disable it.", l.Port).
+		return checks.Fixf("Find the socket unit that listens on port %d. If nothing needs it any more, stop and disable it.", l.Port).
 			RunHere("systemctl list-sockets").Repeatable()
 
 	case l.Unit == "":
-		return checks.Fixf("Find the service that listens on port %d, then stop and disable it.", l.Port).
+		return checks.Fixf("Find the service that listens on port %d. If nothing needs it any more, stop and disable it.", l.Port).
 			RunHere("ss -lntup 'sport = :%d'", l.Port).Repeatable()
 
 	case packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service")):
@@ -135,17 +136,20 @@ func (l listenerData) stopRemedy() checks.Remedy {
 		return checks.Fixf("Move %s off port %d. Stopping it could cut off the node.", l.Unit, l.Port)
 
 	case strings.HasSuffix(l.Unit, ".scope"):
-		return checks.Fixf("End %s, which runs in a login session or a container.", l.Process).
+		return checks.Fixf("If nothing needs %s any more, end it. It runs in a login session or a container.", l.Process).
 			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
 
 	case len(others) > 0:
-		return checks.Fixf("Stop %s, or move it off port %d. Disabling its unit would also stop %s.", l.Process, l.Port, others).
+		return checks.Fixf("If nothing needs %s any more, stop it; otherwise move it off port %d. "+
+			"Disabling its unit would also stop %s.", l.Process, l.Port, others).
 			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
 	}
 
 	template, _, _ := strings.Cut(l.Unit, "@")
 	unit := cmp.Or(parentUnitsByTemplate[template], l.Unit)
-	return checks.Fixf("Stop %s, which occupies port %d.", unit, l.Port).Do(fix.DisableUnit{Unit: unit})
+	return checks.Fixf("If nothing needs %s any more, stop and disable it; otherwise move it off port %d, "+
+		"or choose another machine for Carbonio.", unit, l.Port).
+		Do(fix.DisableUnit{Unit: unit})
 }
 
 // unrelatedProcesses returns the other processes of the listener's unit, except for those of the same program.

@@ -153,7 +153,8 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 	if len(missing) == 0 && input.stopsAtSubscription(result.node) {
 		return rhelRepositoriesCheck.Warn(result, result.Vantage,
 			"the repositories are enabled, but the node has no subscription, so the playbook stops when it calls subscription-manager").
-			WithRemedy(checks.Fixf("Register the node. If a cloud or a mirror serves its repositories, run this instead.").
+			WithRemedy(checks.Fixf("If a cloud or a mirror serves all repositories of this node, turn off those of the subscription. " +
+				"Otherwise register the node.").
 				RunHere("subscription-manager config --rhsm.manage_repos=0"))
 	}
 
@@ -169,7 +170,8 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 	return report(result, result.Vantage, "not enabled: %s", strings.Join(missing, ", ")).
 		Got("%s", strings.Join(result.data, "\n")).
 		Want("BaseOS, AppStream, CodeReady, EPEL").
-		WithRemedy(checks.Fixf("Enable %s. If an ID is not known, dnf repolist --disabled shows the right one.", missing).
+		WithRemedy(checks.Fixf("If no mirror of yours provides the same packages, enable %s. "+
+			"If an ID is not known, dnf repolist --disabled shows the right one.", missing).
 			RunHere("%s", shell.Lines(commands...)))
 }
 

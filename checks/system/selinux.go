@@ -15,8 +15,10 @@ var selinuxCheck = &checks.Check{
 	Title: "SELinux is permissive or disabled",
 	Why: "Carbonio has no SELinux policy: when SELinux is enforcing, it denies Carbonio's services their " +
 		"sockets and their files below /opt/zextras.",
-	Manual:  "getenforce; grep ^SELINUX= /etc/selinux/config",
-	Remedy:  checks.Fixf("Make SELinux permissive, now and after a reboot.").RunHere("setenforce 0\n" + setPermissiveCommand),
+	Manual: "getenforce; grep ^SELINUX= /etc/selinux/config",
+	Remedy: checks.Fixf("If your security policy allows it, make SELinux permissive, now and after a reboot. " +
+		"It then confines no program on this node.").
+		RunHere("setenforce 0\n" + setPermissiveCommand),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
 }
@@ -89,7 +91,9 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 		return selinuxCheck.Warn(result, result.Vantage, "SELinux will be enforcing after the next reboot").
 			Got("SELINUX=enforcing in /etc/selinux/config").
 			Want("SELINUX=permissive or disabled").
-			WithRemedy(checks.Fixf("Make SELinux permissive after a reboot too.").RunHere(setPermissiveCommand))
+			WithRemedy(checks.Fixf("If your security policy allows it, keep SELinux permissive after a reboot too. " +
+				"It then confines no program on this node.").
+				RunHere(setPermissiveCommand))
 
 	case data.Current == "" && result.Proof().IsComplete():
 		return selinuxCheck.Unknown(result, result.Vantage, "getenforce prints no mode")

@@ -162,7 +162,8 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 			"root's umask is %s: Patroni cannot read the configuration that the playbook writes", octal)
 	}
 
-	remedy := checks.Fixf("Set the umask to 022 until Carbonio is installed, and log in again.").
+	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log in again. "+
+		"Until then, everybody can read the files that the affected users create.").
 		RunHere(`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
 	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(remedy)
 }

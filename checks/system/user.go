@@ -16,8 +16,8 @@ var userCheck = &checks.Check{
 	Why: "The packages create the user with its home, shell and limits; one that already exists keeps its own, " +
 		"and the services do not start.",
 	Manual: "grep ^zextras: /etc/passwd",
-	Remedy: checks.Fixf("Rename the user zextras and its group, unless Carbonio is installed by now. "+
-		"If somebody logs in as zextras, adapt sudoers and sshd_config first.").
+	Remedy: checks.Fixf("If no person, service or cron job uses the account zextras, and Carbonio is still not installed, "+
+		"rename the user and its group. Otherwise move them to another account first.").
 		RunHere("%s", unlessInstalled("usermod --login zextras-old zextras")).
 		RunHere("%s", unlessInstalled("groupmod --new-name zextras-old zextras")),
 	Sources: []platform.Source{platform.SourceManualRequirements},

@@ -56,7 +56,8 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 		return checks.Fixf("Until the upgrade is done, disable those that are no mirror of Carbonio, PostgreSQL or the system.")
 	}
 
-	remedy := checks.Fixf("Disable these repositories until the upgrade is done, unless they are mirrors that it needs.")
+	remedy := checks.Fixf("If these repositories are no mirrors that the upgrade needs, disable them until it is done. " +
+		"Their packages get no updates until you enable them again.")
 	if thirdParty[0].IsDNF() {
 		return remedy.RunHere("dnf config-manager --set-disabled %s", xslices.Map(thirdParty, repositoryName))
 	}

@@ -288,7 +288,8 @@ var diskSpaceCheck = &checks.Check{
 		"disk that fills up meanwhile leaves packages half installed. Where /boot and /var/log are file systems " +
 		"of their own, each needs 200 MB.",
 	Manual: "df -h / /opt/zextras /var /boot /var/log",
-	Remedy: checks.Fixf("Delete the downloaded packages, and see how much space the journal takes.").
+	Remedy: checks.Fixf("If you did not download packages in advance for the upgrade, delete the downloaded ones. "+
+		"Then see how much space the journal takes.").
 		RunHere("%s\njournalctl --disk-usage", shell.PerOS(shell.Commandf("apt-get clean"), shell.Commandf("dnf clean packages"))),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("upgrade_space_gb")},
 	Phases:  upgradePhaseList,

@@ -1,0 +1,91 @@
+package repository
+
+// A mirror may have any name. This file finds the sources that may be one, so that no remedy adds a vendor's own
+// repository beside it unasked.
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+var (
+	// ubuntuArchivePattern matches the hosts, suites and components that only Ubuntu's own archive has.
+	ubuntuArchivePattern = regexp.MustCompile(`\bubuntu\.com/|-(updates|security|backports)( |$)| (universe|restricted|multiverse)( |$)`)
+
+	// systemRepoIDPattern matches the IDs of the repositories of RHEL, its rebuilds and EPEL.
+	systemRepoIDPattern = regexp.MustCompile(`(?i)baseos|appstream|codeready|powertools|^(crb|extras|epel|rhel-|rhui-|ubi-)`)
+)
+
+// isUnrecognised reports whether the entry provides packages, and is named after neither Carbonio nor PostgreSQL.
+func (e repoEntry) isUnrecognised() bool {
+	return e.providesPackages() && len(e.URIs) > 0 && !e.isCarbonio() && !e.isPostgres()
+}
+
+func (e repoEntry) mayBeDNFMirror() bool {
+	return e.isUnrecognised() && !systemRepoIDPattern.MatchString(e.ID)
+}
+
+// findAptMirrors records the files whose entries may be mirrors, and the one that apt knows to offer Carbonio.
+func (d *sourcesData) findAptMirrors(ctx context.Context, host checks.Host, entries []repoEntry) {
+	unrecognised := xslices.Filter(entries, repoEntry.isUnrecognised)
+
+	isUbuntuURI := map[string]bool{}
+	for _, entry := range unrecognised {
+		if ubuntuArchivePattern.MatchString(strings.Join(slices.Concat(entry.URIs, entry.Suites, entry.Components), " ")) {
+			isUbuntuURI[entry.URIs[0]] = true
+		}
+	}
+
+	candidates := xslices.Filter(unrecognised, func(entry repoEntry) bool { return !isUbuntuURI[entry.URIs[0]] })
+	for _, entry := range candidates {
+		d.PossibleMirrors = appendUniqueCapped(d.PossibleMirrors, entry.File)
+	}
+
+	hasCarbonioEntry := slices.ContainsFunc(entries, func(entry repoEntry) bool { return entry.providesPackages() && entry.isCarbonio() })
+	if len(candidates) > 0 && !hasCarbonioEntry {
+		d.CarbonioMirror = findFileThatOffersCarbonio(ctx, host, candidates)
+	}
+}
+
+// findFileThatOffersCarbonio returns the file of the entry whose downloaded package list has carbonio-core, or "".
+func findFileThatOffersCarbonio(ctx context.Context, host checks.Host, entries []repoEntry) string {
+	ctx, cancel := checks.WithTimeFraction(ctx, managerQueryTimeFraction)
+	defer cancel()
+
+	// The options keep apt from writing its cache. If apt fails, the entries remain possible mirrors.
+	output, _ := host.Run(ctx, "apt-cache", "madison", "-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache=", "carbonio-core")
+
+	for line := range strings.Lines(output) {
+		// A line has the form "carbonio-core | VERSION | URL SUITE/COMPONENT ARCH Packages".
+		const urlField = 4
+		fields := strings.Fields(line)
+		if len(fields) <= urlField || fields[0] != "carbonio-core" {
+			continue
+		}
+
+		isOffering := func(uri string) bool {
+			return strings.TrimSuffix(stripSchemeAndLogin(uri), "/") == strings.TrimSuffix(stripSchemeAndLogin(fields[urlField]), "/")
+		}
+		for _, entry := range entries {
+			if slices.ContainsFunc(entry.URIs, isOffering) {
+				return entry.File
+			}
+		}
+	}
+	return ""
+}
+
+// addUnlessMirroredSentence returns the sentence "Add REPOSITORY", with a condition if another source may be a mirror.
+func (n nodeSources) addUnlessMirroredSentence(repository shell.Command) checks.Remedy {
+	if len(n.PossibleMirrors) == 0 {
+		return checks.Fixf("Add %s", repository)
+	}
+	return checks.Fixf("If no source in %s is a mirror of it, add %s", n.PossibleMirrors, repository).
+		Or(checks.Fixf("If no other source is a mirror of it, add %s", repository))
+}
