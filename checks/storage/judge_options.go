@@ -39,7 +39,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 			"the next boot mounts %s %s (%s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
-			WithRemedy(volume.replaceOptionsRemedy(oppositeMountOptions, byPlaybook))
+			WithRemedy(volume.askIfShared(volume.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
 
 	case len(restrictedNow) == 0:
 		return optMountOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid", dir)
@@ -48,11 +48,27 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted %s", dir, strings.Join(restrictedNow, ", ")).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
-		WithRemedy(l.liftRestrictionsRemedy(volume, restrictedNow, restrictedAtBoot))
+		WithRemedy(volume.askIfShared(l.liftRestrictionsRemedy(volume, restrictedNow, restrictedAtBoot)))
 	if restrictedNow[0] == "ro" && strings.HasPrefix(mount.Type, "ext") {
 		finding = finding.WithEvidence("note", "the kernel makes a file system read-only after an error: see dmesg")
 	}
 	return finding
+}
+
+// askIfShared returns a remedy that lifts restrictions. If the volume holds more than /opt, as /var does when /opt links
+// to it, the remedy starts with a condition and is left to a person.
+func (v mountedVolume) askIfShared(lift checks.Remedy) checks.Remedy {
+	point := v.Mount.Point
+	if point == "/" || strings.HasPrefix(point+"/", optDir+"/") {
+		return lift
+	}
+
+	steps := slices.Clone(lift)
+	for i := range steps {
+		steps[i].Automation = nil
+	}
+	return checks.Fixf("If your security policy allows lifting the restrictions for all of %s, do the following. "+
+		"Otherwise give /opt a file system of its own.", point).Then(steps)
 }
 
 // oppositeMountOptions maps each mount option that restricts a mount to the option that lifts the restriction.
