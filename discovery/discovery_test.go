@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/discovery"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakekafka"
 	"carbonio-check/fixtures/fakeldap"
 	"carbonio-check/fixtures/real"
@@ -119,13 +120,7 @@ func newServiceNode(t *testing.T) *fakePlatform {
 }
 
 func (p *fakePlatform) setLocalConfig(keysAndValues ...string) {
-	keysAndValues = append(keysAndValues, "zimbra_ldap_password", ldapPassword)
-
-	var keys strings.Builder
-	for i := 0; i < len(keysAndValues); i += 2 {
-		fmt.Fprintf(&keys, "<key name=%q><value>%s</value></key>", keysAndValues[i], keysAndValues[i+1])
-	}
-	p.files[localConfigPath] = "<localconfig>" + keys.String() + "</localconfig>"
+	p.files[localConfigPath] = carbonio.LocalConfigXML(append(keysAndValues, "zimbra_ldap_password", ldapPassword)...)
 }
 
 func serverEntry(name string, services ...string) fakeldap.Entry {
