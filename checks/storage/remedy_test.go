@@ -50,3 +50,13 @@ func TestLiftingReadOnlyKeepsTheOptionForErrors(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "UUID=\"0c6d\"\t/opt\text4\terrors=remount-ro,rw 0 2 # mail\n", string(got))
 }
+
+func TestNoPlaybookLiftsTheRestrictionsOfASharedFileSystem(t *testing.T) {
+	for point, wantTask := range map[string]bool{"/opt": true, "/opt/zextras": true, "/var": false} {
+		volume := mountedVolume{Mount: activeMount{Point: point}}
+
+		remedy := volume.askIfShared(mountLayout{}.liftRestrictionsRemedy(volume, []string{"noexec"}, nil))
+
+		require.Equal(t, wantTask, remedy[len(remedy)-1].Automation != nil, point)
+	}
+}
