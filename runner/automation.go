@@ -7,15 +7,16 @@ import (
 	"carbonio-check/checks"
 )
 
-// decideAutomation withholds the proposed tasks that could do harm. One judge sees only its own observations, so this
-// is decided once, when all findings are known. It changes the remedies in place.
+// decideAutomation withholds the proposed tasks that could do harm, and the commands that could break a name that
+// works. One judge sees only its own observations, so this is decided once, when all findings are known. It changes the
+// remedies in place.
 func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 	phases := map[string]checks.Phase{}
 	for _, vantage := range scope.Vantages {
 		phases[vantage.Node] = vantage.Phase
 	}
 
-	for _, finding := range findings {
+	for index, finding := range findings {
 		for i := range finding.Remedy {
 			step := &finding.Remedy[i]
 			if step.Automation == nil {
@@ -27,6 +28,8 @@ func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 				withhold(step, reason)
 			}
 		}
+
+		findings[index].Remedy = withoutRiskyNameEdits(scope, phases, finding)
 	}
 }
 

@@ -15,7 +15,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	vantages := collectProbingNodes(scope, observations)
-	nodeRecords := newNodeRecordsJudge(tally, vantages)
+	nodeRecords := newNodeRecordsJudge(scope, tally, vantages)
 	typicalLatency := typicalLatencies(vantages)
 	maxLatency := time.Duration(maxResolverLatencySetting.Value(scope))
 	for _, vantage := range vantages {

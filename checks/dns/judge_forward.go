@@ -3,6 +3,7 @@ package dns
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -39,6 +40,9 @@ func (v probingNode) judgeForwardLookup(
 	var finding checks.Finding
 	differing := firstDifferingReply(replies)
 	switch {
+	case len(wrong) > 0 && v.looksTranslated(node, wrong):
+		finding = forwardLookupCheck.Warn(basis, node.Name, "%s has a public address in DNS, but only private ones itself", node.Name).
+			WithRemedy(natRemedy(node))
 	case len(wrong) > 0:
 		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
 	case configured == "" && differing > 0:
@@ -171,6 +175,26 @@ func (v probingNode) hostsFileAddresses(node platform.Node) ([]string, bool) {
 	return addresses, listed
 }
 
+// looksTranslated reports whether the node seems to be behind NAT: its IPv4 addresses are all private, and each reply
+// has one public address.
+func (v probingNode) looksTranslated(node platform.Node, replies []resolverReply) bool {
+	isPublic := func(text string) bool {
+		address, err := netip.ParseAddr(text)
+		return err == nil && address.Is4() && address.IsGlobalUnicast() && !address.IsPrivate()
+	}
+
+	actual := v.interfaceAddressesOf(node)
+	return slices.Contains(actual, node.Address.String()) && !slices.ContainsFunc(actual, isPublic) &&
+		xslices.All(replies, func(r resolverReply) bool { return len(r.Values) == 1 && isPublic(r.Values[0]) })
+}
+
+// natRemedy returns the advice for a node whose A record may be the public side of a NAT router.
+func natRemedy(node platform.Node) checks.Remedy {
+	return checks.Fixf("If %s is behind NAT, keep its private address in /etc/hosts. Programs that query only DNS use the "+
+		"public one, so let the nodes' resolvers return the private address (split DNS), or make sure that the nodes reach "+
+		"each other at the public one. Without NAT, correct the A record.", node.Name)
+}
+
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
 // The commands change nothing, because either source may be wrong.
 func compareWithHostsRemedy(node platform.Node, server string) checks.Remedy {
@@ -219,6 +243,15 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
 	if differing < 0 {
 		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
+	}
+
+	isOnInterface := func(address string) bool { return slices.Contains(v.interfaceAddressesOf(node), address) }
+	if xslices.All(listed, isOnInterface) && v.looksTranslated(node, withAddress) {
+		return hostsFileAgreementCheck.Warn(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
+			Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
+			Want("the same address in both").
+			WithRemedy(natRemedy(node)).
+			CausedBy(forwardLookupCheck.Ref(node.Name))
 	}
 
 	server := withAddress[differing].server

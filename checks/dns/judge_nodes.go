@@ -6,6 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/identity"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
@@ -15,6 +17,7 @@ import (
 // A nodeRecordsJudge judges the A and PTR records of every node, as seen by each probing node in turn.
 // When most nodes lack a record for the same reason, it combines their findings into one finding about the DNS zone.
 type nodeRecordsJudge struct {
+	scope checks.Scope
 	tally *checks.Tally
 	// expected holds the DNS name and address that each node should have, in the order of the topology's nodes.
 	expected []expectedRecord
@@ -25,8 +28,8 @@ type nodeRecordsJudge struct {
 // is not known, or if it must not go into a DNS record, as with a loopback address.
 type expectedRecord struct{ name, address string }
 
-func newNodeRecordsJudge(tally *checks.Tally, vantages []probingNode) *nodeRecordsJudge {
-	j := &nodeRecordsJudge{tally: tally}
+func newNodeRecordsJudge(scope checks.Scope, tally *checks.Tally, vantages []probingNode) *nodeRecordsJudge {
+	j := &nodeRecordsJudge{scope: scope, tally: tally}
 	if len(vantages) == 0 {
 		return j
 	}
@@ -60,7 +63,7 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 		if !forwardIsExact || !j.tally.CountPasses(forwardLookupCheck, dnsBasis, 1) {
 			replies, basis := v.repliesTo("A", node.Name)
 			missingA.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
-			findings = append(findings, v.judgeForwardLookup(node, replies, basis))
+			findings = append(findings, j.deferToNameQuestion(node, v.judgeForwardLookup(node, replies, basis)))
 		}
 
 		bothAreExact := forwardIsExact && slices.Equal(hostsFile[want.name], []string{want.address})
@@ -75,7 +78,7 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 				replies, _ := v.repliesTo("PTR", want.address)
 				missingPTR.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
 			}
-			findings = append(findings, finding)
+			findings = append(findings, j.deferToNameQuestion(node, finding))
 		}
 	}
 
@@ -87,6 +90,16 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 		}
 	}
 	j.tally.Add(findings...)
+}
+
+// deferToNameQuestion returns the finding about a node's record. If the node's name may be a typo, the remedy asks for
+// the right name, because the usual one would put the typo into DNS.
+func (j *nodeRecordsJudge) deferToNameQuestion(node platform.Node, finding checks.Finding) checks.Finding {
+	isProblem := finding.Status == checks.Fail || finding.Status == checks.Warn
+	if !isProblem || !identity.HasUnconfirmedName(j.scope.Identity(node.Name)) {
+		return finding
+	}
+	return finding.WithRemedy(fix.IdentityConflictRemedy(j.scope, node.Name)).CausedBy(checks.HostsSelfRef(node.Name))
 }
 
 // allResolversReturn reports whether every resolver answers the question with exactly the given value, and at least one
@@ -219,7 +232,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 			if topology.Nodes[i].HasGuessedAddress() && recordType == "A" {
 				record.address = ""
 			}
-			if gap.nodeIndexes[i] && shell.IsPlain(record.name) {
+			if gap.nodeIndexes[i] && shell.IsPlain(record.name) && !identity.HasUnconfirmedName(j.scope.Identity(record.name)) {
 				advice = append(advice, record.zoneFileLine(recordType))
 			}
 		}

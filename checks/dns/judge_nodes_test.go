@@ -117,7 +117,7 @@ func nodeRecordProblems(testCase checkstest.Case, earlierPasses int) string {
 	}
 
 	vantages := collectProbingNodes(testCase.Scope, checks.NewObservations(testCase.Seen))
-	judge := newNodeRecordsJudge(tally, vantages)
+	judge := newNodeRecordsJudge(checks.Scope{}, tally, vantages)
 
 	for _, vantage := range vantages {
 		judge.judgeFromProbingNode(vantage)

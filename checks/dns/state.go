@@ -206,6 +206,16 @@ const localAnswerSkipReason = "the resolver on this single server answers for %s
 // skip if a single server answered it itself. The subject argument names the record in the message.
 func (v probingNode) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
 	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
+
+	// A node queries the addresses that it knows for its peers, which differ from the platform's if its /etc/hosts is wrong.
+	wasNotAsked := func(resolver resolverState) bool {
+		_, wasAsked := resolver.byQuestion[q.normalized()]
+		return resolver.responds == cluster.Yes && !wasAsked
+	}
+	if q.Type == "PTR" && len(v.Members) > 0 && xslices.All(v.Members, wasNotAsked) {
+		finding.Message = checks.Textf("this node did not query %s", subject)
+	}
+
 	if v.resolvesFromHostsFile(q.Type, q.Name) {
 		mayWork := func(resolver resolverState) bool { return resolver.responds != cluster.No }
 		if v.isSingleServer && slices.ContainsFunc(v.effectiveResolvers(), mayWork) {

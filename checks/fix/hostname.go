@@ -2,9 +2,9 @@ package fix
 
 import (
 	"regexp"
-	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/identity"
 	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
@@ -46,38 +46,46 @@ func (a SetHostname) Automation() checks.Automation {
 // HostnameRemedy returns the remedy that gives a machine the name of the node that it was checked as. current is the
 // kernel's host name. It returns nil if the node's name is not a valid full name.
 //
-// The remedy has no command if the machine may be another one, or if Carbonio was installed under another full name.
+// The remedy changes nothing unless [MayRename] allows it.
 func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
-	identity := scope.Identity(node)
-	action := SetHostname{Name: node, Current: current}
-	isInstalled := scope.Vantage(node).Phase != checks.Preinstall
-
 	switch {
-	case identity.MayBeOtherMachine:
+	case scope.Identity(node).MayBeOtherMachine:
 		return IdentityConflictRemedy(scope, node)
 	case !platform.IsValidFQDN(node):
 		return nil
-	case identity.Conflict != "" && isInstalled && !strings.EqualFold(current, node):
+	case MayRename(scope, node), current == node:
+		return checks.Fixf("Set the host name to the node's full name.").Automate(SetHostname{Name: node, Current: current})
+	case scope.Vantage(node).Phase != checks.Preinstall:
 		return checks.Fixf("Find out under which name Carbonio was installed, because it stops working under any other. "+
 			"If that is %s, give the machine this name again with hostnamectl. Otherwise correct the inventory.", node).
 			RunHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname")).Repeatable()
-	case identity.Conflict != "":
-		return checks.Fixf("If this machine is to be %s, set its host name. Otherwise correct the node's name in the "+
-			"inventory or in /etc/hosts.", node).Automate(action)
 	}
-	return checks.Fixf("Set the host name to the node's full name.").Automate(action)
+	return checks.Fixf("Decide which name is right. If this machine is to be %s, rename it with "+
+		"`hostnamectl set-hostname %[1]s`, and check again. Otherwise correct the node's name in the inventory or in "+
+		"/etc/hosts.", node)
+}
+
+// MayRename reports whether a fix may give a machine the name of its node. It may not if the sources contradict each
+// other, or if Carbonio is installed.
+func MayRename(scope checks.Scope, node string) bool {
+	return scope.Identity(node).Conflict == "" && scope.Vantage(node).Phase == checks.Preinstall
 }
 
 // IdentityConflictRemedy returns the remedy for a node whose sources contradict each other; see
 // [checks.Identity.Conflict]. It changes nothing, because only a person knows which source is wrong.
 func IdentityConflictRemedy(scope checks.Scope, node string) checks.Remedy {
-	identity := scope.Identity(node)
-	if identity.BlamesAnsibleHost {
+	conflict := scope.Identity(node).Conflict
+
+	switch {
+	case scope.Identity(node).BlamesAnsibleHost:
 		return checks.Fixf("Correct or remove ansible_host of %s in the inventory, and check again. "+
 			"Change nothing on the machine before that.", node)
+	case identity.HasUnconfirmedName(scope.Identity(node)):
+		return checks.Fixf("Decide which name is right, because %s. If the inventory has a typo, correct it. "+
+			"Otherwise add %s to DNS. Then check again.", conflict, node)
 	}
 
 	return checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, and a mistake in "+
-		"DNS or in the inventory.", identity.Conflict).
+		"DNS or in the inventory.", conflict).
 		RunOn(node, "uname -n\nip -br -4 address").Repeatable()
 }

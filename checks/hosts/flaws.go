@@ -68,8 +68,15 @@ func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.
 	hidesNeededName := slices.ContainsFunc(visibleFields(line), func(name string) bool {
 		return f.isNodeName(name) || name == "localhost" && len(f.lookup(name)) == 0
 	})
+
+	remedy := repairEncodingRemedy(hostsPath, flaw)
+	if !hidesNeededName && !slices.Contains(visibleFields(line), "localhost") {
+		remedy = checks.Fixf("If the line is still needed and its address is right, type it again in an editor. " +
+			"Otherwise comment it out.")
+	}
+
 	report := chooseFailOrWarn(syntaxCheck, hidesNeededName)
 	return report(f, lineLocation(line), "%s", flaw.DescribeMisreading(hostsPath, "the system")).
 		Got("%s", formatLines(line)).
-		WithRemedy(repairEncodingRemedy(hostsPath, flaw)), true
+		WithRemedy(remedy), true
 }

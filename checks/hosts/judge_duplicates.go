@@ -43,7 +43,7 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 			Got("%s", strings.Join(locations, ", ")).
 			Want("only one of these lines").
 			WithRemedy(f.keepOneLineRemedy(name))
-		if !strings.Contains(name, ".") && !f.isNodeName(name) {
+		if !f.isNodeName(name) {
 			finding = finding.WithRemedy(checks.Fixf("In /etc/hosts, remove the name %s from all lines but one.", name))
 		}
 		if f.isOwningNode(name) {

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
@@ -113,7 +114,7 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 	return chooseFailOrWarn(lookupOrderCheck, serious)(result, nsswitchPath, "%s", problem).
 		Got("%s", order.describe()).
 		Want("hosts: files dns").
-		WithRemedy(order.filesFirstRemedy())
+		WithRemedy(order.filesFirstRemedy(isDotLocal))
 }
 
 // describe returns the hosts line of nsswitch.conf for display in a finding.
@@ -136,59 +137,109 @@ func (o nssLookupOrder) describe() string {
 var nssServiceNamePattern = regexp.MustCompile(`^\w+$`)
 
 // filesFirstRemedy returns a remedy that puts "files" first on the hosts line and makes sure that "dns" follows.
-// The other services keep their order, except that myhostname is dropped if it comes before dns.
-func (o nssLookupOrder) filesFirstRemedy() checks.Remedy {
-	var observed []string
+// isDotLocal is set if the platform's domain ends in .local.
+func (o nssLookupOrder) filesFirstRemedy(isDotLocal bool) checks.Remedy {
+	var observed []nssService
 	hasComment := false
 	isUnderstood := true
 	for _, service := range o.Services {
-		name, _, startsComment := strings.Cut(service.Name, "#")
-		if nssServiceNamePattern.MatchString(name) {
-			observed = append(observed, name)
-		} else if name != "" {
+		service.Name, _, hasComment = strings.Cut(service.Name, "#")
+		if nssServiceNamePattern.MatchString(service.Name) {
+			observed = append(observed, service)
+		} else if service.Name != "" {
 			isUnderstood = false
 		}
-		if hasComment = startsComment; hasComment {
+		if hasComment {
 			break
 		}
 	}
 
-	wanted := []string{"files"}
-	for _, name := range observed {
-		if name != "files" && (name != "myhostname" || slices.Contains(wanted, "dns")) {
-			wanted = append(wanted, name)
-		}
-	}
-	if !slices.Contains(wanted, "dns") {
-		wanted = append(wanted, "dns")
-	}
+	services, lostActions := o.withFilesFirst(observed, isDotLocal)
+	wanted := strings.Join(xslices.Map(services, nssService.format), " ")
 
-	line := "hosts: " + strings.Join(wanted, " ")
-	remedy := checks.Fixf("Change the line for hosts in %s to `%s`.%s", nsswitchPath, line,
+	var note shell.Command
+	if len(lostActions) > 0 {
+		note = shell.Sentencef(" This drops the action in brackets after %s, which would end the lookup before DNS.", lostActions)
+	}
+	remedy := checks.Fixf("Change the line for hosts in %s to `hosts: %s`.%s%s", nsswitchPath, wanted, note,
 		shell.PerOS(shell.Command{}, shell.Sentencef(" If authselect manages the file, change its profile too.")))
 
-	action := setLookupOrder(observed, wanted, hasComment)
 	if !isUnderstood {
-		// The command drops a word that may have been meant as a service, so a person must review it.
-		return remedy.Do(action)
+		return remedy.Then(checks.Fixf("The present line has a word that is no valid service. Add it again if it was meant as one."))
 	}
-	return remedy.Automate(nameChange{AutomatableAction: action})
+	observedNames := xslices.Map(observed, func(service nssService) string { return service.Name })
+	return remedy.Automate(nameChange{AutomatableAction: setLookupOrder(observedNames, wanted, hasComment)})
 }
 
-// setLookupOrder returns the action that replaces the observed services on the hosts line with the wanted ones.
-func setLookupOrder(observed, wanted []string, hasComment bool) substitution {
+// withFilesFirst returns the services with "files" first, and with "dns" before "myhostname". The others keep their
+// order. It also returns the names of the services that lose their actions, because these keep a lookup from DNS.
+func (o nssLookupOrder) withFilesFirst(observed []nssService, isDotLocal bool) (services []nssService, lostActions []string) {
+	plain := func(name string) nssService { return nssService{Name: name, ReturnsOn: []string{"success"}} }
+	hasDNS := false
+	var last []nssService
+
+	services = []nssService{plain("files")}
+	for _, service := range observed {
+		status := o.lookupStatus(service, hypotheticalHostname{inDNS: true, isDotLocal: isDotLocal})
+		endsLookup := status != "success" && slices.Contains(service.ReturnsOn, status)
+		if endsLookup && (service.Name == "files" || !hasDNS && service.Name != "myhostname") {
+			lostActions = append(lostActions, service.Name)
+			service = plain(service.Name)
+		}
+
+		switch {
+		case service.Name == "files":
+		case service.Name == "myhostname" && !hasDNS:
+			last = append(last, service)
+		default:
+			services = append(services, service)
+			hasDNS = hasDNS || service.Name == "dns"
+		}
+	}
+
+	if !hasDNS {
+		services = append(services, plain("dns"))
+	}
+	return append(services, last...), lostActions
+}
+
+// format returns the service with its actions, in the syntax of nsswitch.conf.
+func (s nssService) format() string {
+	continuesOn := xslices.Filter(nssStatuses, func(status string) bool { return !slices.Contains(s.ReturnsOn, status) })
+	if len(continuesOn) == 1 && continuesOn[0] != "success" {
+		return s.Name + " [!" + strings.ToUpper(continuesOn[0]) + "=return]"
+	}
+
+	var actions []string
+	for _, status := range nssStatuses {
+		switch returns := slices.Contains(s.ReturnsOn, status); {
+		case returns && status != "success":
+			actions = append(actions, strings.ToUpper(status)+"=return")
+		case !returns && status == "success":
+			actions = append(actions, "SUCCESS=continue")
+		}
+	}
+
+	if len(actions) == 0 {
+		return s.Name
+	}
+	return s.Name + " [" + strings.Join(actions, " ") + "]"
+}
+
+// setLookupOrder returns the action that replaces the observed services on the hosts line with the wanted text.
+func setLookupOrder(observed []string, wanted string, hasComment bool) substitution {
 	const separator = `([ \t]|\[.*?\])+` // Actions in brackets may stand between the services.
 
 	action := substitution{
 		task:        "Look up names in /etc/hosts first",
 		path:        nsswitchPath,
 		pattern:     `^\s*hosts(:|\s)[^#]*`,
-		replacement: "hosts: " + strings.Join(wanted, " "),
+		replacement: "hosts: " + wanted,
 		preconditions: []checks.Precondition{{
 			Path: nsswitchPath,
-			Pattern: `^[ \t]*hosts[: \t]+(` + strings.Join(observed, separator) + "|" + strings.Join(wanted, " ") +
+			Pattern: `^[ \t]*hosts[: \t]+(` + strings.Join(observed, separator) + "|" + regexp.QuoteMeta(wanted) +
 				`)[ \t\r]*(\[.*?\][ \t\r]*)?(#|$)`,
-			Expected: "its services for hosts are " + strings.Join(observed, " ") + ", or already " + strings.Join(wanted, " "),
+			Expected: "its services for hosts are " + strings.Join(observed, " ") + ", or already " + wanted,
 		}},
 	}
 	if hasComment {

@@ -10,11 +10,11 @@ import (
 )
 
 func TestFilesFirstRemedyKeepsOtherServices(t *testing.T) {
-	remedy := parseNsswitch("hosts: sss dns files\n").filesFirstRemedy()
+	remedy := parseNsswitch("hosts: sss dns files\n").filesFirstRemedy(false)
 	assert.Contains(t, remedy[0].Run, "hosts: files sss dns")
 	assert.NotNil(t, remedy[0].Automation)
 
-	assert.Nil(t, parseNsswitch("hosts: sss, dns\n").filesFirstRemedy()[0].Automation, "a word is dropped")
+	assert.Nil(t, parseNsswitch("hosts: sss, dns\n").filesFirstRemedy(false)[0].Automation, "a word is dropped")
 }
 
 func TestOnlyMDNSClaimsDotLocal(t *testing.T) {

@@ -159,7 +159,7 @@ func (f nodeHostsFile) addEntries(entries ...hostsEntry) addEntries {
 // A step that needs a person comes last, so that the playbook can carry out the others.
 func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
 	var confirmed, unconfirmed []hostsEntry
-	var completions checks.Remedy
+	var completions, questions checks.Remedy
 	var addressless []platform.Node
 	for _, node := range nodes {
 		entry := f.expectedEntry(node)
@@ -170,14 +170,20 @@ func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
 		case !entry.address.IsValid():
 			addressless = append(addressless, node)
 		case hasAddress && !slices.ContainsFunc(line.Names, f.isNodeName):
-			completions = completions.Then(f.replaceLineRemedy(line, f.entryWithNameFirst(line, node.Name)))
+			if strings.EqualFold(line.Names[0], platform.ShortHostname(node.Name)) {
+				completions = completions.Then(f.replaceLineRemedy(line, f.entryWithNameFirst(line, node.Name)))
+			} else {
+				questions = questions.Then(checks.Fixf("The address %s has a line with other names in /etc/hosts. If they "+
+					"belong to %s, put that name first on the line. Otherwise correct the line.", entry.address, node.Name))
+			}
 		case f.scope.Identity(node.Name).IsConfirmed:
 			confirmed = append(confirmed, entry)
 		default:
 			unconfirmed = append(unconfirmed, entry)
 		}
 	}
-	return f.appendRemedy(confirmed).Then(completions, f.appendRemedy(unconfirmed), f.findAddressesRemedy(addressless))
+	return f.appendRemedy(confirmed).
+		Then(completions, f.appendRemedy(unconfirmed), questions, f.findAddressesRemedy(addressless))
 }
 
 // appendRemedy returns the remedy that appends the entries of nodes, or nil if there are none.
@@ -290,7 +296,7 @@ func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) chec
 		return manualEditRemedy(line)
 	}
 	if !f.isNodeName(name) {
-		return checks.Fixf("Comment out the line in /etc/hosts, unless a program needs its names.").Do(commentOut(line))
+		return checks.Fixf("Comment out the line in /etc/hosts, unless a program needs its names.")
 	}
 
 	node := f.scope.Node(f.nodeNames[normalizeName(name)])
@@ -320,7 +326,15 @@ func (f nodeHostsFile) reversedLineRemedy(line platform.HostsLine) (want string,
 	isListed := slices.ContainsFunc(f.lookup(name), isNonLoopbackIPv4Line) ||
 		lineHasName(line, "localhost") && len(f.lookup("localhost")) > 0
 	hasForbiddenAddress := line.Address.Is6() && (isNode || lineHasName(line, "localhost")) || isNode && isLoopbackLine(line)
-	if isListed || hasForbiddenAddress {
+	isForeign := !isNode && !lineHasName(line, "localhost")
+	switch {
+	case isForeign && isListed:
+		return "no such line", manualEditRemedy(line)
+	case isForeign:
+		// The line would start to override DNS with an address that nothing confirms.
+		return entry.String(), checks.Fixf("If the line is still needed and its address is right, put the address first. " +
+			"Otherwise comment it out.")
+	case isListed || hasForbiddenAddress:
 		return "no such line", commentOutRemedy(checks.Fixf("Comment out the line in /etc/hosts, which is not needed."), line)
 	}
 

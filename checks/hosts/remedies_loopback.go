@@ -17,11 +17,11 @@ import (
 
 var localhostEntry = hostsEntry{address: netip.AddrFrom4([4]byte{127, 0, 0, 1}), names: []string{"localhost"}}
 
-// renameMachineRemedy returns a remedy that changes this machine's host name. If the machine has the address of another
-// node, the new name is that node's name. Otherwise the remedy is only advice.
+// renameMachineRemedy returns the advice to change this machine's host name. If the machine has the address of another
+// node, it suggests that node's name.
 func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
 	if name := f.otherNodeWithThisAddress(); name != "" {
-		return checks.Fixf("If this machine is %s, give it that name.", name).Do(fix.SetHostname{Name: name})
+		return checks.Fixf("If this machine is %s, give it that name with `hostnamectl set-hostname %[1]s`.", name)
 	}
 	return checks.Fixf("Give the node its full name with hostnamectl set-hostname NAME.DOMAIN.")
 }
@@ -33,6 +33,7 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 	node := f.owningNode()
 	entry := f.expectedEntry(node)
 	isListed := slices.ContainsFunc(f.lookup(node.Name), isNonLoopbackIPv4Line)
+	hasOtherName := f.Hostname != "" && !strings.EqualFold(f.Hostname, node.Name)
 
 	switch {
 	case isLocalhostName(node.Name):
@@ -41,12 +42,15 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 		fullName := platform.ShortHostname(node.Name) + ".DOMAIN"
 		return checks.Fixf("Give the node its full name with hostnamectl set-hostname %s. Then make `%s` its only line in "+
 			"/etc/hosts.", fullName, f.newEntry(entry.address, fullName))
+	case hasOtherName && !fix.MayRename(f.scope, node.Name):
+		// The machine's current name must keep its line until a person has decided which name is right.
+		return fix.HostnameRemedy(f.scope, node.Name, f.Hostname)
 	case !isListed && !entry.address.IsValid():
 		return f.addNodesRemedy(node).Then(checks.Fixf("Then remove the node's names from any line that starts with 127."))
 	}
 
 	var remedy checks.Remedy
-	if f.Hostname != "" && !strings.EqualFold(f.Hostname, node.Name) {
+	if hasOtherName {
 		remedy = fix.HostnameRemedy(f.scope, node.Name, f.Hostname)
 	}
 

@@ -18,13 +18,20 @@ type nodeIndex struct {
 	// byName has the full and the short name of each node, in lower case.
 	byName    map[string]string
 	byAddress map[netip.Addr]string
+	// nodesPerDomain counts the nodes in each domain, by its lower-case name.
+	nodesPerDomain map[string]int
 }
 
 func newNodeIndex(nodes []sources) nodeIndex {
-	index := nodeIndex{byName: map[string]string{}, byAddress: map[netip.Addr]string{}}
+	index := nodeIndex{
+		byName:         map[string]string{},
+		byAddress:      map[netip.Addr]string{},
+		nodesPerDomain: map[string]int{},
+	}
 	for _, node := range nodes {
 		index.byName[strings.ToLower(node.name)] = node.name
 		index.byName[shortName(node.name)] = node.name
+		index.nodesPerDomain[domainOf(node.name)]++
 		for _, address := range node.statedAddresses() {
 			index.byAddress[address] = node.name
 		}
@@ -71,6 +78,8 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 	case lacksAddressInDNS:
 		conflict.Conflict = fmt.Sprintf("DNS gives %s the address %s, but the machine has %s",
 			s.name, formatAddresses(s.inDNS), formatAddresses(s.onInterfaces))
+	case s.describeUnconfirmedName(index) != "":
+		conflict.Conflict = s.describeUnconfirmedName(index)
 	case s.similarNameInDNS() != "":
 		conflict.Conflict = fmt.Sprintf("%s is not in DNS, and DNS calls its machine %s", s.name, s.similarNameInDNS())
 	default:
@@ -121,20 +130,13 @@ func (s sources) otherNodeAtThisAddress(index nodeIndex) string {
 	return ""
 }
 
-// similarNameInDNS returns the name in the machine's PTR record if the node has no A record, and the two names differ
-// in either the first label or the domain. The inventory then probably has a typo. Otherwise it returns "".
-// A wholly different name is no contradiction, because providers give every address a generic one.
+// similarNameInDNS returns the name in the machine's PTR record if the node has no A record, and the two names are
+// similar. The inventory then probably has a typo. Otherwise it returns "".
 func (s sources) similarNameInDNS() string {
 	if !s.facts.WasLookedUp || len(s.facts.InDNS) > 0 || strings.EqualFold(s.facts.Hostname, s.name) {
 		return ""
 	}
-
-	for _, name := range xslices.SortedUnique(s.facts.ReverseNames) {
-		if (shortName(name) == shortName(s.name)) != (domainOf(name) == domainOf(s.name)) {
-			return name
-		}
-	}
-	return ""
+	return s.similarReverseName()
 }
 
 // domainOf returns a host name without its first label, in lower case.

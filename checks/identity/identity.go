@@ -6,7 +6,7 @@
 // before any judge runs. Judges read the result with [checks.Scope.Identity], and the runner withholds tasks by it.
 //
 // A missing statement contradicts nothing. A stock machine has a short host name, no line in /etc/hosts, and perhaps no
-// DNS record yet.
+// DNS record yet. But a name that only the inventory states does not replace one that somebody gave the machine.
 package identity
 
 import (
@@ -160,6 +160,12 @@ func (s sources) chooseAddress() (address netip.Addr, isConfirmed bool) {
 	}
 	if len(candidates) != 1 || len(s.inDNS) == 0 && s.isOutvoted(candidates[0]) {
 		return netip.Addr{}, false
+	}
+
+	// Behind NAT, the node's own file does not show that its peers reach the private address.
+	hasOnlyPublicRecords := len(s.inDNS) == 0 && len(usableAddresses(s.facts.InDNS)) > 0
+	if hasOnlyPublicRecords {
+		return candidates[0], s.facts.InHostsFiles[candidates[0]] > 1
 	}
 	return candidates[0], len(s.inDNS) <= 1
 }

@@ -87,6 +87,8 @@ func TestAddress(t *testing.T) {
 		"DNS and files name two":      {statements{interfaces: "10.0.0.2 10.8.0.2", dns: "10.0.0.2", hostsFiles: "10.8.0.2"}, "none"},
 		"DNS disagrees with itself":   {statements{interfaces: "10.0.0.2", dns: "10.0.0.2 10.0.0.9"}, "10.0.0.2 unconfirmed"},
 		"behind NAT":                  {statements{interfaces: "10.0.0.2", dns: "203.0.113.2"}, "10.0.0.2 unconfirmed"},
+		"NAT, in one file":            {statements{interfaces: "10.0.0.2", dns: "203.0.113.2", hostsFiles: "10.0.0.2"}, "10.0.0.2 unconfirmed"},
+		"NAT, in two files":           {statements{interfaces: "10.0.0.2", dns: "203.0.113.2", hostsFiles: "10.0.0.2 10.0.0.2"}, "10.0.0.2"},
 		"a generic PTR record":        {statements{variables: login, interfaces: "10.0.0.2", dns: "-", ptr: "ip-2.hoster.net"}, "10.0.0.2"},
 		"a stock name":                {statements{hostname: "ubuntu", interfaces: "10.0.0.2", dns: "10.0.0.2"}, "10.0.0.2"},
 		"RHEL's stock name":           {statements{hostname: "localhost.localdomain", interfaces: "10.0.0.2"}, "10.0.0.2 unconfirmed"},
@@ -131,6 +133,13 @@ func TestConflicts(t *testing.T) {
 		},
 		"mbox1.example.com is not in DNS, and DNS calls its machine mbx1.example.com": {
 			variables: "ansible_host=10.0.0.2", hostname: "mbx1", interfaces: "10.0.0.2", dns: "-", ptr: "mbx1.example.com",
+			hostsFiles: "127.0.1.1",
+		},
+		"only the inventory has the name mbox1.example.com, and its machine is called mbx1": {
+			variables: "ansible_host=10.0.0.2", hostname: "mbx1", interfaces: "10.0.0.2", dns: "-",
+		},
+		"only the inventory has the name mbox1.example.com, and its machine is called mbox1.example.net": {
+			variables: "ansible_host=10.0.0.2", hostname: "mbox1", interfaces: "10.0.0.2", ptr: "mbox1.example.net",
 		},
 	}
 
@@ -182,5 +191,26 @@ func TestTwoNodesOnOneMachine(t *testing.T) {
 	for _, identity := range Resolve(topology, facts) {
 		assert.True(t, identity.MayBeOtherMachine)
 		assert.Equal(t, "none", describeAddress(identity))
+	}
+}
+
+func TestADefaultHostnameDoesNotContradictTheInventory(t *testing.T) {
+	for _, hostname := range []string{"MBOX1", "localhost", "ubuntu-2gb-nbg1-1", "ip-10-0-0-2", "rocky9", "0123456789ab"} {
+		identity := resolveMbox1(t, statements{variables: "ansible_host=10.0.0.2", hostname: hostname, interfaces: "10.0.0.2"}, "")
+		assert.Empty(t, identity.Conflict, hostname)
+	}
+}
+
+func TestADomainThatIsOneTypoFromThatOfTheOtherNodes(t *testing.T) {
+	isTypo := map[string]bool{"dc1.exmaple.com": true, "dc1.example.co": true, "dc2.example.com": false, "example.net": false}
+
+	for domain, want := range isTypo {
+		topology := platform.Topology{Nodes: []platform.Node{
+			{Name: "a.dc1.example.com"}, {Name: "b.dc1.example.com"}, {Name: "c." + domain},
+		}}
+		identities := Resolve(topology, checks.Facts{})
+
+		assert.Equal(t, want, identities["c."+domain].MayBeOtherMachine, domain)
+		assert.Empty(t, identities["a.dc1.example.com"].Conflict, domain)
 	}
 }
