@@ -133,6 +133,8 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 	}
 
 	switch {
+	case len(observations) > 0 && !c.allProbesPlanned(module, check, node):
+		return c.dataNotCollectedFinding(check, node)
 	case len(observations) > 0:
 		// A judge must explain every target that it leaves out, with a finding of status Skip.
 		finding := check.Unknown(basis, "", "%s", checks.DefectMessage("%s was checked, but without a result", check.ID))
