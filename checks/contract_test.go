@@ -377,7 +377,9 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	assert.Nil(t, suite.Check("m.x"))
 	assert.Same(t, moduleM, suite.Module(checkA))
 	assert.Nil(t, suite.Module(portCheck))
-	assert.Equal(t, []checks.AnySetting{setting, checks.Waivers, checks.MaintenanceWindowsSetting}, suite.Settings(),
+	assert.Equal(t, []checks.AnySetting{
+		setting, checks.ScenarioSetting, checks.EditionSetting, checks.Waivers, checks.MaintenanceWindowsSetting,
+	}, suite.Settings(),
 		"a shared setting is listed once")
 	assert.Len(t, moduleM.Probes(), 1)
 

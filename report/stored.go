@@ -96,6 +96,7 @@ var moduleTraitsForStoredResults = map[string]*checks.Module{
 // file.
 var checkTraitsForStoredResults = map[string]*checks.Check{
 	checks.NetworkOutboundID: {Local: true},
+	"network.firewall":       {Local: true},
 }
 
 var (

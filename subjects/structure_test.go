@@ -30,6 +30,7 @@ var allowedImports = map[string][]string{
 	"history":          {"platform", "runner", "report"},
 	"internal":         nil,
 	"internal/cli":     everyPackage,
+	"internal/dnfconf": {"platform/text"},
 	"internal/secrets": {"checks", "platform"},
 	"machine":          {"platform", "checks", "machine"},
 	"platform":         {"platform/text"},

@@ -57,7 +57,7 @@ func TestDialects(t *testing.T) {
 		"Ceph, a suspended user": {
 			options:      refuseRequests("", 403, "UserSuspended", ""),
 			wantProblems: "fail s3.credentials",
-			wantText:     "enable the account",
+			wantText:     "Enable the account",
 		},
 		"Ceph, an archive zone": {
 			options: fakes3.Options{
@@ -85,7 +85,7 @@ func TestDialects(t *testing.T) {
 				Deny:      denyActions("s3:ListBucketVersions", "s3:DeleteObjectVersion"),
 			},
 			wantProblems: "warn s3.permissions",
-			wantText:     "once s3:DeleteObjectVersion is allowed",
+			wantText:     "s3:DeleteObjectVersion on arn:aws:s3:::carbonio-ha/carbonio-check/*, then delete",
 		},
 		"a code that is not known": {
 			options:      refuseRequests("", 403, "NotSignedUp", ""),

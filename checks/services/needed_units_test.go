@@ -124,7 +124,7 @@ func TestHealthyUnitsStartNoJVM(t *testing.T) {
 
 func TestAdvancedInZmcontrolStatus(t *testing.T) {
 	const advancedDown = "^fail Carbonio Advanced on a is not running, although the mailbox is$"
-	const modules = "\tcore                             Running\n\tha                               Stopped\n"
+	_, modules, _ := strings.Cut(carbonio.Output("configd/mailstore"), "Carbonio Advanced\n")
 
 	tests := map[string]struct{ status, want string }{
 		"running":              {carbonio.Output("zmcontrol/mailstore"), "^pass "},

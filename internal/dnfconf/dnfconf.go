@@ -1,7 +1,11 @@
 // Package dnfconf parses the configuration files of dnf as libdnf does. The tests in fixtures/real compare the two.
 package dnfconf
 
-import "strings"
+import (
+	"strings"
+
+	"carbonio-check/platform/text"
+)
 
 // DefaultReposDirs is the default value of dnf's option reposdir.
 var DefaultReposDirs = []string{"/etc/yum.repos.d", "/etc/yum/repos.d", "/etc/distro.repos.d"}
@@ -22,8 +26,6 @@ const (
 // MaxSections limits the sections of one file. Parse returns one more if there are too many.
 const MaxSections = 1000
 
-const byteOrderMark = "\ufeff"
-
 // A Section is one [section] of a dnf configuration file.
 type Section struct {
 	ID   string
@@ -39,7 +41,7 @@ type Section struct {
 func Parse(content string) (sections []Section, problem SyntaxError, problemLine int) {
 	p := parser{indexByID: map[string]int{}}
 
-	for i, line := range strings.Split(strings.TrimPrefix(content, byteOrderMark), "\n") {
+	for i, line := range strings.Split(text.TrimByteOrderMark(content), "\n") {
 		if problem = p.parseLine(line, i+1); problem != "" {
 			problemLine = i + 1
 			break

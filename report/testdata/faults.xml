@@ -338,7 +338,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
     <testcase classname="carbonio.inventory" name="inventory.redundancy[videoServers]" time="0.000">
       <system-out>warning: videoServers has one node: meetings stop with it
 fix: # name a second node in [videoServers]
-source: Carbonio manual, Scenario HA (2025) (https://docs.zextras.com/carbonio/html/install/scenarios/scenario-ha.html)
+source: Carbonio manual, Scenario HA (2025) (https://github.com/zextras/tech-doc/blob/4e2d95bd3908/source/carbonio/install/scenarios/scenario-ha.rst)
 </system-out>
     </testcase>
   </testsuite>
