@@ -148,13 +148,17 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 	return c.dataNotCollectedFinding(check, node)
 }
 
-// dataNotCollectedFinding returns a finding of status Unknown for a check whose data the node did not collect.
+// dataNotCollectedFinding returns the finding for a check whose data the node did not collect.
 // The message names the node's version of carbonio-check, because an old version is the usual reason.
 func (c *findingCollector) dataNotCollectedFinding(check *checks.Check, node string) checks.Finding {
-	if version := c.run.nodes[node].Run.Tool; version != "" {
-		return check.Unknown(checks.Unobserved(node), "", "was not checked by carbonio-check %s", version)
+	run := c.run.nodes[node].Run
+	switch {
+	case run.Tool == "":
+		return check.Unknown(checks.Unobserved(node), "", "was not checked")
+	case check.Since == "" && run.keepsItsVerdicts():
+		return check.Skip(checks.Unobserved(node), "", "carbonio-check %s, which observed the node, lacks this check", run.Tool)
 	}
-	return check.Unknown(checks.Unobserved(node), "", "was not checked")
+	return check.Unknown(checks.Unobserved(node), "", "was not checked by carbonio-check %s", run.Tool)
 }
 
 // emptyDerivedCheckFinding returns a substitute finding for a check that is derived from other checks and produced no

@@ -47,6 +47,15 @@ func (r RunInfo) isOlderThan(release string) bool {
 	return versionErr == nil && limitErr == nil && slices.Compare(version[:], limit[:]) < 0
 }
 
+// keepsItsVerdicts reports whether checks that were added after the run's release are skipped for it, instead of being
+// unknown. A gate that judges such observations must not turn from ready to undetermined. Observations of releases before
+// 0.3.0 have been undetermined since that release.
+func (r RunInfo) keepsItsVerdicts() bool {
+	var major, minor int
+	_, err := fmt.Sscanf(r.Tool, "%d.%d", &major, &minor)
+	return err == nil && !r.isOlderThan("0.3.0")
+}
+
 // A jsonObject is a decoded JSON object. The code that converts old file formats uses it instead of the modules' own
 // types, because those types may change.
 type jsonObject map[string]any

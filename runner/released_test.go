@@ -103,6 +103,21 @@ func TestSince(t *testing.T) {
 	assert.Equal(t, "was not checked by carbonio-check 0.2", got[1].Message.String())
 }
 
+// A gate that judges observations of 0.3.0 keeps its verdict when a later release adds a check.
+func TestCheckThatTheObservingReleaseLacks(t *testing.T) {
+	newProbeCheck := newCheck("m.new", newProbe(0, observeConstant))
+	suite := newSuite(t, newModule(constantJudge(), newProbeCheck))
+
+	for tool, want := range map[string]checks.Status{"0.2.0": checks.Unknown, "0.3.0+ba45068": checks.Skip} {
+		n := newNodeRun("n1")
+		n.Run.Tool, n.Planned, n.Observations = tool, nil, nil
+
+		got := Judge(suite, readAndMerge(t, writeFile(t, n))).Findings
+		require.Len(t, got, 1)
+		assert.Equal(t, want, got[0].Status, tool)
+	}
+}
+
 // Nodes may run different releases. 0.2.0 stored more of an inventory's values, and no ranks.
 func TestOneInventoryOfTwoReleases(t *testing.T) {
 	inv, err := platform.ParseInventory("inventory",
