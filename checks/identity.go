@@ -19,7 +19,7 @@ type NodeFacts struct {
 	WasLookedUp bool
 	// InDNS holds the addresses in the node's A records.
 	InDNS []netip.Addr
-	// ReverseNames holds the names in the PTR records of the node's address in the topology.
+	// ReverseNames holds the names that PTR records and hosts files give to the node's address in the topology.
 	ReverseNames []string
 
 	// InHostsFiles counts, for each address, the nodes whose /etc/hosts gives it to this node.
