@@ -112,10 +112,8 @@ var versionedSpecPattern = regexp.MustCompile(`^(.+?)-(?:\d+:)?(\d+(?:[.*-].*)?)
 // matchesNewerVersion reports whether a pattern for packages matches a newer version of an installed one.
 // See "Specifying packages" in dnf(8).
 func matchesNewerVersion(pattern string, p Package) bool {
-	for _, suffix := range []string{"", ".x86_64", ".noarch", "-99999-1.x86_64"} {
-		if matchesGlob(pattern, p.Name+suffix) {
-			return true
-		}
+	if matchesEveryVersion(pattern, p.Name) {
+		return true
 	}
 
 	match := versionedSpecPattern.FindStringSubmatch(pattern)
@@ -127,6 +125,12 @@ func matchesNewerVersion(pattern string, p Package) bool {
 	named, installed := versionNumbers(match[2]), versionNumbers(p.Version)
 	isOpenEnded := len(named) < 3 && strings.HasSuffix(match[2], "*") && matchesGlob(match[2], p.Version)
 	return isOpenEnded || slices.Compare(named, installed) > 0
+}
+
+// matchesEveryVersion reports whether a pattern for packages matches the named one, whatever its version.
+func matchesEveryVersion(pattern, name string) bool {
+	suffixes := []string{"", ".x86_64", ".noarch", "-99999-1.x86_64"}
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return matchesGlob(pattern, name+suffix) })
 }
 
 func matchesGlob(pattern, name string) bool {

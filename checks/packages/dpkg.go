@@ -73,7 +73,16 @@ func readDpkgJournal(files fs.FS) ([]Package, error) {
 	return changes, err
 }
 
+// readDpkgFile returns the packages whose files are on disk, whether the packages are configured or not.
 func readDpkgFile(files fs.FS, name string) ([]Package, error) {
+	entries, err := readDpkgEntries(files, name)
+	return slices.DeleteFunc(entries, Package.isAbsent), err
+}
+
+// isAbsent reports whether at most the package's configuration files are on disk.
+func (p Package) isAbsent() bool { return p.State == "not-installed" || p.State == "config-files" }
+
+func readDpkgEntries(files fs.FS, name string) ([]Package, error) {
 	info, err := fs.Stat(files, name)
 	if err != nil {
 		return nil, err
@@ -94,7 +103,7 @@ func readDpkgFile(files fs.FS, name string) ([]Package, error) {
 	return parseDpkgStatus(io.LimitReader(file, maxDpkgStatusSize))
 }
 
-// parseDpkgStatus returns the packages whose files are on disk, whether the packages are configured or not. Each
+// parseDpkgStatus returns all packages that dpkg knows, including those that are not installed. Each
 // paragraph of dpkg's status file (see deb-control(5)) has the lines "Package: NAME", "Status: WANT FLAG STATE" and
 // "Version: VERSION", in that order. carbonio-check parses this file at every start, so to save time the function
 // copies only the values that it keeps.
@@ -115,8 +124,7 @@ func parseDpkgStatus(reader io.Reader) ([]Package, error) {
 
 		case "Status":
 			status := strings.Fields(string(value))
-			hasFiles := len(status) == 3 && status[2] != "not-installed" && status[2] != "config-files"
-			if currentName != "" && hasFiles {
+			if currentName != "" && len(status) == 3 {
 				packages = append(packages, Package{Name: currentName, Want: status[0], State: status[2]})
 			} else {
 				currentName = ""

@@ -12,6 +12,8 @@ type Manager interface {
 	// Held returns the installed packages that an upgrade would leave at their present version.
 	// Their field Want is "hold".
 	Held(ctx context.Context) ([]Package, error)
+	// Blocked returns those of the named packages that the package manager is configured not to install.
+	Blocked(names []string) ([]Block, error)
 	// Incomplete returns the packages whose installation or upgrade was interrupted.
 	Incomplete(ctx context.Context) ([]Package, error)
 	// Repositories returns the distinct enabled repositories.

@@ -1,22 +1,27 @@
 package system
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 var packageManagerCheck = &checks.Check{
 	ID:    "system.packages",
-	Title: "The package manager is free, and no package is half installed",
+	Title: "The package manager is free, and no package is excluded or half installed",
 	Why: "The playbook installs Carbonio package by package. While another program installs some, as Ubuntu " +
 		"does by itself after the first boot, it waits for a minute and gives up on that node. And where a " +
 		"package was broken off earlier, apt tries that one again each time, and returns its error for any " +
-		"other.",
-	Manual: "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend",
+		"other. A package that dnf excludes or apt holds cannot be installed at all.",
+	Manual: "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend\napt-mark showhold\n" +
+		"grep -rsE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d",
 	Remedy: packages.FinishInstallationRemedy,
 	Sources: []platform.Source{
 		platform.SourceAnsibleAptDocs.WithDetail("lock_timeout"),
@@ -37,20 +42,53 @@ type packageManagerData struct {
 	Broken []packages.Package `json:"broken,omitempty"`
 	// LockHolders lists the processes that are installing packages now.
 	LockHolders []packages.LockHolder `json:"busy,omitempty"`
+	// Blocked lists the packages of any component that are excluded or held. Observations of 0.3.0 lack it.
+	Blocked []packages.Block `json:"blocked,omitempty"`
 }
 
 func observePackageManager(ctx context.Context, host checks.Host) (packageManagerData, error) {
-	broken, listErr := packages.ManagerOf(host).Incomplete(ctx)
+	manager := packages.ManagerOf(host)
+
+	broken, listErr := manager.Incomplete(ctx)
 	broken = broken[:min(len(broken), maxBrokenPackages)]
 
 	holders, lockErr := packages.LockHolders(host)
-	return packageManagerData{Broken: broken, LockHolders: holders}, errors.Join(listErr, lockErr)
+	blocked, blockErr := manager.Blocked(mainPackagesOf(nil))
+	return packageManagerData{Broken: broken, LockHolders: holders, Blocked: blocked}, cmp.Or(errors.Join(listErr, lockErr), blockErr)
 }
 
-// judgePackageManager returns a warning if the package manager is busy, or a failure for half-installed packages.
-// The warning takes precedence, because a busy package manager may be about to finish those packages.
+// mainPackagesOf returns the main packages that the installation of the components needs, on Ubuntu or on RHEL.
+// Without components it returns those of all components.
+func mainPackagesOf(components []platform.Component) []string {
+	names := []string{"carbonio-core"}
+	for _, info := range platform.Components {
+		if len(components) > 0 && !slices.Contains(components, info.Component) {
+			continue
+		}
+
+		names = append(names, info.Packages...)
+		if info.Component == platform.ComponentDatabase {
+			names = append(names, "postgresql-16", "postgresql16-server")
+		}
+	}
+	return names
+}
+
+// judgePackageManager returns a failure for blocked or half-installed packages, or a warning if the package manager is
+// busy. The warning hides half-installed packages, because a busy package manager may be about to finish those packages.
 func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 	node, data := result.Vantage, result.data
+
+	needed := mainPackagesOf(result.scope.Node(node).Components)
+	blocked := xslices.Filter(data.Blocked, func(b packages.Block) bool { return slices.Contains(needed, b.Package) })
+	if len(blocked) > 0 {
+		settings := xslices.SortedUnique(xslices.Map(blocked, packages.Block.String))
+		names := xslices.Map(blocked, func(b packages.Block) string { return b.Package })
+		return packageManagerCheck.Fail(result, node, "Carbonio cannot be installed because of %s", strings.Join(settings, " and ")).
+			Got("blocked: %s", strings.Join(names, ", ")).
+			Want("no exclude or hold on these packages").
+			WithRemedy(packages.UnblockRemedy(blocked))
+	}
 
 	if len(data.LockHolders) > 0 {
 		holder := data.LockHolders[0]
