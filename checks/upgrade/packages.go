@@ -104,7 +104,7 @@ func walkFiles(host checks.Host, dirs []string, visit func(name string, entry fs
 }
 
 // judgePackages returns a finding for each kind of obstacle to the package manager on a node, or one pass.
-func judgePackages(result checks.LocalResult[packageObstaclesData]) []checks.Finding {
+func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstaclesData]) []checks.Finding {
 	node := result.Vantage
 
 	data, hasData := result.Data()
@@ -149,7 +149,7 @@ func judgePackages(result checks.LocalResult[packageObstaclesData]) []checks.Fin
 	case data.RebootPending:
 		findings = append(findings, packagesCheck.Warn(result, "reboot",
 			"%s needs a reboot after its last updates: reboot first, to tell their effects from the upgrade's", node).
-			WithRemedy(checks.Fixf("Reboot one node at a time. This shows what stops with each.").Run("carbonio-check resilience").Repeatable()))
+			WithRemedy(rebootRemedy(scope)))
 	}
 
 	if len(findings) == 0 {
@@ -175,4 +175,11 @@ func mergeConfigsRemedy(newFiles []string) checks.Remedy {
 	return checks.Fixf("Compare each file with its new version, merge what you need, and then delete the new version.").
 		RunHere("%s", shell.Lines(diffs...)).
 		Repeatable()
+}
+
+func rebootRemedy(scope checks.Scope) checks.Remedy {
+	if scope.IsSingleServer() {
+		return checks.Fixf("Reboot the server at a time when mail and webmail may be down for some minutes.")
+	}
+	return checks.Fixf("Reboot one node at a time. This shows what stops with each.").Run("carbonio-check resilience").Repeatable()
 }

@@ -71,7 +71,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeS3Connectors(scope, result))
 	}
 	for result := range packagesProbe.Results(observations) {
-		findings = append(findings, judgePackages(result)...)
+		findings = append(findings, judgePackages(scope, result)...)
 	}
 	for result := range repositoriesProbe.Results(observations) {
 		findings = append(findings, judgeRepositories(result))
