@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/platform"
 )
 
 type (
@@ -29,7 +30,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for result := range portProbe.Results(observations) {
-		findings = append(findings, judgePort(scope, result, filesByNode[result.Vantage])...)
+		for _, finding := range judgePort(scope, result, filesByNode[result.Vantage]) {
+			if finding.Status == checks.Fail || finding.Status == checks.Unknown {
+				finding = finding.CausedBy(portCauses(result)...)
+			}
+			findings = append(findings, finding)
+		}
 	}
 
 	for result := range renewalProbe.Results(observations) {
@@ -294,6 +300,30 @@ func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult
 				"the keystore of the mailbox is not opened: what it presents is judged by %s", expiryCheck.ID))
 	}
 	return append(findings, judgeServedCertificate(scope, result, data.Leaf, deployed))
+}
+
+// portCauses returns the findings that would explain why a port presents no certificate, or a wrong one.
+// While the service's unit is down, a certificate on its port belongs to another program.
+func portCauses(result portResult) []checks.FindingRef {
+	node, params := result.Vantage, result.Target.Ask
+
+	var causes []checks.FindingRef
+	for _, service := range tlsPortsByComponent {
+		if service.use == params.Use {
+			causes = checks.PortOwnerRefs(node, platform.Port{Number: params.Number, Component: service.components[0]})
+		}
+	}
+
+	if data, ok := result.Data(); ok && data.Leaf == nil {
+		// LDAPS is optional, so only slapd's main port has a finding.
+		const ldapPort = 389
+		port := params.Number
+		if params.Use == purposeLDAP {
+			port = ldapPort
+		}
+		causes = append(causes, checks.LocalPortRef(node, port))
+	}
+	return causes
 }
 
 // judgeServedCertificate judges whether the presented certificate is one of the service's deployed certificates.

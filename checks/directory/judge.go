@@ -1,12 +1,14 @@
 package directory
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
 // judgeDirectory returns the findings of all LDAP checks, and the state of the LDAP cluster as observed from each
@@ -31,7 +33,7 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		findings = append(findings, judgeReplicationTools(scope, result, isServerListComplete)...)
 	}
 	for result := range canaryProbe.Results(observations) {
-		findings = append(findings, judgeCanary(result, isServerListComplete)...)
+		findings = append(findings, judgeCanary(scope, result, isServerListComplete)...)
 	}
 	return findings, clusters
 }
@@ -77,7 +79,13 @@ func (d directoryState) judgeReplication() []checks.Finding {
 	return append(findings, d.judgeEntryCounts())
 }
 
-func unknownWithoutInventory(check *checks.Check, basis checks.Basis, target string) checks.Finding {
+// unknownServerList returns the finding for a check that needs to know all LDAP servers, when some may be missing.
+func unknownServerList(scope checks.Scope, check *checks.Check, basis checks.Basis, target string) checks.Finding {
+	isLDAPGap := func(gap platform.DiscoveryGap) bool { return gap.Source == platform.DiscoveredInLDAP }
+	if discovery := scope.Topology.Discovery; discovery != nil && slices.ContainsFunc(discovery.Gaps, isLDAPGap) {
+		return check.Unknown(basis, target, "it is unknown which nodes run a directory server, because LDAP could not be read").
+			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+	}
 	return cluster.UnknownWithoutInventory(check, basis, target, "a directory server")
 }
 
@@ -87,7 +95,7 @@ func (d directoryState) skipAsOnlyServerOfKind(
 	check *checks.Check, server *serverState, description string,
 ) checks.Finding {
 	if !d.knowsAllServers {
-		return unknownWithoutInventory(check, d, server.Name)
+		return unknownServerList(d.scope, check, d, server.Name)
 	}
 	return check.Skip(d, server.Name, "the platform has only one %s", description)
 }

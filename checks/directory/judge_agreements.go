@@ -46,7 +46,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 
 	switch {
 	case server.Replica && len(providers) == 0 && mayHaveUnknownMaster:
-		return unknownWithoutInventory(syncAgreementsCheck, d, node)
+		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case server.Replica && len(providers) == 0:
 		return syncAgreementsCheck.Fail(d, node, "%s replicates from no master", node).
 			Want("an agreement with a master").
@@ -70,7 +70,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(remedy)
 	case mayHaveUnknownMaster:
-		return unknownWithoutInventory(syncAgreementsCheck, d, node)
+		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case len(unexpected) > 0:
 		return d.reportUnexpectedAgreements(server, unexpected)
 	}

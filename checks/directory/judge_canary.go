@@ -19,7 +19,7 @@ type canaryResult = checks.ProbeResult[serversParams, []canaryWrite]
 var writeRefusalCodes = []uint16{ldap.LDAPResultReferral, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultOther}
 
 // judgeCanary returns one finding for each master on which a test entry was to be written.
-func judgeCanary(result canaryResult, isServerListComplete bool) []checks.Finding {
+func judgeCanary(scope checks.Scope, result canaryResult, isServerListComplete bool) []checks.Finding {
 	writes, _ := result.Data()
 	if len(writes) == 0 {
 		return []checks.Finding{canaryCheck.UnknownFromProbe(result, directoryTarget)}
@@ -30,7 +30,7 @@ func judgeCanary(result canaryResult, isServerListComplete bool) []checks.Findin
 		// If such servers may exist undetected, the skipped finding is changed to unknown.
 		finding := judgeCanaryWrite(result, write)
 		if finding.Status == checks.Skip && !isServerListComplete {
-			return unknownWithoutInventory(canaryCheck, result, write.Node)
+			return unknownServerList(scope, canaryCheck, result, write.Node)
 		}
 		return finding
 	})

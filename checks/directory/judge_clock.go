@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
 )
 
@@ -16,8 +17,9 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	readable := xslices.Filter(d.Members, (*serverState).hasReadableCSNs)
 	if len(readable) == 0 {
 		first := d.Members[0]
-		return futureCSNCheck.Unknown(d, directoryTarget,
+		unknown := futureCSNCheck.Unknown(d, directoryTarget,
 			"no last change could be read: %s", first.reasonForMissingData(first.Last.CSNError))
+		return cluster.CausedByMembers(unknown, reachableCheck, d.Members)
 	}
 	if xslices.All(readable, func(server *serverState) bool { return len(server.Last.CSNs) == 0 }) {
 		if len(d.Members) == 1 {

@@ -33,7 +33,7 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 	}
 
 	if d.isOnlyMaster(server) {
-		return unknownWithoutInventory(replicationLinksCheck, d, server.Name)
+		return unknownServerList(d.scope, replicationLinksCheck, d, server.Name)
 	}
 	if server.Config != nil && len(server.Config.Agreements) == 0 {
 		return replicationLinksCheck.Fail(d, server.Name, "%s has no replication link", server.Name).

@@ -18,7 +18,7 @@ func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluste
 
 	if len(d.Members) == 1 {
 		if !d.knowsAllServers {
-			unknown := unknownWithoutInventory(failureToleranceCheck, d, directoryTarget)
+			unknown := unknownServerList(d.scope, failureToleranceCheck, d, directoryTarget)
 			return cluster.CausedByMembers(unknown, reachableCheck, d.Members), nil
 		}
 		return failureToleranceCheck.Skip(d, directoryTarget,
@@ -103,7 +103,7 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 
 	switch {
 	case !d.knowsAllServers:
-		return unknownWithoutInventory(failureToleranceCheck, d, directoryTarget)
+		return unknownServerList(d.scope, failureToleranceCheck, d, directoryTarget)
 	case readers.None() == cluster.Yes:
 		finding := failureToleranceCheck.Fail(d, directoryTarget, "no directory server responds")
 		return d.markOutageIfNoneServes(finding, d.serversFromAllVantages)

@@ -31,7 +31,7 @@ func judgeReplicationTools(scope checks.Scope, result replicationToolsResult, is
 	case !hasData:
 		return []checks.Finding{replicationToolsCheck.UnknownFromProbe(result, replchkTarget)}
 	case len(expected.Members) < 2:
-		return []checks.Finding{unknownWithoutInventory(replicationToolsCheck, result, replchkTarget)}
+		return []checks.Finding{unknownServerList(scope, replicationToolsCheck, result, replchkTarget)}
 	}
 
 	findings := []checks.Finding{judgeReplchk(result, data, expected)}

@@ -17,6 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
@@ -228,13 +229,13 @@ func judgeDKIMWithoutDomain(scope checks.Scope) []checks.Finding {
 
 // judgeDKIM judges the DKIM key of the mail domain as one MTA observed it.
 // strictAlignment is set if the domain's DMARC record requires signatures with exactly the domain's name.
-func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
+func judgeDKIM(scope checks.Scope, result dkimResult, strictAlignment bool) checks.Finding {
 	data, ok := result.Data()
 	domain := result.Target.Ask.Domain
 
 	switch {
 	case !ok || result.ProbeError() != checks.ProbeError{}:
-		return dkimCheck.UnknownFromProbe(result, domain)
+		return dkimCheck.UnknownFromProbe(result, domain).CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 
 	case data.Selector == "":
 		createKey := checks.Fixf("Create a DKIM key, and add the TXT record that this command prints on the DNS server.").

@@ -33,7 +33,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range dkimProbe.Results(observations) {
 		i := slices.IndexFunc(vantages, func(v probingNode) bool { return v.Vantage == result.Vantage })
 		strictAlignment := i >= 0 && vantages[i].requiresStrictDKIM(result.Target.Ask.Domain)
-		tally.Add(judgeDKIM(result, strictAlignment))
+		tally.Add(judgeDKIM(scope, result, strictAlignment))
 	}
 	for result := range outgoingMailProbe.Results(observations) {
 		tally.Add(judgeOutgoingMail(result, scope.IsSingleServer())...)

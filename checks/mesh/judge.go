@@ -29,7 +29,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for result := range ldapProbe.Results(observations) {
-		findings = append(findings, judgeLDAPServerEntry(result))
+		findings = append(findings, judgeLDAPServerEntry(scope, result))
 	}
 	for result := range pendingSetupsProbe.Results(observations) {
 		findings = append(findings, judgePendingSetups(result))

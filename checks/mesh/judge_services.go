@@ -141,6 +141,10 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
 		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
 
+	if instance.service == "carbonio-mailbox" {
+		const mailboxHTTPPort = 8080
+		finding = finding.CausedBy(checks.LocalPortRef(instance.node, mailboxHTTPPort))
+	}
 	if instance.isDatabase() {
 		finding = finding.CausedBy(checks.PostgresServerRef(instance.node), checks.PostgresLeaderRef())
 	}

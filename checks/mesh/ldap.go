@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 )
@@ -48,11 +49,11 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ checks.Targ
 
 // judgeLDAPServerEntry returns a failure if a node's LDAP entry is wrong.
 // The entry must list the service service-discover if the node runs a mesh server, and must not list it otherwise.
-func judgeLDAPServerEntry(result checks.ProbeResult[consulDaemonMode, []string]) checks.Finding {
+func judgeLDAPServerEntry(scope checks.Scope, result checks.ProbeResult[consulDaemonMode, []string]) checks.Finding {
 	node := result.Target.Name
 	enabled, ok := result.Data()
 	if !ok {
-		return ldapServerEntryCheck.UnknownFromProbe(result, node)
+		return ldapServerEntryCheck.UnknownFromProbe(result, node).CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 	}
 
 	isAgent := result.Target.Ask.Agent

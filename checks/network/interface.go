@@ -113,7 +113,8 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 			CausedBy(checks.HostsSelfRef(name))
 	case !local.IsValid():
 		finding = interfaceCheck.Fail(result, name,
-			"%s resolves to %s, which is on no interface of the node", name, resolved)
+			"%s resolves to %s, which is on no interface of the node", name, resolved).
+			CausedBy(checks.HostsSelfRef(name))
 	case node.Address.IsValid() && !data.hasAddress(node.Address):
 		finding = interfaceCheck.Warn(result, name,
 			"the other nodes know %s as %s (%s), which is on none of its interfaces", name, node.Address, node.AddressFrom)

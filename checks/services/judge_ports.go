@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
 )
@@ -20,20 +21,24 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 		disabledByNode[result.Vantage] = result
 	}
 
+	hung := findHungServices(observations)
+
 	var findings []checks.Finding
 	for result := range portProbe.Results(observations) {
-		finding := nodes.judgePort(scope, result)
-		findings = append(findings, skipIfPortDisabled(finding, result, disabledByNode[result.Vantage]))
+		finding := nodes.judgePort(scope, result, hung)
+		findings = append(findings, skipIfPortDisabled(scope, finding, result, disabledByNode[result.Vantage]))
 	}
 	for result := range meshPortProbe.Results(observations) {
-		findings = append(findings, nodes.judgePort(scope, result))
+		findings = append(findings, nodes.judgePort(scope, result, hung))
 	}
 	return findings
 }
 
 // skipIfPortDisabled turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a
 // setting may exist but LDAP was not read, the finding becomes unknown. Any other finding is returned unchanged.
-func skipIfPortDisabled(finding checks.Finding, result portResult, ldapResult disabledPortsResult) checks.Finding {
+func skipIfPortDisabled(
+	scope checks.Scope, finding checks.Finding, result portResult, ldapResult disabledPortsResult,
+) checks.Finding {
 	contact, _ := result.Data()
 	if finding.Status != checks.Fail || contact.State != peer.Refused {
 		return finding
@@ -47,13 +52,14 @@ func skipIfPortDisabled(finding checks.Finding, result portResult, ldapResult di
 	case !ok && slices.Contains(ldapResult.Target.Ask, port):
 		return portsCheck.Unknown(result, finding.Target,
 			"%s, and whether it is switched off is not known: %s", finding.Message, ldapResult.ProbeError()).
-			CausedBy(finding.Needs...)
+			CausedBy(finding.Needs...).
+			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 	}
 	return finding
 }
 
 // judgePort returns a finding on whether a port responds in the expected protocol.
-func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult) checks.Finding {
+func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hung hungServices) checks.Finding {
 	target := result.Target.Name
 	if !result.Proof().IsComplete() {
 		return portsCheck.UnknownFromProbe(result, target)
@@ -86,11 +92,16 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult) che
 	case peer.AcceptsButSilent:
 		finding = portsCheck.Fail(result, target, "%s accepts connections but does not answer (%s)", target, protocol.Name).
 			Got("no answer").
-			CausedBy(causes...)
+			CausedBy(causes...).
+			CausedBy(hung.healthRefs(causes)...)
 	default:
 		finding = portsCheck.Fail(result, target, "%s %s (%s)", target, contact, protocol.Name).
 			Got("%s", contact).
 			CausedBy(causes...)
+	}
+
+	if result.Target.Address == scope.Node(result.Vantage).AddressWithPort(protocol.Port) {
+		finding = finding.CausedBy(ownAddressCauses(scope, result.Vantage)...)
 	}
 
 	remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", protocol.Port)
@@ -103,12 +114,7 @@ func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) [
 		return []checks.FindingRef{checks.UnitRef(checks.UnitOfMeshService(protocol.Service), node)}
 	}
 
-	var causes []checks.FindingRef
-	for _, port := range scope.Node(node).ListeningPorts(scope.Vantage(node).Release) {
-		if port.Number == protocol.Port && port.Protocol == "tcp" {
-			causes = checks.PortOwnerRefs(node, port)
-		}
-	}
+	causes := portOwnerRefs(scope, node, protocol.Port)
 
 	// The proxy forwards XMPP to the message dispatcher, which runs on the first Chats node.
 	if chats := scope.Topology.NodesWith(platform.ComponentChats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {
@@ -117,4 +123,65 @@ func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) [
 			checks.PingRef(dispatcherNode), checks.UnitRef("carbonio-message-dispatcher", dispatcherNode))
 	}
 	return causes
+}
+
+// ownAddressCauses returns the finding on the node's own line in /etc/hosts, unless the node's address in the topology
+// is known to be right. That line can also fail for reasons that stop no service, such as the order of its names.
+func ownAddressCauses(scope checks.Scope, node string) []checks.FindingRef {
+	if scope.Identity(node).Address == scope.Node(node).Address {
+		return nil
+	}
+	return []checks.FindingRef{checks.HostsSelfRef(node)}
+}
+
+// findRespondingPorts returns the ports on which any server responded, by the finding on the unit that should own them.
+func findRespondingPorts(scope checks.Scope, observations checks.Observations) map[checks.FindingRef][]int {
+	portsByUnit := map[checks.FindingRef][]int{}
+	for result := range portProbe.Results(observations) {
+		if contact, _ := result.Data(); contact.State != peer.Open && contact.State != peer.WrongProtocol {
+			continue
+		}
+
+		number := result.Target.Ask.Port
+		for _, unit := range portOwnerRefs(scope, result.Vantage, number) {
+			portsByUnit[unit] = append(portsByUnit[unit], number)
+		}
+	}
+	return portsByUnit
+}
+
+// hungServices maps the finding on a unit to the findings on those of its health endpoints that accept connections but
+// do not respond. systemd reports such a unit as running.
+type hungServices map[checks.FindingRef][]checks.FindingRef
+
+func findHungServices(observations checks.Observations) hungServices {
+	hung := hungServices{}
+	for result := range healthProbe.Results(observations) {
+		if reply, _ := result.Data(); reply.State == peer.AcceptsButSilent {
+			service, node := result.Target.Name, result.Vantage
+			unit := checks.UnitRef(checks.UnitOfMeshService(service), node)
+			hung[unit] = append(hung[unit], healthCheck.Ref(checks.ServiceTarget(service, node)))
+		}
+	}
+	return hung
+}
+
+// healthRefs returns the findings that report one of the units as hung.
+func (h hungServices) healthRefs(units []checks.FindingRef) []checks.FindingRef {
+	var refs []checks.FindingRef
+	for _, unit := range units {
+		refs = append(refs, h[unit]...)
+	}
+	return refs
+}
+
+// portOwnerRefs returns the finding on the unit that should listen on a TCP port of the node, if there is such a unit.
+func portOwnerRefs(scope checks.Scope, node string, number int) []checks.FindingRef {
+	var refs []checks.FindingRef
+	for _, port := range scope.Node(node).ListeningPorts(scope.Vantage(node).Release) {
+		if port.Number == number && port.Protocol == "tcp" {
+			refs = checks.PortOwnerRefs(node, port)
+		}
+	}
+	return refs
 }

@@ -9,6 +9,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
+const ldapUnit = "carbonio-openldap"
+
 // judgeUnits returns a finding for each service that is down or in transition. If there is none, it returns a pass.
 func (n *nodeServices) judgeUnits() []checks.Finding {
 	if _, ok := n.units.Data(); !ok {
@@ -115,6 +117,10 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding = finding.WithEvidence("stops", "%s", service.impact)
 	}
 
+	// slapd binds to the address of the node's name, and exits if no interface has it.
+	if service.unit == ldapUnit && service.hasFailed() {
+		finding = finding.CausedBy(n.addressCauses...)
+	}
 	if service.requires != "" {
 		finding = finding.CausedBy(checks.UnitRef(service.requires, n.Node))
 	}

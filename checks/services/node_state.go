@@ -27,6 +27,7 @@ const (
 // decides which remedy and which root cause are reported.
 const (
 	problemMasked       = "is masked"
+	problemFailed       = "has failed"
 	problemRestartLoop  = "keeps failing"
 	problemStopped      = "is stopped"
 	problemDisabled     = "does not run, and is not started at boot either"
@@ -63,6 +64,11 @@ type serviceStatus struct {
 // isFromZmcontrol reports whether zmcontrol reported the state. The service may then have no systemd unit.
 func (s serviceStatus) isFromZmcontrol() bool { return s.unitFile == "" }
 
+// hasFailed reports whether the service ended by itself, once or repeatedly.
+func (s serviceStatus) hasFailed() bool {
+	return s.problem == problemFailed || s.problem == problemRestartLoop
+}
+
 // indexOfUnit returns the index of the service with the given unit, or -1.
 func indexOfUnit(services []serviceStatus, unit string) int {
 	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.unit == unit })
@@ -79,6 +85,11 @@ type nodeServices struct {
 	// enabledServices holds the values of zimbraServiceEnabled. It is empty if LDAP was not read.
 	enabledServices []string
 	services        []serviceStatus
+
+	// addressCauses holds the finding that explains why nothing works at the node's address, if that address is in doubt.
+	addressCauses []checks.FindingRef
+	// respondingPortsByUnit holds the ports on which a server responded, by the finding on the unit that should own them.
+	respondingPortsByUnit map[checks.FindingRef][]int
 }
 
 // servicesByNode maps the name of each probed node to its state.
@@ -96,6 +107,8 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations) s
 		enabledByNode[result.Vantage], _ = result.Data()
 	}
 
+	respondingPorts := findRespondingPorts(scope, observations)
+
 	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
 		node := &nodeServices{
@@ -103,6 +116,9 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations) s
 			units:           result,
 			zmcontrol:       zmcontrolByNode[result.Vantage],
 			enabledServices: enabledByNode[result.Vantage],
+			addressCauses:   ownAddressCauses(scope, result.Vantage),
+
+			respondingPortsByUnit: respondingPorts,
 		}
 		node.collectServices(scope)
 		nodes[result.Vantage] = node
@@ -261,7 +277,7 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 	case isInRestartLoop(unit):
 		return runStateDown, problemRestartLoop
 	case unit.Active == "failed" && !unit.Queued, strings.HasPrefix(unit.Sub, "auto-restart"):
-		return runStateDown, "has failed"
+		return runStateDown, problemFailed
 
 	case unit.Type == "oneshot" && unit.Triggered && unit.Active != "active":
 		// A service that a timer starts is "activating" for as long as it runs, which is normal.

@@ -82,9 +82,28 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		return showLog.Repeatable().Then(checks.Fixf("If %s was not stopped on purpose, start it.", unit).Do(start))
 	}
 
-	return checks.Fixf("Find out why %s fails, and restart it when the cause is removed.", unit).
+	findCause := checks.Fixf("Find out why %s fails, and restart it when the cause is removed.", unit).
 		RunHere("systemctl status %s\njournalctl -u %[1]s -n 50", unit).
 		Repeatable()
+	return n.occupiedPortsRemedy(service).Then(findCause)
+}
+
+// occupiedPortsRemedy returns the commands that show which programs respond on the ports of a failed service.
+// It returns no remedy if none responds, or if the service is running between two failures and may respond itself.
+func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
+	data, _ := n.units.Data()
+	unit, _ := data.findUnit(service.unitFile)
+	ports := n.respondingPortsByUnit[checks.UnitRef(service.unit, n.Node)]
+	if len(ports) == 0 || unit.Active == "active" {
+		return nil
+	}
+
+	remedy := checks.Fixf("Something responds on a port of %s although it is down. Find out whether another program has taken the port.",
+		service.unit)
+	for _, port := range ports {
+		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port)
+	}
+	return remedy.Repeatable()
 }
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.
