@@ -118,13 +118,28 @@ func replaceLine(file, raw, newLine string) substitution {
 	if !isWritable(newLine) {
 		return substitution{}
 	}
+
+	pattern, replacement := linePattern(raw), newLine+`\1`
+	if widened := withEitherChannel(pattern); widened != pattern && strings.Contains(newLine, rcLocation) {
+		pattern = widened
+		replacement = strings.Replace(newLine, rcLocation, `repo.zextras.io/\1/`, 1) + `\2`
+	}
+
 	return substitution{
 		taskName:      "Correct the repository's entry",
 		path:          file,
-		pattern:       linePattern(raw),
-		replacement:   newLine + `\1`,
-		resultPattern: linePattern(newLine),
+		pattern:       pattern,
+		replacement:   replacement,
+		resultPattern: withEitherChannel(linePattern(newLine)),
 	}
+}
+
+const rcLocation = "repo.zextras.io/rc/"
+
+// withEitherChannel returns a pattern that still matches an RC entry after another remedy has changed its channel.
+// If the pattern is for such an entry, it gains one group.
+func withEitherChannel(pattern string) string {
+	return strings.Replace(pattern, textPattern(rcLocation), `repo\.zextras\.io/(rc|release)/`, 1)
 }
 
 // replaceSuite returns the action that changes the suite in the one-line entries for the same URL and suite as entry.
@@ -145,7 +160,7 @@ func replaceSuite(entry repoEntry, suite string) substitution {
 // replaceKeyring returns the action that changes the option signed-by in the one-line entries for the same URL and key
 // as entry.
 func replaceKeyring(entry repoEntry, keyringPath string) substitution {
-	url, signedBy := entry.urlPattern(), entry.options["signed-by"]
+	url, signedBy := withEitherChannel(entry.urlPattern()), entry.options["signed-by"]
 	if url == "" || !isWritable(signedBy) || !strings.Contains(entry.Raw, "signed-by="+signedBy) {
 		return substitution{}
 	}

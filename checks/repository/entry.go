@@ -39,6 +39,8 @@ type repoEntry struct {
 	ConflictsWith string
 
 	options entryOptions
+	// isOtherVendor is set if the entry only shares a file or a key with Carbonio's or PostgreSQL's.
+	isOtherVendor bool
 }
 
 // entryOptions maps an entry's option names to their values.
@@ -93,13 +95,13 @@ func splitList(list string) []string {
 
 // isPostgres reports whether the entry belongs to the PostgreSQL project (PGDG).
 func (e repoEntry) isPostgres() bool {
-	return e.mentionsAnyKeyword("postgresql.org", "-pgdg") || isNamedAfterPGDG(e.File)
+	return !e.isOtherVendor && (e.mentionsAnyKeyword("postgresql.org", "-pgdg") || isNamedAfterPGDG(e.File))
 }
 
 // isCarbonio reports whether the entry is for Carbonio's repository.
 // The file name counts too, because mirrors are common and some customers have had repository hosts of their own.
 func (e repoEntry) isCarbonio() bool {
-	return !e.isPostgres() && (e.mentionsAnyKeyword("zextras") || isNamedAfterCarbonio(e.File))
+	return !e.isOtherVendor && !e.isPostgres() && (e.mentionsAnyKeyword("zextras") || isNamedAfterCarbonio(e.File))
 }
 
 // isOfSameVendor reports whether both entries are Carbonio's, both PostgreSQL's, or both neither.

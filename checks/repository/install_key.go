@@ -11,8 +11,6 @@ import (
 // A vendor is the publisher of an apt repository that Carbonio needs.
 type vendor struct {
 	name string
-	// host serves the vendor's own repository. Any other host is a mirror.
-	host string
 	// fingerprint identifies the key that signs the repository.
 	fingerprint string
 	// keyURL is the address of the armoured key, as one word of a command.
@@ -26,7 +24,6 @@ var (
 	// https://github.com/zextras/tech-doc.
 	zextras = vendor{
 		name:        "Zextras",
-		host:        "repo.zextras.io",
 		fingerprint: zextrasFingerprint,
 		keyURL: shell.Commandf("'https://keyserver.ubuntu.com/pks/lookup?op=get&search=0x%s'",
 			strings.ToLower(zextrasFingerprint)),
@@ -37,7 +34,6 @@ var (
 	// postgresql-common.
 	postgres = vendor{
 		name:        "PostgreSQL",
-		host:        "apt.postgresql.org",
 		fingerprint: "B97B0AFCAA1A47F044F244A07FCC7D46ACCC4CF8",
 		keyURL:      shell.Commandf("https://www.postgresql.org/media/keys/ACCC4CF8.asc"),
 		keyringPath: "/usr/share/keyrings/postgres.gpg",

@@ -81,7 +81,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 		repositories[repository] = true
 		evidence = append(evidence, entry.String()+" "+truncateQuotedText(repository))
 
-		for _, suite := range entry.Suites {
+		for _, suite := range entry.releaseSuites("") {
 			suites[suite] = true
 			if suite != n.osRelease {
 				wrongSuiteRefs = append(wrongSuiteRefs, osSuiteCheck.Ref(entry.String()))

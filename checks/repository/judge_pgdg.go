@@ -64,7 +64,7 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 
 	for _, entry := range n.postgresEntries {
 		hasSuite := slices.ContainsFunc(entry.Suites, func(suite string) bool { return strings.HasPrefix(suite, wantSuite) })
-		if entry.mentionsAnyKeyword("-pgdg") && !hasSuite {
+		if entry.mentionsAnyKeyword("-pgdg") && !hasSuite && len(entry.releaseSuites("-pgdg")) > 0 {
 			return pgdgCheck.Fail(n, pgdgTarget, "%s is for another release of the operating system", entry).
 				Got("%s", truncateQuotedText(strings.Join(entry.Suites, " "))).
 				Want("%s", wantSuite).
@@ -74,7 +74,7 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 
 	first := n.postgresEntries[0]
 	providesServers := slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool {
-		return slices.Contains(entry.Components, "main") && entry.includesAMD64()
+		return (slices.Contains(entry.Components, "main") || entry.isForeign()) && entry.includesAMD64()
 	})
 	if first.mentionsAnyKeyword("-pgdg") && !providesServers {
 		addMain := rewriteEntry(first, func(e *repoEntry) {
@@ -104,7 +104,7 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 		return pgdgCheck.Fail(n, pgdgTarget, "it is configured, but not enabled for PostgreSQL 16").
 			Got("%s", truncateQuotedText(n.postgresEntries[0].Raw)).
 			Want("[pgdg16] with enabled=1").
-			WithRemedy(checks.Fixf("Enable the repository for PostgreSQL 16.").RunHere("dnf config-manager --set-enabled pgdg16"))
+			WithRemedy(n.enablePGDG16Remedy())
 
 	case moduleState == "enabled":
 		return pgdgCheck.Fail(n, pgdgTarget, "the system's own postgresql module is enabled and overrides this repository").
@@ -119,6 +119,14 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 			WithRemedy(disableModuleRemedy)
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "%s", n.postgresEntries[0])
+}
+
+func (n nodeSources) enablePGDG16Remedy() checks.Remedy {
+	sentence := checks.Fixf("Enable the repository for PostgreSQL 16.")
+	if n.editsForeignEntry(setDNFOption{repoID: "pgdg16"}) {
+		return foreignEntryAdvice(sentence)
+	}
+	return sentence.RunHere("dnf config-manager --set-enabled pgdg16")
 }
 
 var disableModuleRemedy = checks.Fixf("If nothing on this node uses the system's own PostgreSQL, disable its module. " +

@@ -67,7 +67,7 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 				Got("%s", truncateQuotedText(strings.Join(n.carbonioEntries[0].URIs, " "))).
 				WithRemedy(checks.Fixf("Serve the mirror under a host name or a path with zextras in it, and use that URL on every node.")))
 
-		default:
+		case slices.ContainsFunc(nodes, n.sharesManagerWithConfiguredNode):
 			url := n.installerDefaultURL()
 			nodesByURL[url] = append(nodesByURL[url], n.Vantage)
 		}
@@ -77,6 +77,12 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 		failures = append(failures, differentURLsFailure(nodes, nodesByURL))
 	}
 	return failures
+}
+
+// sharesManagerWithConfiguredNode reports whether the other node has the same package manager and a URL that the playbook
+// recognises. Without such a node, the installer's default URL has nothing to agree with.
+func (n nodeSources) sharesManagerWithConfiguredNode(other nodeSources) bool {
+	return other.usesApt == n.usesApt && len(other.urlsRecognisedByPlaybook()) > 0
 }
 
 // dnfOutputMentionsZextras reports whether the node uses dnf and has a Carbonio repository with "zextras" in its ID or

@@ -42,6 +42,9 @@ func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 	if suites == n.osRelease {
 		return osSuiteCheck.Pass(n, entry.String(), "%s, like the system", suites)
 	}
+	if entry.isForeign() && !slices.ContainsFunc(entry.releaseSuites(""), func(suite string) bool { return suite != n.osRelease }) {
+		return osSuiteCheck.Skip(n, entry.String(), "the mirror has a suite of its own, %s", truncateQuotedText(suites))
+	}
 
 	return osSuiteCheck.Fail(n, entry.String(), "the suite is not the one for this system").
 		Got("%s", truncateQuotedText(suites)).
@@ -60,7 +63,12 @@ func (n nodeSources) correctSuiteRemedy(entry repoEntry, suite string) checks.Re
 	if !isOneLineList(entry.File) && n.hasOnlyEntriesOf(entry.File, isUnaffected) {
 		action = replaceField(entry.File, "Suites", strings.Join(entry.Suites, " "), suite)
 	}
-	return n.automate(checks.Fixf("Change the suite of the entry in %s to %s.", entry.File, suite), action)
+
+	sentence := checks.Fixf("Change the suite of the entry in %s to %s.", entry.File, suite)
+	if entry.isForeign() {
+		return foreignEntryAdvice(sentence)
+	}
+	return n.automate(sentence, action)
 }
 
 // rhelVersionInURLPattern captures a path segment such as "rhel9" in a URL, and the version number in that segment.

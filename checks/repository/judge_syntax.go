@@ -67,7 +67,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 			WithRemedy(n.automate(checks.Fixf("Set the architecture of the entry in %s to amd64.", entry.File),
 				rewriteEntry(entry, limitToAMD64))), true
 
-	case entry.mentionsAnyKeyword("repo.zextras.io") && lacksMain:
+	case entry.mentionsAnyKeyword("repo.zextras.io") && !entry.isForeign() && lacksMain:
 		useMain := rewriteEntry(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
 			"line %d does not name the component main, the only one that Carbonio has", entry.Line).
@@ -203,7 +203,12 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 		return finding.WithRemedy(n.correctSchemeRemedy(rejected).Or(disable))
 
 	case isRepairable:
-		repair := checks.Fixf("Correct the line in %s.", file).Automate(replaceLine(file, rejected.Raw, repairedLine))
+		sentence, action := checks.Fixf("Correct the line in %s.", file), replaceLine(file, rejected.Raw, repairedLine)
+		if n.editsForeignEntry(action) {
+			return finding.Want("%s", repairedLine).WithRemedy(foreignEntryAdvice(sentence))
+		}
+
+		repair := sentence.Automate(action)
 		return finding.Want("%s", repairedLine).WithRemedy(n.withRefresh(repair).Or(disable))
 
 	case n.isCarbonioFile(file):

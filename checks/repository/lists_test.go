@@ -177,9 +177,9 @@ func TestRealWorldLists(t *testing.T) {
 				"fail repository.mixed [db1.example.com]: the node takes Carbonio from 2 channels: rc, release",
 			},
 		},
-		"a mirror with a login, and RC behind it": {
+		"a login, and RC behind it": {
 			files: map[string]string{
-				zextrasList: "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@mirror.example.com/rc/ubuntu jammy main\n",
+				zextrasList: "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@repo.zextras.io/rc/ubuntu jammy main\n",
 			},
 			want: []string{
 				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: RC is not for production",
@@ -203,7 +203,7 @@ func TestRealWorldLists(t *testing.T) {
 		},
 		"a login in the URL and another suite": {
 			files: map[string]string{
-				zextrasList: "deb [signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@mirror.example.com/zextras/release focal main\n",
+				zextrasList: "deb [signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@repo.zextras.io/release/ubuntu focal main\n",
 			},
 			// A redacted login must not end up in a remedy.
 			want: []string{

@@ -49,18 +49,29 @@ func (d *sourcesData) findAptMirrors(ctx context.Context, host checks.Host, entr
 
 	hasCarbonioEntry := slices.ContainsFunc(entries, func(entry repoEntry) bool { return entry.providesPackages() && entry.isCarbonio() })
 	if len(candidates) > 0 && !hasCarbonioEntry {
-		d.CarbonioMirror = findFileThatOffersCarbonio(ctx, host, candidates)
+		if offering := findEntriesThatOfferCarbonio(ctx, host, candidates); len(offering) > 0 {
+			d.CarbonioMirror = offering[0].File
+		}
+	}
+
+	marked := slices.Clone(entries)
+	markOtherVendors(marked, nil)
+	if others := xslices.Filter(marked, func(entry repoEntry) bool { return entry.isOtherVendor }); len(others) > 0 {
+		for _, entry := range findEntriesThatOfferCarbonio(ctx, host, others) {
+			d.EntriesOfferingCarbonio = appendUniqueCapped(d.EntriesOfferingCarbonio, entry.String())
+		}
 	}
 }
 
-// findFileThatOffersCarbonio returns the file of the entry whose downloaded package list has carbonio-core, or "".
-func findFileThatOffersCarbonio(ctx context.Context, host checks.Host, entries []repoEntry) string {
+// findEntriesThatOfferCarbonio returns the entries whose downloaded package lists have carbonio-core.
+func findEntriesThatOfferCarbonio(ctx context.Context, host checks.Host, entries []repoEntry) []repoEntry {
 	ctx, cancel := checks.WithTimeFraction(ctx, managerQueryTimeFraction)
 	defer cancel()
 
 	// The options keep apt from writing its cache. If apt fails, the entries remain possible mirrors.
 	output, _ := host.Run(ctx, "apt-cache", "madison", "-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache=", "carbonio-core")
 
+	var offering []repoEntry
 	for line := range strings.Lines(output) {
 		// A line has the form "carbonio-core | VERSION | URL SUITE/COMPONENT ARCH Packages".
 		const urlField = 4
@@ -74,11 +85,11 @@ func findFileThatOffersCarbonio(ctx context.Context, host checks.Host, entries [
 		}
 		for _, entry := range entries {
 			if slices.ContainsFunc(entry.URIs, isOffering) {
-				return entry.File
+				offering = append(offering, entry)
 			}
 		}
 	}
-	return ""
+	return offering
 }
 
 // addUnlessMirroredSentence returns the sentence "Add REPOSITORY", with a condition if another source may be a mirror.

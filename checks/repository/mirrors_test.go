@@ -49,8 +49,8 @@ func TestSourceThatOffersCarbonioIsItsRepository(t *testing.T) {
 	assert.Empty(t, checkstest.RenderFindings(problemFindings(t, jammy, host)))
 }
 
-// A mirror's key that apt cannot use where it is gets copied. Nothing is downloaded, opened or written over.
-func TestLocalKeyIsCopied(t *testing.T) {
+// The advice for a mirror's key that apt cannot use where it is keeps that key, and has no command.
+func TestMirrorKeyIsKept(t *testing.T) {
 	const armouredKey = armourHeader + "\n\nmQAIBGZvcmVpZ24=\n-----END PGP PUBLIC KEY BLOCK-----\n"
 
 	tests := map[string]struct {
@@ -70,8 +70,8 @@ func TestLocalKeyIsCopied(t *testing.T) {
 
 		remedy := problemFindings(t, jammy, hostWithoutPackageManager(files))[0].Remedy.String()
 
-		assert.Regexp(t, `install -m 644 /etc/apt/keyrings/our.gpg /usr/share/keyrings/zextras-\w+\.`+test.extension, remedy, name)
-		assert.NotRegexp(t, "chmod|download", remedy, name)
+		assert.Regexp(t, `Copy the key to /usr/share/keyrings/zextras-\w+\.`+test.extension, remedy, name)
+		assert.NotRegexp(t, "chmod|download|sed ", remedy, name)
 	}
 }
 

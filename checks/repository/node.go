@@ -44,9 +44,12 @@ func newNodeSources(result checks.LocalResult[sourcesData], scope checks.Scope) 
 	n.incompleteReason = n.incompleteEntriesReason(files)
 
 	if n.usesApt {
-		n.entries = n.reconcileWithApt(parseAptLists(files))
+		entries := parseAptLists(files)
+		markOtherVendors(entries, n.EntriesOfferingCarbonio)
+		n.entries = n.reconcileWithApt(entries)
 	} else {
 		n.entries = n.reconcileWithDNF(parseRepoFiles(files))
+		markOtherVendors(n.entries, nil)
 	}
 
 	for _, file := range files {

@@ -41,6 +41,8 @@ type sourcesData struct {
 	PossibleMirrors []string `json:"possible_mirrors,omitempty"`
 	// CarbonioMirror is the one of those from which apt offers Carbonio. It is set only if no entry is named after Carbonio.
 	CarbonioMirror string `json:"carbonio_mirror,omitempty"`
+	// EntriesOfferingCarbonio lists the locations of the unknown entries beside Zextras' own from which apt offers Carbonio.
+	EntriesOfferingCarbonio []string `json:"entries_offering_carbonio,omitempty"`
 	// LacksGPG is set if the node has apt but not gpg, which the remedies for keys need.
 	LacksGPG bool `json:"lacks_gpg,omitempty"`
 	// PostgresModule is the content of dnf's state file for the module "postgresql". It is empty without that file.

@@ -48,19 +48,25 @@ func (s packageSystem) withRefresh(remedy checks.Remedy) checks.Remedy {
 }
 
 // automate returns the sentence with an action that needs no decision, or the sentence alone if the action is refused.
-func (s packageSystem) automate(sentence checks.Remedy, action checks.AutomatableAction) checks.Remedy {
-	return s.withRefresh(sentence.Automate(action).Or(sentence))
+func (n nodeSources) automate(sentence checks.Remedy, action checks.AutomatableAction) checks.Remedy {
+	if n.editsForeignEntry(action) {
+		return foreignEntryAdvice(sentence)
+	}
+	return n.withRefresh(sentence.Automate(action).Or(sentence))
 }
 
 // propose is like automate for an action that a person must approve, because it discards configuration or chooses a
 // source.
-func (s packageSystem) propose(sentence checks.Remedy, action checks.Action) checks.Remedy {
-	return s.withRefresh(sentence.Do(action).Or(sentence))
+func (n nodeSources) propose(sentence checks.Remedy, action checks.Action) checks.Remedy {
+	if n.editsForeignEntry(action) {
+		return foreignEntryAdvice(sentence)
+	}
+	return n.withRefresh(sentence.Do(action).Or(sentence))
 }
 
 // repairEncodingRemedy returns the remedy for an invisible character or a wrong encoding in a file.
 // It edits all lines of the file, which is safe because no line needs such a character.
-func (s packageSystem) repairEncodingRemedy(file string, flaw text.EncodingProblem) checks.Remedy {
-	return s.automate(checks.Fixf("Make %s plain UTF-8 text, without the characters that %s misreads.", file, s.managerName()),
+func (n nodeSources) repairEncodingRemedy(file string, flaw text.EncodingProblem) checks.Remedy {
+	return n.automate(checks.Fixf("Make %s plain UTF-8 text, without the characters that %s misreads.", file, n.managerName()),
 		fix.RepairEncoding{Path: file, Problem: flaw})
 }

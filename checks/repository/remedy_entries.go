@@ -131,7 +131,7 @@ func (n nodeSources) disableRivalsRemedy(action addRepository) checks.Remedy {
 	for _, rival := range n.entriesOfSameArchive(added) {
 		if !rival.providesPackages() && !maps.Equal(rival.archiveOptions(), added.archiveOptions()) {
 			sentence := checks.Fixf("If you do not need the entry at %s, disable it, because its options conflict with the new one.", rival)
-			remedy = remedy.Then(sentence.Do(n.disableEntry(rival)).Or(sentence))
+			remedy = remedy.Then(sentence.Do(n.guard(n.disableEntry(rival))).Or(sentence))
 		}
 	}
 	return remedy
@@ -169,7 +169,7 @@ func (n nodeSources) restoreCarbonioRemedy(disabledFile string) checks.Remedy {
 
 	var disableStandardFile checks.Remedy
 	if !n.usesApt && disabledFile != action.path && n.hasContent(action.path) {
-		disableStandardFile = checks.Fixf("Disable %s too, which has no usable entry.", action.path).Do(disableFile{action.path})
+		disableStandardFile = checks.Fixf("Disable %s too, which has no usable entry.", action.path).Do(n.guard(disableFile{action.path}))
 	}
 
 	sentence := checks.Fixf("If this node is to use no mirror, add Carbonio's repository again, with the RELEASE channel.%s",
@@ -180,6 +180,9 @@ func (n nodeSources) restoreCarbonioRemedy(disabledFile string) checks.Remedy {
 // replaceFileRemedy returns the remedy that disables one of Carbonio's source files, and adds the manual's entry if no
 // other file has one. It is only advice if the file also configures other repositories.
 func (n nodeSources) replaceFileRemedy(file string) checks.Remedy {
+	if n.editsForeignEntry(disableFile{file}) {
+		return foreignEntryAdvice(checks.Fixf("Correct the entry in %s.", file))
+	}
 	if !n.hasOnlyEntriesOf(file, repoEntry.isCarbonio) || !n.isSupportedRelease() {
 		return checks.Fixf("Correct Carbonio's entry in %s, as the manual says under Preliminaries, Repositories.", file)
 	}
@@ -250,8 +253,8 @@ func (n nodeSources) disableEntryAtRemedy(location string) checks.Remedy {
 	return n.disableOneOfTwoRemedy(n.entries[i].File, n.disableEntry(n.entries[i]))
 }
 
-func (s packageSystem) disableOneOfTwoRemedy(file string, disable checks.Action) checks.Remedy {
-	return s.withRefresh(checks.Fixf("If the other entry is the right one, disable the entry in %s.", file).Do(disable))
+func (n nodeSources) disableOneOfTwoRemedy(file string, disable checks.Action) checks.Remedy {
+	return n.withRefresh(checks.Fixf("If the other entry is the right one, disable the entry in %s.", file).Do(n.guard(disable)))
 }
 
 // disableRejectedRemedy returns the remedy that disables the line or file that the package manager rejects. If that
@@ -280,12 +283,12 @@ func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) check
 	file := rejected.Path
 	sentence := checks.Fixf("If nothing needs updates from the rejected line in %s, turn it into a comment; otherwise correct it.", file)
 
-	remedy := sentence.Do(commentOutLine(file, rejected.Raw))
+	remedy := sentence.Do(n.guard(commentOutLine(file, rejected.Raw)))
 
 	// A recorded line of one word may go on in the file, because apt reads a line only up to a NUL byte.
 	isOneWord := len(strings.Fields(rejected.Raw)) == 1 && rejected.Code == problemUnknownType
 	if isOneWord || !isListEntry(rejected.Raw) && !isWritable(rejected.Raw) {
-		remedy = checks.Fixf("Turn the lines of %s that are no entries into comments.", file).Do(commentOutStrayLines{file})
+		remedy = checks.Fixf("Turn the lines of %s that are no entries into comments.", file).Do(n.guard(commentOutStrayLines{file}))
 	}
 	if remedy.IsRefused() && n.isCarbonioFile(file) {
 		return n.replaceFileRemedy(file)
@@ -353,6 +356,8 @@ func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
 		isHandled[entry.File+" "+entry.Raw] = true
 
 		switch {
+		case entry.isForeign(), n.editsForeignEntry(n.disableEntry(entry)):
+			return sentence
 		case isSameLine(entry) && entry.File == best.File:
 			remedy = remedy.Automate(commentOutRepetitions{entry.File, entry.Raw})
 		case isSameLine(entry):

@@ -58,10 +58,8 @@ func (k keyFile) isPublicKeyring() bool {
 
 // maySign reports whether the file has the key of the entry's vendor, or any key if the entry is for a mirror.
 func (k keyFile) maySign(entry repoEntry) bool {
-	return slices.Contains(k.Fingerprints, entry.vendor().fingerprint) || len(k.Fingerprints) > 0 && !entry.isOnVendorHost()
+	return slices.Contains(k.Fingerprints, entry.vendor().fingerprint) || len(k.Fingerprints) > 0 && entry.isForeign()
 }
-
-func (e repoEntry) isOnVendorHost() bool { return e.mentionsAnyKeyword("//" + e.vendor().host + "/") }
 
 // canReceiveKeyOf reports whether the vendor's key can be written to the file without a loss, and apt can then use it.
 func (k keyFile) canReceiveKeyOf(vendor vendor) bool {
@@ -129,16 +127,20 @@ func (n nodeSources) keyFileRemedy(key keyFile, entry repoEntry) checks.Remedy {
 	case isUnreadable && key.isPublicKeyring():
 		return checks.Fixf("Let apt's user read the key.").Automate(makeReadable{key.Path})
 
-	case key.canReceiveKeyOf(entry.vendor()):
+	case key.canReceiveKeyOf(entry.vendor()) && !entry.isForeign():
 		install := n.installKeyActions(entry.vendor(), key)
 		sentence := shell.Sentencef("Install the signing key of %s in %s.%s", entry.vendor().name, key.Path, keyNote(install))
-		return n.vendorKeyRemedy(entry, sentence, install)
+		return n.automate(checks.Fixf("%s", sentence), install)
 	}
 	return n.useVendorKeyRemedy(entry)
 }
 
 // useVendorKeyRemedy returns the remedy that makes an apt entry name a keyring with only its vendor's key.
 func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
+	if entry.isForeign() {
+		return foreignKeyAdvice
+	}
+
 	vendor := entry.vendor()
 	keyringPath, install := n.provideKey(vendor)
 
@@ -146,7 +148,7 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 	if !actions.Command().IsRefused() {
 		sentence := shell.Sentencef("Make the entry use a keyring with only the key of %s, %s.%s",
 			vendor.name, keyringPath, keyNote(install))
-		return n.vendorKeyRemedy(entry, sentence, actions)
+		return n.automate(checks.Fixf("%s", sentence), actions)
 	}
 
 	edit := checks.Fixf("Set signed-by to %s in each entry for this repository, and remove the option trusted.", keyringPath)
@@ -204,23 +206,18 @@ func (n nodeSources) setSignedBy(entry repoEntry, keyringPath string) substituti
 	return substitution{}
 }
 
-// vendorKeyRemedy returns a remedy whose actions make an apt entry rely on its vendor's key.
-// A playbook may apply it only for the vendor's own host, because a mirror may sign with a key of its own.
-func (n nodeSources) vendorKeyRemedy(entry repoEntry, sentence shell.Command, actions sequence) checks.Remedy {
-	if entry.isOnVendorHost() {
-		return n.automate(checks.Fixf("%s", sentence), actions)
-	}
-	return n.propose(checks.Fixf("If your mirror signs with a key of its own, use that key and skip this. %s", sentence), actions)
-}
-
 // dnfKeyRemedy returns the remedy for a dnf entry whose key is missing or wrong. It downloads and overwrites no key:
 // dnf fetches the key itself, and shows its fingerprint before it trusts it.
 func dnfKeyRemedy(entry repoEntry) checks.Remedy {
+	if entry.isForeign() {
+		return foreignKeyAdvice
+	}
+
 	if entry.isPostgres() {
 		return checks.Fixf("Reinstall the package that holds PostgreSQL's keys.").RunHere("dnf reinstall pgdg-redhat-repo")
 	}
 
-	return checks.Fixf("Name the key that the Carbonio manual names, unless your mirror signs with a key of its own.").
+	return checks.Fixf("Name the key that the Carbonio manual names.").
 		Do(setDNFOption{repoID: entry.ID, option: "gpgkey", value: zextrasDNFKeyURL}).
 		Then(confirmDNFKeyRemedy)
 }

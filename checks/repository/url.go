@@ -178,8 +178,8 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 	return finding, true
 }
 
-func (s packageSystem) correctURLRemedy(file, url, corrected string) checks.Remedy {
-	return s.automate(checks.Fixf("Correct the URL in %s.", file), replaceWord(file, url, corrected))
+func (n nodeSources) correctURLRemedy(file, url, corrected string) checks.Remedy {
+	return n.automate(checks.Fixf("Correct the URL in %s.", file), replaceWord(file, url, corrected))
 }
 
 // fileContains reports whether a source file contains url literally, and not in a form with variables or quotes.
