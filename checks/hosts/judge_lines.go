@@ -163,8 +163,11 @@ func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 	return finding
 }
 
-// isDistroDefaultIPv6Line reports whether line is one of the harmless IPv6 lines that Ubuntu and Debian ship.
+// isDistroDefaultIPv6Line reports whether line is one of the harmless IPv6 lines that the distributions ship.
 // Examples are `ff02::1 ip6-allnodes` and `::1 ip6-localhost ip6-loopback`, which the Carbonio manual calls correct.
+// RHEL's line for ::1 is harmless too, once the name localhost has left it.
 func isDistroDefaultIPv6Line(line platform.HostsLine) bool {
-	return xslices.All(line.Names, func(name string) bool { return strings.HasPrefix(name, "ip6-") })
+	return xslices.All(line.Names, func(name string) bool {
+		return strings.HasPrefix(name, "ip6-") || line.Address.IsLoopback() && stockLocalhostNamePattern.MatchString(name)
+	})
 }

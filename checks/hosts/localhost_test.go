@@ -46,3 +46,18 @@ func TestLocalhostAsThePlaybookCountsIt(t *testing.T) {
 		require.Regexp(t, "^"+other, string(repaired), "the other host keeps its line")
 	}
 }
+
+func TestOnlyTheNameLocalhostLeavesTheIPv6Line(t *testing.T) {
+	for _, others := range []string{"localhost.localdomain localhost6 localhost6.localdomain6", "localhost6", "ip6-localhost"} {
+		text := localLine + nodeLines + "::1 localhost " + others + "\n"
+		findings := rootCauses(t, text)
+
+		after := applyRemedies(t, text, findings)
+		require.Equal(t, localLine+nodeLines+"::1 "+others+"\n", after)
+		require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)))
+
+		removal := findings[0].Remedy[len(findings[0].Remedy)-1]
+		require.Contains(t, removal.Summary, "because the installer")
+		require.True(t, removal.Automation.OnlyBeforeInstallation)
+	}
+}

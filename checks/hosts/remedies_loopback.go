@@ -163,6 +163,7 @@ func (f nodeHostsFile) localhostRemedy(counted []platform.HostsLine) checks.Reme
 		remedy = remedy.Automate(f.addEntries(localhostEntry))
 	}
 
+	var withdrawals checks.Remedy
 	handled := map[string]bool{}
 	for _, line := range counted {
 		if line.Line == kept.Line || handled[entryText(line)] {
@@ -173,24 +174,38 @@ func (f nodeHostsFile) localhostRemedy(counted []platform.HostsLine) checks.Reme
 		}
 
 		handled[entryText(line)] = true
+		if line.IsUsedByResolver() && line.Address != localhostEntry.address && slices.Contains(line.Names, "localhost") {
+			withdrawals = withdrawals.Then(f.withdrawLocalhostRemedy(line))
+			continue
+		}
 		for _, action := range f.removeLocalhost(line, kept) {
 			remedy = remedy.Automate(action)
 		}
 	}
+	return remedy.Then(withdrawals)
+}
+
+// withdrawLocalhostRemedy returns the remedy that takes the name localhost away from an address other than 127.0.0.1.
+// That changes how the name resolves, so it is no task on an installed node.
+func (f nodeHostsFile) withdrawLocalhostRemedy(line platform.HostsLine) checks.Remedy {
+	remedy := checks.Fixf("Remove only the name localhost from the line of %s, because the installer allows it on one line.",
+		line.Address)
+	for _, action := range f.removeLocalhost(line, platform.HostsLine{}) {
+		remedy = remedy.Automate(nameChange{AutomatableAction: action})
+	}
 	return remedy
 }
 
-// stockLocalhostNamePattern matches the names that Ubuntu and RHEL give to ::1.
-var stockLocalhostNamePattern = regexp.MustCompile(`^(localhost6?(\.localdomain6?)?|ip6-localhost|ip6-loopback)$`)
+// stockLocalhostNamePattern matches the names that Ubuntu and RHEL give to ::1, except localhost.
+var stockLocalhostNamePattern = regexp.MustCompile(`^(localhost6|localhost6?\.localdomain6?|ip6-localhost|ip6-loopback)$`)
 
 // removeLocalhost returns the actions that remove the word localhost from a line, whose entry must be plain.
-// The argument kept is the line on which it stays.
+// The argument kept is the line on which it stays. All other names stay too: the installer counts only the whole word,
+// and not localhost6 or localhost.localdomain.
 func (f nodeHostsFile) removeLocalhost(line, kept platform.HostsLine) []checks.AutomatableAction {
-	replaceWith := func(entry string) []checks.AutomatableAction {
-		return []checks.AutomatableAction{fix.ReplaceLine{Path: hostsPath, Old: entryText(line), New: entry}}
-	}
 	localhosts := xslices.Filter(line.Names, func(name string) bool { return name == "localhost" })
 	others := xslices.Filter(line.Names, func(name string) bool { return name != "localhost" })
+	isStockIPv6 := line.Address == netip.IPv6Loopback() && xslices.All(others, stockLocalhostNamePattern.MatchString)
 
 	switch {
 	case !line.IsUsedByResolver():
@@ -199,10 +214,9 @@ func (f nodeHostsFile) removeLocalhost(line, kept platform.HostsLine) []checks.A
 		return []checks.AutomatableAction{moveLocalhostComment(addressText(line))}
 	case entryText(line) == entryText(kept):
 		return []checks.AutomatableAction{commentOutRepeats{entryText(line)}}
-	case line.Address == netip.IPv6Loopback() && xslices.All(line.Names, stockLocalhostNamePattern.MatchString):
-		return replaceWith("::1 ip6-localhost ip6-loopback")
-	case line.Address == localhostEntry.address && len(others) > 0:
-		return replaceWith(hostsEntry{line.Address, others}.String())
+	case len(others) > 0 && (isStockIPv6 || line.Address == localhostEntry.address):
+		entry := hostsEntry{line.Address, others}
+		return []checks.AutomatableAction{fix.ReplaceLine{Path: hostsPath, Old: entryText(line), New: entry.String()}}
 	}
 	return f.removeNames(line, localhosts)
 }
