@@ -19,6 +19,12 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 		restrictedAtBoot = entry.restrictiveOptions()
 	}
 
+	// While nothing is mounted on /opt, the volume pairs the parent's mount with the configuration of /opt.
+	configured := volume
+	if dir == optDir {
+		configured.Mount.Point = optDir
+	}
+
 	switch {
 	case mount.Type == "autofs":
 		return optMountOptionsCheck.Unknown(l, dir, "nothing is mounted on the automount point %s yet", mount.Point)
@@ -39,16 +45,24 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 			"the next boot mounts %s %s (%s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
-			WithRemedy(volume.askIfShared(volume.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
+			WithRemedy(configured.askIfShared(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
 
 	case len(restrictedNow) == 0:
 		return optMountOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid", dir)
 	}
 
+	lift := l.liftRestrictionsRemedy(volume, restrictedNow, restrictedAtBoot)
+	if configured.Mount.Point != mount.Point {
+		lift = l.liftRestrictionsRemedy(mountedVolume{Mount: mount}, restrictedNow, nil)
+		if len(restrictedAtBoot) > 0 {
+			lift = lift.Then(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook))
+		}
+	}
+
 	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted %s", dir, strings.Join(restrictedNow, ", ")).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
-		WithRemedy(volume.askIfShared(l.liftRestrictionsRemedy(volume, restrictedNow, restrictedAtBoot)))
+		WithRemedy(volume.askIfShared(lift))
 	if restrictedNow[0] == "ro" && strings.HasPrefix(mount.Type, "ext") {
 		finding = finding.WithEvidence("note", "the kernel makes a file system read-only after an error: see dmesg")
 	}
