@@ -56,7 +56,9 @@ func disableOverridesRemedy(files []localeFile) checks.Remedy {
 
 		if len(overrides) > 0 {
 			action := commentOutVariables{Path: file.realPath(), Observed: overrides}
-			remedy = remedy.Then(checks.Fixf("Comment out the other locales in %s.", file.Path).Automate(action))
+			sentence := checks.Fixf("If no other program depends on them, comment out the other locales in %s, because "+
+				"from 26.12 on the installer refuses every locale but en_US.UTF-8.", file.Path)
+			remedy = remedy.Then(sentence.Automate(action))
 		}
 	}
 	return remedy
