@@ -91,7 +91,7 @@ var forwardLookupCheck = &checks.Check{
 		platform.SourceManualScenarioHA.WithDetail("an empty answer is a DNS resolution problem"),
 		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
 	},
-	Probes: resolverAndHostsProbes,
+	Probes: nodeRecordProbes,
 }
 
 var hostsFileAgreementCheck = &checks.Check{
@@ -103,7 +103,7 @@ var hostsFileAgreementCheck = &checks.Check{
 	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
 	Needs:   []*checks.Check{forwardLookupCheck},
-	Probes:  resolverAndHostsProbes,
+	Probes:  nodeRecordProbes,
 }
 
 var reverseLookupCheck = &checks.Check{
@@ -117,7 +117,7 @@ var reverseLookupCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: A, MX and PTR must be configured"),
 		platform.SourcePolicy.WithDetail("internal addresses"),
 	},
-	Probes: resolverProbeList,
+	Probes: nodeRecordProbes,
 }
 
 var mxCheck = &checks.Check{

@@ -71,8 +71,10 @@ var (
 )
 
 var (
-	resolverProbeList      = []checks.AnyProbe{resolverProbe}
-	resolverAndHostsProbes = []checks.AnyProbe{resolverProbe, hostsFileProbe}
+	resolverProbeList = []checks.AnyProbe{resolverProbe}
+	// nodeRecordProbes includes resolvConfProbe for the addresses of the interfaces. Without them, the judge recognizes
+	// neither NAT nor a stale address in /etc/hosts.
+	nodeRecordProbes = []checks.AnyProbe{resolverProbe, hostsFileProbe, resolvConfProbe}
 )
 
 type (

@@ -76,6 +76,10 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 	switch {
 	case finding.Status == checks.Pass:
 		return finding
+	case node.AddressFrom == hostsPath && len(v.interfaceAddressesOf(node)) == 0 && v.resolvesToOtherAddress(node):
+		remedy := checks.Fixf("First find out which address %s has, because /etc/hosts and DNS disagree. "+
+			"Only that address needs a PTR record.", node.Name)
+		return finding.WithRemedy(remedy).CausedBy(forwardLookupCheck.Ref(node.Name))
 	case node.AddressFrom == hostsPath:
 		return finding.CausedBy(forwardLookupCheck.Ref(node.Name))
 	case node.HasGuessedAddress() && v.resolvesToOtherAddress(node):

@@ -2,10 +2,12 @@ package dns
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
+	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
 
@@ -23,4 +25,11 @@ func TestLooksTranslated(t *testing.T) {
 	assert.False(t, looksTranslated("10.0.0.9", "10.0.0.1"), "the record is private")
 	assert.False(t, looksTranslated("203.0.113.1", "10.0.0.1", "203.0.113.9"), "the node has another public address")
 	assert.False(t, looksTranslated("203.0.113.1"), "the node was not probed")
+}
+
+// A run that selects one check runs only the probes that this check lists.
+func TestChecksOfNodeRecordsListTheProbeForInterfaces(t *testing.T) {
+	for _, check := range []*checks.Check{forwardLookupCheck, hostsFileAgreementCheck, reverseLookupCheck} {
+		assert.True(t, slices.Contains(check.Probes, checks.AnyProbe(resolvConfProbe)), check.ID)
+	}
 }
