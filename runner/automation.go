@@ -3,17 +3,24 @@ package runner
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 )
 
 // decideAutomation withholds the proposed tasks that could do harm, and the commands that could break a name that
-// works. One judge sees only its own observations, so this is decided once, when all findings are known. It changes the
-// remedies in place.
+// works. It also puts a caution before commands for a machine that may be the wrong one. One judge sees only its own
+// observations, so this is decided once, when all findings are known. It changes the remedies in place.
 func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 	phases := map[string]checks.Phase{}
+	var nodesInDoubt []string
 	for _, vantage := range scope.Vantages {
 		phases[vantage.Node] = vantage.Phase
+		if scope.Identity(vantage.Node).MayBeOtherMachine {
+			nodesInDoubt = append(nodesInDoubt, vantage.Node)
+		}
 	}
 
 	for index, finding := range findings {
@@ -30,7 +37,60 @@ func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 		}
 
 		findings[index].Remedy = withoutRiskyNameEdits(scope, phases, finding)
+		cautionAboutOtherMachines(scope, nodesInDoubt, findings[index])
 	}
+}
+
+// cautionAboutOtherMachines starts the finding's remedy with a caution if it has commands for a node whose machine may
+// be another one. Those commands are no longer repeatable, so that no report offers them for all nodes at once.
+func cautionAboutOtherMachines(scope checks.Scope, nodesInDoubt []string, finding checks.Finding) {
+	var affected []string
+	for i := range finding.Remedy {
+		step := &finding.Remedy[i]
+		for _, node := range nodesOfStep(*step, finding.Vantage, nodesInDoubt) {
+			// The fix for the conflict itself quotes it, and only shows which machine this is.
+			identity := scope.Identity(node)
+			if !identity.MayBeOtherMachine || strings.Contains(step.Summary, identity.Conflict) {
+				continue
+			}
+
+			step.Repeatable = false
+			if !slices.Contains(affected, node) {
+				affected = append(affected, node)
+			}
+		}
+	}
+	if len(affected) == 0 {
+		return
+	}
+
+	caution := fmt.Sprintf("First settle which machine %s is, because the check may have reached another one. "+
+		"Run nothing there before that.", affected[0])
+	if len(affected) > 1 {
+		const maxListed = 4
+		caution = fmt.Sprintf("First settle which machines %s are, because the check may have reached other ones. "+
+			"Run nothing there before that.", english.ListUpTo(affected, maxListed))
+	}
+
+	if first := &finding.Remedy[0]; first.Run == "" {
+		first.Advice = caution + " " + first.Advice
+	} else {
+		first.Summary = strings.TrimSpace(caution + " " + first.Summary)
+	}
+}
+
+// nodesOfStep returns the nodes on which a step has commands. A finding that merges those of many nodes does not name
+// them, so its commands count for all nodes in doubt.
+func nodesOfStep(step checks.Step, vantage string, nodesInDoubt []string) []string {
+	switch {
+	case step.Run == "":
+		return nil
+	case step.Here && vantage == "":
+		return nodesInDoubt
+	case step.Here:
+		return []string{vantage}
+	}
+	return []string{step.Node}
 }
 
 // reasonToWithhold returns why a proposed change to a node must be left to a person, or "" if it may be automated.

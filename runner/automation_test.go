@@ -2,11 +2,13 @@ package runner
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 )
 
 func TestReasonToWithhold(t *testing.T) {
@@ -29,4 +31,31 @@ func TestReasonToWithhold(t *testing.T) {
 	for _, automation := range []*checks.Automation{writing("unconfirmed", address), writing("certain", address.Next())} {
 		assert.Contains(t, reasonToWithhold(scope, "certain", checks.Preinstall, automation), "no independent source")
 	}
+}
+
+func TestCommandsForAMachineInDoubtStartWithACaution(t *testing.T) {
+	const caution = "First settle which machine mail2 is"
+	scope := checks.Scope{
+		Vantages:   []checks.Vantage{{Node: "mail1"}, {Node: "mail2"}},
+		Identities: map[string]checks.Identity{"mail2": {Conflict: "it is called wiki", MayBeOtherMachine: true}},
+	}
+	decide := func(vantage string, remedy checks.Remedy) checks.Remedy {
+		findings := []checks.Finding{{Vantage: vantage, Remedy: slices.Clone(remedy)}}
+		decideAutomation(scope, findings)
+		return findings[0].Remedy
+	}
+	generate := checks.Fixf("Generate the locale.")
+	here := generate.RunHere("locale-gen").Repeatable()
+
+	for vantage, remedy := range map[string]checks.Remedy{"mail2": here, "": here, "mail1": generate.RunOn("mail2", "locale-gen")} {
+		cautioned := decide(vantage, remedy)
+		assert.Regexp(t, "^# "+caution+".* Generate the locale", cautioned.String(), vantage)
+		assert.False(t, cautioned[0].Repeatable, vantage)
+	}
+
+	assert.Equal(t, here, decide("mail1", here))
+	assert.Equal(t, generate, decide("mail2", generate))
+
+	identityFix := fix.IdentityConflictRemedy(scope, "mail2")
+	assert.Equal(t, identityFix, decide("mail2", identityFix))
 }

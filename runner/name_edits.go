@@ -17,8 +17,8 @@ import (
 // nameEditPattern matches a command that writes to one of the files by which a node resolves names.
 var nameEditPattern = regexp.MustCompile(`(\bsed .*-i |>).*/etc/(hosts|nsswitch\.conf)\b`)
 
-// isNameEdit reports whether a step changes how names resolve. A judge can exempt a step, such as the repair of
-// localhost, by proposing it for installed nodes too.
+// isNameEdit reports whether a step changes how names resolve. A judge can exempt a step, such as adding the
+// line for localhost, by proposing it for installed nodes too.
 func isNameEdit(step checks.Step) bool {
 	return (step.Automation == nil || step.Automation.OnlyBeforeInstallation) &&
 		strings.Contains(step.Run, "/etc/") && nameEditPattern.MatchString(step.Run)
