@@ -253,8 +253,9 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 		ctx = checks.WithRunDeadline(ctx, runDeadline.Add(-cleanupTime/10))
 	}
 
+	host := o.host // An abandoned probe may outlive this call, and the field changes before a retry.
 	output, err := callWithRecoverAndTimeout(ctx, cleanupTime+probeAbandonDelay, func() (checks.ProbeOutput, error) {
-		return probe.Run(ctx, o.host)
+		return probe.Run(ctx, host)
 	})
 	attempt.Took = time.Since(attempt.At)
 	attempt.Data = output.JSON
