@@ -112,7 +112,7 @@ func readFiles(t *testing.T, dir, pattern string) map[string]string {
 
 // References between modules are strings, so only a test can show that each names a real check and a plausible target:
 // a node of the same case, or a target that the check has in some case.
-func TestCausesReferToExistingFindings(t *testing.T) {
+func TestSlowCausesReferToExistingFindings(t *testing.T) {
 	type cause struct {
 		ref       checks.FindingRef
 		caseName  string
@@ -166,7 +166,7 @@ func namesInCase(testCase checkstest.Case) map[string]bool {
 }
 
 // A check whose probes ran must give a result, if only a skip with the reason. The runner reports a defect otherwise.
-func TestEveryProbedCheckHasAResult(t *testing.T) {
+func TestSlowEveryProbedCheckHasAResult(t *testing.T) {
 	suite := programSuite(t)
 	for _, module := range suite.Modules() {
 		for _, testCase := range recordedCases(t, module, testdataDir(module)) {

@@ -50,7 +50,7 @@ var (
 )
 
 // Every fix starts with a sentence, and fits the system of its node.
-func TestFixesAreReadable(t *testing.T) {
+func TestSlowFixesAreReadable(t *testing.T) {
 	assertReadable := func(check *checks.Check, remedy checks.Remedy) {
 		assert.Regexp(t, startsWithSentence, remedy.String(), check.ID)
 		assert.NotRegexp(t, unreadableFix, remedy.String(), check.ID)
