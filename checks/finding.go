@@ -48,6 +48,8 @@ type Finding struct {
 	// the cause only if it fails. Normally the same node must have made both findings. That rule is relaxed for
 	// findings about the whole platform, and for a failure that a node found on itself.
 	Needs []FindingRef
+	// Aliases are further references by which other findings can name this one as their cause.
+	Aliases []FindingRef
 	// Sums is set if the finding is a group, which summarises several related findings; see [Finding.AsGroup].
 	Sums bool
 	// Whole refers to the group finding that summarises this finding and related ones; see [Finding.InGroup].
@@ -219,6 +221,13 @@ func (f Finding) WithSources(sources ...platform.Source) Finding {
 // CausedBy returns f with possible causes added. If one of them fails, the runner reports f as its consequence.
 func (f Finding) CausedBy(causes ...FindingRef) Finding {
 	f.Needs = append(slices.Clip(f.Needs), causes...)
+	return f
+}
+
+// WithAliases returns f with further references by which other findings can name it in [Finding.CausedBy]. An alias
+// serves modules that cannot know the finding's target: PostgreSQL depends on its disk, whatever the mount point.
+func (f Finding) WithAliases(aliases ...FindingRef) Finding {
+	f.Aliases = append(slices.Clip(f.Aliases), aliases...)
 	return f
 }
 

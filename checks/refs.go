@@ -42,6 +42,7 @@ func (r FindingRef) IsAboutNode(node string) bool {
 const (
 	NetworkPingID         = "network.ping"
 	NetworkPortID         = "network.port"
+	NetworkGatewayID      = "network.gateway"
 	HostsNodesID          = "hosts.nodes"
 	DNSForwardID          = "dns.forward"
 	DNSPublicID           = "dns.public"
@@ -88,6 +89,9 @@ var ClusterTransitionCheckIDs = []string{
 
 // PingRef returns a reference to the finding that the node responds to ping.
 func PingRef(node string) FindingRef { return FindingRef{NetworkPingID, node} }
+
+// DefaultRouteRef returns a reference to the finding that the node has a route to the Internet.
+func DefaultRouteRef(node string) FindingRef { return FindingRef{NetworkGatewayID, node} }
 
 // HostsEntryRef returns a reference to the finding that the node has an entry in /etc/hosts.
 func HostsEntryRef(node string) FindingRef { return FindingRef{HostsNodesID, node} }

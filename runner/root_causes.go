@@ -102,8 +102,9 @@ type causeGraph struct {
 // addFailureAsPossibleCause makes finding i a possible cause of other findings, if it is a failure.
 func (g causeGraph) addFailureAsPossibleCause(i int) {
 	if finding := &g.findings[i]; finding.Status == checks.Fail {
-		ref := findingRefOf(finding)
-		g.failures[ref] = append(g.failures[ref], i)
+		for _, ref := range append([]checks.FindingRef{findingRefOf(finding)}, finding.Aliases...) {
+			g.failures[ref] = append(g.failures[ref], i)
+		}
 	}
 }
 

@@ -36,6 +36,9 @@ func renderFinding(finding checks.Finding) string {
 			fmt.Fprintf(&text, "  tasks: %s\n", strings.Join(names, "; "))
 		}
 	}
+	for _, alias := range finding.Aliases {
+		fmt.Fprintf(&text, "  alias: %s\n", alias)
+	}
 	for _, cause := range finding.Needs {
 		fmt.Fprintf(&text, "  needs: %s\n", cause)
 	}
