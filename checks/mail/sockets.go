@@ -3,7 +3,9 @@ package mail
 import (
 	"bufio"
 	"context"
+	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -116,14 +118,27 @@ func clamdHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
 }
 
 // mariaDBHandshake reads the start of the server's first packet: three bytes of length, the sequence number 0, and
-// the protocol version 10. A server that rejects the connection sends 0xff in place of the version.
+// the protocol version 10. A server that rejects the connection sends 0xff in place of the version, followed by two
+// bytes of error number and the error text.
 func mariaDBHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) {
-	header, err := bufio.NewReader(conn).Peek(5)
-	if err == nil && (header[3] != 0 || header[4] != 10) {
-		return peer.Contact{State: peer.WrongProtocol, Words: "database that takes connections"}, nil
+	reader := bufio.NewReader(conn)
+	header, err := reader.Peek(5)
+	if err != nil || header[3] == 0 && header[4] == 10 {
+		return peer.ClassifyIOError(ctx, err)
 	}
-	return peer.ClassifyIOError(ctx, err)
+
+	packet, _ := reader.Peek(4 + int(binary.LittleEndian.Uint16(header)))
+	if len(packet) < 7 || packet[4] != 0xff {
+		return peer.Contact{State: peer.WrongProtocol, Words: "MariaDB server"}, nil
+	}
+
+	text := checks.TruncateErrorDetail(sqlStatePattern.ReplaceAllString(string(packet[7:]), ""))
+	words := fmt.Sprintf("error %d (%s)", binary.LittleEndian.Uint16(packet[5:]), text)
+	return peer.Contact{State: peer.ConnectionBroken, Words: words}, nil
 }
+
+// sqlStatePattern matches the SQL state that may precede the text of a MariaDB error.
+var sqlStatePattern = regexp.MustCompile(`^#\w{5}`)
 
 // judgeUnixSocket returns a finding on whether a daemon responds on its Unix socket.
 func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketData]) checks.Finding {
@@ -156,7 +171,12 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 	if server.component == platform.ComponentMailstore {
 		// A stopped mailbox service also explains a stopped MariaDB, because zmcontrol treats MariaDB as a part of that
 		// service.
-		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node))
+		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node), checks.DataDiskRef(checks.MariaDBData, node))
+		if finding.Status == checks.Fail {
+			readLog := checks.Fixf("Look for the cause in the MariaDB error log.").
+				RunHere("tail -n 50 /opt/zextras/log/mysql_error.log")
+			finding = finding.WithRemedy(readLog.Repeatable().Then(finding.Remedy))
+		}
 	}
 	return finding
 }

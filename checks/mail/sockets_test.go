@@ -52,10 +52,11 @@ func TestClamdSocket(t *testing.T) {
 
 func TestMariaDBHandshake(t *testing.T) {
 	tests := map[string]peer.ContactState{
-		"\x4a\x00\x00\x00\x0a5.5.5": peer.Open,
-		"\x17\x00\x00\x00\xff\x10":  peer.WrongProtocol, // The server reports too many connections.
-		"\x4a\x00\x00\x01\x0a5.5.5": peer.WrongProtocol,
-		"":                          peer.HungUp,
+		"\x4a\x00\x00\x00\x0a5.5.5":                        peer.Open,
+		"\x17\x00\x00\x00\xff\x10":                         peer.WrongProtocol, // The error packet ends early.
+		"\x17\x00\x00\x00\xff\x10\x04Too many connections": peer.ConnectionBroken,
+		"\x4a\x00\x00\x01\x0a5.5.5":                        peer.WrongProtocol,
+		"":                                                 peer.HungUp,
 	}
 
 	for packet, want := range tests {
