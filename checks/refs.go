@@ -72,6 +72,7 @@ const (
 	ServicesPortsID       = "services.ports"
 	PostgresLeaderID      = "postgres.leader"
 	PostgresServerID      = "postgres.server"
+	CertificateExpiryID   = "certificate.expiry"
 	UpgradeWindowID       = "upgrade.window"
 	AdvancedLicenceID     = "advanced.licence"
 	AdvancedModulesID     = "advanced.modules"
@@ -126,6 +127,9 @@ func ClockOffsetRef(node string) FindingRef { return FindingRef{ClockOffsetID, n
 
 // FreeSpaceRef returns a reference to the finding that a file system has free space.
 func FreeSpaceRef(mountPoint string) FindingRef { return FindingRef{StorageSpaceID, mountPoint} }
+
+// CertificateExpiryRef returns a reference to the finding that the certificate in a file has not expired.
+func CertificateExpiryRef(file string) FindingRef { return FindingRef{CertificateExpiryID, file} }
 
 // KafkaBrokerRef returns a reference to the finding that the node's Kafka broker works.
 func KafkaBrokerRef(node string) FindingRef { return FindingRef{KafkaBrokersID, node} }

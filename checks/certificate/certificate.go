@@ -150,7 +150,7 @@ var remainingValidityMetric = &checks.Metric{
 }
 
 var expiryCheck = &checks.Check{
-	ID:    "certificate.expiry",
+	ID:    checks.CertificateExpiryID,
 	Title: "No certificate has expired, or soon will",
 	Why: "Clients refuse an expired certificate at the next connection. Carbonio's own CA is the worst case: it signs the certificates of the directory, the mailboxes and the MTAs of all nodes, " +
 		"and when it expires, all of them stop trusting each other at once. zmcertmgr does not look at it, nor at those of domains.",
