@@ -107,11 +107,11 @@ func describeExt4Errors(host checks.Host, mounts []activeMount, sysDir string, c
 // node if there is no such problem.
 func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []filesystemResult) []checks.Finding {
 	var findings []checks.Finding
-	var unreadable []string
+	var dead []string
 	for _, filesystem := range filesystems {
-		if usage, _ := filesystem.Data(); usage.HasIOError {
-			findings = append(findings, judgeIOError(filesystem))
-			unreadable = append(unreadable, filesystem.Target.Name)
+		if finding, isDead := judgeDeadFilesystem(filesystem, filesystems); isDead {
+			findings = append(findings, finding)
+			dead = append(dead, filesystem.Target.Name)
 		}
 	}
 
@@ -122,7 +122,7 @@ func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []fi
 	}
 
 	for _, filesystem := range data.Filesystems {
-		if !slices.Contains(unreadable, filesystem.Point) {
+		if !slices.Contains(dead, filesystem.Point) {
 			findings = append(findings, judgeExt4Errors(result, filesystem))
 		}
 	}
@@ -141,14 +141,40 @@ func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []fi
 	return []checks.Finding{diskErrorsCheck.Pass(result, node, "no errors are recorded, and no array lacks a disk")}
 }
 
-func judgeIOError(filesystem filesystemResult) checks.Finding {
+// judgeDeadFilesystem returns a failure, and true, if one of a node's file systems cannot be read, or holds a data store
+// and cannot be written.
+func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemResult) (checks.Finding, bool) {
 	point := filesystem.Target.Name
-	remedy := checks.Fixf("Find the failed disk or server in the kernel's log.").RunHere(kernelErrorsCommand).Repeatable().
-		Then(checks.Fixf("Once it works again, stop what uses %s, unmount it and mount it again. "+
-			"Copy the disk before any repair, which may discard files.", point))
+	stores := storesOn(filesystem, filesystems)
+	usage, _ := filesystem.Data()
 
-	return diskErrorsCheck.Fail(filesystem, point, "%s cannot be read: its file system answers with an I/O error", point).
-		WithRemedy(remedy)
+	var finding checks.Finding
+	switch {
+	case usage.HasIOError:
+		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system returns an I/O error", point)
+	case usage.IsHung:
+		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system does not respond", point)
+	case usage.IsReadOnly && filesystem.Target.Ask.MustBeWritable:
+		finding = diskErrorsCheck.Fail(filesystem, point, "%s holds a service's data, but its file system is read-only", point)
+		if isWithin(zextrasDir, point) {
+			finding = finding.CausedBy(optMountOptionsCheck.Ref(optDir), optMountOptionsCheck.Ref(zextrasDir))
+		}
+	default:
+		return checks.Finding{}, false
+	}
+
+	// A file system cannot be reached if it is mounted below an unreadable one.
+	for _, parent := range filesystems {
+		parentUsage, _ := parent.Data()
+		if parentUsage.isUnreadable() && parent.Target.Name != point && isWithin(point, parent.Target.Name) {
+			finding = finding.CausedBy(diskErrorsCheck.Ref(parent.Target.Name))
+		}
+	}
+
+	remedy := checks.Fixf("Look for a failed disk or file server in the kernel log.").RunHere(kernelErrorsCommand).Repeatable().
+		Then(checks.Fixf("When it works again, stop the services that use %s, then unmount and mount it. "+
+			"Copy the disk before any repair, because a repair may discard files.", point))
+	return finding.WithRemedy(remedy).WithAliases(dataDiskRefs(stores, filesystem.Vantage)...), true
 }
 
 func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {

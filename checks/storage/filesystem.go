@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
@@ -18,6 +20,11 @@ import (
 type filesystemParams struct {
 	// Device is the device number, such as "8:17".
 	Device string `json:"device"`
+	// Stores lists the data stores on the file system. It is nil only in observations of 0.3.0 and earlier.
+	Stores []checks.DataStore `json:"stores,omitzero"`
+	// MustBeWritable is set if the file system holds a data directory itself. One that is only mounted below such a
+	// directory may be a read-only snapshot or archive.
+	MustBeWritable bool `json:"must_be_writable,omitempty"`
 }
 
 // filesystemData describes how full a file system is and how much it could grow.
@@ -29,9 +36,30 @@ type filesystemData struct {
 	SpareBytes uint64 `json:"spare,omitempty"`
 	// HasIOError is set if the file system answers with an I/O error. Its usage is then not recorded.
 	HasIOError bool `json:"io_error,omitempty"`
+	// IsHung is set if the file system did not respond. Its usage is then not recorded.
+	IsHung bool `json:"hung,omitempty"`
+	// IsReadOnly is set if the file system itself is read-only, and not only this process's mount of it.
+	IsReadOnly bool `json:"read_only,omitempty"`
 }
 
+// isUnreadable reports whether the file system hangs or returns an I/O error.
+func (d filesystemData) isUnreadable() bool { return d.HasIOError || d.IsHung }
+
 type filesystemResult = checks.ProbeResult[filesystemParams, filesystemData]
+
+// filesystemTimeout is longer than the time after which [checks.Machine.Usage] reports a mount as hung.
+const filesystemTimeout = 10 * time.Second
+
+// deadFilesystemErrors are the errors of a file system that has lost its disk, its server or its FUSE program.
+var deadFilesystemErrors = []error{syscall.EIO, syscall.ENOTCONN, syscall.ESTALE, syscall.EHOSTDOWN}
+
+// storesOn returns the data stores on one of a node's file systems.
+func storesOn(result filesystemResult, filesystems []filesystemResult) []checks.DataStore {
+	if stores := result.Target.Ask.Stores; stores != nil {
+		return stores
+	}
+	return inferStores(result.Target.Name, filesystems)
+}
 
 // monitoredDirectories returns the directories whose file systems matter for the node's components.
 func monitoredDirectories(node platform.Node) []string {
@@ -48,28 +76,41 @@ func monitoredDirectories(node platform.Node) []string {
 }
 
 // filesystemTargets returns the file systems to probe, each only once: those that hold one of the node's
-// monitoredDirectories, and those that are mounted below /opt.
+// monitoredDirectories or the data of a store, and those that are mounted below /opt.
 // Each file system is probed separately, so that a hanging network mount does not affect the results for the others.
 func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[filesystemParams], error) {
-	mounts, err := readMounts(host)
+	mounts, err := readVisibleMounts(host)
 	if err != nil {
-		return nil, fmt.Errorf("the mounts cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot read the mount table: %w", err)
 	}
 	node := scope.Node(scope.Self().Node)
+	storesByDevice, mustBeWritable := findStoresByDevice(host, mounts)
 
 	var targets []checks.Target[filesystemParams]
 	addTarget := func(mount activeMount) {
 		isListed := slices.ContainsFunc(targets, func(target checks.Target[filesystemParams]) bool {
 			return target.Ask.Device == mount.Device || target.Name == mount.Point
 		})
-		if !isListed && !mount.isFreeSpaceMeaningless() && len(targets) < maxFilesystems {
-			params := filesystemParams{mount.Device}
+		stores := storesByDevice[mount.Device]
+		canFillUp := !mount.isFreeSpaceMeaningless() || mount.isInMemory() && len(stores) > 0
+
+		if !isListed && canFillUp && len(targets) < maxFilesystems {
+			params := filesystemParams{
+				Device:         mount.Device,
+				Stores:         append([]checks.DataStore{}, stores...),
+				MustBeWritable: mustBeWritable[mount.Device],
+			}
 			targets = append(targets, checks.Target[filesystemParams]{Name: mount.Point, Node: node.Name, Ask: params})
 		}
 	}
 
 	for _, dir := range monitoredDirectories(node) {
 		if mount, ok := findMount(mounts, resolveLinks(host, dir)); ok {
+			addTarget(mount)
+		}
+	}
+	for _, mount := range mounts {
+		if len(storesByDevice[mount.Device]) > 0 {
 			addTarget(mount)
 		}
 	}
@@ -86,22 +127,52 @@ func observeFilesystem(
 ) (filesystemData, error) {
 	usage, err := host.Machine.Usage(ctx, target.Name)
 	if err == nil {
-		// An XFS that has shut down still answers statfs, but not stat. If stat hangs, the runner abandons this probe at
-		// its deadline. It is not called after a statfs that hung, so a dead mount ties up only one thread.
-		_, statErr := fs.Stat(host.Files, cmp.Or(strings.TrimPrefix(target.Name, "/"), "."))
-		if errors.Is(statErr, syscall.EIO) {
-			err = statErr
+		// An XFS that has shut down still responds to statfs, so the directory is read too. Other errors are no fault of
+		// the file system: the directory may be closed to this user.
+		if readErr := readOneEntry(host, target.Name); isDeadFilesystemError(readErr) {
+			err = readErr
 		}
 	}
 
 	switch {
-	case errors.Is(err, syscall.EIO):
+	case isDeadFilesystemError(err):
 		return filesystemData{HasIOError: true}, nil
+	case errors.Is(err, syscall.ETIMEDOUT):
+		return filesystemData{IsHung: true}, nil
 	case err != nil:
 		return filesystemData{}, err
 	}
 
-	data := filesystemData{Usage: usage}
+	// The error is ignored, because the mount table could be read when the targets were listed.
+	mounts, _ := readMounts(host)
+	mount, _ := findMount(mounts, target.Name)
+
+	data := filesystemData{Usage: usage, IsReadOnly: mount.isFilesystemReadOnly}
 	data.LogicalVolume, data.SpareBytes = findSpareLVMSpace(host, target.Ask.Device)
 	return data, nil
+}
+
+func isDeadFilesystemError(err error) bool {
+	return slices.ContainsFunc(deadFilesystemErrors, func(dead error) bool { return errors.Is(err, dead) })
+}
+
+// readOneEntry calls stat on a directory and reads one of its entries.
+func readOneEntry(host checks.Host, dir string) error {
+	name := cmp.Or(strings.TrimPrefix(dir, "/"), ".")
+	if info, err := fs.Stat(host.Files, name); err != nil || !info.IsDir() {
+		return err
+	}
+
+	file, err := host.Files.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+
+	if directory, ok := file.(fs.ReadDirFile); ok {
+		if _, err := directory.ReadDir(1); !errors.Is(err, io.EOF) {
+			return err
+		}
+	}
+	return nil
 }

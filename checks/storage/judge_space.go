@@ -26,7 +26,7 @@ const (
 )
 
 // judgeUsage returns two findings for a file system: one on its free space and one on its free inodes.
-func judgeUsage(scope checks.Scope, result filesystemResult) []checks.Finding {
+func judgeUsage(scope checks.Scope, result filesystemResult, stores []checks.DataStore) []checks.Finding {
 	point := result.Target.Name
 
 	usage, hasData := result.Data()
@@ -36,31 +36,44 @@ func judgeUsage(scope checks.Scope, result filesystemResult) []checks.Finding {
 			freeInodesCheck.UnknownFromProbe(result, point),
 		}
 	}
-	if usage.HasIOError {
-		const unreadable = "%s answers with an I/O error"
+	if usage.isUnreadable() {
+		const unreadable = "%s cannot be read"
 		return []checks.Finding{
 			freeSpaceCheck.Unknown(result, point, unreadable, point).CausedBy(diskErrorsCheck.Ref(point)),
 			freeInodesCheck.Unknown(result, point, unreadable, point).CausedBy(diskErrorsCheck.Ref(point)),
 		}
 	}
 	if usage.Total == 0 {
-		const noSize = "%s has no size of its own"
+		const noSize = "%s does not report a size"
 		return []checks.Finding{
 			freeSpaceCheck.Skip(result, point, noSize, point),
 			freeInodesCheck.Skip(result, point, noSize, point),
 		}
 	}
 
-	return []checks.Finding{judgeFreeSpace(scope, result, usage), judgeFreeInodes(scope, result, usage)}
+	return []checks.Finding{judgeFreeSpace(scope, result, usage, stores), judgeFreeInodes(scope, result, usage, stores)}
 }
 
-func judgeFreeSpace(scope checks.Scope, result filesystemResult, usage filesystemData) checks.Finding {
+// judgeFreeSpace returns the finding on a file system's free space. A file system fails before it is completely full.
+// It explains a store's failures only once that store cannot write, so that it does not hide an unrelated fault.
+func judgeFreeSpace(
+	scope checks.Scope, result filesystemResult, usage filesystemData, stores []checks.DataStore,
+) checks.Finding {
+	starved := xslices.Filter(stores, func(store checks.DataStore) bool { return usage.Free < minWritableBytes(store) })
+
+	// A small data disk is not full merely because it is small. /boot needs room for a kernel, whatever its size.
+	limit := uint64(minFreeBytes)
+	if result.Target.Name != bootDir {
+		limit = min(limit, usage.Total/10)
+	}
+
 	finding := judgeSpaceOrInodes(result, spaceOrInodeUsage{
 		check:          freeSpaceCheck,
 		name:           "space",
 		freePercent:    toPercent(usage.Free, usage.Total),
 		minFreePercent: spaceFreeSetting.Value(scope),
-		isExhausted:    usage.Free < minFreeBytes,
+		isExhausted:    usage.Free < limit || len(starved) > 0,
+		starvedStores:  starved,
 		summary:        checks.Textf("%s of %s free", formatBytes(usage.Free), formatBytes(usage.Total)),
 		listLargest:    shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", result.Target.Name),
 	})
@@ -73,10 +86,12 @@ func judgeFreeSpace(scope checks.Scope, result filesystemResult, usage filesyste
 		WithMeasurement(freeBytesMetric, float64(usage.Free))
 }
 
-func judgeFreeInodes(scope checks.Scope, result filesystemResult, usage filesystemData) checks.Finding {
+func judgeFreeInodes(
+	scope checks.Scope, result filesystemResult, usage filesystemData, stores []checks.DataStore,
+) checks.Finding {
 	if usage.Inodes == 0 {
 		point := result.Target.Name
-		return freeInodesCheck.Skip(result, point, "the file system of %s creates inodes as it needs them", point)
+		return freeInodesCheck.Skip(result, point, "%s has no fixed number of inodes", point)
 	}
 
 	return judgeSpaceOrInodes(result, spaceOrInodeUsage{
@@ -85,6 +100,7 @@ func judgeFreeInodes(scope checks.Scope, result filesystemResult, usage filesyst
 		freePercent:    toPercent(usage.InodesFree, usage.Inodes),
 		minFreePercent: inodesFreeSetting.Value(scope),
 		isExhausted:    usage.InodesFree == 0,
+		starvedStores:  stores,
 		summary:        checks.Textf("%d of %d inodes free", usage.InodesFree, usage.Inodes),
 		listLargest:    shell.Commandf("du -x --inodes --max-depth=3 %s | sort -n | tail -20", result.Target.Name),
 	})
@@ -98,6 +114,8 @@ type spaceOrInodeUsage struct {
 	minFreePercent float64
 	isExhausted    bool
 	summary        checks.Text
+	// starvedStores are the data stores that cannot write if the resource is exhausted.
+	starvedStores []checks.DataStore
 	// listLargest is the command that lists the directories which use the most.
 	listLargest shell.Command
 }
@@ -110,16 +128,17 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	var finding checks.Finding
 	switch {
 	case resource.isExhausted:
-		finding = resource.check.Fail(result, point, "%s is out of %s", point, resource.name)
+		finding = resource.check.Fail(result, point, "%s is out of %s, with %s", point, resource.name, summary).
+			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
 	case resource.freePercent < resource.minFreePercent:
-		finding = resource.check.Warn(result, point, "%s is running out of %s", point, resource.name)
+		finding = resource.check.Warn(result, point, "%s is low on %s, with %s", point, resource.name, summary)
 	default:
 		return resource.check.Pass(result, point, "%s has %s", point, summary)
 	}
 
 	usage, _ := result.Data()
 	remedy := usage.growRemedy().Then(
-		checks.Fixf("Find out what uses the %s of %s.", resource.name, point).RunHere("%s", resource.listLargest).Repeatable())
+		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).RunHere("%s", resource.listLargest).Repeatable())
 	return finding.
 		Got("%s%s", summary, usage.spareSpaceNote()).
 		Want("%g %% free", resource.minFreePercent).
@@ -183,7 +202,7 @@ func (l mountLayout) judgeTotalSize(
 	)
 	for _, result := range filesystems {
 		usage, hasData := result.Data()
-		if !hasData || usage.HasIOError {
+		if !hasData || usage.isUnreadable() {
 			unmeasuredNames = append(unmeasuredNames, result.Target.Name)
 			continue
 		}

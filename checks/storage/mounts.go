@@ -22,6 +22,10 @@ type activeMount struct {
 	Source string `json:"source"`
 	// Options lists the mount's own options, followed by those of the file system.
 	Options []string `json:"options"`
+
+	// isFilesystemReadOnly is set if no mount of the file system can write. The option "ro" alone does not show that,
+	// because a service's sandbox has read-only mounts of writable file systems.
+	isFilesystemReadOnly bool
 }
 
 // String returns the mount in the format that mount(8) prints.
@@ -62,9 +66,27 @@ func readMounts(host checks.Host) ([]activeMount, error) {
 
 	mounts := parseMountinfo(mountinfo)
 	if _, ok := findMount(mounts, "/"); !ok {
-		return nil, errors.New("/proc/self/mountinfo shows no mount of /")
+		return nil, errors.New("/proc/self/mountinfo does not list the root file system")
 	}
 	return mounts, nil
+}
+
+// readVisibleMounts is like readMounts, but omits each mount that is hidden by a later one on the same mount point.
+func readVisibleMounts(host checks.Host) ([]activeMount, error) {
+	mounts, err := readMounts(host)
+
+	topmost := map[string]int{}
+	for i, mount := range mounts {
+		topmost[mount.Point] = i
+	}
+
+	var visible []activeMount
+	for i, mount := range mounts {
+		if topmost[mount.Point] == i {
+			visible = append(visible, mount)
+		}
+	}
+	return visible, err
 }
 
 // parseMountinfo returns the mounts in lines of the format proc_pid_mountinfo(5):
@@ -81,10 +103,11 @@ func parseMountinfo(mountinfo string) []activeMount {
 		}
 
 		fsType := filesystemFields[0]
-		options := strings.Split(mountFields[5], ",")
+		var filesystemOptions []string
 		if len(filesystemFields) > 2 {
-			options = append(options, strings.Split(filesystemFields[2], ",")...)
+			filesystemOptions = strings.Split(filesystemFields[2], ",")
 		}
+		options := append(strings.Split(mountFields[5], ","), filesystemOptions...)
 
 		mounts = append(mounts, activeMount{
 			Device:  mountFields[2],
@@ -93,6 +116,9 @@ func parseMountinfo(mountinfo string) []activeMount {
 			Type:    fsType,
 			Source:  platform.RedactMountSource(unescapeOctal(filesystemFields[1])),
 			Options: redactOptionValues(fsType, dedupeOptions(options)),
+
+			// Newer kernels show "emergency_ro" for an ext4 that they have made read-only after an error.
+			isFilesystemReadOnly: slices.Contains(filesystemOptions, "ro") || slices.Contains(filesystemOptions, "emergency_ro"),
 		})
 	}
 	return mounts

@@ -524,7 +524,7 @@ func TestObserveLayoutErrors(t *testing.T) {
 	for _, text := range []string{"", "garbage\n", "137 30 252:17 / /opt rw - ext4 /dev/vdb1 rw\n"} {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/self/mountinfo": text})}
 		_, err := observeLayout(t.Context(), host)
-		require.ErrorContains(t, err, "no mount of /")
+		require.ErrorContains(t, err, "does not list the root file system")
 	}
 }
 

@@ -5,6 +5,7 @@
 //   - mountLayoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
 //     judge_mount.go and judge_options.go compare the two, and remedy.go repairs a difference with actions.go.
 //   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go, and whether it can be read.
+//     data_directories.go finds the file systems that hold the data of PostgreSQL, LDAP and the other stores.
 //   - tmpProbe (tmp.go) records whether /tmp allows programs to run.
 //   - diskErrorsProbe (disk_errors.go) records the errors of ext4 and the state of RAID arrays.
 //
@@ -53,7 +54,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	filesystemsByNode := map[string][]filesystemResult{}
 	for result := range filesystemProbe.Results(observations) {
 		filesystemsByNode[result.Vantage] = append(filesystemsByNode[result.Vantage], result)
-		findings = append(findings, judgeUsage(scope, result)...)
+	}
+	for result := range filesystemProbe.Results(observations) {
+		findings = append(findings, judgeUsage(scope, result, storesOn(result, filesystemsByNode[result.Vantage]))...)
 	}
 
 	for result := range mountLayoutProbe.Results(observations) {
@@ -109,6 +112,7 @@ var (
 
 	filesystemProbe = &checks.Probe[filesystemParams, filesystemData]{
 		Kind:    "filesystem",
+		Timeout: filesystemTimeout,
 		Targets: filesystemTargets,
 		Observe: observeFilesystem,
 	}

@@ -41,6 +41,8 @@ func TestParseMounts(t *testing.T) {
 			Type:    "fuse.sshfs",
 			Source:  "a b",
 			Options: []string{"ro", "noatime", "user_id=[redacted]"},
+
+			isFilesystemReadOnly: true,
 		},
 		{Device: "0:1", Root: "/", Point: "/", Type: "tmpfs", Source: "tmpfs", Options: []string{"rw"}},
 	}, got)

@@ -1,0 +1,57 @@
+package storage
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+)
+
+func TestFilesystemsOfDataStores(t *testing.T) {
+	files := checkstest.FakeFiles(map[string]string{
+		"proc/self/mountinfo": `30 1 8:1 / / rw - ext4 /dev/sda1 rw
+31 30 8:2 / /var/lib/postgresql/16/main rw - ext4 /dev/sda2 rw
+32 30 8:3 / /srv/wal rw - ext4 /dev/sda3 rw
+33 30 8:4 / /srv/tables rw - xfs /dev/sda4 rw
+34 30 8:5 / /var/lib/postgresql/snapshot ro - ext4 /dev/sda5 ro
+35 30 8:6 / /var/lib/queue rw - ext4 /dev/sda6 rw
+36 30 8:7 / /srv/kafka rw - ext4 /dev/sda7 rw
+37 30 0:40 / /var/lib/service-discover rw - autofs systemd-1 rw
+38 37 0:41 / /var/lib/service-discover rw - tmpfs tmpfs rw
+39 30 8:8 / /var/lib/docker rw - ext4 /dev/sda8 rw
+`,
+		"var/lib/postgresql/16/main/base/1": "",
+		"srv/wal/pg/000001":                 "",
+		"srv/tables/PG_16":                  "",
+		"var/lib/queue/zookeeper/myid":      "1",
+		"opt/kafka/config/server.properties": "#log.dirs=/var/lib/docker\n" +
+			"log.dirs=/var/lib/queue/kafka/logs, /srv/kafka/logs\n",
+		"var/lib/queue/kafka/logs/meta.properties": "",
+		"srv/kafka/logs/meta.properties":           "",
+		"var/lib/service-discover/data/node-id":    "",
+	})
+	files["var/lib/postgresql/16/main/pg_wal"] = symlinkTo("../../../../../srv/wal/pg")
+	files["var/lib/postgresql/16/main/pg_tblspc/16384"] = symlinkTo("../../../../../../srv/tables")
+
+	targets, err := filesystemTargets(singleNodeScope(), checks.Host{Files: files})
+	require.NoError(t, err)
+
+	got := map[string]filesystemParams{}
+	for _, target := range targets {
+		got[target.Name] = target.Ask
+	}
+
+	postgres := []checks.DataStore{checks.PostgresData}
+	require.Equal(t, map[string]filesystemParams{
+		"/":                            {"8:1", []checks.DataStore{}, false},
+		"/var/lib/postgresql/16/main":  {"8:2", postgres, true},
+		"/srv/wal":                     {"8:3", postgres, true},
+		"/srv/tables":                  {"8:4", postgres, true},
+		"/var/lib/postgresql/snapshot": {"8:5", postgres, false},
+		"/var/lib/queue":               {"8:6", []checks.DataStore{checks.KafkaData, checks.ZooKeeperData}, true},
+		"/srv/kafka":                   {"8:7", []checks.DataStore{checks.KafkaData}, true},
+		"/var/lib/service-discover":    {"0:41", []checks.DataStore{checks.ConsulData}, true},
+	}, got)
+}
