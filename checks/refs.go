@@ -78,6 +78,7 @@ const (
 	AdvancedModulesID     = "advanced.modules"
 	BackupModuleID        = "backup.module"
 	ReplicaServiceID      = "replica.service"
+	RepositoryDownloadID  = "repository.download"
 	ResilienceOrderID     = "resilience.order"
 )
 
@@ -172,6 +173,14 @@ func BackupModuleRef(node string) FindingRef { return FindingRef{BackupModuleID,
 
 // ReplicationServiceRef returns a reference to the finding that a mailstore's replication service runs.
 func ReplicationServiceRef(node string) FindingRef { return FindingRef{ReplicaServiceID, node} }
+
+// OutboundRef returns a reference to the finding that the node reaches an outside service, given as "host:port".
+func OutboundRef(address string) FindingRef { return FindingRef{NetworkOutboundID, address} }
+
+// PackageProxyRef returns a reference to the group finding that the proxy of the node's package manager does not work.
+func PackageProxyRef(node string) FindingRef {
+	return FindingRef{RepositoryDownloadID, ServiceTarget("proxy", node)}
+}
 
 // OutboundSMTPRef returns a reference to the finding that the node reaches port 25 on the Internet.
 func OutboundSMTPRef() FindingRef {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -18,7 +19,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range nsswitchProbe.Results(observations) {
 		order, _ := result.Data()
 		finding := judgeLookupOrder(result, scope.Topology.MailDomain())
-		redirectTasks(finding.Remedy, nsswitchPath, order.LinkTarget)
+		fix.RedirectTasks(finding.Remedy, nsswitchPath, order.LinkTarget)
 		tally.Add(finding)
 	}
 
@@ -36,7 +37,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for _, file := range fleet.files {
 		findings := append(file.judgeSingleFileChecks(), file.judgeNodes(tally, addressless, unlisted)...)
 		for _, finding := range findings {
-			redirectTasks(finding.Remedy, hostsPath, file.LinkTarget)
+			fix.RedirectTasks(finding.Remedy, hostsPath, file.LinkTarget)
 		}
 		tally.Add(appendStepsToRemedies(findings, fleet.persistRemedies[file.Vantage])...)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform/text"
 )
 
@@ -69,7 +70,7 @@ func observeNsswitch(_ context.Context, host checks.Host, target checks.Target[c
 	}
 
 	order := parseNsswitch(content)
-	order.LinkTarget = readLinkTarget(host, target.Name)
+	order.LinkTarget = fix.ReadLinkTarget(host, target.Name)
 	order.Flaw, _ = text.FindMisreading(content, func(content string) any { return parseNsswitch(content) })
 
 	// Test whether systemd is running, as sd_booted(3) does.

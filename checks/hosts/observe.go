@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/platform/text"
 )
 
@@ -38,7 +39,7 @@ func observeHostsFile(
 	return hostsFileData{
 		Text:       stripComments(content),
 		Flaw:       findFileEncodingProblem(content),
-		LinkTarget: readLinkTarget(host, target.Name),
+		LinkTarget: fix.ReadLinkTarget(host, target.Name),
 	}, err
 }
 

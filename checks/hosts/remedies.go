@@ -256,7 +256,7 @@ func (fleet allHostsFiles) correctAllFilesRemedy(node platform.Node, actual []ne
 		}
 
 		steps := file.correctAddressRemedy(node, lines[0]).Then(fleet.persistRemedies[file.Vantage])
-		redirectTasks(steps, hostsPath, file.LinkTarget)
+		fix.RedirectTasks(steps, hostsPath, file.LinkTarget)
 
 		// Label every step of the remedy with the node whose file is wrong, even a step that is advice and not a
 		// command.

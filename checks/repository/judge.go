@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
@@ -44,7 +45,7 @@ func (n nodeSources) judgeNode() []checks.Finding {
 	}
 
 	nonEmptyFiles := xslices.Filter(n.carbonioFiles, func(file parsedFile) bool { return file.Text != "" })
-	return n.withLinkTargets(slices.Concat(
+	findings := slices.Concat(
 		judgeEachOrFallback(n.carbonioFiles, n.judgeFile, n.judgeMissingFile()),
 		judgeEachOrFallback(nonEmptyFiles, n.judgeSyntax, n.noCarbonioEntryFinding(syntaxCheck)),
 		n.judgeNonCarbonioFiles(),
@@ -53,7 +54,14 @@ func (n nodeSources) judgeNode() []checks.Finding {
 		judgeEachOrFallback(n.carbonioEntries, n.judgeChannel, n.noCarbonioEntryFinding(channelCheck)),
 		n.judgeKeys(),
 		[]checks.Finding{n.judgePGDG(), n.judgeMixedEntries()},
-	))
+	)
+
+	for _, finding := range findings {
+		for _, file := range n.Files {
+			fix.RedirectTasks(finding.Remedy, file.Path, file.LinkTarget)
+		}
+	}
+	return findings
 }
 
 // judgeEachOrFallback returns the finding for each item, or only fallback if there are no items.

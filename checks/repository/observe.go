@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/dnfconf"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -199,7 +200,7 @@ var (
 // isRelevant reports whether the file's name or content refers to Carbonio or PostgreSQL. isRelevant may also be true
 // for a file that could not be read, because that file's content is unknown.
 func readSourceFile(host checks.Host, filePath string) (file sourceFile, content string, isRelevant bool) {
-	file = sourceFile{Path: filePath, LinkTarget: readLinkTarget(host, filePath)}
+	file = sourceFile{Path: filePath, LinkTarget: fix.ReadLinkTarget(host, filePath)}
 	hasRelevantName := isNamedAfterCarbonio(filePath) || isNamedAfterPGDG(filePath)
 
 	content, err := host.ReadFile(filePath)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 )
 
 // A keyFile is a file that an entry names as its signing key, or a file of apt's system-wide keyring.
@@ -106,7 +107,7 @@ func keyFilePath(key string) string {
 }
 
 func readKeyFile(host checks.Host, keyPath string) keyFile {
-	key := keyFile{Path: keyPath, IsLink: readLinkTarget(host, keyPath) != "", ClosedDir: findInaccessibleDir(host, keyPath)}
+	key := keyFile{Path: keyPath, IsLink: fix.ReadLinkTarget(host, keyPath) != "", ClosedDir: findInaccessibleDir(host, keyPath)}
 
 	info, err := fs.Stat(host.Files, keyPath[1:])
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,4 +1,4 @@
-package hosts
+package fix
 
 // This file makes the playbook's tasks edit the target of a symbolic link. Ansible's modules follow a link themselves,
 // but their backup of it fails on ext4 with "chattr failed" (seen with ansible-core 2.14).
@@ -12,8 +12,9 @@ import (
 	"carbonio-check/checks/shell"
 )
 
-// readLinkTarget returns the absolute path of the file that a symbolic link leads to, or "" if name is no link.
-func readLinkTarget(host checks.Host, name string) string {
+// ReadLinkTarget returns the absolute path of the file that a symbolic link leads to, or "" if name is no link.
+// A probe records it for [RedirectTasks].
+func ReadLinkTarget(host checks.Host, name string) string {
 	const maxLinks = 8
 
 	target := ""
@@ -31,9 +32,9 @@ func readLinkTarget(host checks.Host, name string) string {
 	return target
 }
 
-// redirectTasks makes the remedy's tasks that edit link edit target instead. It changes the tasks in place, and does
+// RedirectTasks makes the remedy's tasks that edit link edit target instead. It changes the tasks in place, and does
 // nothing if target is empty.
-func redirectTasks(remedy checks.Remedy, link, target string) {
+func RedirectTasks(remedy checks.Remedy, link, target string) {
 	if !path.IsAbs(target) || !shell.IsPlain(target) {
 		return
 	}
@@ -43,8 +44,10 @@ func redirectTasks(remedy checks.Remedy, link, target string) {
 			continue
 		}
 		for _, task := range step.Automation.Tasks {
-			if task.Args["path"] == checks.TaskText(link) {
-				task.Args["path"] = checks.TaskText(target)
+			for _, argument := range []string{"path", "dest"} {
+				if task.Args[argument] == checks.TaskText(link) {
+					task.Args[argument] = checks.TaskText(target)
+				}
 			}
 		}
 	}
