@@ -52,6 +52,9 @@ type Finding struct {
 	Aliases []FindingRef
 	// Sums is set if the finding is a group, which summarises several related findings; see [Finding.AsGroup].
 	Sums bool
+	// StandsOnUnknowns is set on a group that is reported even if all its members are unknown, because the group has
+	// its own evidence of the fault.
+	StandsOnUnknowns bool
 	// Whole refers to the group finding that summarises this finding and related ones; see [Finding.InGroup].
 	Whole FindingRef
 	// Stopped is set if the finding reports that a needed service has stopped working; see [Finding.AsOutage].

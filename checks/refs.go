@@ -117,6 +117,13 @@ func PublicNameRef(name string) FindingRef { return FindingRef{DNSPublicID, name
 // ResolversRef returns a reference to the finding that the node has a working DNS resolver.
 func ResolversRef(node string) FindingRef { return FindingRef{DNSResolversID, node} }
 
+// ExternalNamesRef returns a reference to the group that reports that the node's resolvers fail for all external names.
+// The group is reported only if a finding joins it, which shows that the node needs such names. Other findings name
+// [ResolversRef] as their cause, which is an alias of the group.
+func ExternalNamesRef(node string) FindingRef {
+	return FindingRef{DNSResolversID, ServiceTarget("external names", node)}
+}
+
 // SupportedOSRef returns a reference to the finding that the node's operating system is supported.
 func SupportedOSRef(node string) FindingRef { return FindingRef{SystemOSID, node} }
 

@@ -144,14 +144,18 @@ func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]
 }
 
 // attributeMembersToGroup makes a group finding, which summarises related findings, the cause of its members. The
-// members are the candidates that have no other root cause. If no member has the same status as the group, the function
-// changes nothing and returns false.
+// members are the candidates that have no other root cause. If no member has the same status as the group, or is an
+// unknown that the group stands on, the function changes nothing and returns false.
 func (g causeGraph) attributeMembersToGroup(group int, candidates []int, rootCauses map[int]int) bool {
 	members := slices.DeleteFunc(candidates, func(i int) bool {
 		_, hasCause := rootCauses[i]
 		return hasCause
 	})
-	if !slices.ContainsFunc(members, func(i int) bool { return g.findings[i].Status == g.findings[group].Status }) {
+	justifiesGroup := func(i int) bool {
+		status := g.findings[i].Status
+		return status == g.findings[group].Status || status == checks.Unknown && g.findings[group].StandsOnUnknowns
+	}
+	if !slices.ContainsFunc(members, justifiesGroup) {
 		return false
 	}
 
