@@ -64,7 +64,7 @@ func TestObserveStranger(t *testing.T) {
 	server := httptest.NewServer(consul)
 	defer server.Close()
 	_, err := observeListenerOwnedBy(t, t.Context(), server.Listener.Addr().String(), "nobody", configuredToken)
-	require.ErrorContains(t, err, "the user nobody listens on 127.0.0.1:8500, and not service-discover")
+	require.ErrorContains(t, err, "the user nobody listens on 127.0.0.1:8500 instead of service-discover")
 	require.Empty(t, consul.requests)
 }
 

@@ -129,7 +129,7 @@ func findLongestValidTrustPath(chain []*x509.Certificate, roots *x509.CertPool) 
 	}
 
 	if best == nil {
-		return nil, cmp.Or(verifyErr, errors.New("it was never valid"))
+		return nil, cmp.Or(verifyErr, errors.New("the certificate was never valid"))
 	}
 	return best, nil
 }
@@ -217,7 +217,7 @@ func (c Certificate) Fault(at time.Time) CertificateFault {
 func (c Certificate) DescribeFault(at time.Time, name string) string {
 	switch c.Fault(at) {
 	case NoCertificate:
-		return "is missing: the server presents none"
+		return "is missing because the server did not send one"
 	case Expired:
 		return "expired on " + c.Until.UTC().Format(time.DateOnly)
 	case NotYetValid:
@@ -225,7 +225,7 @@ func (c Certificate) DescribeFault(at time.Time, name string) string {
 	case UntrustedCA:
 		return "is not trusted: " + c.Untrusted
 	case NameMismatch:
-		return "is not for " + name
+		return "is not valid for " + name
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func (c Contact) ReachedHost() bool {
 func (c Contact) String() string {
 	switch c.State {
 	case Refused:
-		return "refuses connections: nothing listens on the port"
+		return "refuses connections because nothing listens on the port"
 	case NoResponse:
 		return "does not respond"
 	case Rejected:

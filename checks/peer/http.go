@@ -80,7 +80,7 @@ func (c *HTTPClient) Get(ctx context.Context, url string, header http.Header) (H
 	body, err := io.ReadAll(io.LimitReader(response.Body, c.Max+1))
 	switch {
 	case err != nil:
-		return HTTPResponse{}, fmt.Errorf("the response ends early: %w", err)
+		return HTTPResponse{}, fmt.Errorf("the response is incomplete: %w", err)
 	case int64(len(body)) > c.Max:
 		return HTTPResponse{}, fmt.Errorf("the response is larger than %d bytes", c.Max)
 	}
@@ -151,10 +151,10 @@ func checkJSONLimits(text []byte) error {
 		}
 
 		if depth > maxJSONDepth {
-			return fmt.Errorf("the response is nested deeper than %d", maxJSONDepth)
+			return fmt.Errorf("the response is nested deeper than %d levels", maxJSONDepth)
 		}
 		if values > maxJSONValues {
-			return fmt.Errorf("the response holds more than %d values", maxJSONValues)
+			return fmt.Errorf("the response contains more than %d values", maxJSONValues)
 		}
 	}
 	return nil

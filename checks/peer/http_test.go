@@ -73,7 +73,7 @@ func TestHTTPClientLimits(t *testing.T) {
 		"broken": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "10")
 			io.WriteString(w, "x")
-		}, "ends early"},
+		}, "is incomplete"},
 		"quoted": {func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `[{"b\"[[":"{{{"}]`) }, ""},
 		"redirect": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, "http://198.51.100.1/", http.StatusFound)

@@ -32,11 +32,11 @@ func (n processOwnerCheckingNetwork) Dial(ctx context.Context, network, address 
 	owner, err := n.ownerOf(conn)
 	if err != nil {
 		conn.Close()
-		return nil, fmt.Errorf("not asked: could not check what listens on %s: %w", address, err)
+		return nil, fmt.Errorf("the request was not sent because the owner of the listener on %s is unknown: %w", address, err)
 	}
 	if owner != "root" && owner != n.serviceUser {
 		conn.Close()
-		return nil, fmt.Errorf("not asked: the user %s listens on %s, and not %s", owner, address, n.serviceUser)
+		return nil, fmt.Errorf("the request was not sent because the user %s listens on %s instead of %s", owner, address, n.serviceUser)
 	}
 	return conn, nil
 }

@@ -21,8 +21,8 @@ func TestLocalServiceNetwork(t *testing.T) {
 	tests := map[string]string{
 		"root":             "",
 		"service-discover": "",
-		"nobody":           "not asked: the user nobody listens on " + address + ", and not service-discover",
-		"":                 "not asked: could not check what listens on",
+		"nobody":           "the request was not sent because the user nobody listens on " + address + " instead of service-discover",
+		"":                 "the request was not sent because the owner of the listener on",
 	}
 
 	for owner, wantErr := range tests {
