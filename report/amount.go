@@ -21,6 +21,8 @@ func FormatAmount(metric string, value float64) string {
 	switch {
 	case strings.HasSuffix(metric, "_bytes_per_second"):
 		return formatBytes(value) + "/s"
+	case strings.HasSuffix(metric, "_lag_bytes"): // PostgreSQL, and so our messages, count WAL in binary units.
+		return checks.FormatNumber(value/(1<<20), 3) + " MiB"
 	case strings.HasSuffix(metric, "_bytes"):
 		return formatBytes(value)
 	case strings.HasSuffix(metric, "_ratio"):

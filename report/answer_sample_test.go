@@ -15,7 +15,7 @@ func TestAnswerSampleIsShownOnceAndUnwrapped(t *testing.T) {
 		evidence[name] = text.String()
 	}
 
-	want := []detailRow{{label: "answer", text: "{}", isCommand: true}}
-	assert.Equal(t, want, gotAndWantRows(evidence))
+	want := []detailRow{{label: "answer", text: "{}", isVerbatim: true}}
+	assert.Equal(t, want, foundAndExpectedRows(evidence))
 	assert.Equal(t, want, allEvidenceRows(evidence))
 }

@@ -27,7 +27,7 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 	haveCommonNode := len(renames) > 0 ||
 		slices.ContainsFunc(nodesBefore, func(node string) bool { return slices.Contains(nodesAfter, node) })
 	if len(nodesBefore) > 0 && len(nodesAfter) > 0 && !haveCommonNode {
-		return false, fmt.Errorf("the reports are of different nodes, %s and %s: compare two of the same node",
+		return false, fmt.Errorf("cannot compare reports from different nodes (%s and %s)",
 			listWithAnd(nodesBefore, maxNodeNamesInError), listWithAnd(nodesAfter, maxNodeNamesInError))
 	}
 
@@ -48,11 +48,7 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 		return nil
 	}
 
-	detail := detailLevels[0]
-	if term.Verbose {
-		detail = verboseDetail
-	}
-	page := newTerminalPage(report, term, detail)
+	page := newTerminalPage(report, term)
 	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(comparedRunSuffix(since, report.Run)))
 
 	for _, kind := range []ChangeKind{ChangeNew, ChangeModified, ChangeSettled, ChangeReminder} {
@@ -105,7 +101,7 @@ func changesHeadline(report Report, changes []Change) string {
 	return nodes + ": " + strings.Join(counts, ", ")
 }
 
-// formatCountsBySection returns a suffix such as " (16 to fix, 10 warnings)", or "" if the results are all in one
+// formatCountsBySection returns a suffix such as " (16 problems, 10 warnings)", or "" if the results are all in one
 // section.
 func formatCountsBySection(results []Result) string {
 	var counts []string
@@ -117,10 +113,10 @@ func formatCountsBySection(results []Result) string {
 			continue
 		}
 
-		if section.status == checks.Warn {
-			counts = append(counts, english.Count(count, "warning"))
+		if noun, isCountable := strings.CutSuffix(strings.ToLower(section.title), "s"); isCountable {
+			counts = append(counts, english.Count(count, noun))
 		} else {
-			counts = append(counts, fmt.Sprintf("%d %s", count, strings.ToLower(section.title)))
+			counts = append(counts, fmt.Sprintf("%d %s", count, noun))
 		}
 	}
 
@@ -138,12 +134,12 @@ func comparedRunSuffix(since time.Time, run RunInfo) string {
 		suffix = "  since " + since.UTC().Format("2006-01-02 15:04 UTC")
 	}
 	if run.Interrupted {
-		suffix += ", interrupted: the rest was not checked"
+		suffix += ", interrupted before all checks had run"
 	}
 	return suffix
 }
 
-// drawCurrentProblems draws the changes of one kind with their evidence and fixes, in sections such as "NEW: TO FIX".
+// drawCurrentProblems draws the changes of one kind with their evidence and fixes, in sections such as "NEW: PROBLEMS".
 func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, results []Result) {
 	hasChanged := map[string]bool{}
 	for _, change := range changesOfKind(changes, kind) {
@@ -154,7 +150,7 @@ func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, re
 		entries := collapseResults(results, section.status, func(result Result) bool {
 			return hasChanged[result.Key()] && section.include(result)
 		})
-		p.drawSection(collapsedSection{string(kind) + ": " + section.title, section.status, entries})
+		p.drawSection(string(kind)+": "+section.title, section.status, entries)
 	}
 }
 
@@ -204,7 +200,7 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 	markSelfReportedProblems(results)
 
 	lines := mergeAcrossTargets(mergeAcrossNodes(results))
-	if !p.isVerbose() {
+	if !p.isVerbose {
 		lines = summarizeLocalFaults(lines)
 	}
 
@@ -216,7 +212,6 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 		p.WriteParagraph(indent, indent+4,
 			statusSymbol(symbolStatus),
 			boldSpan(" "+line.check),
-			resultCountSpan(len(line.results)),
 			plainSpan(prefix+p.lineText(line)),
 		)
 	}

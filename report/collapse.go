@@ -10,8 +10,8 @@ package report
 //  2. mergeAcrossTargets makes one line of those two, if they differ only in the target. That line lists both ports.
 //  3. groupLinesIntoEntries puts the lines that have the same check and remedy, or the same fault, into one entry.
 //
-// The reader then sees one heading, marked "×28", with one fix. The skips that the runner attributed to these
-// failures are not listed, but counted below the heading as "also blocks 9 checks".
+// The reader then sees one heading with one fix. The skips that the runner attributed to these failures are not
+// listed; the entry only names their checks.
 
 import (
 	"cmp"
@@ -36,7 +36,7 @@ type problemSection struct {
 // problemSections lists the sections in the order in which they are shown, the most serious first.
 var problemSections = []problemSection{
 	{"Stopped", checks.Fail, func(result Result) bool { return result.Stopped }},
-	{"To fix", checks.Fail, func(result Result) bool { return !result.Stopped && result.Waived == nil }},
+	{"Problems", checks.Fail, func(result Result) bool { return !result.Stopped && result.Waived == nil }},
 	{"Warnings", checks.Warn, Result.isNotWaived},
 	{"Unknown", checks.Unknown, Result.isNotWaived},
 }

@@ -96,6 +96,7 @@ func Compare(earlier []Known, current Report) []Change {
 		earlierByKey[problem.Key()] = problem
 	}
 	regrouped := findProblemsGroupedByNewerRelease(earlierByKey, current)
+	nodes := newNodeNameSet(current.AllNodeNames())
 
 	var changes []Change
 	isInCurrent := map[string]bool{}
@@ -104,7 +105,7 @@ func Compare(earlier []Known, current Report) []Change {
 
 		var change Change
 		if problem, wasKnown := earlierByKey[result.Key()]; wasKnown {
-			change = compareResults(problem.Result, result)
+			change = compareResults(problem.Result, result, nodes)
 		} else if result.IsProblem() {
 			change = Change{Kind: ChangeNew, Result: result}
 			if regrouped[result.ref()] == result.Status {
@@ -157,7 +158,7 @@ func findProblemsGroupedByNewerRelease(earlierByKey map[string]Known, current Re
 
 // compareResults returns the change from an earlier problem to the current result with the same key.
 // Its Kind is noChange if there is nothing to report.
-func compareResults(earlier, current Result) Change {
+func compareResults(earlier, current Result, nodes nodeNameSet) Change {
 	switch {
 	case current.Waived != nil:
 		return Change{Kind: ChangeWaived, Result: current}
@@ -169,17 +170,10 @@ func compareResults(earlier, current Result) Change {
 		return Change{Kind: ChangeFixed, Result: earlier}
 	case severityOf(current.Status) > severityOf(earlier.Status), current.Stopped && !earlier.Stopped:
 		return Change{Kind: ChangeNew, Result: current}
-	case current.Status != earlier.Status, current.hasChangedSince(earlier):
+	case current.Status != earlier.Status, current.hasChangedSince(earlier, nodes):
 		return Change{Kind: ChangeModified, Result: current}
 	}
 	return Change{}
-}
-
-// hasChangedSince reports whether the message or evidence differs from the earlier result, ignoring measured amounts,
-// so that a disk that keeps filling is still the same problem. It returns false if the earlier result has no
-// fingerprint.
-func (r Result) hasChangedSince(earlier Result) bool {
-	return earlier.Fingerprint != "" && r.Fingerprint != earlier.Fingerprint
 }
 
 type checkAndNodeKey struct{ check, vantage string }
@@ -287,7 +281,7 @@ func (x checkSummaryIndex) explainUnobservedNode(node string) (kind ChangeKind, 
 	if slices.ContainsFunc(x.report.Findings, isProblemOfNode) {
 		return noChange, ""
 	}
-	return ChangeUnchecked, node + " sent no observations"
+	return ChangeUnchecked, node + " sent no data"
 }
 
 // ExitCodeForChanges returns the exit code for a run in which only new problems count:

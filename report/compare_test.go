@@ -93,7 +93,7 @@ func TestCompare(t *testing.T) {
 		"a node that was not observed": {
 			before: findingList(withVantage("svc2", ping)),
 			after:  findingList(pass("network.ping", "mbox1.example.com")),
-			want:   "no longer checked: svc2.example.com sent no observations",
+			want:   "no longer checked: svc2.example.com sent no data",
 		},
 		"a node that is down": {
 			before: findingList(withVantage("svc2", ping)),
@@ -183,7 +183,7 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 		Width: terminal.DefaultWidth,
 	})
 	require.NoError(t, err)
-	assert.Contains(t, b.String(), "\n  ✓ network.ping  ×2  was: mbox1.example.com does not respond (from svc1")
+	assert.Contains(t, b.String(), "\n  ✓ network.ping  was: mbox1.example.com does not respond (from svc1")
 }
 
 // A lost node is a new problem, even if one path to it was already broken.

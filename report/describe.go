@@ -12,8 +12,15 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxNamesInList is how many targets or nodes a list names before it counts the rest.
-const maxNamesInList = 16
+const (
+	// maxNamesInList is how many targets or nodes a list names before it counts the rest.
+	maxNamesInList = 16
+	// maxPreviewItems limits the length of a list that is only a preview.
+	maxPreviewItems = 5
+	// maxItemsPerEntry limits the messages and the fixes of one problem. On a platform of hundreds of nodes, one fault
+	// can have a different message and fix on each of them.
+	maxItemsPerEntry = 50
+)
 
 // A describer turns problems and remedies into text, for all output formats that people read.
 type describer struct {
@@ -179,18 +186,18 @@ func listWithAnd(items []string, limit int) string {
 	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
-// describeBlockedChecks returns a text such as "also blocks 3 checks: 2 network.port, kafka.brokers".
-// The check with the most blocked results comes first.
-func (e *problemEntry) describeBlockedChecks() string {
+// describeBlockedChecks returns up to maxNames of the checks that could not run because of the problem, or "" if there
+// are none. The check with the most blocked results comes first.
+func (e *problemEntry) describeBlockedChecks(maxNames int) string {
+	if len(e.blockedChecks) == 0 {
+		return ""
+	}
+
 	byCount := slices.SortedStableFunc(slices.Values(e.blockedChecks), func(a, b blockedCheckCount) int {
 		return cmp.Compare(b.count, a.count)
 	})
-
-	parts := xslices.Map(byCount, func(blocked blockedCheckCount) string {
-		if blocked.count == 1 || len(byCount) == 1 {
-			return blocked.check
-		}
-		return fmt.Sprintf("%d %s", blocked.count, blocked.check)
-	})
-	return fmt.Sprintf("also blocks %s: %s", english.Count(e.blockedResultCount(), "check"), strings.Join(parts, ", "))
+	return listWithAnd(xslices.Map(byCount, func(blocked blockedCheckCount) string { return blocked.check }), maxNames)
 }
+
+// whyItMatters returns one sentence on the effect of the problem, or "" if there is none.
+func (e *problemEntry) whyItMatters() string { return e.lines[0].results[0].whyItMatters() }

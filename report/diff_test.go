@@ -50,7 +50,7 @@ func TestDiff(t *testing.T) {
 
 	elsewhere := scenario{run: newRun("svc2")}
 	_, err = WriteDiff(&output, newer, elsewhere.report(Options{}), terminal.Terminal{})
-	require.ErrorContains(t, err, "of different nodes, svc1.example.com and svc2.example.com")
+	require.ErrorContains(t, err, "different nodes (svc1.example.com and svc2.example.com)")
 }
 
 func TestAmount(t *testing.T) {
@@ -65,7 +65,8 @@ func TestAmount(t *testing.T) {
 		"93 %":     {"storage_free_ratio", 0.93},
 		"12.4 GB":  {"storage_free_bytes", 12.4e9},
 		"2.1 TB":   {"storage_free_bytes", 2.1e12},
-		"0 B":      {"postgres_lag_bytes", 0},
+		"0 B":      {"storage_free_bytes", 0},
+		"3072 MiB": {"postgres_lag_bytes", 3 << 30},
 		"104 MB/s": {"s3_read_bytes_per_second", 104e6},
 		"411":      {"directory_entries", 411},
 		"1200000":  {"directory_entries", 1.2e6},
@@ -124,5 +125,5 @@ func TestChangesOfTheFirstRun(t *testing.T) {
 	r := faultsScenario().report(Options{})
 	var b bytes.Buffer
 	require.NoError(t, WriteChanges(&b, r, time.Time{}, Compare(nil, r), terminal.Terminal{Width: terminal.DefaultWidth}))
-	assert.Contains(t, b.String(), "svc1.example.com: 23 new (20 to fix, 2 warnings, 1 unknown)  (first run)\n")
+	assert.Contains(t, b.String(), "svc1.example.com: 23 new (20 problems, 2 warnings, 1 unknown)  (first run)\n")
 }

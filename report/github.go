@@ -51,6 +51,9 @@ func (d describer) githubAnnotationArguments(entry *problemEntry) string {
 	if len(lines) > 1 {
 		message += fmt.Sprintf("\nand %d more", len(lines)-1)
 	}
+	if why := entry.whyItMatters(); why != "" {
+		message += "\nwhy: " + why
+	}
 	if fix := d.formatRemedies(entry.results()); !entry.isConsequence() && fix != "" {
 		message += "\nfix:\n" + fix
 	}
@@ -63,7 +66,7 @@ func (d describer) githubAnnotationArguments(entry *problemEntry) string {
 func joinGitHubAnnotations(annotations []string, command string) string {
 	if len(annotations) > maxGitHubAnnotationsPerLevel {
 		const kept = maxGitHubAnnotationsPerLevel - 1
-		rest := fmt.Sprintf("%s title=carbonio-check::and %d more: the log has all", command, len(annotations)-kept)
+		rest := fmt.Sprintf("%s title=carbonio-check::and %d more; see the log", command, len(annotations)-kept)
 		annotations = append(annotations[:kept:kept], rest)
 	}
 	return strings.Join(append(annotations, ""), "\n")

@@ -10,12 +10,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-const (
-	// maxPreviewItems limits the length of a list that is only a preview. The page shows all of the items elsewhere.
-	maxPreviewItems = 5
-	// maxFindingsPerEntry limits the findings listed under one entry, because a page of many megabytes opens slowly.
-	maxFindingsPerEntry = 500
-)
+// maxFindingsPerEntry limits the findings listed under one entry, because a page of many megabytes opens slowly.
+const maxFindingsPerEntry = 500
 
 // An htmlEntry is a problemEntry prepared for the template "entry".
 type htmlEntry struct {
@@ -27,6 +23,7 @@ type htmlEntry struct {
 	Heading       string
 	Check         string // the check's ID; empty if the entry covers several checks
 	VantageSuffix string // names the nodes that reported the problem
+	Why           string // one sentence on why the problem matters
 	BlockedChecks string // describes the checks that the problem blocks
 	Lines         []htmlListItem
 	Evidence      []htmlEvidence // the evidence that all findings of the entry share
@@ -75,20 +72,22 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 	sharedEvidence := entry.sharedEvidence()
 
 	prepared := &htmlEntry{
-		Status:   status,
-		IsOpen:   status == checks.Fail || p.Summary.Fail == 0,
-		Heading:  p.messageWithTargets(first, maxPreviewItems),
-		Check:    first.check,
-		Evidence: newHTMLEvidence(sharedEvidence),
-		Sources:  results[0].Sources,
-		entry:    entry,
+		Status:        status,
+		IsOpen:        status == checks.Fail || p.Summary.Fail == 0,
+		Heading:       p.messageWithTargets(first, maxPreviewItems),
+		Check:         first.check,
+		Evidence:      newHTMLEvidence(sharedEvidence),
+		Why:           entry.whyItMatters(),
+		BlockedChecks: entry.describeBlockedChecks(maxNamesInList),
+		Sources:       results[0].Sources,
+		entry:         entry,
 	}
 
 	switch {
 	case len(entry.lines) == 1:
 		prepared.VantageSuffix = p.reportingNodesSuffix(first, maxPreviewItems)
 	case entry.hasSingleCheck():
-		prepared.VantageSuffix = fmt.Sprintf("%s and %d more like it",
+		prepared.VantageSuffix = fmt.Sprintf("%s and %d similar",
 			p.reportingNodesSuffix(first, maxPreviewItems), len(entry.lines)-1)
 	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
 		prepared.Heading = first.message
@@ -99,9 +98,6 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 		prepared.Lines = listItemsUpTo(entry.lines, maxPreviewItems, "", func(line *entryLine) htmlListItem {
 			return p.listItemForLine(entry, line)
 		})
-	}
-	if entry.blockedResultCount() > 0 {
-		prepared.BlockedChecks = entry.describeBlockedChecks()
 	}
 
 	p.addRemedies(prepared, results)
@@ -126,7 +122,7 @@ func (p *htmlPage) addDetails(entry *htmlEntry, results []Result, sharedEvidence
 	var counts []string
 	if len(results) > 1 {
 		counts = append(counts, english.Count(len(results), "finding"))
-		entry.Findings = listItemsUpTo(results, maxFindingsPerEntry, ": -o json has them",
+		entry.Findings = listItemsUpTo(results, maxFindingsPerEntry, " (see the JSON report)",
 			func(result Result) htmlListItem { return p.listItemForResult(result, sharedEvidence) })
 	}
 

@@ -95,12 +95,12 @@ func (h *nodeHealth) firstProblemNumber() int {
 type nodeState struct{ Class, Symbol, Meaning string }
 
 var (
-	nodeStateFaulty     = nodeState{"fail", "✗", "has a fault"}
-	nodeStateAffected   = nodeState{"affected", "◌", "affected by a fault elsewhere"}
+	nodeStateFaulty     = nodeState{"fail", "✗", "has a problem"}
+	nodeStateAffected   = nodeState{"affected", "◌", "affected by a problem elsewhere"}
 	nodeStateUnknown    = nodeState{"unknown", "?", "not fully checked"}
 	nodeStateWarning    = nodeState{"warn", "!", "has a warning"}
-	nodeStateNotCounted = nodeState{"skip", "–", "not observed, or waived"}
-	nodeStateHealthy    = nodeState{"pass", "✓", "no fault found on the node"}
+	nodeStateNotCounted = nodeState{"skip", "–", "no data, or waived"}
+	nodeStateHealthy    = nodeState{"pass", "✓", "no problem found on the node"}
 )
 
 // nodeStatesWorstFirst orders the states for the legend, and for choosing which nodes of a large platform to draw.
@@ -134,13 +134,13 @@ func (h *nodeHealth) Description() string {
 	}
 
 	if len(h.AffectedBy) > 0 {
-		parts = append(parts, "affected by "+english.Count(len(h.AffectedBy), "fault")+" elsewhere")
+		parts = append(parts, "affected by "+english.Count(len(h.AffectedBy), "problem")+" elsewhere")
 	}
 	if h.hasWaivedProblem {
 		parts = append(parts, "waived problems")
 	}
 	if h.IsUnobserved {
-		parts = append(parts, "not observed")
+		parts = append(parts, "no data")
 	}
 	return cmp.Or(joinNonZeroCounts(parts...), "no problems")
 }

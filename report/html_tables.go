@@ -54,7 +54,7 @@ func failureToleranceCell(cluster Cluster) tableCell {
 	case cluster.Spare < 0:
 		return tableCell{"fail", "has stopped"}
 	case cluster.Spare == 0:
-		return tableCell{"", "none to spare"}
+		return tableCell{"", "no redundancy"}
 	}
 	return tableCell{"pass", fmt.Sprintf("can lose %d", cluster.Spare)}
 }

@@ -198,12 +198,15 @@ func (c *testCaseResults) writeLineDetails(text *strings.Builder, line *entryLin
 	for _, name := range slices.Sorted(maps.Keys(result.Evidence)) {
 		fmt.Fprintf(text, "%s: %s\n", name, result.Evidence[name])
 	}
+	if why := result.whyItMatters(); why != "" {
+		fmt.Fprintf(text, "why: %s\n", why)
+	}
 	if fix := c.formatRemedies(line.results); fix != "" {
 		fmt.Fprintf(text, "fix: %s\n", fix)
 	}
 }
 
-// writeConsequences lists each outage that the test case causes, and counts the checks that it blocks.
+// writeConsequences lists each outage that the test case causes, and the checks that it blocks.
 func (c *testCaseResults) writeConsequences(text *strings.Builder) {
 	var blocked problemEntry
 	isListed := map[string]bool{}
@@ -219,7 +222,7 @@ func (c *testCaseResults) writeConsequences(text *strings.Builder) {
 		}
 	}
 
-	if blocked.blockedResultCount() > 0 {
-		fmt.Fprintln(text, blocked.describeBlockedChecks())
+	if checkIDs := blocked.describeBlockedChecks(maxNamesInList); checkIDs != "" {
+		fmt.Fprintf(text, "blocks: %s\n", checkIDs)
 	}
 }

@@ -102,7 +102,7 @@ func TestJUnitConsequences(t *testing.T) {
 
 	for name, r := range tests {
 		document := render(t, WriteJUnit, r)
-		require.Contains(t, document, "also blocks", name)
+		require.Contains(t, document, "\nblocks: ", name)
 		require.Regexp(t, `<skipped .*>a consequence of `, document, name)
 		require.Equal(t, name == "stopped", strings.Contains(document, "\nstopped: "), name)
 	}

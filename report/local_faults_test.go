@@ -38,8 +38,8 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	fixture := localFaultScenario(func(string) checks.Remedy { return remedyHere("echo 'it' > /etc/x").Repeatable() })
 	const once = "the clock of the node is not synchronised (on all 15 nodes)"
 	got := renderOnScreen(t, fixture, 0)
-	assert.Contains(t, got, "NOT READY: 1 cause (15 failed)")
-	assert.Contains(t, got, "clock.synchronized  ×15  "+once)
+	assert.Contains(t, got, "NOT READY: 1 problem")
+	assert.Contains(t, got, "clock.synchronized  "+once)
 	assert.Contains(t, got,
 		`ansible all -i inventory -u root -b -m shell -a "executable=/bin/bash echo 'it' > /etc/x"`)
 
@@ -88,10 +88,7 @@ func TestOneTargetIsOneEntryWhateverItsRemedies(t *testing.T) {
 
 func TestEveryFormatNamesTheNode(t *testing.T) {
 	fixture := scenario{run: newRun(platformNodes...)}
-	for i := range maxPageLines { // These findings leave no room for evidence on the screen.
-		fixture.add(withVantage("mta2",
-			newFinding(checks.Fail, fmt.Sprint("system.tool", i), "python3", "python3 is missing")))
-	}
+	fixture.add(withVantage("mta2", newFinding(checks.Fail, "system.tools", "python3", "python3 is missing")))
 
 	const want = "python3 is missing (on mta2)"
 	assert.Contains(t, renderOnScreen(t, fixture, 0), want)
@@ -117,12 +114,12 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 }
 
 func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {
-	whole := renderOnScreen(t, faultsScenario(), 0)
-	assert.Equal(t, whole, renderOnScreen(t, faultsScenario(), 2*maxPageLines))
+	whole := renderOnScreen(t, faultsScenario(), 500)
+	assert.Equal(t, 1, strings.Count(whole, "NOT READY"))
+
 	end, found := strings.CutPrefix(renderOnScreen(t, faultsScenario(), 24), whole)
 	require.True(t, found)
-	assert.Regexp(t, `(?s)^\nNOT READY.*\nFIRST\n  ✗ .* fix `, end)
-	assert.Less(t, strings.Count(end, "\n"), 24)
+	assert.Regexp(t, `^\nNOT READY.*\n$`, end)
 }
 
 func TestNoPartOfAdviceBecomesACommand(t *testing.T) {
@@ -130,10 +127,10 @@ func TestNoPartOfAdviceBecomesACommand(t *testing.T) {
 	assert.Regexp(t, `fix +# reboot.*\n +# reboot.*\n +# reboot.*\n\n`, renderOnScreen(t, s, 0))
 }
 
-// The terminal wraps long commands, so even a short report, or its first fix, may not fit on the screen.
+// The terminal wraps long commands, so even a short report may not fit on the screen.
 func TestLongFixLeavesTheVerdictVisible(t *testing.T) {
 	s := localFaultScenario(func(string) checks.Remedy { return remedyAnywhere(strings.Repeat("x", 24*maxPageWidth)) })
-	assert.Regexp(t, `\nNOT READY.*\nFIRST\n.*clock.synchronized.*\n +fix +see above\n$`, renderOnScreen(t, s, 24))
+	assert.Regexp(t, `\nNOT READY.*\n$`, renderOnScreen(t, s, 24))
 }
 
 func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
@@ -144,7 +141,7 @@ func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
 	}
 
 	got := render(t, WriteNagios, fixture.report(Options{}))
-	assert.Contains(t, got, "1 cause (15 failed)")
+	assert.Contains(t, got, "1 problem;")
 	assert.Contains(t, got, "/etc/hosts:1: the name comes first (on svc1; similar on all 15 nodes)")
 }
 
@@ -152,15 +149,6 @@ func TestATargetWithinAWordIsNamed(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
 	s.add(newFinding(checks.Fail, "site.command", "port", "no report"))
 	assert.Contains(t, renderOnScreen(t, s, 0), "port: no report")
-}
-
-func TestSpareLinesAreUsedForFixes(t *testing.T) {
-	fixture := scenario{run: newRun("svc1")}
-	for i := range maxPageLines / 2 {
-		fixture.add(newFinding(checks.Fail, fmt.Sprint("system.tool", i), "", "missing").
-			WithRemedy(remedyAnywhere("install it")))
-	}
-	assert.Equal(t, maxPageLines, strings.Count(renderOnScreen(t, fixture, 0), "\n"))
 }
 
 func TestHostPatternExcludesTheFewOtherNodes(t *testing.T) {

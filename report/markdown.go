@@ -7,7 +7,7 @@ import (
 )
 
 // WriteMarkdown writes the report for a ticket or a merge request.
-// It has the verdict, and then each problem with its evidence and its fix.
+// It has the verdict, and then each problem with its evidence, why it matters, and its fix.
 func WriteMarkdown(w io.Writer, report Report) error {
 	writer := &markdownWriter{describer: newDescriber(report)}
 
@@ -56,7 +56,7 @@ func (w *markdownWriter) writeSection(title string, entries []*problemEntry) {
 func (w *markdownWriter) writeEntry(entry *problemEntry) {
 	fmt.Fprintf(w, "\n### %s\n\n", entry.lines[0].check)
 	for i, line := range entry.lines {
-		if i == maxLinesPerEntry {
+		if i == maxItemsPerEntry {
 			fmt.Fprintf(w, "- and %d more\n", len(entry.lines)-i)
 			break
 		}
@@ -65,6 +65,10 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 
 	for _, row := range allEvidenceRows(entry.sharedEvidence()) {
 		w.writeCodeBlock(row.label, row.text)
+	}
+
+	if why := entry.whyItMatters(); why != "" {
+		fmt.Fprintf(w, "\nWhy it matters: %s\n", escapeMarkdown(why))
 	}
 
 	if entry.isConsequence() {

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrNoInventory is returned by [WritePlaybook] for a run without an inventory.
-var ErrNoInventory = errors.New("--output playbook needs an inventory: name it with -i")
+var ErrNoInventory = errors.New("--output playbook needs an inventory; specify one with -i")
 
 // WritePlaybook writes the remedies as an Ansible playbook. The steps that a judge proposed with
 // [checks.Remedy.Automate] and that the runner accepted become tasks, and all other steps become comments.
@@ -48,7 +48,7 @@ func playbookIntroduction(run RunInfo) string {
 		"Read this file, and delete what you do not want. Then:",
 		"  "+play+" --check --diff",
 		"  "+play,
-		"Check again afterwards, because one fault can hide another.",
+		"Check again afterwards, because one problem can hide another.",
 	), "\n")
 }
 
@@ -73,7 +73,7 @@ func newPlaybookBuilder(report Report) *playbookBuilder {
 		builder.vantages[node.Name] = checks.Vantage{Node: node.Name}
 		builder.exclusionReasons[node.Name] = ""
 		if looksLikeHostPattern(node.Name) {
-			builder.exclusionReasons[node.Name] = "Ansible would take the name of the node for a pattern"
+			builder.exclusionReasons[node.Name] = "Ansible would read the node name as a host pattern"
 		}
 	}
 	for _, vantage := range report.Run.Vantages {
@@ -239,16 +239,16 @@ func manualFixReason(result Result, steps checks.Remedy) string {
 	case result.Status == checks.Unknown:
 		return "it could not be checked"
 	case xslices.All(steps, func(step checks.Step) bool { return step.Repeatable }):
-		return "somebody has to look at it and decide"
+		return "it needs your decision"
 	}
 
 	switch result.moduleDefinition().RemedyScope {
 	case checks.RemedyOutsideNode:
 		return "a node cannot fix this by itself"
 	case checks.RemedyInNetwork:
-		return "a change to a firewall or the network can end connections"
+		return "a change to a firewall or the network can break connections"
 	case checks.RemedyInCluster:
-		return "it concerns a cluster"
+		return "it affects a cluster"
 	case checks.RemedyOnStorage:
 		return "it needs a decision about disks or data"
 	default:

@@ -90,15 +90,15 @@ func TestPlaybookExplainsOmittedFixes(t *testing.T) {
 	waived.Waived = &checks.Waived{Node: "b"}
 
 	tests := map[string]checks.Finding{
-		"look at it and decide": failureOn("a", "hosts.self", remedyHere("x").Repeatable()),
-		"a cluster":             failureOn("a", "kafka.brokers", remedyHere("x")),
-		"disks or data":         failureOn("a", "storage.disks", remedyHere("mkfs").Then(automatableRemedy("x"))),
-		"needs a decision":      failureOn("a", "hosts.self", automatableRemedy("x\x1b")),
-		"not in the inventory":  failureOn("control", "hosts.self", automatableRemedy("x")),
-		"a pattern":             failureOn("a,b", "hosts.self", automatableRemedy("x")),
-		"under maintenance":     failureOn("", "clock.timezone", automatableRemedy("x").OnNode("b")),
-		"could not be checked":  unknown,
-		"the runner's reason":   withheld,
+		"your decision":        failureOn("a", "hosts.self", remedyHere("x").Repeatable()),
+		"a cluster":            failureOn("a", "kafka.brokers", remedyHere("x")),
+		"disks or data":        failureOn("a", "storage.disks", remedyHere("mkfs").Then(automatableRemedy("x"))),
+		"needs a decision":     failureOn("a", "hosts.self", automatableRemedy("x\x1b")),
+		"not in the inventory": failureOn("control", "hosts.self", automatableRemedy("x")),
+		"host pattern":         failureOn("a,b", "hosts.self", automatableRemedy("x")),
+		"under maintenance":    failureOn("", "clock.timezone", automatableRemedy("x").OnNode("b")),
+		"could not be checked": unknown,
+		"the runner's reason":  withheld,
 	}
 
 	for reason, finding := range tests {

@@ -186,21 +186,19 @@ func remedyRows(remedies ...checks.Remedy) []detailRow {
 	currentNode := ""
 	for _, step := range slices.Concat(remedies...) {
 		for _, line := range step.SummaryLines() {
-			rows = append(rows, detailRow{text: line, style: terminal.StyleCyan, isComment: true})
+			rows = append(rows, detailRow{text: line, isComment: true})
 		}
 		if step.Node != "" && step.Node != currentNode {
 			currentNode = step.Node
-			rows = append(rows, detailRow{text: "# on " + currentNode, style: terminal.StyleCyan, isComment: true})
+			rows = append(rows, detailRow{text: "# on " + currentNode, isComment: true})
 		}
 
-		isCommand := step.Run != ""
 		for _, line := range step.Lines() {
-			rows = append(rows, detailRow{
-				text:      line,
-				style:     terminal.StyleCyan,
-				isCommand: isCommand,
-				isComment: !isCommand,
-			})
+			if step.Run == "" {
+				rows = append(rows, detailRow{text: line, isComment: true})
+			} else {
+				rows = append(rows, detailRow{text: line, style: terminal.StyleCyan, isVerbatim: true})
+			}
 		}
 	}
 	return rows

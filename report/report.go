@@ -49,6 +49,8 @@ type RunInfo struct {
 	Asked       []string         `json:"asked,omitempty"`     // the requested modules and checks; empty means all
 	Skipped     []string         `json:"skipped,omitempty"`   // the modules and checks excluded with --skip
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
+	// UnusedConfig is the path of the system's configuration file, if it has settings that this run did not use.
+	UnusedConfig string `json:"-"`
 	// Login is how Ansible logged in to the nodes. Suggested Ansible commands do the same.
 	Login AnsibleLogin `json:"-"`
 	// Scenario and Edition determine which requirements apply. The edition is empty if it is unknown.

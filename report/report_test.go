@@ -365,6 +365,5 @@ func TestBlockedSubject(t *testing.T) {
 		newFinding(checks.Skip, "video.ports", "", "no video server"))
 
 	text := render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth}), fixture.report(Options{}))
-	require.Contains(t, text, "– blocked by a failure: network\n")
-	require.Contains(t, text, "– does not apply here: video\n")
+	require.Contains(t, text, "– not checked because of a problem below: network\n")
 }

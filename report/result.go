@@ -2,15 +2,13 @@ package report
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/report/terminal"
 )
 
 // A Result is a finding in its published form, with plain and sanitized strings.
@@ -32,6 +30,8 @@ type Result struct {
 	Reason string `json:"reason,omitempty"`
 	// Fingerprint is a hash of a problem's message and evidence. It stays the same if only measured amounts change.
 	Fingerprint string `json:"fingerprint,omitempty"`
+	// FingerprintVersion changes when a release rewords its messages. Only fingerprints of one version are comparable.
+	FingerprintVersion int `json:"fingerprint_version,omitempty"`
 	// Measured holds the values of the check's metrics, by metric name.
 	Measured map[string]float64 `json:"measured,omitempty"`
 	Remedy   string             `json:"remedy,omitempty"`
@@ -141,6 +141,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 
 	if result.hasProblemStatus() {
 		result.Fingerprint = computeFingerprint(finding)
+		result.FingerprintVersion = fingerprintVersion
 		result.Pattern = messageWithTargetPlaceholder(finding)
 		result.messageForm = finding.Message.WithoutValues()
 	}
@@ -196,16 +197,6 @@ func messageWithTargetPlaceholder(finding checks.Finding) string {
 	return ""
 }
 
-// computeFingerprint returns a hash of the finding's message and evidence, ignoring measured amounts.
-func computeFingerprint(finding checks.Finding) string {
-	digest := sha256.New()
-	fmt.Fprintln(digest, finding.Message.WithoutAmounts())
-	for _, name := range slices.Sorted(maps.Keys(finding.Evidence)) {
-		fmt.Fprintln(digest, name, finding.Evidence[name].WithoutAmounts())
-	}
-	return hex.EncodeToString(digest.Sum(nil)[:8])
-}
-
 // Subject returns the module of the result's check, which is the part of its ID before the dot: "dns" for
 // "dns.forward".
 func (r Result) Subject() string { return moduleNameOf(r.Check) }
@@ -249,6 +240,20 @@ func (r Result) beforeGrouping() Result {
 		r.Message = r.ungrouped.message
 	}
 	return r
+}
+
+// whyItMatters returns the first sentence of the check's explanation, for a failure or a warning. It returns "" for
+// any other result, and for one that was read from a file.
+func (r Result) whyItMatters() string {
+	if r.Status != checks.Fail && r.Status != checks.Warn {
+		return ""
+	}
+
+	why := terminal.SanitizeLine(r.checkDefinition().Why)
+	if sentence, _, hasMore := strings.Cut(why, ". "); hasMore {
+		return sentence + "."
+	}
+	return why
 }
 
 // checkDefinition returns the definition of the result's check.

@@ -49,47 +49,64 @@ func partialRunSuffix(report Report) string {
 	return ""
 }
 
-// describeCounts returns a text such as "2 causes (5 failed), 1 warning, 80 passed".
-// If nothing was checked, it returns the reasons instead.
+// describeCounts returns a text such as "8 problems, 10 warnings". The numbers are those of the entries that the report
+// lists. Passes are counted only if nothing failed. If nothing was checked, it returns the reasons instead.
 func describeCounts(report Report) string {
 	if report.Verdict == runner.VerdictNothingChecked {
 		return explainNothingChecked(report.Coverage.Skipped)
 	}
 
-	summary := report.Summary
+	counts := countEntries(report.Findings)
+
 	var parts []string
-	if summary.Fail > 0 {
-		parts = append(parts, describeCauseCount(summary))
+	if counts.problems > 0 {
+		parts = append(parts, english.Count(counts.problems, "problem"))
 	}
-	if summary.Unknown > 0 {
-		parts = append(parts, fmt.Sprintf("%d unknown", summary.Unknown))
+	if counts.causedOutages > 0 {
+		parts = append(parts, english.Count(counts.causedOutages, "outage"))
 	}
-	if summary.Warn > 0 {
-		warnings := english.Count(summary.Warn, "warning")
+	if counts.warnings > 0 {
+		warnings := english.Count(counts.warnings, "warning")
 		if report.options.FailOnWarn {
 			warnings += " (--fail-on warn)"
 		}
 		parts = append(parts, warnings)
 	}
-	if summary.Waived > 0 {
-		parts = append(parts, fmt.Sprintf("%d waived", summary.Waived))
+	if counts.unknowns > 0 {
+		parts = append(parts, fmt.Sprintf("%d unknown", counts.unknowns))
 	}
-
-	parts = append(parts, fmt.Sprintf("%d passed", summary.Pass))
+	if count := report.Summary.Waived; count > 0 {
+		parts = append(parts, fmt.Sprintf("%d waived", count))
+	}
+	if report.Summary.Fail == 0 {
+		parts = append(parts, fmt.Sprintf("%d passed", report.Summary.Pass))
+	}
 	return strings.Join(parts, ", ")
 }
 
-// describeCauseCount returns the number of root causes, with the numbers of failed and blocked findings where those
-// numbers add information.
-func describeCauseCount(summary Summary) string {
-	causes := english.Count(summary.Causes, "cause")
-	switch {
-	case summary.Blocked > 0:
-		return causes + fmt.Sprintf(" (%d failed, %d blocked)", summary.Fail, summary.Blocked)
-	case summary.Fail != summary.Causes:
-		return causes + fmt.Sprintf(" (%d failed)", summary.Fail)
+// entryCounts holds how many entries of each kind a report lists.
+type entryCounts struct {
+	problems, warnings, unknowns int
+	causedOutages                int // outages that one of the problems explains
+}
+
+func countEntries(results []Result) entryCounts {
+	var counts entryCounts
+	for _, section := range problemSections {
+		for _, entry := range section.entries(results) {
+			switch {
+			case entry.isConsequence():
+				counts.causedOutages++
+			case section.status == checks.Fail:
+				counts.problems++
+			case section.status == checks.Warn:
+				counts.warnings++
+			default:
+				counts.unknowns++
+			}
+		}
 	}
-	return causes
+	return counts
 }
 
 // explainNothingChecked returns the two most frequent reasons for which checks were skipped.
@@ -120,16 +137,16 @@ func listMissingSettings(report Report) string {
 	return strings.Join(names, ", ")
 }
 
-// headerFacts returns the items of a report's header: the number of nodes, the scenario, the edition, whether Carbonio is installed, and the
-// Carbonio release.
+// headerFacts returns the items of a report's header: the number of nodes, the scenario, the edition, whether
+// Carbonio is installed, and the Carbonio release.
 func headerFacts(report Report) []string {
 	vantages := report.platformVantages()
 	nodeCount := english.Count(len(report.Platform.Nodes), "node")
 
 	var facts []string
 	switch {
-	case len(vantages) > 1:
-		facts = append(facts, fmt.Sprintf("%s, seen from %d", nodeCount, len(vantages)))
+	case len(vantages) > 1 && len(vantages) < len(report.Platform.Nodes):
+		facts = append(facts, fmt.Sprintf("data from %d of %s", len(vantages), nodeCount))
 	case len(report.Platform.Nodes) > 0:
 		facts = append(facts, nodeCount)
 	}

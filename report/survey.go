@@ -13,7 +13,7 @@ import (
 // A nodeAndPathIndex indexes a report's results by node and by network path.
 // Its exported fields are used by the HTML templates.
 type nodeAndPathIndex struct {
-	isNode    map[string]bool // the set of the platform's node names
+	isNode    nodeNameSet     // the platform's nodes
 	IsVantage map[string]bool // the set of the nodes that ran probes
 
 	worstReadings   map[metricAndNodeKey]Result // the result with the worst value, for each node and displayed metric
@@ -69,16 +69,13 @@ var nodeMetricColumns = []nodeMetricColumn{
 
 func newNodeAndPathIndex(report Report) *nodeAndPathIndex {
 	survey := &nodeAndPathIndex{
-		isNode:           map[string]bool{},
+		isNode:           newNodeNameSet(report.Platform.nodeNames()),
 		IsVantage:        map[string]bool{},
 		worstReadings:    map[metricAndNodeKey]Result{},
 		replicationLags:  map[moduleAndNodeKey]replicationLag{},
 		Paths:            map[nodePair]*networkPathSummary{},
 		isReachable:      map[string]bool{},
 		hasCountedPasses: map[string]bool{},
-	}
-	for _, node := range report.Platform.Nodes {
-		survey.isNode[node.Name] = true
 	}
 	for _, vantage := range report.Run.Vantages {
 		survey.IsVantage[vantage.Node] = true
@@ -123,7 +120,7 @@ func (s *nodeAndPathIndex) addPathResult(result Result) {
 		return
 	}
 
-	destinations := s.nodesNamedIn(result.Target)
+	destinations := s.isNode.namedIn(result.Target)
 	if destinations == nil || result.Vantage == "" || result.Vantage == destinations[0] || result.Status == checks.Skip {
 		return
 	}
@@ -172,17 +169,6 @@ func (s *nodeAndPathIndex) isPathBroken(pair nodePair) bool {
 	return path != nil && len(path.failureMessages) > 0 && s.isReachable[pair.to]
 }
 
-// nodesNamedIn returns the nodes of the platform whose names occur as words in the text.
-func (s *nodeAndPathIndex) nodesNamedIn(text string) []string {
-	var nodes []string
-	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" :,()", c) }) {
-		if s.isNode[word] {
-			nodes = append(nodes, word)
-		}
-	}
-	return nodes
-}
-
 // nodesAtFault returns the nodes that have the result's problem.
 // A node that merely reports a problem of a cluster, a bucket or a DNS zone is not among them.
 func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
@@ -192,7 +178,7 @@ func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
 	case result.moduleDefinition().BlamesNoNode:
 		return nil
 	}
-	if nodes := s.nodesNamedIn(result.Target); nodes != nil {
+	if nodes := s.isNode.namedIn(result.Target); nodes != nil {
 		return nodes
 	}
 
@@ -201,7 +187,7 @@ func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
 	// cluster member that has the tools.
 	var nodes []string
 	for _, step := range result.Steps {
-		if slices.Contains(s.nodesNamedIn(result.Message), step.Node) {
+		if slices.Contains(s.isNode.namedIn(result.Message), step.Node) {
 			nodes = append(nodes, step.Node)
 		}
 	}
@@ -215,7 +201,7 @@ func (s *nodeAndPathIndex) nodesAffected(result Result) []string {
 		return s.nodesAtFault(result)
 	}
 
-	destinations := s.nodesNamedIn(result.Target)
+	destinations := s.isNode.namedIn(result.Target)
 	if destinations != nil && s.isPathBroken(nodePair{result.Vantage, destinations[0]}) {
 		return []string{result.Vantage}
 	}

@@ -31,7 +31,7 @@ func (p *terminalPage) drawNetworkMatrix(report Report) {
 		return // The matrix is too large for the terminal, so it is left to the HTML report.
 	}
 
-	p.drawHeading("NETWORK", plainSpan("  from each node to each other one, where something fails"))
+	p.drawHeading("NETWORK", plainSpan("  connections from row to column, for the nodes with a failure"))
 	columnNumbers := []terminal.Span{paddingSpan(rowLabelWidth)}
 	for i := range nodes {
 		columnNumbers = append(columnNumbers, dimSpan(fmt.Sprintf("%*d", cellWidth, i+1)))

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"math"
 	"strings"
 
 	"carbonio-check/checks"
@@ -11,71 +12,66 @@ import (
 	"carbonio-check/runner"
 )
 
-// WriteTerminal writes the report for a person at a terminal. The verdict and the root causes come first, and each
-// fix is ready to paste. Unless the terminal is verbose, the report is shortened to about one screen.
+const (
+	// maxPageWidth limits the width of a report in columns, because longer lines are hard to read.
+	maxPageWidth = 120
+	// longReportLines is the length from which a report in a file or a CI log repeats its verdict at the end.
+	longReportLines = 40
+)
+
+// WriteTerminal writes the report for a person at a terminal. It starts with the verdict, and lists every problem and
+// warning with its fix. A verbose terminal also gets what was skipped, and the full text of long lists.
 func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
-	sections := make([]collapsedSection, len(problemSections))
-	for i, section := range problemSections {
-		sections[i] = collapsedSection{section.title, section.status, section.entries(report.Findings)}
+	page := newTerminalPage(report, term)
+	page.drawReport(report)
+
+	if page.isLongerThanScreen(term) {
+		page.WriteNewline()
+		page.drawVerdictLine(report)
 	}
 
-	page := drawPageToFitScreen(report, sections, term)
-	output := page.Bytes()
-	if !page.fitsOn(term) {
-		output = append(output, drawRecap(report, sections, term).Bytes()...)
-	}
-
-	_, err := w.Write(output)
+	_, err := w.Write(page.Bytes())
 	return err
 }
 
-// A collapsedSection is a report section with its merged problem entries.
-// The entries are computed only once, although the page may be drawn many times.
-type collapsedSection struct {
-	title   string
-	status  checks.Status
-	entries []*problemEntry
-}
-
-// A terminalPage is a report that is being drawn at one level of detail.
+// A terminalPage is a report that is being drawn.
 type terminalPage struct {
 	*terminal.Canvas
 	describer
-	detail detailLevel
-
-	// lineBudget is the number of lines after which drawing stops early. Zero means no limit.
-	lineBudget int
-	// guaranteedFixes is how many more problems will be shown with their fix, even if the level of detail has no room
-	// for fixes. The number falls as problems are drawn.
-	guaranteedFixes int
-	// hasOmissions is set once something has been left out, so that the footer can recommend --verbose.
+	isVerbose bool
+	// hasOmissions is set once a list has been shortened, so that the footer can recommend --verbose.
 	hasOmissions bool
 }
 
-func newTerminalPage(report Report, term terminal.Terminal, detail detailLevel) *terminalPage {
+func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
 	term.Width = min(term.Width, maxPageWidth)
-	return &terminalPage{
-		Canvas:          terminal.NewCanvas(term),
-		describer:       newDescriber(report),
-		detail:          detail,
-		guaranteedFixes: 1,
+	return &terminalPage{Canvas: terminal.NewCanvas(term), describer: newDescriber(report), isVerbose: term.Verbose}
+}
+
+// limit returns how many items a list may show: the given number, or any number on a verbose page.
+func (p *terminalPage) limit(maxItems int) int {
+	if p.isVerbose {
+		return math.MaxInt
 	}
+	return maxItems
 }
 
-// fitsOn reports whether the whole page is visible on the terminal, above the prompt.
-func (p *terminalPage) fitsOn(term terminal.Terminal) bool {
-	return term.Height == 0 || p.RowCount(term.Width) < term.Height
+// isLongerThanScreen reports whether the first lines of the page will have scrolled out of sight.
+func (p *terminalPage) isLongerThanScreen(term terminal.Terminal) bool {
+	if term.Height == 0 {
+		return p.LineCount() >= longReportLines
+	}
+	return p.RowCount(term.Width) >= term.Height
 }
-
-func (p *terminalPage) exceedsLineBudget() bool {
-	return p.lineBudget > 0 && p.LineCount() > p.lineBudget
-}
-
-func (p *terminalPage) isVerbose() bool { return p.detail == verboseDetail }
 
 func plainSpan(text string) terminal.Span { return terminal.Span{Text: text} }
 func boldSpan(text string) terminal.Span  { return terminal.Span{Text: text, Style: terminal.StyleBold} }
 func dimSpan(text string) terminal.Span   { return terminal.Span{Text: text, Style: terminal.StyleDim} }
+
+// commandSpan returns a span for a command within a sentence. It is never wrapped.
+func commandSpan(text string) terminal.Span {
+	return terminal.Span{Text: text, Style: terminal.StyleCyan, Whole: true}
+}
 
 // statusSymbol returns the symbol of a status, in its colour.
 func statusSymbol(status checks.Status) terminal.Span {
@@ -92,8 +88,8 @@ func statusSymbol(status checks.Status) terminal.Span {
 	return terminal.Span{Text: "?", Style: terminal.StyleMagenta}
 }
 
-// drawReport draws the whole report. It leaves out further entries once the page is over its line budget.
-func (p *terminalPage) drawReport(report Report, sections []collapsedSection) {
+// drawReport draws the whole report.
+func (p *terminalPage) drawReport(report Report) {
 	p.drawHeader(report)
 	p.WriteNewline()
 	p.drawVerdictLine(report)
@@ -101,12 +97,12 @@ func (p *terminalPage) drawReport(report Report, sections []collapsedSection) {
 	p.drawNotes()
 	p.drawModuleOverview(report.Findings)
 
-	for _, section := range sections {
-		p.drawSection(section)
+	for _, section := range problemSections {
+		p.drawSection(section.title, section.status, section.entries(report.Findings))
 	}
 	p.drawWaived(report.Findings)
 
-	if p.isVerbose() {
+	if p.isVerbose {
 		p.drawNetworkMatrix(report)
 	}
 	p.drawRestartPlan(report)
@@ -120,10 +116,10 @@ func (p *terminalPage) drawHeading(title string, rest ...terminal.Span) {
 	p.WriteParagraph(0, 0, append([]terminal.Span{boldSpan(title)}, rest...)...)
 }
 
-// drawOmittedCount draws "and N more" in place of items that the level of detail has no room for.
-func (p *terminalPage) drawOmittedCount(indent, hangingIndent, count int) {
+// drawOmittedCount draws "and N more" at the end of a shortened list.
+func (p *terminalPage) drawOmittedCount(indent, count int) {
 	p.hasOmissions = true
-	p.WriteParagraph(indent, hangingIndent, dimSpan(english.AndMore(count)))
+	p.WriteLine(indent, dimSpan(english.AndMore(count)))
 }
 
 // drawHeader draws the version of carbonio-check and the facts about the platform, on one line if they fit.
@@ -168,41 +164,47 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 	)
 }
 
-// drawSkipHint draws a hint on how to make skipped checks run. It does so if nothing was checked, or if checks were
-// skipped for lack of a setting.
+// drawSkipHint draws a hint on how to make skipped checks run, if nothing was checked or the page is verbose.
 func (p *terminalPage) drawSkipHint(report Report) {
 	if report.Verdict == runner.VerdictNothingChecked {
-		const hint = "carbonio-check list     # which checks apply here, and why the others do not"
-		p.WriteParagraph(2, 4, terminal.Span{Text: hint, Style: terminal.StyleCyan})
+		p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
 		return
 	}
 
-	if missing := listMissingSettings(report); missing != "" {
-		p.WriteParagraph(2, 4, dimSpan("skipped, not configured: "+missing))
+	if missing := listMissingSettings(report); missing != "" && p.isVerbose {
+		p.WriteParagraph(2, 4, dimSpan("skipped because not configured: "+missing))
 	}
 }
 
 func (p *terminalPage) drawNotes() {
+	if path := p.run.UnusedConfig; path != "" {
+		p.drawNote("the settings in " + path + " were not used. To use them, pass the file with -c or set " +
+			"CARBONIO_CHECK_CONFIG")
+	}
+
 	for i, note := range p.run.Notes {
-		if i == p.detail.maxNotes {
-			p.hasOmissions = true
-			remaining := fmt.Sprintf("note: and %d more notes", len(p.run.Notes)-i)
-			p.WriteParagraph(2, 4, terminal.Span{Text: remaining, Style: terminal.StyleYellow})
+		if i == p.limit(maxNamesInList) {
+			p.drawOmittedCount(2, len(p.run.Notes)-i)
 			return
 		}
-		p.WriteParagraph(2, 4, terminal.Span{Text: "note: " + note, Style: terminal.StyleYellow})
+		p.drawNote(note)
 	}
 }
 
+func (p *terminalPage) drawNote(note string) {
+	p.WriteParagraph(2, 4, terminal.Span{Text: "note:", Style: terminal.StyleYellow}, plainSpan(" "+note))
+}
+
 // drawModuleOverview draws a grid of the check modules (such as dns), each with its worst status.
-// Below the grid, one line names the modules that other failures blocked entirely, and another those that do not apply.
+// Below the grid, one line names the modules that other failures blocked entirely. A verbose page also names the
+// modules that do not apply.
 func (p *terminalPage) drawModuleOverview(results []Result) {
 	var cells [][]terminal.Span
 	var blocked, inapplicable []string
 	for _, subject := range totalsByModule(results) {
 		switch {
 		case !subject.hasOnlySkips():
-			cells = append(cells, moduleOverviewCell(subject.Name, subject.Summary))
+			cells = append(cells, []terminal.Span{statusSymbol(subject.worstStatus()), plainSpan(" " + subject.Name)})
 		case subject.Blocked > 0:
 			blocked = append(blocked, subject.Name)
 		default:
@@ -215,37 +217,16 @@ func (p *terminalPage) drawModuleOverview(results []Result) {
 		p.WriteGrid(2, cells)
 	}
 	if len(blocked) > 0 {
-		p.WriteParagraph(2, 4, dimSpan("– blocked by a failure: "+strings.Join(blocked, ", ")))
+		p.WriteParagraph(2, 4, dimSpan("– not checked because of a problem below: "+strings.Join(blocked, ", ")))
 	}
-	if len(inapplicable) > 0 && len(cells) > 0 {
-		p.WriteParagraph(2, 4, dimSpan("– does not apply here: "+strings.Join(inapplicable, ", ")))
+	if len(inapplicable) > 0 && p.isVerbose {
+		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(inapplicable, ", ")))
 	}
-}
-
-// moduleOverviewCell returns a module's cell in the overview, with its worst status and how many findings have it.
-func moduleOverviewCell(subject string, summary Summary) []terminal.Span {
-	worst := summary.worstStatus()
-	cell := []terminal.Span{statusSymbol(worst), plainSpan(" " + subject)}
-
-	var count string
-	switch worst {
-	case checks.Pass:
-		return cell
-	case checks.Fail:
-		count = fmt.Sprintf("%d failed", summary.Fail)
-	case checks.Unknown:
-		count = fmt.Sprintf("%d unknown", summary.Unknown)
-	case checks.Warn:
-		count = english.Count(summary.Warn, "warning")
-	case checks.Skip:
-		count = fmt.Sprintf("%d waived", summary.Waived)
-	}
-	return append(cell, dimSpan(" "+count))
 }
 
 // drawWaived draws the waived problems, each under its waiver.
 func (p *terminalPage) drawWaived(results []Result) {
-	sections := findWaiverSections(results, p.isVerbose())
+	sections := findWaiverSections(results, p.isVerbose)
 	if len(sections) == 0 {
 		return
 	}
@@ -255,8 +236,8 @@ func (p *terminalPage) drawWaived(results []Result) {
 		p.WriteParagraph(2, 4, plainSpan(section.waiver.String()), dimSpan(fmt.Sprintf("  ×%d", section.resultCount)))
 
 		for i, line := range section.lines {
-			if i == p.detail.maxLines {
-				p.drawOmittedCount(4, 6, len(section.lines)-i)
+			if i == p.limit(maxItemsPerEntry) {
+				p.drawOmittedCount(4, len(section.lines)-i)
 				break
 			}
 			p.WriteParagraph(4, 8, statusSymbol(line.status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
@@ -290,34 +271,21 @@ func (p *terminalPage) drawUnexamined() {
 	}
 }
 
-// drawFooter draws the commands that give more detail, unless all is well and nothing was left out.
+// drawFooter draws what the reader can do about a problem apart from fixing it.
 func (p *terminalPage) drawFooter(summary Summary) {
-	if summary.Fail+summary.Warn+summary.Unknown == 0 && !p.hasOmissions {
+	hasProblems := summary.Fail+summary.Warn+summary.Unknown > 0
+	if !hasProblems && !p.hasOmissions {
 		return
 	}
 
-	hint := "details: carbonio-check explain CHECK"
+	drawHint := func(purpose, command string) { p.WriteParagraph(0, 2, dimSpan(purpose), commandSpan(" "+command)) }
+	p.WriteNewline()
+	if hasProblems {
+		drawHint("To learn more about a check:", "carbonio-check explain CHECK")
+		drawHint("To skip a check:", "--skip CHECK")
+		drawHint("To waive a problem that you accept:", "carbonio-check help waivers")
+	}
 	if p.hasOmissions {
-		hint = "full report: --verbose; " + hint
+		drawHint("To show shortened lists in full:", "--verbose")
 	}
-	p.WriteNewline()
-	p.WriteParagraph(0, 2, dimSpan(hint))
-}
-
-// drawVerdictAndFirstEntry draws the verdict, and then the first problem that is not the consequence of another
-// problem. It returns false if there is no such problem.
-func (p *terminalPage) drawVerdictAndFirstEntry(report Report, sections []collapsedSection) bool {
-	p.WriteNewline()
-	p.drawVerdictLine(report)
-
-	for _, section := range sections {
-		for _, entry := range section.entries {
-			if !entry.isConsequence() {
-				p.WriteParagraph(0, 0, boldSpan("FIRST"))
-				p.drawEntry(section.status, entry)
-				return true
-			}
-		}
-	}
-	return false
 }

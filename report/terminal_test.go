@@ -2,6 +2,8 @@ package report
 
 import (
 	"fmt"
+	"io"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,13 +16,16 @@ import (
 	"carbonio-check/runner"
 )
 
-// checkTTY returns the terminal report after verifying each line. Only commands may be wider than the terminal, and
-// without colours there must be no escape sequences.
+// verbatimRowPattern matches the first line of a row of evidence or of a fix, which is never wrapped.
+var verbatimRowPattern = regexp.MustCompile(`^ {6,8}\S.*\S  +\S`)
+
+// checkTTY returns the terminal report after verifying each line. Only commands, evidence and single words may be wider
+// than the terminal, and without colours there must be no escape sequences.
 func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
 	t.Helper()
 	page := render(t, terminalWriter(term), r)
 	width := terminal.NewCanvas(term).Width()
-	inCommand := false
+	isVerbatim := false
 
 	for line := range strings.Lines(page) {
 		line = strings.TrimSuffix(line, "\n")
@@ -30,15 +35,9 @@ func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
 			t.Fatalf("%q contains an unprintable character", line)
 		}
 
-		switch label := strings.TrimSpace(line[:min(len(line), 12)]); {
-		case strings.HasPrefix(label, "fix"), strings.HasPrefix(label, "more"):
-			inCommand = true
-		case strings.HasPrefix(line, "       ") && inCommand: // The command continues on this line.
-		default:
-			inCommand = false
-		}
-
-		if !inCommand && ansi.StringWidth(line) > width {
+		continuesRow := isVerbatim && strings.HasPrefix(line, strings.Repeat(" ", 16))
+		isVerbatim = continuesRow || verbatimRowPattern.MatchString(line)
+		if !isVerbatim && ansi.StringWidth(line) > width && len(terminal.Words(line)) > 3 {
 			t.Fatalf("%q is wider than %d", line, width)
 		}
 	}
@@ -82,12 +81,12 @@ func TestTTYVerdict(t *testing.T) {
 		fixture := scenario{run: newRun("svc1"), verdict: verdict}
 		fixture.run.Interrupted = interrupted
 		for i, status := range strings.Fields(statuses) {
-			fixture.add(newFinding(checks.Status(status), "a.b", fmt.Sprint(i), "said"))
+			fixture.add(newFinding(checks.Status(status), fmt.Sprint("a.b", i), "", "said"))
 		}
 		return strings.Split(render(t, terminalWriter(terminal.Terminal{Width: 120}), fixture.report(options)), "\n")[2]
 	}
 
-	require.Equal(t, "NOT READY: 3 causes, 2 warnings, 4 passed   2.1 s",
+	require.Equal(t, "NOT READY: 3 problems, 2 warnings   2.1 s",
 		verdictLine(runner.VerdictNotReady, "fail fail fail warn warn pass pass pass pass skip", Options{}, false))
 	require.Equal(t, "READY: 1 warning, 1 passed   2.1 s",
 		verdictLine(runner.VerdictReady, "pass warn", Options{}, false))
@@ -131,54 +130,73 @@ func TestTTYReadyOfSomeNodes(t *testing.T) {
 		"READY (3 of 15 nodes): 3 passed")
 }
 
-// Without --verbose the report fits on a screen, however many problems there are.
-func TestTTYFitsOnAScreen(t *testing.T) {
-	fixture := scenario{run: newRun("svc1", "svc2")}
-
-	for i := range 60 {
-		fixture.run.Notes = append(fixture.run.Notes, fmt.Sprintf("file %d is like no other file", i))
-	}
-
-	for _, status := range []checks.Status{checks.Fail, checks.Warn, checks.Unknown} {
+// A report lists every problem and warning with its reason and its fix, however long that makes it.
+func TestTTYListsEveryProblem(t *testing.T) {
+	fixture := scenario{run: newRun("svc1", "svc2"), verdict: runner.VerdictNotReady}
+	for _, status := range []checks.Status{checks.Fail, checks.Warn} {
 		for i := range 60 {
-			f := newFinding(status, fmt.Sprintf("subject%d.check%d", i%12, i), fqdn("svc2"),
-				"%s is wrong in way %d of many, and it takes a while to say so in words", fqdn("svc2"), i).
+			finding := newFinding(status, fmt.Sprintf("%s%d.check%d", status, i%12, i), fqdn("svc2"), "is wrong").
 				Got("this").
 				Want("that").
-				WithRemedy(remedyOn(fqdn("svc2"), fmt.Sprintf("command %d\nanother\nand another\nand more", i)))
-			fixture.add(f)
+				WithRemedy(remedyOn(fqdn("svc2"), fmt.Sprintf("%s-command %d\nanother", status, i)))
+			finding.Check = &checks.Check{ID: finding.Check.ID, Why: "Mail stops. This sentence is only for explain."}
+			fixture.add(finding)
 		}
 	}
 
-	report := fixture.report(Options{})
-	page := render(t, terminalWriter(terminal.Terminal{Width: 80}), report)
-	require.LessOrEqual(t, strings.Count(page, "\n"), 60)
-	require.Contains(t, page, "file 1 is like no other file\n  note: and 58 more notes")
-
-	whole := render(t, terminalWriter(terminal.Terminal{Width: 80, Verbose: true}), report)
+	page := render(t, terminalWriter(terminal.Terminal{Width: 80}), fixture.report(Options{}))
 
 	for i := range 60 {
-		require.Contains(t, whole, fmt.Sprintf("command %d\n", i))
+		require.Contains(t, page, fmt.Sprintf("fail-command %d\n", i))
+		require.Contains(t, page, fmt.Sprintf("warn-command %d\n", i))
 	}
+	require.Equal(t, 120, strings.Count(page, "found     this\n      expected  that\n      why       Mail stops.\n      fix "))
+	require.Equal(t, 2, strings.Count(page, "\nNOT READY: 60 problems, 60 warnings   2.1 s\n"))
+	require.True(t, strings.HasSuffix(page, "60 warnings   2.1 s\n"), "the verdict comes last")
+}
 
-	for name, s := range scenarios() {
-		require.LessOrEqual(t,
-			strings.Count(render(t, terminalWriter(terminal.Terminal{Width: 80}), s.report(Options{})), "\n"), 60, name)
+func TestEveryFormatForPeopleSaysWhyAProblemMatters(t *testing.T) {
+	finding := newFinding(checks.Fail, "", "/etc/hosts:4", "reversed")
+	finding.Check = &checks.Check{ID: "hosts.syntax", Why: "Services cannot find each other. More details."}
+	report := scenario{run: newRun("svc1"), findings: findingList(finding)}.report(Options{})
+
+	for _, write := range []func(io.Writer, Report) error{WriteHTML, WriteMarkdown, WriteJUnit, WriteGitHub} {
+		output := render(t, write, report)
+		require.Contains(t, output, "Services cannot find each other.")
+		require.NotContains(t, output, "More details")
 	}
+}
+
+func TestTTYShowsInapplicableSubjectsOnlyIfVerbose(t *testing.T) {
+	findings := findingList(newFinding(checks.Pass, "hosts.syntax", "", "good"), newFinding(checks.Skip, "kafka.quorum", "", "no"))
+	report := scenario{run: newRun("svc1"), findings: findings}.report(Options{})
+
+	require.NotContains(t, render(t, terminalWriter(terminal.Terminal{}), report), "kafka")
+	require.Contains(t, render(t, terminalWriter(terminal.Terminal{Verbose: true}), report), "not configured: kafka")
+}
+
+func TestTTYNeverWrapsValues(t *testing.T) {
+	const record = `"v=DMARC1; p=quarantine; rua=mailto:postmaster@a-rather-long-domain.example.com"`
+	long := strings.Repeat("a long value ", 10) + "ends here"
+	got := renderEntries(t, newRun("svc1"), newFinding(checks.Fail, "dns.dmarc", "", "the domain has no record %s", record).
+		Got("%s", long).
+		WithRemedy(adviceRemedy("Publish the TXT record "+record+" today.")))
+
+	require.Equal(t, 2, strings.Count(got, record), got)
+	require.Contains(t, got, long)
 }
 
 // renderEntries returns the findings drawn on 80 columns, without the header, verdict, overview and footer.
 func renderEntries(t *testing.T, r RunInfo, findings ...checks.Finding) string {
 	t.Helper()
 	page := render(t, terminalWriter(terminal.Terminal{}), scenario{run: r, findings: findings}.report(Options{}))
-	blocks := strings.SplitN(page, "\n\n", 4)
-	body := blocks[3]
-	return body[:strings.LastIndex(body, "\n\n")] + "\n"
+	body := strings.SplitN(page, "\n\n", 4)[3]
+	return body[:strings.LastIndex(body, "\nTo learn more")]
 }
 
 func TestTTYGroupsByRemedy(t *testing.T) {
 	var findings []checks.Finding
-	for i := range 40 {
+	for i := range 60 {
 		findings = append(findings,
 			newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d is held by program%d",
 				1000+i, i).
@@ -186,14 +204,14 @@ func TestTTYGroupsByRemedy(t *testing.T) {
 	}
 
 	got := renderEntries(t, newRun("svc1"), findings...)
-	require.Equal(t, 1, strings.Count(got, "✗ system.ports  ×40"), got)
+	require.Equal(t, 1, strings.Count(got, "✗ system.ports\n"), got)
 	require.Equal(t, 1, strings.Count(got, "systemctl disable"), got)
-	require.Contains(t, got, "1015/tcp: port 1015 is held by program15\n      and 24 more\n")
+	require.Contains(t, got, "1049/tcp: port 1049 is held by program49\n      and 10 more\n")
 }
 
 func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	var findings []checks.Finding
-	for i := range 40 {
+	for i := range 60 {
 		name := fmt.Sprintf("mbox%d.example.com", i)
 		findings = append(
 			findings,
@@ -203,9 +221,9 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	}
 
 	got := renderEntries(t, newRun("svc1"), findings...)
-	require.Contains(t, got, "✗ hosts.nodes  ×40  … is not in /etc/hosts: mbox0, mbox1,")
-	require.Contains(t, got, "mbox15 and 24 more (.example.com)\n      fix    echo mbox0.example.com\n")
-	require.Contains(t, got, "echo mbox16.example.com\n             # and 23 more: --verbose\n")
+	require.Contains(t, got, "✗ hosts.nodes  … is not in /etc/hosts: mbox0, mbox1,")
+	require.Contains(t, got, "mbox15 and 44 more (.example.com)\n      fix       echo mbox0.example.com\n")
+	require.Contains(t, got, "echo mbox49.example.com\n                # and 10 more\n")
 }
 
 func TestTTYShowsEvidenceOfAFew(t *testing.T) {
@@ -219,15 +237,15 @@ func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 			Want("2 b").
 			WithRemedy(remedyAnywhere("edit")))
 
-	require.Equal(t, `TO FIX
-  ✗ hosts.syntax  ×2
+	require.Equal(t, `PROBLEMS
+  ✗ hosts.syntax
       /etc/hosts:4: reversed
-        seen   a 1
-        want   1 a
+        found     a 1
+        expected  1 a
       /etc/hosts:5: reversed
-        seen   b 2
-        want   2 b
-      fix    edit
+        found     b 2
+        expected  2 b
+      fix       edit
 `, got)
 }
 
@@ -237,7 +255,7 @@ func TestTTYShowsOnlySharedEvidence(t *testing.T) {
 		WithEvidence("resolver", "10.0.0.53")
 	got := renderEntries(t, newRun("svc1", "svc2"), f.Got("NXDOMAIN"), withVantage("svc2", f.Got("SERVFAIL")))
 	require.NotContains(t, got, "NXDOMAIN")
-	require.Contains(t, got, "resolver   10.0.0.53")
+	require.Contains(t, got, "resolver  10.0.0.53")
 	require.Contains(t, got, "(from svc1 and svc2)")
 }
 
@@ -251,8 +269,8 @@ func TestTTYCauses(t *testing.T) {
 		newBlocked("network.mtu", "b", "nothing.there", ""))
 
 	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
-	require.Contains(t, got, "also   blocks 2 checks: network.port\n")
-	require.Equal(t, 1, strings.Count(got, "also   blocks"), got)
+	require.Contains(t, got, "blocks    network.port\n")
+	require.Equal(t, 1, strings.Count(got, "blocks  "), got)
 }
 
 // A platform-wide finding can be the root cause of a finding from one node.
@@ -261,7 +279,7 @@ func TestTTYCauseOnPlatform(t *testing.T) {
 		withVantage("", newFinding(checks.Fail, "inventory.groups", "", "no group")),
 		newBlocked("dns.mx", "a", "inventory.groups", ""), newBlocked("dns.spf", "a", "inventory.groups", ""),
 		newBlocked("dns.spf", "b", "inventory.groups", ""))
-	require.Contains(t, got, "also   blocks 3 checks: 2 dns.spf, dns.mx\n")
+	require.Contains(t, got, "blocks    dns.spf and dns.mx\n")
 }
 
 // Commands are never wrapped, so that they can be pasted. Advice is wrapped like any other text.
@@ -276,10 +294,10 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 				"change the line that stands there, and then, after that, change all of the others",
 			)))
 
-	require.Contains(t, got, "fix    "+command+"\n")
+	require.Contains(t, got, "fix       "+command+"\n")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
 	require.Contains(t, got,
-		"fix    # change the line that stands there, and then, after that, change\n             # all of the others\n")
+		"fix       # change the line that stands there, and then, after that,\n                # change all of the others\n")
 }
 
 func TestTTYInventedNamesAreNotShort(t *testing.T) {

@@ -8,6 +8,7 @@ package terminal
 import (
 	"bytes"
 	"iter"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -71,7 +72,8 @@ func (c *Canvas) WriteLine(indent int, spans ...Span) {
 }
 
 // WriteParagraph writes the spans wrapped to the canvas's width. The first line starts at column firstIndent,
-// and the others at hangingIndent. Lines break between words, and within a word only if it is longer than a line.
+// and the others at hangingIndent. Lines break only between [Words], so that a path, an address or a quoted value can
+// be copied. A word that is longer than a line is left to the terminal.
 func (c *Canvas) WriteParagraph(firstIndent, hangingIndent int, spans ...Span) {
 	c.writeSpaces(firstIndent)
 	column := firstIndent
@@ -80,30 +82,39 @@ func (c *Canvas) WriteParagraph(firstIndent, hangingIndent int, spans ...Span) {
 	for _, span := range spans {
 		pending := "" // the text of the current span that still has to be written to the current line
 		for spaces, word := range splitWords(c.transliterate(span.Text), span.Whole) {
-			for piece := range strings.SplitSeq(ansi.Hardwrap(word, c.width-hangingIndent, true), "\n") {
-				pieceWidth := ansi.StringWidth(piece)
+			wordWidth := ansi.StringWidth(word)
 
-				if column+spaces+pieceWidth > c.width {
-					spaces = 0
-					if !isAtStart {
-						c.writeStyled(pending, span.Style)
-						c.WriteNewline()
-						c.writeSpaces(hangingIndent)
-						pending = ""
-						column = hangingIndent
-					}
-				}
-
-				pending += strings.Repeat(" ", spaces) + piece
-				column += spaces + pieceWidth
+			if column+spaces+wordWidth > c.width {
 				spaces = 0
-				isAtStart = false
+				if !isAtStart {
+					c.writeStyled(pending, span.Style)
+					c.WriteNewline()
+					c.writeSpaces(hangingIndent)
+					pending = ""
+					column = hangingIndent
+				}
 			}
+
+			pending += strings.Repeat(" ", spaces) + word
+			column += spaces + wordWidth
+			isAtStart = false
 		}
 		c.writeStyled(pending, span.Style)
 	}
 	c.WriteNewline()
 }
+
+// Words returns the parts of the text between which a line may break. A value in double quotes or backticks is one word.
+func Words(text string) []string {
+	var words []string
+	for _, word := range splitWords(text, false) {
+		words = append(words, word)
+	}
+	return words
+}
+
+// wordPattern matches the first word of a text that does not start with a space.
+var wordPattern = regexp.MustCompile("^(?:\"[^\"]*\"|`[^`]*`|[^ ])+")
 
 // splitWords yields each word of the text with the number of spaces before it.
 // If asOneWord is set, everything after the leading spaces counts as one word.
@@ -117,7 +128,7 @@ func splitWords(text string, asOneWord bool) iter.Seq2[int, string] {
 			}
 
 			if !asOneWord {
-				word, _, _ = strings.Cut(word, " ")
+				word = wordPattern.FindString(word)
 			}
 			if !yield(spaces, word) {
 				return

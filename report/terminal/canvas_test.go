@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/charmbracelet/x/ansi"
+	"github.com/muesli/termenv"
 	"github.com/stretchr/testify/require"
 )
 
@@ -16,12 +17,23 @@ func TestParagraphBreaksBetweenWords(t *testing.T) {
 		Span{Text: "  not broken here", Whole: true})
 	canvas.WriteParagraph(0, 2, Span{Text: strings.Repeat("x", 40)})
 
-	require.Equal(t,
-		"  ✗ one two three four five six\n    seven  not broken here\n"+strings.Repeat("x", 30)+"\n  "+
-			strings.Repeat("x", 10)+"\n",
+	require.Equal(t, "  ✗ one two three four five six\n    seven  not broken here\n"+strings.Repeat("x", 40)+"\n",
 		string(canvas.Bytes()))
-	require.Equal(t, 4, canvas.LineCount())
+	require.Equal(t, 3, canvas.LineCount())
 	require.Equal(t, 32, canvas.Width())
+}
+
+func TestAQuotedValueIsOneWord(t *testing.T) {
+	require.Equal(t, []string{"set", `("a b"),`, "`c d`", "or", `5"`, "more"}, Words("set (\"a b\"), `c d` or 5\" more"))
+}
+
+// WCAG 2 asks for a contrast of at least 3 to 1 for bold text and symbols.
+func TestColoursAreReadableOnWhiteAndBlack(t *testing.T) {
+	for _, color := range []termenv.ANSI256Color{colorGreen, colorCyan, colorYellow, colorRed, colorMagenta} {
+		_, luminance, _ := termenv.ConvertToRGB(color).Xyz()
+		require.Greater(t, 1.05/(luminance+0.05), 3.5, "colour %d on white", color)
+		require.Greater(t, (luminance+0.05)/0.05, 3.5, "colour %d on black", color)
+	}
 }
 
 func TestALineIsNeverBroken(t *testing.T) {

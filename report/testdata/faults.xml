@@ -252,7 +252,7 @@ seen: 0 of 3 answered
 want: 3 of 3
 fix: ip -br addr                # on svc2
 ping -c 3 10.0.0.1         # on svc2
-also blocks 11 checks: 9 network.port, dns.forward, dns.reverse
+blocks: network.port, dns.forward and dns.reverse
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>

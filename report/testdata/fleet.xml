@@ -22,7 +22,7 @@
 seen from: svc1.example.com, svc3.example.com, mbox1.example.com, mbox2.example.com, mta1.example.com, mta2.example.com, proxy1.example.com, proxy2.example.com, filesdocs1.example.com, filesdocs2.example.com, video1.example.com, video2.example.com, wsc1.example.com and wsc2.example.com
 seen: 0 of 3 answered
 fix: ip -br addr    # on svc2
-also blocks 14 checks: network.port
+blocks: network.port
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>

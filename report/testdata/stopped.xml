@@ -20,7 +20,7 @@ fix: # on svc2.example.com
 ip -br addr; ip route
 stopped: kafka.quorum: the quorum is lost
 stopped: kafka.transactions: transactions cannot be committed
-also blocks 1 check: kafka.brokers
+blocks: kafka.brokers
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>

@@ -30,7 +30,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
       <skipped type="network.ping" message="maintenance of svc2.example.com until 2026-07-01T22:00+02:00: security updates">maintenance of svc2.example.com until 2026-07-01T22:00+02:00: security updates
 fail: svc2.example.com does not respond
 seen from: svc1.example.com
-also blocks 1 check: kafka.brokers
+blocks: kafka.brokers
 source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </skipped>
     </testcase>

@@ -1,0 +1,51 @@
+package report
+
+// This file labels and orders evidence, for all output formats that people read.
+
+import (
+	"maps"
+	"slices"
+
+	"carbonio-check/report/terminal"
+)
+
+// A detailRow is a labelled piece of text below the heading of an entry.
+type detailRow struct {
+	label, text string
+	style       terminal.Style
+	isVerbatim  bool // the text is a command or a value that may be pasted, so it is never wrapped
+	isComment   bool // the text is advice among commands, so each wrapped line starts with "#"
+}
+
+// The evidence keys that [checks.Finding.Got], [checks.Finding.Want] and [checks.Finding.WithAnswerSample] set.
+const (
+	evidenceGot    = "seen"
+	evidenceWant   = "want"
+	evidenceAnswer = "answer"
+)
+
+// evidenceLabels holds the labels of those keys. Any other key is its own label.
+var evidenceLabels = map[string]string{evidenceGot: "found", evidenceWant: "expected", evidenceAnswer: "answer"}
+
+// foundAndExpectedRows returns the rows for the observed value and the expected value, as far as they are present.
+// An answer that was not understood counts as observed.
+func foundAndExpectedRows(evidence map[string]string) []detailRow {
+	var rows []detailRow
+	for _, key := range []string{evidenceGot, evidenceWant, evidenceAnswer} {
+		if text, ok := evidence[key]; ok {
+			rows = append(rows, detailRow{label: evidenceLabels[key], text: text, isVerbatim: true})
+		}
+	}
+	return rows
+}
+
+// allEvidenceRows returns the rows of foundAndExpectedRows, followed by the other evidence sorted by key.
+func allEvidenceRows(evidence map[string]string) []detailRow {
+	rows := foundAndExpectedRows(evidence)
+	for _, key := range slices.Sorted(maps.Keys(evidence)) {
+		if evidenceLabels[key] == "" {
+			rows = append(rows, detailRow{label: key, text: evidence[key], isVerbatim: true})
+		}
+	}
+	return rows
+}
