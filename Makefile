@@ -85,7 +85,7 @@ test-slow: ## run the tests named TestSlow…, without the race detector
 	$(GO) test $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
-	$(GO) test ./cmd/carbonio-check -run 'README|Page|Sample|^TestMan[A-Z]' -update
+	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
 	$(GO) test ./subjects -run 'Messages|ProbeKinds' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
 

@@ -22,7 +22,7 @@ func TestSelect(t *testing.T) {
 		{"all", ""},
 		{"mm", `unknown subject "mm": did you mean m?`},
 		{"m.foward", `unknown check "m.foward": did you mean m.forward?`},
-		{"quetzalcoatl", `unknown subject "quetzalcoatl": see carbonio-check list`},
+		{"quetzalcoatl", `unknown subject "quetzalcoatl": see carbonio-check help subjects`},
 	}
 
 	for _, test := range tests {

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -36,8 +37,8 @@ func Select(suite checks.Suite, names []string) (Selection, error) {
 	return selection, nil
 }
 
-// resolveModuleAndCheckNames translates module names and check IDs of earlier releases to the current ones.
-// It returns an error for a name that the suite does not have.
+// resolveModuleAndCheckNames translates aliases, and the module names and check IDs of earlier releases, to the current
+// names. It returns an error for a name that the suite does not have.
 func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, error) {
 	known := []string{AllChecksKeyword}
 	for _, module := range suite.Modules() {
@@ -49,25 +50,28 @@ func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, e
 
 	var resolved []string
 	for _, name := range names {
-		name, _ = checks.TranslateOldCheckName(name, "")
-		if !slices.Contains(known, name) {
+		current, _ := checks.TranslateOldCheckName(name, "")
+		if !slices.Contains(known, current) {
+			current = resolveAlias(name)
+		}
+		if !slices.Contains(known, current) {
 			return nil, unknownNameError(name, known)
 		}
-		resolved = append(resolved, name)
+		resolved = append(resolved, current)
 	}
 	return resolved, nil
 }
 
 func unknownNameError(name string, known []string) error {
-	noun := "subject"
+	noun, listCommand := "subject", "help subjects"
 	if strings.Contains(name, ".") {
-		noun = "check"
+		noun, listCommand = "check", "list"
 	}
 
-	if nearest := platform.NearestWord(name, known); nearest != "" {
+	if nearest := platform.NearestWord(name, append(known, slices.Sorted(maps.Keys(subjectByAlias))...)); nearest != "" {
 		return fmt.Errorf("unknown %s %q: did you mean %s?", noun, name, nearest)
 	}
-	return fmt.Errorf("unknown %s %q: see carbonio-check list", noun, name)
+	return fmt.Errorf("unknown %s %q: see carbonio-check %s", noun, name, listCommand)
 }
 
 // findDependencies returns the IDs of the checks whose findings the selected checks are derived from. A check lists

@@ -16,7 +16,7 @@ func newFleetRequestCommand(suite checks.Suite) *cobra.Command {
 	var inventoryPaths, configPaths []string
 	cmd := &cobra.Command{
 		Use:    "brief -i INVENTORY",
-		Short:  "Write what the playbook carbonio.check.all tells the nodes",
+		Short:  "Print the request that the playbook carbonio.check.all sends to the nodes",
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/runner"
+	"carbonio-check/subjects"
 )
 
 // addCompletionCommand adds cobra's completion command to root, and makes it fail for an unknown shell.
@@ -19,19 +20,21 @@ func addCompletionCommand(root *cobra.Command) {
 		return
 	}
 
+	completion.Short = "Print a completion script for your shell"
+	completion.Long = "Print a completion script for your shell. The help of each shell explains how to install it."
 	completion.Args = cobra.ArbitraryArgs
 	completion.RunE = func(cmd *cobra.Command, _ []string) error {
 		shells := xslices.Map(cmd.Commands(), (*cobra.Command).Name)
-		return fmt.Errorf("completion: want one of %s", strings.Join(shells, ", "))
+		return fmt.Errorf("specify one of these shells: %s", strings.Join(shells, ", "))
 	}
 }
 
 // completeCheckNames returns a shell completion that offers the names of all modules and checks.
 func completeCheckNames(suite checks.Suite) cobra.CompletionFunc {
 	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		candidates := []string{runner.AllChecksKeyword + "\tevery subject"}
+		candidates := []string{runner.AllChecksKeyword + "\tAll checks"}
 		for _, module := range suite.Modules() {
-			candidates = append(candidates, module.Name)
+			candidates = append(candidates, module.Name+"\t"+subjects.Describe(module.Name))
 			for _, check := range module.Checks {
 				candidates = append(candidates, check.ID+"\t"+check.Title)
 			}

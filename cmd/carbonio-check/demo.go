@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/runner"
@@ -32,11 +33,10 @@ func newDemoCommand(suite checks.Suite) *cobra.Command {
 	var opts demoOptions
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Show a made-up platform of 15 nodes, healthy or broken",
-		Long: `Look at a made-up high-availability platform of 15 nodes from each of its nodes,
-and judge the observations together: before the installation, or after it, with
-Kafka, ZooKeeper, PostgreSQL, the directory and the mesh, or before an upgrade. Its services run inside
-this process; no other machine is touched.`,
+		Short: "Show a sample report from a simulated platform",
+		Long: `Check a simulated high-availability platform of 15 nodes. By default, the platform
+is healthy and Carbonio is not installed yet. All of its services run inside this
+process, so the demo contacts no other machine.`,
 		Example: `  carbonio-check demo
   carbonio-check demo --broken
   carbonio-check demo --installed
@@ -50,12 +50,14 @@ this process; no other machine is touched.`,
 	}
 
 	flags := cmd.Flags()
-	flags.BoolVar(&opts.platform.Broken, "broken", false, "with a handful of faults")
-	flags.BoolVar(&opts.platform.Installed, "installed", false, "after the installation, with the clusters running")
-	flags.BoolVar(&opts.platform.Upgrade, "upgrade", false, "after the installation, and before an upgrade")
+	flags.SortFlags = false
+	flags.BoolVar(&opts.platform.Broken, "broken", false, "Simulate several problems")
+	flags.BoolVar(&opts.platform.Installed, "installed", false, "Simulate an installed platform with running clusters")
+	flags.BoolVar(&opts.platform.Upgrade, "upgrade", false, "Simulate an installed platform before an upgrade")
 	flags.StringVar(&opts.release, "release", "",
-		"Carbonio `RELEASE` to simulate, from "+demo.Releases[0].String()+" on (default: 25.6)")
-	flags.DurationVar(&opts.timeout, "timeout", demoProbeTimeout, "how long one probe may take")
+		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default: 25.6")
+	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
+	help.GroupFlags(flags, "Simulation")
 	addReportFlags(cmd, &opts.report)
 	addDebugFlag(cmd)
 	return cmd
@@ -79,6 +81,9 @@ func checkDemoPlatform(ctx context.Context, env app.Env, opts demoOptions) error
 		}
 	}
 
+	if screen, isLive := env.LiveTerminal(); isLive {
+		fmt.Fprintln(screen, "Starting and checking the simulated nodes. This takes a few seconds.")
+	}
 	record, err := demo.Observe(ctx, env.Suite, opts.platform, runner.Options{Timeout: opts.timeout, Tool: env.Version})
 	if err != nil {
 		return err

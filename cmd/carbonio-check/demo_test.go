@@ -13,11 +13,11 @@ import (
 )
 
 // The demo is reported like a real platform, and its verdict is the exit status.
-func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)^NOT READY.*TO FIX`) }
+func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)^NOT READY.*PROBLEMS`) }
 
 func TestSlowDemos(t *testing.T) {
-	assert.NotContains(t, runDemoCommand(t, "demo", app.ExitOK, `(?m)^READY`), "TO FIX")
-	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers.*TO FIX`)
+	assert.NotContains(t, runDemoCommand(t, "demo", app.ExitOK, `(?m)^READY`), "PROBLEMS")
+	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers.*PROBLEMS`)
 }
 
 // runDemoCommand runs a command line with a fake clock, checks its exit status and output, and returns the output.

@@ -13,13 +13,14 @@ func newDiffCommand(suite checks.Suite) *cobra.Command {
 	var opts records.ReadOptions
 	cmd := &cobra.Command{
 		Use:   "diff OLD NEW",
-		Short: "Show what changed between two reports, observation files or benchmarks",
-		Long: `Compare two files that carbonio-check wrote: reports or benchmarks (-o json), or
-observations. Of reports and observations, show what is new, what has changed and what
-is fixed, and nothing where nothing has; of benchmarks each number, and whether the
-change is more than noise. Observations are judged with the thresholds given here.
+		Short: "Compare two reports, data files or benchmarks",
+		Long: `Compare two JSON reports, two data files from the observe command, or two benchmark
+results. For reports and data files, the output lists new, changed and fixed problems,
+and is empty if nothing changed. For benchmarks, it shows each measurement and whether
+the difference is significant.
 
-Exit status: 0 nothing got worse, 1 something got worse, 2 could not compare.`,
+The exit status is 0 if nothing got worse, 1 if something got worse, and 2 if the files
+could not be compared.`,
 		Example: "  carbonio-check diff before.json after.json",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, paths []string) error {

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/cli/catalogue"
-	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/subjects"
 )
@@ -46,46 +46,37 @@ func compareGeneratedSection(t *testing.T, file, mark, text string) {
 	checkstest.Golden(t, file, before+begin+text+end+after)
 }
 
-// The table of checks in the README matches the catalogue.
-func TestREADME(t *testing.T) {
-	var b strings.Builder
-	b.WriteString("\n| subject | checks |\n|---|---|\n")
-	for _, m := range assembleSuite(t).Modules() {
-		var names []string
-		for _, c := range m.Checks {
-			names = append(names, strings.TrimPrefix(c.ID, m.Name+"."))
-		}
-
-		fmt.Fprintf(&b, "| [`%s`](docs/checks/%[1]s.md) | %s |\n", m.Name, strings.Join(names, ", "))
-	}
-	compareGeneratedSection(t, "../../README.md", "checks", b.String()+"\n")
-}
-
 // markdownAnchor returns the anchor that Markdown generates for the heading of a check.
 func markdownAnchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".", "") }
 
-// The index pages must stay, because links to docs/checks.md#CHECK and docs/sources.md have been published since the
-// first release.
+// Links to docs/checks.md#CHECK and docs/sources.md have been published since the first release. So the row of each
+// subject carries an anchor for each of its checks.
 func TestIndexPages(t *testing.T) {
 	var index strings.Builder
-	index.WriteString("# The checks\n\nGenerated from the catalogue.\n")
-	var sources []string
-	for _, m := range assembleSuite(t).Modules() {
-		for _, c := range m.Checks {
-			if now, _ := checks.TranslateOldCheckName("platform.tolerance", ""); c.ID == now {
-				index.WriteString("\n<a id=\"platformtolerance\"></a>\n")
-			}
+	index.WriteString("# Checks\n\nThe checks are grouped into subjects. Each subject has a page that explains its checks and settings.\n\n" +
+		"| subject | what it covers | checks |\n|---|---|--:|\n")
 
-			fmt.Fprintf(&index, "\n## %s\n\n[%s](checks/%s.md#%s)\n", c.ID, c.Title, m.Name, markdownAnchor(c))
-			for _, s := range c.Sources {
-				sources = append(sources, fmt.Sprintf("| %s | %s |\n", s.Title, s.Address))
+	var sources []string
+	for _, module := range assembleSuite(t).Modules() {
+		var anchors strings.Builder
+		for _, check := range module.Checks {
+			if current, _ := checks.TranslateOldCheckName("platform.tolerance", ""); check.ID == current {
+				anchors.WriteString(`<a id="platformtolerance"></a>`)
+			}
+			fmt.Fprintf(&anchors, `<a id="%s"></a>`, markdownAnchor(check))
+
+			for _, source := range check.Sources {
+				sources = append(sources, fmt.Sprintf("| %s | %s |\n", source.Title, source.Address))
 			}
 		}
+
+		fmt.Fprintf(&index, "| [`%s`](checks/%[1]s.md) | %s | %d%s |\n",
+			module.Name, describeSubject(module.Name), len(module.Checks), &anchors)
 	}
 
 	slices.Sort(sources)
 	checkstest.Golden(t, "../../docs/checks.md", index.String())
-	checkstest.Golden(t, "../../docs/sources.md", "# Sources\n\nWhere the requirements of the checks are written. Generated from the catalogue.\n\n"+
+	checkstest.Golden(t, "../../docs/sources.md", "# Sources\n\nThese documents state the requirements that the checks verify. This page is generated.\n\n"+
 		"| source | address |\n|---|---|\n"+strings.Join(slices.Compact(sources), ""))
 }
 
@@ -95,7 +86,8 @@ func TestSubjectPages(t *testing.T) {
 	modules := assembleSuite(t).Modules()
 	for _, m := range modules {
 		var b strings.Builder
-		fmt.Fprintf(&b, "# %s\n\nGenerated from the catalogue; `carbonio-check explain %[1]s` prints the same.\n\n| check | passes when |\n|---|---|\n", m.Name)
+		fmt.Fprintf(&b, "# %s\n\n%s. This page is generated; `carbonio-check explain %[1]s` prints the same text.\n\n"+
+			"| check | passes when |\n|---|---|\n", m.Name, describeSubject(m.Name))
 		for _, c := range m.Checks {
 			fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", c.ID, markdownAnchor(c), strings.ReplaceAll(c.Title, "|", `\|`))
 		}
@@ -104,7 +96,7 @@ func TestSubjectPages(t *testing.T) {
 			b.WriteString(checkPageEntry(c))
 		}
 		if len(m.Settings) > 0 {
-			b.WriteString("\n## Settings\n" + settingsTable(m.Settings))
+			b.WriteString("\n## Settings and flags\n" + settingsTable(m.Settings))
 		}
 
 		checkstest.Golden(t, dir+m.Name+".md", b.String())
@@ -139,12 +131,13 @@ func checkPageEntry(c *checks.Check) string {
 
 // The page on the configuration lists every setting, with its default.
 func TestConfigurationPage(t *testing.T) {
-	compareGeneratedSection(t, "../../docs/configuration.md", "settings", settingsTable(assembleSuite(t).Settings())+"\n")
+	settings := xslices.Filter(assembleSuite(t).Settings(), func(s checks.AnySetting) bool { return s.About().Key != "" })
+	compareGeneratedSection(t, "../../docs/configuration.md", "settings", settingsTable(settings)+"\n")
 }
 
 func settingsTable(settings []checks.AnySetting) string {
 	var b strings.Builder
-	b.WriteString("\n| key | default | bounds | what it is | source |\n|---|---|---|---|---|\n")
+	b.WriteString("\n| setting | default | range | description |\n|---|---|---|---|\n")
 	for _, s := range settings {
 		info := s.About()
 		key := "`" + info.Key + "`"
@@ -152,14 +145,20 @@ func settingsTable(settings []checks.AnySetting) string {
 			key = "`--" + info.Flag + "`"
 		}
 
-		var sources []string
-		for _, source := range info.Sources {
-			sources = append(sources, source.String())
-		}
-
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", key, defaultForTable(info), info.Bounds, info.Doc, strings.Join(sources, "; "))
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", key, defaultForTable(info), info.Bounds, info.Doc+citeOutsideSources(info))
 	}
 	return b.String()
+}
+
+// citeOutsideSources returns a sentence that names the documents behind a default, or "" if the default is our own.
+func citeOutsideSources(info checks.SettingInfo) string {
+	sources := xslices.Filter(info.Sources, func(source platform.Source) bool {
+		return source.Address != platform.SourcePolicy.Address
+	})
+	if len(sources) == 0 {
+		return ""
+	}
+	return " Source: " + strings.Join(xslices.Map(sources, platform.Source.String), "; ") + "."
 }
 
 // formatDefault returns a duration in the spelling of the configuration, and any other value unchanged.
@@ -178,108 +177,10 @@ func defaultForTable(info checks.SettingInfo) string {
 	case err != nil || info.Key == "" || strings.HasPrefix(text, "{") || text == "null":
 		return "none"
 	case len(text) > 40:
-		return "a list: see the sample"
+		return "the list in configuration.sample.yaml"
 	case info.Unit != "" && !strings.Contains(info.Unit, "duration"):
 		return text + " " + strings.TrimPrefix(info.Unit, "a number of ")
 	}
 
 	return text
-}
-
-const sampleConfigPath = "../../docs/configuration.sample.yaml"
-
-// The sample configuration contains every setting and can be loaded.
-func TestConfigurationSample(t *testing.T) {
-	suite := assembleSuite(t)
-	var b strings.Builder
-	b.WriteString("# Every setting, with its default, or an example if it has none.\n# Generated by go test ./cmd/carbonio-check -update. Omit what you do not change.\n")
-	section := ""
-	for _, s := range suite.Settings() {
-		info := s.About()
-		if info.Key == "" {
-			continue
-		}
-
-		indent, key := "", info.Key
-		if parent, child, nested := strings.Cut(info.Key, "."); nested {
-			indent, key = "  ", child
-			if parent != section {
-				b.WriteString("\n" + parent + ":\n")
-			}
-
-			section = parent
-		} else {
-			section = ""
-			b.WriteString("\n")
-		}
-
-		b.WriteString(sampleSettingYAML(indent, key, info))
-	}
-	checkstest.Golden(t, sampleConfigPath, groupYAMLSections(b.String()))
-	loaded, err := config.Load(suite, sampleConfigPath)
-	require.NoError(t, err)
-
-	for _, s := range suite.Settings() {
-		if key := s.About().Key; key != "" {
-			require.Contains(t, loaded.Settings, key)
-		}
-	}
-}
-
-// groupYAMLSections merges the sections with the same name, such as policy, which several subjects contribute to.
-func groupYAMLSections(text string) string {
-	head, rest, _ := strings.Cut(text, "\n\n")
-	parts, order := map[string]string{}, []string{}
-	for part := range strings.SplitSeq(rest, "\n\n") {
-		name, body, _ := strings.Cut(strings.TrimPrefix(part, "\n"), "\n")
-		if !strings.HasSuffix(name, ":") || strings.HasPrefix(name, "#") {
-			name, body = part, ""
-		}
-
-		if _, known := parts[name]; !known {
-			order = append(order, name)
-		}
-		parts[name] += strings.TrimSuffix(body, "\n") + "\n"
-	}
-
-	yaml := head + "\n"
-	for _, name := range order {
-		yaml += "\n" + strings.TrimSuffix(name, "\n") + "\n" + strings.TrimSpace("|" + parts[name])[1:]
-		yaml = strings.TrimRight(yaml, "\n") + "\n"
-	}
-
-	return yaml
-}
-
-// sampleSettingYAML returns one setting in YAML, with its documentation as a comment above it.
-func sampleSettingYAML(indent, key string, info checks.SettingInfo) string {
-	yaml := ""
-	for line := range strings.SplitSeq(catalogue.WrapText(info.Doc, 90-len(indent)), "\n") {
-		yaml += indent + "# " + line + "\n"
-	}
-
-	var facts []string
-	if info.Unit != "" {
-		facts = append(facts, info.Unit)
-	}
-
-	if info.Bounds != "" {
-		facts = append(facts, info.Bounds)
-	}
-	if len(facts) > 0 {
-		yaml += indent + "# (" + strings.Join(facts, ", ") + ")\n"
-	}
-
-	raw, _ := json.Marshal(formatDefault(info.Default))
-	value := string(raw)
-	if info.Sample == "" {
-		return yaml + indent + key + ": " + value + "\n"
-	}
-
-	yaml += indent + key + ":\n"
-	for line := range strings.SplitSeq(info.Sample, "\n") {
-		yaml += indent + "  " + line + "\n"
-	}
-
-	return yaml
 }

@@ -13,12 +13,12 @@ import (
 func newExplainCommand(suite checks.Suite) *cobra.Command {
 	return &cobra.Command{
 		Use:               "explain CHECK…",
-		Short:             "Explain why a check matters, how to check by hand, and how to fix it",
+		Short:             "Explain a check and how to fix its problems",
 		Example:           "  carbonio-check explain hosts.syntax",
 		ValidArgsFunction: completeCheckNames(suite),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if len(names) == 0 {
-				return errors.New("explain which check? For example hosts.syntax; carbonio-check list shows them all")
+				return errors.New("specify a check to explain, such as hosts.syntax; carbonio-check list shows all checks")
 			}
 			selection, err := runner.Select(suite, names)
 			if err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -9,6 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/reporting"
@@ -23,6 +26,16 @@ const (
 	defaultRemindAfter = 7 * 24 * time.Hour
 )
 
+// The titles under which the help lists the flags of a command that has many.
+const (
+	selectionFlagGroup     = "What to check"
+	optionalCheckFlagGroup = "Optional checks"
+	timingFlagGroup        = "Timing"
+	fleetFlagGroup         = "On the nodes"
+	outputFlagGroup        = "Output"
+	scheduledFlagGroup     = "Scheduled runs"
+)
+
 // addProbeFlags adds the flags of a command that probes this machine.
 // It also sets cmd.PreRun, which collects the flags that the check modules define into opts.FlagSettings.
 func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options) {
@@ -30,26 +43,29 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.SortFlags = false
 
 	flags.StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
-		"Ansible inventory `PATH`, a file or a folder, with the group_vars and host_vars beside it (repeatable)")
-	flags.StringVar(&opts.NodeName, "as", "", "`NAME` of this node in the inventory (default: hostname -f)")
+		"Read the nodes from the Ansible inventory at `PATH`, which is a file or a directory. Can be repeated")
+	flags.StringVar(&opts.NodeName, "as", "", "Treat this machine as the inventory host `NAME`. Default: its full hostname")
 	flags.BoolVar(&opts.NoDiscovery, "no-discovery", false,
-		"without an inventory, do not look for the other nodes in LDAP and the clusters' configuration")
+		"Do not search LDAP and the cluster configuration for other nodes when there is no inventory")
 	flags.StringVar((*string)(&opts.Phase), "phase", "",
-		"`PHASE`: preinstall, health or upgrade (default: health when Carbonio is installed)")
-	flags.StringVar(&opts.UpgradeTo, "to", "", "with --phase upgrade, the `RELEASE` to upgrade to")
+		"Run the checks for `PHASE`: preinstall, health or upgrade. Default: health if Carbonio is installed, "+
+			"otherwise preinstall")
+	flags.StringVar(&opts.UpgradeTo, "to", "", "With --phase upgrade, check for an upgrade to `RELEASE`")
 	addReleaseFlag(cmd, &opts.Release)
 	addConfigFlag(cmd, &opts.ConfigPaths)
-
 	flags.StringSliceVar(&opts.Skip, "skip", nil,
-		"leave out a `CHECK` or a subject (repeatable); the verdict is then PASSED or FAILED, never READY")
-	flags.DurationVar(&opts.Timeout, "timeout", runner.DefaultTimeout, "how long one probe may take")
-	addDeadlineFlag(cmd, &opts.Deadline)
-	flags.IntVarP(&opts.Parallel, "parallel", "j", runner.DefaultParallel, "how many probes to run in parallel")
+		"Skip `CHECK`, or a whole subject. Can be repeated. The verdict is then PASSED or FAILED instead of READY or NOT READY")
+	flags.StringVar(&opts.Root, "root", "/", "Read files from the system image that is mounted at `DIR`")
+	help.GroupFlags(flags, selectionFlagGroup)
 
 	readSettingFlags := addSettingFlags(flags, suite)
 	cmd.PreRun = func(*cobra.Command, []string) { opts.FlagSettings = readSettingFlags() }
+	help.GroupFlags(flags, optionalCheckFlagGroup)
 
-	flags.StringVar(&opts.Root, "root", "/", "read another root file system: a mounted image at `DIR`")
+	addTimeoutFlag(cmd, &opts.Timeout, runner.DefaultTimeout)
+	addDeadlineFlag(cmd, &opts.Deadline)
+	flags.IntVarP(&opts.Parallel, "parallel", "j", runner.DefaultParallel, "Run up to `N` probes at the same time")
+	help.GroupFlags(flags, timingFlagGroup)
 
 	_ = cmd.RegisterFlagCompletionFunc("skip", completeCheckNames(suite))
 	completeFlagValues(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
@@ -95,56 +111,69 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.SortFlags = false
 
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(output.ReportFormats()))
+	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show skipped subjects, all evidence, and long lists in full")
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
-		"`LEVEL` that counts against the exit status: fail, warn or, with --changes, new")
+		"Exit with an error at `LEVEL`: fail for failures, warn for warnings too, or new for new failures only "+
+			"(with --changes)")
 	completeFlagValues(cmd, "fail-on", reporting.FailOnLevels...)
+	flags.StringVar(&opts.BundlePath, "bundle", "",
+		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support")
+	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "Replace account names with pseudonyms")
+	flags.BoolVar(&opts.EveryPass, "every-pass", false,
+		fmt.Sprintf("List every result, even if a check has more than %d", checks.MaxListedFindings))
+	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,
-		"show only what has changed since the last run; print nothing if nothing has")
+		"Show only the changes since the last run. Print nothing if there are none")
 	addStateDirFlag(cmd, &opts.StateDir)
 	flags.DurationVar(&opts.RemindAfter, "remind", defaultRemindAfter,
-		"with --changes, report unchanged problems again after this long")
-
-	flags.StringVar(&opts.BundlePath, "bundle", "",
-		"also write the report and its observations to `FILE`, a .tar.gz, for support")
-	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "replace account names with consistent pseudonyms")
-	flags.BoolVar(&opts.EveryPass, "every-pass", false,
-		fmt.Sprintf("list every result, even if a check has more than %d", checks.MaxListedFindings))
-	flags.BoolVar(&opts.Verbose, "verbose", false, "show everything on the screen, without summaries")
+		"With --changes, report an unchanged problem again after `DURATION`")
+	help.GroupFlags(flags, scheduledFlagGroup)
 }
 
 func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) {
 	cmd.Flags().StringArrayVarP(outputs, "output", "o", []string{"tty"},
-		"`FORMAT[=FILE]`, repeatable: "+strings.Join(formatNames, ", "))
+		"Write the result as `FORMAT[=FILE]`, to standard output or to the file. Can be repeated. The formats are "+
+			strings.Join(formatNames, ", "))
 	completeFlagValues(cmd, "output", formatNames...)
 }
 
 func addReleaseFlag(cmd *cobra.Command, release *string) {
 	cmd.Flags().StringVar(release, "release", "",
-		"Carbonio `RELEASE` to judge against (default: what /opt/zextras/.version says, else "+platform.Newest.String()+")")
+		"Check against the requirements of Carbonio `RELEASE`. Default: the installed release, or "+platform.Newest.String())
 }
 
+// addConfigFlag adds --config. The environment supplies its default, which the first --config replaces.
 func addConfigFlag(cmd *cobra.Command, paths *[]string) {
 	cmd.Flags().StringArrayVarP(paths, "config", "c", nil,
-		"YAML `FILE` with thresholds, buckets, logins and waivers (repeatable)")
+		"Read thresholds, buckets, logins and waivers from the YAML file `FILE`. Can be repeated. Default: the file in $"+
+			config.DefaultFileVariable)
+
+	if path := os.Getenv(config.DefaultFileVariable); path != "" {
+		*paths = []string{path}
+	}
+}
+
+func addTimeoutFlag(cmd *cobra.Command, timeout *time.Duration, defaultTimeout time.Duration) {
+	cmd.Flags().DurationVar(timeout, "timeout", defaultTimeout, "Stop waiting for a single probe after `DURATION`")
 }
 
 func addDeadlineFlag(cmd *cobra.Command, deadline *time.Duration) {
-	cmd.Flags().DurationVar(deadline, "deadline", 0, "how long the whole run may take (default: no limit)")
+	cmd.Flags().DurationVar(deadline, "deadline", 0, "Stop the whole run after `DURATION`. Default: no limit")
 }
 
 func addStateDirFlag(cmd *cobra.Command, stateDir *string) {
-	cmd.Flags().StringVar(stateDir, "state", defaultStateDir, "`DIR` that holds the results of earlier runs")
+	cmd.Flags().StringVar(stateDir, "state", defaultStateDir, "Keep the results of earlier runs in `DIR`")
 }
 
 // addDebugFlag adds --debug to a command that runs probes. The flag is read by newCommandEnv.
 func addDebugFlag(cmd *cobra.Command) {
-	cmd.Flags().Bool("debug", false, "log each probe, command and connection to standard error")
+	cmd.Flags().Bool("debug", false, "Log each probe, command and connection to standard error")
 }
 
 // addFleetRequestFlag adds the hidden flag --brief, with which the playbook runs a command on a node of a fleet.
 func addFleetRequestFlag(cmd *cobra.Command, isFleetNode *bool) {
-	cmd.Flags().BoolVar(isFleetNode, "brief", false, "read from standard input what carbonio-check fleet sends")
+	cmd.Flags().BoolVar(isFleetNode, "brief", false, "Read the request of carbonio-check fleet from standard input")
 	hideFlags(cmd, "brief")
 }
 

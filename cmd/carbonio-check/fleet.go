@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetrun"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
 )
@@ -17,13 +18,14 @@ func newFleetCommand(suite checks.Suite) *cobra.Command {
 	var opts fleetrun.Options
 	var reportOpts reporting.Options
 	cmd := &cobra.Command{
-		Use:   "fleet -i INVENTORY [all | SUBJECT… | CHECK…] [-- OPTIONS OF ansible-playbook]",
-		Short: "Check the whole platform at once, from all of its nodes, through Ansible",
-		Long: `Look from every node of the inventory at once, and judge what all of them saw
-together. This runs ansible-playbook, as the Carbonio playbooks are run: from the
-control node, with its inventory, its ansible.cfg and its SSH keys. The program is
-copied to the nodes, and removed afterwards. A node that cannot be reached is
-unknown, and costs no other.`,
+		Use:   "fleet -i INVENTORY [SUBJECT… | CHECK…] [-- OPTIONS]",
+		Short: "Check all nodes at once through Ansible",
+		Long: `Collect data from all nodes in the inventory at once, and show one report for the whole
+platform. Run this command on the Ansible control node. It uses your ansible.cfg and
+SSH keys, and passes any options after -- to ansible-playbook.
+
+The program is copied to the nodes and removed afterwards. Unreachable nodes are
+reported as unknown, and the other nodes are still checked.`,
 		Example: `  carbonio-check fleet -i inventory
   carbonio-check fleet -i inventory kafka postgres -o html=report.html
   carbonio-check fleet -i inventory -- --limit mbox1.example.com,mbox2.example.com
@@ -40,14 +42,15 @@ unknown, and costs no other.`,
 
 	flags := cmd.Flags()
 	addProbeFlags(cmd, suite, &opts.Probes)
-	flags.Lookup("deadline").Usage = "how long the run may take, before it cleans up (default: 10m)"
+	flags.Lookup("deadline").Usage = "Stop the run and clean up after `DURATION`. Default: 10m"
 	// The flags --root and --as describe a single node, so the help of fleet leaves them out.
 	hideFlags(cmd, "root", "as", "no-discovery")
 
 	flags.BoolVar(&opts.Listen, "listen", false,
-		"before the installation, listen on the ports of each node, so that connections are tested end to end")
+		"Before installation, listen on Carbonio's ports on each node to test the connections end to end")
 	flags.BoolVar(&opts.KeepProgram, "keep", false,
-		"leave the program on the nodes, so that the next run need not copy it; a run without --keep removes it")
+		"Leave the program on the nodes to speed up the next run. A run without --keep removes it")
+	help.GroupFlags(flags, fleetFlagGroup)
 	addReportFlags(cmd, &reportOpts)
 	addDebugFlag(cmd)
 

@@ -23,15 +23,13 @@ func newHistoryCommand(suite checks.Suite) *cobra.Command {
 	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "history",
-		Short: "Show earlier runs and the trends of their measurements",
-		Long: `Show the runs that were made with --changes: how each ended, which problems come and
-go, and how round trips, clocks, disks, replication and certificates have developed.
+		Short: "Show earlier runs and trends",
+		Long: `Show the results of earlier runs that used --changes. The output also lists problems that
+come and go, and the trends of measurements such as free disk space and replication lag.
 
-With --max-age nothing is shown while the last run is not older than that, so that
-something else can watch whether the scheduled runs are still made.
-
-Exit status: 0, or 1 when the last run is older than --max-age, is dated in the future,
-or there is none.`,
+Use --max-age to monitor whether the scheduled runs still take place. The command then
+prints nothing if the last run is recent enough. It exits with status 1 if the last run
+is too old, is dated in the future, or is missing.`,
 		Example: "  carbonio-check history\n  carbonio-check history --max-age 26h || echo 'carbonio-check no longer runs'",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -43,8 +41,8 @@ or there is none.`,
 	}
 
 	addStateDirFlag(cmd, &stateDir)
-	cmd.Flags().DurationVar(&maxAge, "max-age", 0, "only check that the last run is not older than this")
-	cmd.Flags().BoolVar(&verbose, "verbose", false, "show every run and every trend")
+	cmd.Flags().DurationVar(&maxAge, "max-age", 0, "Only check that the last run is no older than `DURATION`")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "Show every run and every trend")
 	return cmd
 }
 
@@ -56,7 +54,7 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 	}
 	env.Warn(damagedFiles...)
 	if len(runs) == 0 {
-		return errors.New("there are no runs in " + stateDir + " yet: carbonio-check all --changes records them")
+		return errors.New("there are no runs in " + stateDir + " yet; runs are recorded only with --changes")
 	}
 
 	screen := terminal.Detect(env.Stdout)

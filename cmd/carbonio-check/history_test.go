@@ -92,12 +92,12 @@ waivers:
 	require.Equal(t, map[int][]string{
 		3:  {"NEW: WARNINGS storage.space"},
 		7:  {"NEW: WARNINGS backup.module"}, // The waiver ends soon.
-		8:  {"NEW: TO FIX mail.antivirus"},
+		8:  {"NEW: PROBLEMS mail.antivirus"},
 		9:  {"FIXED mail.antivirus"},
-		10: {"NEW: TO FIX mail.antivirus", "STILL: WARNINGS storage.space"},
+		10: {"NEW: PROBLEMS mail.antivirus", "STILL: WARNINGS storage.space"},
 		11: {"FLAPPING mail.antivirus"},
 		14: {"STILL: WARNINGS backup.module", "FIXED storage.space"},
-		21: {"NEW: TO FIX backup.module"},                              // The waiver has expired.
+		21: {"NEW: PROBLEMS backup.module"},                            // The waiver has expired.
 		24: {"FIXED mail.antivirus"},                                   // The check has been stable for a week.
 		26: {"CHANGED: WARNINGS backup.module", "FIXED backup.module"}, // The waiver is no longer needed.
 	}, reported)

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
@@ -29,11 +30,13 @@ func newJudgeCommand(suite checks.Suite) *cobra.Command {
 	var opts judgeOptions
 	cmd := &cobra.Command{
 		Use:   "judge FILE…",
-		Short: "Judge observations of one node, or of several together",
-		Long: `Judge what carbonio-check observe wrote. With the files of several nodes the
-platform is judged as a whole. A file named - is standard input. The same files
-always give the same report. What is missing from a truncated or changed file is
-unknown. The thresholds are those given here with -c, else the defaults.`,
+		Short: "Create a report from collected data",
+		Long: `Evaluate the data files that the observe command wrote, and show a report. Give the files of
+several nodes to check the platform as a whole, or - to read standard input. The same
+files always produce the same report.
+
+If a file is truncated or damaged, the affected checks report unknown. The default
+thresholds apply unless you give a configuration file with -c.`,
 		Example: `  carbonio-check judge node*.json
   carbonio-check judge -c stricter.yaml yesterday.json -o json`,
 		Args: cobra.MinimumNArgs(1),
@@ -43,9 +46,11 @@ unknown. The thresholds are those given here with -c, else the defaults.`,
 		},
 	}
 
+	cmd.Flags().SortFlags = false
 	addReleaseFlag(cmd, &opts.read.Release)
 	addConfigFlag(cmd, &opts.read.ConfigPaths)
 	addDeadlineFlag(cmd, &opts.deadline)
+	help.GroupFlags(cmd.Flags(), "Evaluation")
 	addReportFlags(cmd, &opts.report)
 	return cmd
 }
@@ -85,7 +90,7 @@ func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []str
 
 	case <-ctx.Done():
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return fmt.Errorf("could not read and judge everything within %v: --deadline", opts.deadline)
+			return fmt.Errorf("could not read and evaluate the files within the --deadline of %v", opts.deadline)
 		}
 		return app.ExitInterrupted
 	}

@@ -12,10 +12,10 @@ func newListCommand(suite checks.Suite) *cobra.Command {
 	var opts observe.Options
 	cmd := &cobra.Command{
 		Use:   "list [SUBJECT…]",
-		Short: "List the checks, and which apply here",
-		Long: `List the checks, one on each line, which begins with its name. A check that does not
-apply to this node, or not at present, is followed by the reason. Nothing is probed, so
-a run may skip a few more.`,
+		Short: "List the checks and show which apply to this node",
+		Long: `List the checks, one per line, with the check ID first. If a check does not apply to this
+node, the line ends with the reason. This command runs no probes, so a real run may
+skip a few more checks.`,
 		Example: `  carbonio-check list
   carbonio-check list dns network
   carbonio-check list -i inventory --as mbox1.example.com`,

@@ -2,7 +2,8 @@
 // before the installation and at any time after it.
 //
 // This package only defines the command line. Each command has a file with its name, flags and help text;
-// root.go is the command without a name, and flags.go has the flags that several commands share.
+// root.go is the command without a name, flags.go has the flags that several commands share, and help.go
+// lays out the help.
 // The commands pass their flags as plain options to the packages below internal/cli, where app has an overview.
 package main
 
@@ -21,6 +22,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/buildinfo"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/debuglog"
 	"carbonio-check/machine"
 	"carbonio-check/report"
@@ -35,6 +37,9 @@ var release string
 // node, on which they run the example commands from the manual.
 var newLocalHost = machine.Local
 
+// systemConfigPath is a variable so that tests can substitute a file of their own.
+var systemConfigPath = config.SystemFile
+
 func main() { os.Exit(runCommandLine(os.Args[1:])) }
 
 // runCommandLine runs the command line args and returns the exit status.
@@ -47,8 +52,13 @@ func runCommandLine(args []string) int {
 
 	suite, err := subjects.Assemble()
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "carbonio-check: a defect in its catalogue, please report it: %v\n", err)
+		fmt.Fprintf(os.Stderr, "carbonio-check: please report this bug in the list of checks: %v\n", err)
 		return int(app.ExitCannotRun)
+	}
+
+	// With a subject, -v means --verbose, as in Ansible. Alone it has always printed the version.
+	if slices.Equal(args, []string{"-v"}) {
+		args = []string{"--version"}
 	}
 
 	stdout := &terminal.ErrorTrackingFile{File: os.Stdout}
@@ -62,7 +72,7 @@ func runCommandLine(args []string) int {
 
 	// EPIPE is not an error, because it only means that a reader such as head has read enough.
 	if stdout.Err != nil && !errors.Is(stdout.Err, syscall.EPIPE) {
-		return printError(fmt.Errorf("cannot write: %w", stdout.Err))
+		return printError(fmt.Errorf("cannot write the output: %w", stdout.Err))
 	}
 	return int(app.ExitOK)
 }
@@ -108,6 +118,10 @@ func newCommandEnv(cmd *cobra.Command, suite checks.Suite) app.Env {
 		Stdout:  cmd.OutOrStdout(),
 		Stderr:  cmd.ErrOrStderr(),
 		NewHost: newLocalHost,
+	}
+
+	if cmd.Flags().Lookup("config") != nil {
+		env.SystemConfigPath = systemConfigPath
 	}
 
 	// GetBool returns false for a command without the flag.

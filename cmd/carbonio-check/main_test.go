@@ -173,7 +173,7 @@ func TestDeadlineEndsReading(t *testing.T) {
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
 	output, err := exec.Command("carbonio-check", "judge", "--deadline", "10ms", pipe).CombinedOutput()
 	assert.Equal(t, 2, exitCode(err))
-	assert.Equal(t, "carbonio-check: could not read and judge everything within 10ms: --deadline\n", string(output))
+	assert.Equal(t, "carbonio-check: could not read and evaluate the files within the --deadline of 10ms\n", string(output))
 }
 
 // startWithHangingTimeServer starts carbonio-check on a file system whose only time server never replies. It returns

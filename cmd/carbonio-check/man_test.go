@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/catalogue"
+	"carbonio-check/internal/cli/help"
 )
 
 // The manual pages are written by hand, except for the parts that these tests generate from the commands, the
@@ -29,7 +30,7 @@ func TestManCommands(t *testing.T) {
 		}
 
 		_, use, _ := strings.Cut(strings.TrimSuffix(c.UseLine(), " [flags]"), " ")
-		commands.WriteString(".It Ic " + quoteRoffArgument(use) + "\n" + roffProse(cmp.Or(c.Long, asSentence(c.Short))))
+		commands.WriteString(".It Ic " + quoteRoffArgument(use) + "\n" + roffProse(cmp.Or(c.Long, help.AsSentence(c.Short))))
 		if ownOptions := manOptionList(c, known); ownOptions != "" {
 			commands.WriteString(".Pp\nIts own options:\n" + ownOptions)
 		}
@@ -49,7 +50,7 @@ func manOptionList(c *cobra.Command, known map[string]bool) string {
 		}
 
 		known[f.Name+f.Usage] = true
-		value, usage := pflag.UnquoteUsage(f)
+		value, usage := help.DescribeFlag(f)
 		b.WriteString(".It ")
 		if f.Shorthand != "" {
 			b.WriteString("Fl " + f.Shorthand + " , ")
@@ -60,10 +61,7 @@ func manOptionList(c *cobra.Command, known map[string]bool) string {
 			b.WriteString(" Ar " + quoteRoffArgument(value))
 		}
 
-		b.WriteString("\n" + roffProse(asSentence(usage)))
-		if d := strings.Trim(f.DefValue, "[]"); d != "" && d != "false" && d != "0" && d != "0s" && !strings.Contains(usage, "(default") {
-			b.WriteString("Default: " + escapeRoff(d) + ".\n")
-		}
+		b.WriteString("\n" + roffProse(usage))
 	})
 
 	if b.Len() == 0 {
@@ -99,7 +97,7 @@ func TestManSettings(t *testing.T) {
 func TestManChecks(t *testing.T) {
 	var b strings.Builder
 	for _, c := range assembleSuite(t).Checks() {
-		b.WriteString(".Ss " + c.ID + "\n" + roffProse(asSentence(c.Title)) + ".Pp\n" + roffProse(c.Why) +
+		b.WriteString(".Ss " + c.ID + "\n" + roffProse(help.AsSentence(c.Title)) + ".Pp\n" + roffProse(c.Why) +
 			".Pp\nTo check by hand:\n" + roffLiteral(c.Manual) + ".Pp\nTo fix it:\n" + roffLiteral(c.Remedy.String()) + ".Pp\n" + roffProse("Applies: "+catalogue.DescribeApplicability(c)+"."))
 		if why := catalogue.DescribeRootNeeds(c); why != "" {
 			b.WriteString(roffProse("As root: " + why + "."))
@@ -117,11 +115,6 @@ func manSourceList(c *checks.Check) string {
 	}
 
 	return roff + ".El\n"
-}
-
-// asSentence returns s with a capital first letter and a full stop.
-func asSentence(s string) string {
-	return strings.ToUpper(s[:1]) + strings.TrimSuffix(s[1:], ".") + "."
 }
 
 var (
@@ -142,6 +135,11 @@ func quoteRoffArgument(s string) string {
 func roffProse(s string) string {
 	var b strings.Builder
 	for i, paragraph := range strings.Split(strings.TrimSpace(s), "\n\n") {
+		if help.IsExample(paragraph) {
+			b.WriteString(roffLiteral(strings.ReplaceAll(paragraph, "\n  ", "\n")))
+			continue
+		}
+
 		if i > 0 {
 			b.WriteString(".Pp\n")
 		}

@@ -18,10 +18,10 @@ func newObserveCommand(suite checks.Suite) *cobra.Command {
 	var isFleetNode bool
 	cmd := &cobra.Command{
 		Use:   "observe [all | SUBJECT… | CHECK…]",
-		Short: "Look at this node and write what was seen, without judging it",
-		Long: `Look at this node and write what was seen to standard output, as JSON Lines.
-The observations contain no secrets. Judge them later, elsewhere, or together with
-those of other nodes: carbonio-check judge FILE…`,
+		Short: "Collect data from this node, to evaluate later",
+		Long: `Collect data from this node and write it to standard output as JSON Lines. The data
+contains no secrets. Use the judge command to evaluate it later, on another machine, or
+together with the data of other nodes.`,
 		Example: `  carbonio-check observe -i inventory > $(hostname -f).json
   carbonio-check observe dns network | ssh ctl carbonio-check judge -`,
 		ValidArgsFunction: completeCheckNames(suite),
@@ -59,7 +59,7 @@ func writeObservations(ctx context.Context, env app.Env, opts observe.Options, i
 	node := observer.Observe(ctx, observer.Selection)
 
 	if err := write(env.Stdout, node); err != nil {
-		return fmt.Errorf("cannot write the observations: %w", err)
+		return fmt.Errorf("cannot write the collected data: %w", err)
 	}
 	if node.Run.Interrupted {
 		return app.ExitInterrupted

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/buildinfo"
+	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
@@ -19,23 +20,22 @@ import (
 	"carbonio-check/report"
 )
 
-const rootHelp = `carbonio-check checks a Carbonio node, or the whole platform: it reports what is
-wrong, why it matters, and the command that fixes it.
-It changes nothing, except that it writes objects of its own to a bucket that you
-configure, and removes them again.`
+const rootHelp = `Run all checks on this node, or only the given subjects and checks. Each problem is
+reported with why it matters and how to fix it. Run it as root, because a check
+that lacks permission reports unknown.
 
-const rootExamples = `  carbonio-check all                        every subject, on this node
-  carbonio-check all -i inventory           … knowing the whole platform
-  carbonio-check fleet -i inventory         from all nodes at once, through Ansible
-  carbonio-check dns hosts.syntax           only these subjects or checks
-  carbonio-check all -o junit=report.xml    for a CI server
-  carbonio-check observe all > node.json    look only; judge later, or elsewhere
-  carbonio-check judge node1.json node2.json
-  carbonio-check explain hosts.syntax       why, and how to fix it
+By default, a run changes no configuration and sends no mail. It connects to the
+other nodes and to outside hosts, such as package repositories. If you configure an S3
+bucket, it writes test objects there and deletes them again.
 
-Exit status: 0 nothing failed, 1 something failed, 2 could not run,
-3 nothing failed but something is unknown, or nothing was checked, 4 only warnings
-(with --fail-on warn), 130 interrupted.`
+The exit status is 0 if nothing failed, 1 if a check failed, 2 if the run could not
+start, 3 if a result is unknown or nothing was checked, 4 for warnings with
+--fail-on warn, and 130 after an interrupt.`
+
+const rootExamples = `  carbonio-check all
+  carbonio-check all -i inventory
+  carbonio-check all -o junit=report.xml
+  carbonio-check dns hosts.syntax`
 
 // rootOptions are the flags of the root command, which checks this node.
 type rootOptions struct {
@@ -71,11 +71,13 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 
 	addProbeFlags(root, suite, &opts.probes)
 	root.Flags().IntVar(&opts.retry.MaxRetries, "retry", 0,
-		"retry failed checks up to this many `TIMES`, "+opts.retry.Pause.String()+" apart")
+		"Retry failed checks up to `N` times, "+opts.retry.Pause.String()+" apart")
 	root.Flags().DurationVar(&opts.retry.MaxWait, "wait", 0,
-		"retry failed checks until they pass, for at most this `DURATION`")
+		"Retry failed checks until they pass, for at most `DURATION`")
+	help.GroupFlags(root.Flags(), timingFlagGroup)
 	addReportFlags(root, &opts.report)
 	addDebugFlag(root)
+	root.Flags().Bool("version", false, "Print the version")
 	root.SetFlagErrorFunc(explainFlagError)
 
 	root.AddCommand(
@@ -94,6 +96,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 		newVersionCommand(),
 	)
 	addCompletionCommand(root)
+	addHelp(root, suite)
 	return root
 }
 

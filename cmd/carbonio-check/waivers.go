@@ -16,11 +16,20 @@ func newWaiversCommand(suite checks.Suite) *cobra.Command {
 	var configPaths []string
 	cmd := &cobra.Command{
 		Use:   "waivers -c FILE",
-		Short: "List what is waived, until when and why",
-		Long: `List the waivers and the maintenance of the configuration, the first to end first.
+		Short: "List the waivers and maintenance windows",
+		Long: `List the waivers and maintenance windows in a configuration file, sorted by end date.
 
-Exit status: 0 all are in force or still to come, 1 one has expired, 2 one is malformed,
-or of a check that does not exist.`,
+A waiver accepts a problem until a given date, so that it does not affect the verdict. To
+waive a problem, add an entry like this to a YAML file, and pass the file to each run with -c:
+
+  waivers:
+    - check: storage.space
+      accept: fail
+      until: 2027-01-31
+      reason: the new disks arrive in January
+
+The exit status is 0 if no waiver has expired, 1 if one has, and 2 if a waiver is invalid
+or refers to an unknown check.`,
 		Example: "  carbonio-check waivers -c carbonio-check.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -35,7 +44,7 @@ or of a check that does not exist.`,
 // listWaivers writes the table of waivers. It returns app.ExitFailed if one of them has expired.
 func listWaivers(env app.Env, configPaths []string) error {
 	if len(configPaths) == 0 {
-		return errors.New("waivers: name the configuration with -c FILE")
+		return errors.New("specify the configuration file that contains the waivers with -c FILE")
 	}
 
 	loaded, err := config.Load(env.Suite, configPaths...)

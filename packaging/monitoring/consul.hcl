@@ -1,14 +1,16 @@
 # For a Consul agent with enable_local_script_checks = true: docs/monitoring.md.
-# The check has a service of its own: without one it would be of the node, and while it is
-# critical, Consul would lead nobody to any service there.
+# The check belongs to a separate service. As a node check, a failure would take all of the
+# node's services out of the mesh.
 service {
   name = "carbonio-check"
   check {
     id       = "carbonio-check"
     name     = "Carbonio"
     args     = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios"]
+    # To use the system's configuration, take this line instead. It needs its own line in sudoers.
+    # args   = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios", "-c", "/etc/carbonio-check/config.yaml"]
     interval = "1h"
     timeout  = "5m"
-    status   = "warning" # until it has run: at first within an hour
+    status   = "warning" # until the first run, which takes place within an hour
   }
 }

@@ -9,7 +9,7 @@
 //   - reporting judges the observations, compares the result with the previous run, and writes the report.
 //   - output opens and writes the destinations of --output.
 //   - fleetrun runs the probes on all nodes, and fleetproto defines the data that it exchanges with them.
-//   - debuglog implements --debug.
+//   - debuglog implements --debug, and help lays out --help.
 //   - bench, catalogue, compare and waivers implement s3bench, list and explain, diff, and waivers.
 package app
 
@@ -33,6 +33,9 @@ type Env struct {
 	Suite checks.Suite
 	// Version is the program's version, as it is recorded in observations and reports.
 	Version string
+	// SystemConfigPath is the configuration file that a terminal report mentions if the run did not use its settings.
+	// It is empty for a command that takes no configuration.
+	SystemConfigPath string
 
 	Stdin io.Reader
 	// Stdout receives the command's result and nothing else.

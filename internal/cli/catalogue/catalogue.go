@@ -56,7 +56,7 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 	dependencies := xslices.Map(check.Needs, func(dependency *checks.Check) string { return dependency.ID })
 	var sourceLines []string
 	for _, source := range check.Sources {
-		sourceLines = append(sourceLines, source.String(), "  "+source.Address)
+		sourceLines = append(sourceLines, source.String(), "  "+addressForInstalledProgram(source))
 	}
 
 	fmt.Fprintf(w, "%s  %s\n", check.ID, check.Title)
@@ -67,6 +67,14 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 	writeLabelledText(w, "needs", strings.Join(dependencies, ", "))
 	writeLabelledText(w, "as root", WrapText(DescribeRootNeeds(check), explanationWidth))
 	writeLabelledText(w, "source", strings.Join(sourceLines, "\n"))
+}
+
+// addressForInstalledProgram returns where to read a source. The packages hold manual pages instead of the docs.
+func addressForInstalledProgram(source platform.Source) string {
+	if source.Address == platform.SourcePolicy.Address {
+		return "man carbonio-check.yaml"
+	}
+	return source.Address
 }
 
 // writeLabelledText writes text indented, with the label before its first line. It writes nothing for empty text.

@@ -26,8 +26,8 @@ func TestChangesOfAnInterruptedRun(t *testing.T) {
 		clockStatus   checks.Status
 		wantFirstLine string
 	}{
-		{true, checks.Unknown, "svc1: 1 new  (first run), interrupted: the rest was not checked"},
-		{false, checks.Warn, "svc1: 2 new (1 to fix, 1 warning)  (first run)"},
+		{true, checks.Unknown, "svc1: 1 new  (first run), interrupted before all checks had run"},
+		{false, checks.Warn, "svc1: 2 new (1 problem, 1 warning)  (first run)"},
 		{true, checks.Unknown, ""},
 	} {
 		var stdout strings.Builder

@@ -38,7 +38,7 @@ func newMailReportDir(t *testing.T) mailReportDir {
 func (d mailReportDir) path(name string) string { return filepath.Join(string(d), name) }
 
 // run runs mail-report on a command that prints report. It returns the script's output and the body of the mail.
-func (d mailReportDir) run(t *testing.T, report, curlScript string) (output, body string) {
+func (d mailReportDir) run(t *testing.T, report, curlScript string, env ...string) (output, body string) {
 	t.Helper()
 	require.NoError(t, os.WriteFile(d.path("curl"), []byte("#!/bin/sh\n"+curlScript+"\n"), 0o700))
 	require.NoError(t, os.WriteFile(d.path("mail"), nil, 0o600))
@@ -46,6 +46,7 @@ func (d mailReportDir) run(t *testing.T, report, curlScript string) (output, bod
 	command := exec.CommandContext(t.Context(), "sh", "mail-report", "printf", "%s", report)
 	command.Dir = string(d)
 	command.Env = []string{"PATH=" + string(d) + ":" + os.Getenv("PATH"), "MAILTO=a@example.com", "SMTP_URL=smtp://unused"}
+	command.Env = append(command.Env, env...)
 
 	printed, err := command.CombinedOutput()
 	require.Equal(t, curlScript == curlDelivers, err == nil, "%v: %s", err, printed)
@@ -82,4 +83,17 @@ func TestMailReportWithoutWritableState(t *testing.T) {
 
 	output, _ = dir.run(t, "disk full", curlFails)
 	assert.NotContains(t, output, "tries again")
+}
+
+func TestMailReportSummarizesTheChangesInTheSubject(t *testing.T) {
+	const report = "svc1.example.com: 3 new (2 problems, 1 warning), 1 fixed  since 2026-07-01 09:30 UTC\n\nNEW"
+	dir := newMailReportDir(t)
+
+	for setting, want := range map[string]string{"yes": `: 3 new \(2 problems, 1 warning\), 1 fixed`, "": ""} {
+		dir.run(t, report, curlDelivers, "SUMMARY_IN_SUBJECT="+setting)
+
+		mail, err := os.ReadFile(dir.path("mail"))
+		require.NoError(t, err)
+		assert.Regexp(t, `\nSubject: carbonio-check on [^ :]+`+want+`\n`, string(mail))
+	}
 }

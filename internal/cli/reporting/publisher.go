@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -95,6 +96,10 @@ func (p *Publisher) PublishRecord(record runner.MergedRun, configPaths []string)
 // If the verdict calls for a non-zero exit status, Publish returns that status as an [app.ExitStatus].
 func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	p.nodes = nodes
+	if config.HasUnusedSettings(p.env.SystemConfigPath, result.Run.Config) {
+		result.Run.UnusedConfig = p.env.SystemConfigPath
+	}
+
 	if err := p.write(result); err != nil {
 		return err
 	}

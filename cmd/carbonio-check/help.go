@@ -1,0 +1,130 @@
+package main
+
+import (
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/catalogue"
+	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/runner"
+	"carbonio-check/subjects"
+)
+
+// subjectsTopic is the argument with which the command help lists the subjects.
+const subjectsTopic = "subjects"
+
+// addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows
+// only as arguments of the root command.
+func addHelp(root *cobra.Command, suite checks.Suite) {
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		if err := writeHelp(cmd.OutOrStdout(), cmd, cmd.Flags().Args(), suite); err != nil {
+			cmd.PrintErrln("carbonio-check:", err)
+		}
+	})
+
+	root.SetHelpCommand(&cobra.Command{
+		Use:   "help [COMMAND | SUBJECT | CHECK | all | subjects]",
+		Short: "Show help for a command, a subject or a check",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			topic, names, err := root.Find(args)
+			if err != nil {
+				return err
+			}
+			return writeHelp(cmd.OutOrStdout(), topic, names, suite)
+		},
+		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+			return append(listCommandNames(root), subjectsTopic), cobra.ShellCompDirectiveNoFileComp
+		},
+	})
+}
+
+// writeHelp writes the help of a command. For the root command, the names select the topic. An unknown name gets the
+// overview.
+func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Suite) error {
+	page := help.NewPage(w)
+	selection, err := runner.Select(suite, names)
+
+	switch {
+	case cmd.HasParent():
+		page.Command(cmd)
+	case len(names) == 1 && names[0] == subjectsTopic:
+		writeSubjectList(page, suite)
+	case len(names) == 0 || err != nil:
+		writeOverview(page, cmd, suite)
+	case selection.IsAll():
+		page.Command(cmd)
+	default:
+		writeSubjectHelp(page, suite, selection)
+	}
+	return page.Flush()
+}
+
+// writeOverview writes the page that a new user sees first. It fits on a screen of 80 by 24 characters.
+func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
+	mainCommands := []help.Row{{Name: runner.AllChecksKeyword, Text: "Run all checks on this node"}}
+	var otherCommands []string
+	for _, cmd := range xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand) {
+		switch cmd.Name() {
+		case "demo", "explain", "fleet":
+			mainCommands = append(mainCommands, help.Row{Name: cmd.Name(), Text: cmd.Short})
+		default:
+			otherCommands = append(otherCommands, cmd.Name())
+		}
+	}
+	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string { return module.Name })
+
+	page.Prose("Check a Carbonio node or platform, and show how to fix each problem.")
+	page.Prose("Usage: carbonio-check {COMMAND | SUBJECT… | CHECK…} [flags]")
+	page.Table("Commands", append(mainCommands, help.Row{Name: "others", Text: strings.Join(otherCommands, ", ")}))
+	page.Table("Subjects", []help.Row{{Text: strings.Join(subjectNames, ", ")}})
+	page.Table("Common flags", []help.Row{
+		{Name: "-i PATH", Text: "Read the nodes from an Ansible inventory"},
+		{Name: "-c FILE", Text: "Read settings and waivers from a YAML file"},
+		{Name: "-o FORMAT[=FILE]", Text: "Write the report as json, junit, html or another format"},
+		{Name: "-v, --verbose", Text: "Show more details"},
+	})
+	page.Prose("More help: carbonio-check help {all | subjects | COMMAND | SUBJECT}")
+}
+
+func writeSubjectList(page *help.Page, suite checks.Suite) {
+	page.Prose("A subject is a group of checks. To list them: carbonio-check SUBJECT --help")
+	page.Table("Subjects", xslices.Map(suite.Modules(), func(module *checks.Module) help.Row {
+		return help.Row{Name: module.Name, Text: describeSubject(module.Name)}
+	}))
+}
+
+// writeSubjectHelp describes the selected subjects and lists their selected checks.
+func writeSubjectHelp(page *help.Page, suite checks.Suite, selection runner.Selection) {
+	page.Prose("Usage: carbonio-check " + strings.Join(selection.RequestedNames(), " ") + " [flags]")
+
+	requested := catalogue.RequestedChecks(suite, selection)
+	for _, module := range suite.Modules() {
+		var rows []help.Row
+		for _, check := range requested {
+			if suite.Module(check) == module {
+				rows = append(rows, help.Row{Name: check.ID, Text: check.Title})
+			}
+		}
+		page.Table(describeSubject(module.Name), rows)
+	}
+
+	page.BlankLine()
+	page.Prose("To learn more about a check, run carbonio-check explain CHECK.")
+	page.Prose("To see the flags, run carbonio-check all --help.")
+}
+
+// describeSubject returns what a subject covers, and its alias if it has one.
+func describeSubject(subject string) string {
+	if alias := runner.AliasOf(subject); alias != "" {
+		return subjects.Describe(subject) + " (alias: " + alias + ")"
+	}
+	return subjects.Describe(subject)
+}
+
+func listCommandNames(root *cobra.Command) []string {
+	return xslices.Map(xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand), (*cobra.Command).Name)
+}

@@ -1,0 +1,88 @@
+package help
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// groupAnnotation is the key of the annotation that holds the title of a flag's group.
+const groupAnnotation = "help-group"
+
+// GroupFlags puts all flags that have no group yet into the group with the given title.
+// The help lists the groups in the order of their first flags.
+func GroupFlags(flags *pflag.FlagSet, title string) {
+	flags.VisitAll(func(flag *pflag.Flag) {
+		if flag.Annotations[groupAnnotation] == nil {
+			_ = flags.SetAnnotation(flag.Name, groupAnnotation, []string{title})
+		}
+	})
+}
+
+// flags adds a table for each group of the command's flags, and one for the flags without a group.
+func (p *Page) flags(cmd *cobra.Command) {
+	var titles []string
+	var ungrouped []Row
+	rowsByTitle := map[string][]Row{}
+
+	cmd.InheritedFlags() // This call merges the persistent flags of the parents into cmd.Flags.
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		group := flag.Annotations[groupAnnotation]
+		switch {
+		case flag.Hidden || flag.Name == "help":
+		case group == nil:
+			ungrouped = append(ungrouped, newFlagRow(flag))
+		default:
+			if !slices.Contains(titles, group[0]) {
+				titles = append(titles, group[0])
+			}
+			rowsByTitle[group[0]] = append(rowsByTitle[group[0]], newFlagRow(flag))
+		}
+	})
+
+	for _, title := range titles {
+		p.Table(title, rowsByTitle[title])
+	}
+	if len(titles) > 0 {
+		p.Table("Other flags", ungrouped)
+	} else {
+		p.Table("Flags", ungrouped)
+	}
+}
+
+func newFlagRow(flag *pflag.Flag) Row {
+	placeholder, text := DescribeFlag(flag)
+
+	name := "    --" + flag.Name
+	if flag.Shorthand != "" {
+		name = "-" + flag.Shorthand + ", --" + flag.Name
+	}
+	if placeholder != "" {
+		name += " " + placeholder
+	}
+	return Row{Name: name, Text: text}
+}
+
+// DescribeFlag returns the placeholder for the flag's value, and sentences that describe the flag and its default.
+func DescribeFlag(flag *pflag.Flag) (placeholder, text string) {
+	placeholder, usage := pflag.UnquoteUsage(flag)
+	text = AsSentence(usage)
+
+	defaultValue := strings.Trim(flag.DefValue, "[]")
+	if duration, isWholeHours := strings.CutSuffix(defaultValue, "h0m0s"); isWholeHours {
+		defaultValue = duration + "h"
+	}
+
+	isZero := slices.Contains([]string{"", "false", "0", "0s"}, defaultValue)
+	if !isZero && !strings.Contains(strings.ToLower(usage), "default") {
+		text += " Default: " + defaultValue + "."
+	}
+	return strings.ToUpper(placeholder), text
+}
+
+// AsSentence returns the text with a capital first letter and a full stop. The text must not be empty.
+func AsSentence(text string) string {
+	return strings.ToUpper(text[:1]) + strings.TrimSuffix(text[1:], ".") + "."
+}

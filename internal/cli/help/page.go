@@ -1,0 +1,118 @@
+// Package help lays out the help of commands, wrapped to the width of the terminal.
+package help
+
+import (
+	"cmp"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/report/terminal"
+)
+
+// maxWidth limits the width of a page in columns, because longer lines are hard to read.
+const maxWidth = 100
+
+// A Page collects the text of one help page. Call [Page.Flush] to write it.
+type Page struct {
+	canvas *terminal.Canvas
+	output io.Writer
+}
+
+// NewPage returns an empty page for the terminal to which w writes.
+func NewPage(w io.Writer) *Page {
+	screen := terminal.Detect(w)
+	screen.Width = min(screen.Width, maxWidth)
+	return &Page{canvas: terminal.NewCanvas(screen), output: w}
+}
+
+// Flush writes the page.
+func (p *Page) Flush() error {
+	_, err := p.output.Write(p.canvas.Bytes())
+	return err
+}
+
+// BlankLine adds an empty line.
+func (p *Page) BlankLine() { p.canvas.WriteNewline() }
+
+// Prose adds paragraphs that are separated by empty lines. A paragraph that is indented is an example, and keeps
+// its line breaks.
+func (p *Page) Prose(text string) {
+	for i, paragraph := range strings.Split(text, "\n\n") {
+		if i > 0 {
+			p.BlankLine()
+		}
+
+		if IsExample(paragraph) {
+			for line := range strings.SplitSeq(paragraph, "\n") {
+				p.canvas.WriteLine(0, terminal.Span{Text: line})
+			}
+		} else {
+			p.canvas.WriteParagraph(0, 0, terminal.Span{Text: strings.Join(strings.Fields(paragraph), " ")})
+		}
+	}
+}
+
+// IsExample reports whether a paragraph of a help text is shown as it is, without wrapping.
+func IsExample(paragraph string) bool {
+	return strings.HasPrefix(paragraph, " ") || strings.HasPrefix(paragraph, "\t")
+}
+
+// A Row is a named item of a table, such as a command or a flag.
+type Row struct{ Name, Text string }
+
+// Table adds a heading and the rows in two columns. It adds nothing if there are no rows.
+func (p *Page) Table(heading string, rows []Row) {
+	const indent, gap = 2, 2
+	if len(rows) == 0 {
+		return
+	}
+	p.heading(heading)
+
+	textColumn := indent
+	for _, row := range rows {
+		if row.Name != "" {
+			textColumn = max(textColumn, indent+p.canvas.TextWidth(row.Name)+gap)
+		}
+	}
+	textColumn = min(textColumn, p.canvas.Width()/2)
+
+	for _, row := range rows {
+		padding := textColumn - indent - p.canvas.TextWidth(row.Name)
+		if row.Name != "" {
+			padding = max(padding, gap)
+		}
+
+		name := terminal.Span{Text: strings.TrimLeft(row.Name, " "), Whole: true}
+		nameIndent := indent + len(row.Name) - len(name.Text)
+		p.canvas.WriteParagraph(nameIndent, textColumn, name, terminal.Span{Text: strings.Repeat(" ", padding) + row.Text})
+	}
+}
+
+func (p *Page) heading(text string) {
+	p.BlankLine()
+	p.canvas.WriteParagraph(0, 0, terminal.Span{Text: text + ":", Style: terminal.StyleBold})
+}
+
+// Command adds the description, syntax, examples, flags and subcommands of a command.
+func (p *Page) Command(cmd *cobra.Command) {
+	p.Prose(strings.TrimSpace(cmp.Or(cmd.Long, AsSentence(cmd.Short))))
+
+	p.heading("Usage")
+	p.canvas.WriteParagraph(2, 4, terminal.Span{Text: cmd.UseLine()})
+	if cmd.Example != "" {
+		p.heading("Examples")
+		p.Prose(cmd.Example)
+	}
+
+	p.flags(cmd)
+
+	var subcommands []Row
+	for _, subcommand := range cmd.Commands() {
+		if !subcommand.Hidden {
+			subcommands = append(subcommands, Row{Name: subcommand.Name(), Text: subcommand.Short})
+		}
+	}
+	p.Table("Commands", subcommands)
+}
