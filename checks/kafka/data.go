@@ -12,7 +12,7 @@ import (
 
 // brokerParams holds the inventory's settings for one broker.
 type brokerParams struct {
-	// ID is the inventory's broker_id, or empty if the inventory has none.
+	// ID is the inventory's broker_id, or empty if the inventory has none. It ignores replicas that a reassignment is creating.
 	ID string `json:"id,omitempty"`
 }
 
@@ -37,6 +37,9 @@ type brokerData struct {
 	Controller int32 `json:"controller,omitempty"`
 	// Topics is sorted by name.
 	Topics []topicMetadata `json:"topics,omitempty"`
+	// KnowsReassignments is set if the broker listed the partitions that are being moved. The probe asks only if a
+	// replica is out of sync.
+	KnowsReassignments bool `json:"reassignments_listed,omitempty"`
 
 	// HasAuthorizer is set if authorizer.class.name is configured.
 	// An authorizer silently omits the topics that a client may not see.
@@ -46,6 +49,8 @@ type brokerData struct {
 	// OfflineLogDirs holds the log directories that the broker can no longer use.
 	OfflineLogDirs []string           `json:"offline,omitempty"`
 	LogDirsError   *checks.ProbeError `json:"dirs_unseen,omitempty"`
+	// LogDirSpace is empty before Kafka 3.3.
+	LogDirSpace []logDirSpace `json:"space,omitempty"`
 
 	// TopicDefaults holds the broker's configuration for new topics, as the broker formats it.
 	TopicDefaults map[string]string `json:"defaults,omitempty"`
@@ -81,6 +86,21 @@ type partitionMetadata struct {
 	Leader   int32   `json:"leader"` // Leader is -1 if the partition has no leader.
 	Replicas []int32 `json:"replicas"`
 	ISR      []int32 `json:"isr"`
+	// Adding holds the replicas that a reassignment is creating. They are also in Replicas.
+	Adding []int32 `json:"adding,omitempty"`
+}
+
+// A partitionID identifies a partition within a cluster.
+type partitionID struct {
+	topic  string
+	number int32
+}
+
+// A logDirSpace is the size and the free space of the file system that holds one log directory.
+type logDirSpace struct {
+	Path       string `json:"path"`
+	TotalBytes int64  `json:"total"`
+	FreeBytes  int64  `json:"free"`
 }
 
 // A metadataQuorum is the active controller's description of the KRaft quorum.
@@ -134,13 +154,13 @@ func (b brokerData) advertisedEndpoint(target checks.Target[brokerParams]) *brok
 }
 
 // hasRecoveringPartitions reports whether a replica on a live broker is still catching up,
-// or is about to become the leader of a partition that has none.
+// or is about to become the leader of a partition that has none. It ignores replicas that a reassignment is creating.
 func (b brokerData) hasRecoveringPartitions() bool {
 	for _, topic := range b.Topics {
 		for _, partition := range topic.Partitions {
 			hasLeader := partition.Leader >= 0
 			for _, id := range partition.Replicas {
-				if !b.listsBroker(id) {
+				if !b.listsBroker(id) || slices.Contains(partition.Adding, id) {
 					continue
 				}
 				inSync := slices.Contains(partition.ISR, id)

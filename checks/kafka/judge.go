@@ -39,7 +39,7 @@ func (c clusterState) judgeEachBroker() []checks.Finding {
 			// ZooKeeper server.
 			finding = finding.CausedBy(checks.ZooKeeperRef(broker.Node()))
 		}
-		findings = append(findings, finding, c.judgeAdvertisedAddress(broker))
+		findings = append(findings, finding, c.judgeAdvertisedAddress(broker), c.judgeSpace(broker))
 	}
 	return findings
 }

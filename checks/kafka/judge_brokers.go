@@ -69,7 +69,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	node := broker.Node()
 	finding := brokersCheck.Fail(broker, node, "the broker on %s %s", node, broker.describeProblem()).
 		Want("a response on port 9092, without TLS or a login").
-		CausedBy(checks.PingRef(node), checks.PortRef(node, brokerPort, "tcp"))
+		CausedBy(checks.PingRef(node), checks.PortRef(node, brokerPort, "tcp"), dataDiskRef(node))
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:

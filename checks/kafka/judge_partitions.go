@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -24,6 +25,8 @@ var partitionProblemFormats = []string{
 func (c clusterState) judgePartitions() checks.Finding {
 	unhealthy := xslices.Filter(c.partitions, func(p partitionState) bool { return p.health() != partitionHealthy })
 	withOfflineDirs := xslices.Filter(c.responding, func(b brokerState) bool { return len(b.OfflineLogDirs) > 0 })
+	moving := xslices.Filter(c.partitions, func(p partitionState) bool { return p.isMoving })
+	maybeMoving := xslices.Filter(c.partitions, func(p partitionState) bool { return p.mayBeMoving })
 
 	switch {
 	case len(unhealthy) > 0:
@@ -32,12 +35,21 @@ func (c clusterState) judgePartitions() checks.Finding {
 		finding := partitionsCheck.Fail(c, clusterTarget,
 			"log directories are offline on %s", strings.Join(cluster.NodeNames(withOfflineDirs), ", "))
 		return addOfflineLogDirs(finding, withOfflineDirs)
+	case len(maybeMoving) > 0:
+		return partitionsCheck.Warn(c, clusterTarget,
+			"an extra replica is out of sync in %s, probably because of a reassignment", formatCount(len(maybeMoving), "partition")).
+			Got("%s", formatTopicCounts(maybeMoving)).
+			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Run("%s", listReassignmentsCommand))
 	case !c.listsAllTopics():
 		return c.unknownWithHiddenTopics(partitionsCheck)
 	case c.hasStaleMetadata():
 		return c.unknownWithStaleMetadata(partitionsCheck)
 	case len(c.partitions) == 0:
 		return partitionsCheck.Pass(c, clusterTarget, "there are no partitions yet")
+	case len(moving) > 0:
+		return partitionsCheck.Pass(c, clusterTarget,
+			"every partition has a leader and its existing replicas in sync, with %s being moved", formatCount(len(moving), "partition")).
+			Got("%s", formatTopicCounts(moving))
 	}
 	return partitionsCheck.Pass(c, clusterTarget,
 		"all %d partitions have a leader and all replicas in sync", len(c.partitions))
@@ -103,6 +115,11 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 			remedy = remedy.Then(showStatus)
 		}
 	}
+	if len(counts) == 1 && len(unreachableLeaders) == 0 {
+		for node := range outOfSyncCount {
+			finding = finding.CausedBy(dataDiskRef(node))
+		}
+	}
 	if len(counts) > 0 {
 		finding = finding.WithEvidence("missing from Isr", "%s", checks.JoinTexts(counts, ", ")).WithRemedy(remedy)
 	}
@@ -144,6 +161,10 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 		return finding
 	}
 
+	for _, broker := range brokers {
+		finding = finding.CausedBy(dataDiskRef(broker.Node()))
+	}
+
 	lines := xslices.Map(brokers, func(b brokerState) string {
 		return b.Node() + ": " + strings.Join(b.OfflineLogDirs, ", ")
 	})
@@ -153,6 +174,9 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 		WithEvidence("offline log directories", "%s", strings.Join(lines, "; ")).
 		WithRemedy(cluster.RunOnMembers(remedy, brokers, commands).Repeatable())
 }
+
+// formatCount returns a number with its noun, such as "1 partition" or "2 partitions".
+func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
 
 // formatTopicCounts returns the topics of the partitions with the number of partitions in each: "mail (3)".
 func formatTopicCounts(partitions []partitionState) checks.Text {
@@ -185,11 +209,17 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		return len(p.replicaNodes) < carbonioReplicationFactor
 	})
 	if len(unreplicated) > 0 {
+		remedy := c.addReplicasRemedy(unreplicated)
+		if slices.ContainsFunc(unreplicated, func(p partitionState) bool { return p.isMoving }) {
+			remedy = checks.Fixf("Wait for the running reassignment to finish, and check again.").
+				RunOn(c.responding[0].Node(), "%s", listReassignmentsCommand)
+		}
+
 		return replicationFactorCheck.Fail(c, clusterTarget,
 			"%d of %d partitions have only one copy", len(unreplicated), len(c.partitions)).
 			Got("%s", formatTopicCounts(unreplicated)).
 			Want("%d copies", carbonioReplicationFactor).
-			WithRemedy(c.addReplicasRemedy(unreplicated))
+			WithRemedy(remedy)
 	}
 
 	for _, broker := range c.responding {

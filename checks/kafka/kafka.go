@@ -18,6 +18,7 @@ import (
 var Module = &checks.Module{
 	Name:        "kafka",
 	Checks:      allChecks,
+	Settings:    []checks.AnySetting{spaceFreeSetting},
 	Judge:       judgeKafka,
 	RemedyScope: checks.RemedyInCluster,
 }
@@ -30,6 +31,7 @@ var allChecks = []*checks.Check{
 	partitionsCheck,
 	replicationFactorCheck,
 	transactionLogCheck,
+	spaceCheck,
 	failureToleranceCheck,
 }
 
@@ -60,6 +62,15 @@ const (
 	transactionReplicationConfigKey = "transaction.state.log.replication.factor"
 	transactionMinISRConfigKey      = "transaction.state.log.min.isr"
 )
+
+var spaceFreeSetting = &checks.Setting[float64]{
+	Key:     "policy.kafka_free",
+	Default: 10,
+	Unit:    "percent",
+	Doc:     "A warning is reported if a Kafka broker has less free disk space than this.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(0.0, 100.0),
+}
 
 var brokerProbe = &checks.Probe[brokerParams, brokerData]{
 	Kind:    "broker",
@@ -186,6 +197,20 @@ var transactionLogCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2"),
 	},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     brokerProbeList,
+}
+
+var spaceCheck = &checks.Check{
+	ID:    "kafka.space",
+	Title: "Every Kafka broker has free disk space",
+	Why: "A broker shuts down when its disk is full, which interrupts mailbox replication. " +
+		"Kafka 3.3 and later report their free space, so a mailstore can check it too.",
+	Manual: "df -h " + kafkaDataDir + "   # on every broker",
+	Remedy: checks.Fixf("Enlarge the disk or shorten the retention of the largest topics, but do not delete Kafka's files by hand.").
+		Run("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
+	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(spaceFreeSetting.Key)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,

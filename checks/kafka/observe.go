@@ -22,6 +22,9 @@ import (
 // has a few hundred.
 const maxMetadataEntries = 100_000
 
+// maxLogDirs limits the log directories whose free space is kept. Carbonio has one.
+const maxLogDirs = 100
+
 // brokerTargets lists what the Kafka probe examines: one item for each broker of the platform.
 func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerParams], error) {
 	idByNode := scope.Topology.BrokerIDs()
@@ -60,7 +63,7 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 	if err != nil {
 		return diagnoseFailedMetadataRequest(ctx, host.Network, target.Address, err)
 	}
-	data, err := fetchMetadataUntilInSync(ctx, client, target)
+	data, err := fetchMetadataUntilInSync(ctx, host.Network, client, target)
 	if err != nil {
 		return diagnoseFailedMetadataRequest(ctx, host.Network, target.Address, err)
 	}
@@ -98,7 +101,7 @@ func diagnoseFailedMetadataRequest(
 // Replicas are out of sync for about two seconds after a restart. The repetitions may use most of the probe's time
 // limit, because the probe's later requests take only milliseconds.
 func fetchMetadataUntilInSync(
-	ctx context.Context, client *brokerClient, target checks.Target[brokerParams],
+	ctx context.Context, network checks.Network, client *brokerClient, target checks.Target[brokerParams],
 ) (brokerData, error) {
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.6)
 	defer cancel()
@@ -108,6 +111,10 @@ func fetchMetadataUntilInSync(
 		if err != nil {
 			return data, err
 		}
+		if data.hasRecoveringPartitions() && client.supports(kmsg.ListPartitionReassignments) {
+			data.fetchReassignments(ctx, network, target.Address)
+		}
+
 		settled := data.advertisedEndpoint(target) != nil && !data.hasRecoveringPartitions()
 		if settled || !checks.WaitBeforeRetry(ctx) {
 			return data, nil
@@ -346,6 +353,15 @@ func (b *brokerData) requestLogDirs(client *brokerClient) (receive func()) {
 				b.OfflineLogDirs = append(b.OfflineLogDirs, checks.TruncateErrorDetail(dir.Dir))
 			} else if err == nil {
 				err = dirErr
+			}
+
+			// Both sizes are -1 if the broker does not report them.
+			if dirErr == nil && dir.TotalBytes > 0 && dir.UsableBytes >= 0 && len(b.LogDirSpace) < maxLogDirs {
+				b.LogDirSpace = append(b.LogDirSpace, logDirSpace{
+					Path:       checks.TruncateErrorDetail(dir.Dir),
+					TotalBytes: dir.TotalBytes,
+					FreeBytes:  dir.UsableBytes,
+				})
 			}
 
 			for _, topic := range dir.Topics {

@@ -16,6 +16,8 @@ var (
 	showBrokerIDCommand   = showPropertiesCommand("node.id|broker.id")
 	describeTopicsCommand = shell.Commandf("/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe")
 
+	listReassignmentsCommand = shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:9092 --list")
+
 	readMissingBrokerLogRemedy = checks.Fixf("Look at the state and the log of each broker that is missing from Isr.").
 					Run("%s", showStatusCommand)
 )

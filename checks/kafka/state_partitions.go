@@ -3,6 +3,7 @@ package kafka
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/xslices"
@@ -18,8 +19,11 @@ type partitionState struct {
 	hasLeader  bool
 	leaderNode string
 
-	replicaIDs   []int32
+	replicaIDs []int32
+	// replicaNodes omits the replicas that are being created and are not in sync yet.
 	replicaNodes []string
+	// isMoving is set if a reassignment is creating a replica. mayBeMoving is set if that could only be guessed.
+	isMoving, mayBeMoving bool
 	// reportedISR holds the nodes that the broker reported as in sync.
 	reportedISR []string
 	// liveISR is reportedISR without the brokers that are down. The two differ when a broker has no controller and
@@ -58,6 +62,8 @@ func (p partitionState) outOfSyncNodes() []string {
 // partition, the worst report wins, because a broker that is cut off from the others reports an outdated state.
 func (c clusterState) collectPartitions() []partitionState {
 	downNodes := cluster.NodeNames(xslices.Filter(c.lost, brokerState.isDown))
+	adding := c.collectAddedReplicas()
+	knowsReassignments := slices.ContainsFunc(c.responding, func(b brokerState) bool { return b.KnowsReassignments })
 
 	var partitions []partitionState
 	for _, broker := range c.upToDateBrokers() {
@@ -65,6 +71,13 @@ func (c clusterState) collectPartitions() []partitionState {
 			for _, partition := range topic.Partitions {
 				leaderNode := c.nodeName(partition.Leader)
 				reportedISR := c.sortedNodeNames(partition.ISR)
+
+				incoming := adding[partitionID{topic.Name, partition.ID}]
+				mayBeMoving := !knowsReassignments && broker.looksLikeReassignment(partition)
+				established := xslices.Filter(partition.Replicas, func(id int32) bool {
+					return slices.Contains(partition.ISR, id) || !slices.Contains(incoming, id) && !mayBeMoving
+				})
+
 				partitions = append(partitions, partitionState{
 					topic:        topic.Name,
 					number:       partition.ID,
@@ -72,7 +85,9 @@ func (c clusterState) collectPartitions() []partitionState {
 					hasLeader:    partition.Leader >= 0 && !slices.Contains(downNodes, leaderNode),
 					leaderNode:   leaderNode,
 					replicaIDs:   partition.Replicas,
-					replicaNodes: c.sortedNodeNames(partition.Replicas),
+					replicaNodes: c.sortedNodeNames(established),
+					isMoving:     len(incoming) > 0,
+					mayBeMoving:  mayBeMoving,
 					reportedISR:  reportedISR,
 					liveISR:      cluster.Difference(reportedISR, downNodes),
 				})
@@ -91,6 +106,30 @@ func (c clusterState) collectPartitions() []partitionState {
 	return slices.CompactFunc(partitions, func(a, b partitionState) bool {
 		return a.topic == b.topic && a.number == b.number
 	})
+}
+
+// collectAddedReplicas returns the replicas that reassignments are creating, according to any broker.
+func (c clusterState) collectAddedReplicas() map[partitionID][]int32 {
+	adding := map[partitionID][]int32{}
+	for _, broker := range c.responding {
+		for _, topic := range broker.Topics {
+			for _, partition := range topic.Partitions {
+				if len(partition.Adding) > 0 {
+					adding[partitionID{topic.Name, partition.ID}] = partition.Adding
+				}
+			}
+		}
+	}
+	return adding
+}
+
+// looksLikeReassignment reports whether the partition has the usual number of replicas in sync, and further ones on live
+// brokers that are not. It serves when no broker lists the reassignments, for example because an ACL forbids that.
+func (b brokerData) looksLikeReassignment(partition partitionMetadata) bool {
+	usual, _ := strconv.Atoi(b.TopicDefaults[defaultReplicationConfigKey]) // A parse error leaves 0.
+	inSync := len(partition.ISR)
+	return usual >= carbonioReplicationFactor && inSync >= usual && len(partition.Replicas) > inSync &&
+		xslices.All(partition.Replicas, b.listsBroker)
 }
 
 // upToDateBrokers returns the responding brokers whose metadata lists every live broker. If broker A does not list the

@@ -44,13 +44,16 @@ type responseFormat struct {
 
 // responseFormats holds the supported formats for each API key, best version first. Kafka has supported them since
 // 2.6. The exception is DescribeQuorum with timestamps, which came with 3.3, the first production release of KRaft.
+// The client can send no other requests. All of these only read: none creates a topic or joins a group.
 var responseFormats = map[int16][]responseFormat{
 	int16(kmsg.ApiVersions):     {{0, "2[222]"}},
 	int16(kmsg.Metadata):        {{8, "4[4s4s]s4[2s1[2444[4][4][4]]4]4"}},
 	int16(kmsg.DescribeConfigs): {{3, "4[2s1s[ss111[ss1]1s]]"}},
-	int16(kmsg.DescribeLogDirs): {{3, "42{2S{S{4881t}t}t}t"}, {1, "4[2s[s[4881]]]"}},
+	int16(kmsg.DescribeLogDirs): {{4, "42{2S{S{4881t}t}88t}t"}, {3, "42{2S{S{4881t}t}t}t"}, {1, "4[2s[s[4881]]]"}},
 	int16(kmsg.SASLHandshake):   {{1, "2[s]"}},
 	int16(kmsg.DescribeQuorum):  {{1, "2{S{42448{4888t}{4888t}t}t}t"}},
+
+	int16(kmsg.ListPartitionReassignments): {{0, "42S{S{4{4}{4}{4}t}t}t"}},
 }
 
 var (

@@ -24,6 +24,8 @@ var newResponseByKey = map[int16]func() kmsg.Response{
 	int16(kmsg.DescribeLogDirs): func() kmsg.Response { return kmsg.NewPtrDescribeLogDirsResponse() },
 	int16(kmsg.SASLHandshake):   func() kmsg.Response { return kmsg.NewPtrSASLHandshakeResponse() },
 	int16(kmsg.DescribeQuorum):  func() kmsg.Response { return kmsg.NewPtrDescribeQuorumResponse() },
+
+	int16(kmsg.ListPartitionReassignments): func() kmsg.Response { return kmsg.NewPtrListPartitionReassignmentsResponse() },
 }
 
 // filledResponse returns a response with a value in every field, and its encoding.
@@ -202,7 +204,7 @@ func FuzzRead(f *testing.F) {
 
 	keys := []kmsg.Key{
 		kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeConfigs, kmsg.DescribeQuorum,
-		kmsg.DescribeLogDirs, kmsg.SASLHandshake,
+		kmsg.DescribeLogDirs, kmsg.SASLHandshake, kmsg.ListPartitionReassignments,
 	}
 
 	for _, key := range keys {

@@ -34,16 +34,13 @@ type collationMismatch struct {
 // it can fail: the SQL function pg_database_collation_actual_version does not exist in older PostgreSQL versions, and
 // returns an error if a locale is missing.
 func queryCollations(ctx context.Context, conn *pgconn.PgConn) *collationData {
-	results, err := conn.Exec(ctx, collationMismatchQuery).ReadAll()
-	if err == nil && (len(results) != 1 || len(results[0].Rows) > maxResponseListLength || !hasColumnCount(results[0], 3)) {
-		err = errUnexpectedResults
-	}
+	rows, err := queryRows(ctx, conn, collationMismatchQuery, 3)
 	if err != nil {
 		return &collationData{QueryError: checks.ClassifyError(err)}
 	}
 
 	data := &collationData{}
-	for _, row := range results[0].Rows {
+	for _, row := range rows {
 		data.Mismatches = append(data.Mismatches, collationMismatch{
 			Database: string(row[0]),
 			Recorded: string(row[1]),

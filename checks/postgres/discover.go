@@ -35,6 +35,12 @@ func ListPatroniMembers(ctx context.Context, network checks.Network, node platfo
 	defer client.Close()
 
 	listing, err := client.fetchCluster(ctx)
+	if err != nil && client.accepted.Load() && !client.received.Load() && ctx.Err() == nil {
+		// A Patroni that uses TLS hangs up on a plain request.
+		tlsClient := newHTTPClient(&tlsNetwork{Network: network}, node.AddressWithPort(patroniPort))
+		defer tlsClient.Close()
+		listing, err = tlsClient.fetchCluster(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}

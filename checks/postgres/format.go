@@ -3,10 +3,13 @@ package postgres
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 )
 
 // maxItemsInMessage limits how many names or lines a message repeats from the servers' responses.
@@ -29,9 +32,23 @@ func formatNodes[M cluster.Member](members []M) string {
 func formatSize(bytes int64) checks.Amount {
 	switch {
 	case bytes < 1<<20:
-		return checks.Amount(fmt.Sprintf("%d bytes", bytes))
+		return formatCount(int(bytes), "byte")
 	case bytes%(1<<20) == 0:
 		return checks.Amount(fmt.Sprintf("%d MiB", bytes>>20))
 	}
 	return checks.Amount(fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)))
 }
+
+// formatCount returns a number with its noun, such as "1 session" or "2 sessions".
+func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+
+// formatMillions returns a number of transactions, such as "1850 million". A number below one million is exact.
+func formatMillions(n int) checks.Amount {
+	if n < 1_000_000 {
+		return checks.Amount(strconv.Itoa(n))
+	}
+	return checks.Amount(fmt.Sprintf("%d million", n/1_000_000))
+}
+
+// toDuration converts seconds that a server reported to a duration, and limits them so that it cannot overflow.
+func toDuration(seconds int) time.Duration { return time.Duration(min(seconds, 1<<31-1)) * time.Second }

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
@@ -78,6 +79,29 @@ func (c httpClient) classifyFailure(ctx context.Context, requestErr error) (peer
 		return peer.Contact{State: peer.HungUp}, nil
 	}
 	return peer.Contact{}, requestErr
+}
+
+// A tlsNetwork makes TLS connections to a server whose certificate it does not verify. That is no worse than plain HTTP,
+// because the requests hold no secret. Patroni usually has a private certificate authority.
+type tlsNetwork struct {
+	checks.Network
+	// wantsCertificate is set once a server has asked for a client certificate, which it may or may not require.
+	wantsCertificate atomic.Bool
+}
+
+func (n *tlsNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := n.Network.Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+
+	return tls.Client(conn, &tls.Config{
+		InsecureSkipVerify: true, //nolint:gosec // See the comment on the type.
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			n.wantsCertificate.Store(true)
+			return &tls.Certificate{}, nil
+		},
+	}), nil
 }
 
 // A progressRecordingDialer records whether any of its connections was accepted, and whether any received data.

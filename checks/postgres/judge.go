@@ -18,7 +18,10 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	// There is one state for each probing node.
 	// The cluster is reported as down only if none of them has a leader that accepts writes.
 	states := buildClusterStates(scope, observations)
-	writable := slices.ContainsFunc(slices.Collect(maps.Values(states)), clusterState.acceptsWrites)
+	// A node without a login cannot see that the leader refuses writes, so it does not contradict a node that can.
+	allStates := slices.Collect(maps.Values(states))
+	writable := slices.ContainsFunc(allStates, clusterState.acceptsWrites) &&
+		!slices.ContainsFunc(allStates, clusterState.leaderRefusesWrites)
 	isOutageRefuted := func(*checks.Check) bool { return writable }
 
 	// stateSeenFrom returns the cluster as a node observed it. The state has no members if that node did not probe Patroni.
@@ -200,6 +203,9 @@ func (c clusterState) Unknown(check *checks.Check, format string, args ...any) c
 func (c clusterState) addLostDCSCauses(finding checks.Finding) checks.Finding {
 	return cluster.CausedByMembers(finding, leaderLockCheck, c.filterMembers(c.hasLostDCS))
 }
+
+// dataDiskRef returns a reference to the failure of a full or dead disk that holds PostgreSQL's data on the node.
+func dataDiskRef(node string) checks.FindingRef { return checks.DataDiskRef(checks.PostgresData, node) }
 
 // missingStatusSuffix returns a message suffix such as "; no status from svc2", or "" if every member has a status.
 func (c clusterState) missingStatusSuffix() string {

@@ -25,7 +25,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 			WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
 				RunOn(node, "systemctl status patroni\n%s", showJournalCommand).
 				Repeatable()).
-			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"))
+			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"), dataDiskRef(node))
 	case member.lacksStatus():
 		return memberListAgreementCheck.UnknownFromProbe(member, node)
 	}

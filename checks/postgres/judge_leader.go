@@ -34,8 +34,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 			AsOutage()
 
 	case leader.sql.ReadOnly:
-		remedy := checks.Fixf("Allow writes again, unless they were turned off on purpose.").
-			RunOn(node, "%s", psql("-c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'")).
+		remedy := allowWritesRemedy(node).
 			Then(checks.Fixf("Check that Patroni's settings do not turn them off.").RunOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s is the leader, but accepts no writes: default_transaction_read_only is on", node).
@@ -44,12 +43,38 @@ func (c clusterState) judgeLeader() checks.Finding {
 			WithRemedy(remedy).
 			AsOutage()
 
+	case c.hasExhaustedIDs(leader):
+		return leaderCheck.Fail(c.provenance, clusterTarget,
+			"%s is the leader, but it refuses writes to prevent transaction ID wraparound", node).
+			Want("a leader that accepts writes").
+			WithRemedy(wraparoundCheck.Remedy.OnNode(node)).
+			CausedBy(wraparoundCheck.Ref(clusterTarget))
+
+	case leader.IsFull:
+		return c.reportFullLeader(leader)
+
 	case len(leaders.Unseen) > 0:
 		return c.Unknown(leaderCheck, "%s is a leader, but %s may be one as well", node, formatNodes(leaders.Unseen)).
 			Got("%s", c.describeRoles())
 	}
 	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the leader%s", node, c.missingStatusSuffix()).
 		Got("%s", c.describeRoles())
+}
+
+// reportFullLeader returns the failure for a leader that has no free connection.
+func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
+	node := leader.Node()
+	finding := leaderCheck.Fail(c.provenance, clusterTarget,
+		"%s is the leader, but it refuses new clients because all of its connections are in use", node).
+		Want("a leader that accepts connections").
+		WithRemedy(noFreeConnectionRemedy(node)).
+		CausedBy(connectionsCheck.Ref(node), serverCheck.Ref(node))
+
+	// If a login was refused too, postgres.connections reports the outage.
+	if leader.sql.Refusal.Code == sqlStateTooManyConnections {
+		return finding
+	}
+	return finding.AsOutage()
 }
 
 // judgeWithoutLeader returns the leader finding when no member is known to lead.
@@ -75,7 +100,8 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s holds the leader lock, but its PostgreSQL is not running: %s", holder.Node(), holder.latestStatus().State).
-			WithRemedy(releaseLockRemedy(holder.Node()))
+			WithRemedy(releaseLockRemedy(holder.Node())).
+			CausedBy(dataDiskRef(holder.Node()))
 	}
 	return c.addLostDCSCauses(finding).Got("%s", c.describeRoles()).Want("one leader").AsOutage()
 }

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
@@ -15,10 +16,10 @@ var carbonioDatabases = []string{
 }
 
 // judgeLogins returns the findings that are based on the PostgreSQL logins from one probing node.
-// All nodes hold the same databases, so the database owners are judged only on the first node that accepted the login.
+// All nodes hold the same databases, so those are judged only once, preferably on a node that accepts writes.
 func (c clusterState) judgeLogins(vantage string, observations checks.Observations) []checks.Finding {
-	var findings, unknownOwners []checks.Finding
-	ownersJudged := false
+	var findings, unknownDatabases []checks.Finding
+	var sessions []loginResult
 
 	for result := range loginProbe.Results(observations) {
 		if result.Vantage != vantage {
@@ -28,30 +29,37 @@ func (c clusterState) judgeLogins(vantage string, observations checks.Observatio
 		data, _ := result.Data()
 		if data.Version <= 0 {
 			login := c.judgeFailedLogin(result, data)
-			findings = append(findings,
-				login,
-				findingAfterFailedLogin(replicationSlotsCheck, result, login),
-				findingAfterFailedLogin(collationCheck, result, login),
-			)
-			unknownOwners = append(unknownOwners, findingAfterFailedLogin(databaseOwnersCheck, result, login))
+			findings = append(findings, login)
+			for _, check := range []*checks.Check{replicationSlotsCheck, collationCheck, writesCheck, archiveCheck, locksCheck} {
+				findings = append(findings, findingAfterFailedLogin(check, result, login))
+			}
+			for _, check := range []*checks.Check{databaseOwnersCheck, wraparoundCheck} {
+				unknownDatabases = append(unknownDatabases, findingAfterFailedLogin(check, result, login))
+			}
 			continue
 		}
 
+		sessions = append(sessions, result)
 		findings = append(findings,
-			c.markOutageIfNeeded(judgeConnections(c.scope, result, data)),
-			judgeReplicationSlots(c.scope, result, data),
+			c.markOutageIfNeeded(withLockWaits(judgeConnections(c.scope, result, data), data)),
+			c.judgeReplicationSlots(result, data),
 			judgeCollation(result, data),
 		)
-		if !ownersJudged {
-			findings = append(findings, judgeDatabaseOwners(result, data)...)
-			ownersJudged = true
-		}
+		findings = append(findings, c.judgeWork(result, data)...)
 	}
 
-	if !ownersJudged {
-		findings = append(findings, unknownOwners...)
+	if len(sessions) == 0 {
+		return append(findings, unknownDatabases...)
 	}
-	return findings
+
+	isPrimary := func(result loginResult) bool {
+		data, _ := result.Data()
+		return !data.InRecovery
+	}
+	result := sessions[max(0, slices.IndexFunc(sessions, isPrimary))]
+	data, _ := result.Data()
+	findings = append(findings, judgeDatabaseOwners(result, data)...)
+	return append(findings, judgeWraparound(c.scope, result, data))
 }
 
 // judgeFailedLogin returns the finding of the check postgres.connections for a node on which the login did not succeed.
@@ -72,12 +80,15 @@ func (c clusterState) judgeFailedLogin(result loginResult, data sqlSessionData) 
 // markOutageIfNeeded marks a failure on a node as an outage if that node is the leader, or the only database node.
 func (c clusterState) markOutageIfNeeded(finding checks.Finding) checks.Finding {
 	leader, hasLeader := c.soleLeader()
-	isOnlyServer := knowsAllDatabaseNodes(c.scope) && !isPatroniCluster(c.scope)
-
-	if isOnlyServer || hasLeader && leader.Node() == finding.Target {
+	if c.isOnlyServer() || hasLeader && leader.Node() == finding.Target {
 		return finding.AsOutage()
 	}
 	return finding
+}
+
+// isOnlyServer reports whether the platform is known to have only one database node.
+func (c clusterState) isOnlyServer() bool {
+	return knowsAllDatabaseNodes(c.scope) && !isPatroniCluster(c.scope)
 }
 
 // findingAfterFailedLogin returns the finding for a check that needs a PostgreSQL session, after the login failed. The
@@ -134,7 +145,8 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 	return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins", node).
 		Got("%s: %s", refusal.Code, refusal.Message).
 		Want("logins").
-		WithRemedy(showLog)
+		WithRemedy(showLog).
+		CausedBy(dataDiskRef(node))
 }
 
 // judgeConnections checks that a server has connections to spare.
@@ -150,7 +162,7 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 	// The probe's own session is counted too. It may have got one of the connections that are reserved for superusers.
 	if data.ReservedConnections > 0 && data.Connections > data.MaxConnections-data.ReservedConnections {
 		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
-			Got("%s; the last %d are only for superusers", usage, data.ReservedConnections).
+			Got("%s; the last %d are reserved for privileged users", usage, data.ReservedConnections).
 			Want("free connections").
 			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
 	}
@@ -166,18 +178,21 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 }
 
 // judgeReplicationSlots returns one finding for a server's replication slots, based on the worst of them.
-// An inactive slot alone is no problem, because Patroni keeps inactive copies on replicas and advances them.
-func judgeReplicationSlots(scope checks.Scope, result loginResult, data sqlSessionData) checks.Finding {
+// An inactive slot alone is no problem, because its replica may be restarting.
+func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	// Older versions of carbonio-check recorded neither the connections nor the slots.
 	if data.MaxConnections == 0 {
 		return replicationSlotsCheck.Unknown(result, node, "%s was not asked for its replication slots", node)
 	}
 
-	maxRetainedBytes := int64(slotRetainedWALSetting.Value(scope)) << 20
+	maxRetainedBytes := int64(slotRetainedWALSetting.Value(c.scope)) << 20
 	var lost, abandoned []string
 	for _, slot := range data.Slots {
 		switch {
+		case data.InRecovery && !slot.Active && c.isSlotOfMember(slot.Name):
+			// Patroni 4 keeps a copy of each member's slot on the replicas, and advances it every few seconds. The
+			// original is judged on the leader.
 		case slot.WALStatus == "lost" || slot.WALStatus == "unreserved":
 			lost = append(lost, slot.Name)
 		case !slot.Active && slot.RetainedBytes > maxRetainedBytes:
@@ -205,6 +220,16 @@ func judgeReplicationSlots(scope checks.Scope, result loginResult, data sqlSessi
 	return replicationSlotsCheck.Pass(result, node,
 		"no replication slot on %s keeps WAL that nobody fetches (slots: %d)", node, len(data.Slots)).
 		Got("%s", evidence)
+}
+
+// isSlotOfMember reports whether Patroni manages the slot for one of its members. It derives the name of such a slot
+// from the member's name (slot_name_from_member_name in patroni/dcs/__init__.py).
+func (c clusterState) isSlotOfMember(slotName string) bool {
+	toUnderscores := strings.NewReplacer(".", "_", "-", "_")
+	return c.hasMemberWith(func(member clusterMember) bool {
+		name := toUnderscores.Replace(strings.ToLower(member.patroniName))
+		return name[:min(len(name), maxIdentifierBytes)] == slotName
+	})
 }
 
 // describeSlots returns one line of evidence for each replication slot.

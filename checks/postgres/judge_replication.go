@@ -41,7 +41,8 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 		state := replica.latestStatus().State
 		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not running: %s", node, state).
 			Got("%s", state).
-			Want("%s", stateRunning)
+			Want("%s", stateRunning).
+			CausedBy(dataDiskRef(node))
 		if holder, lockIsHeld := c.lockHolder(); !hasLeader && lockIsHeld && holder.Node() == node {
 			return finding.WithRemedy(releaseLockRemedy(node)).CausedBy(leaderCheck.Ref(clusterTarget))
 		}
@@ -58,6 +59,9 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	// first reading, so that writes between the probe's requests do not count as lag.
 	lag := max(0, leader.Status.WAL.Written-replica.latestStatus().WAL.Replayed)
 	finding := c.judgeStreaming(replica, leader, lag)
+	if finding.Status == checks.Fail {
+		finding = finding.CausedBy(dataDiskRef(node))
+	}
 	if leader.Status.WAL.Written != 0 {
 		finding = finding.WithMeasurement(replayLagMetric, float64(lag))
 	}
@@ -166,8 +170,8 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 	if c.areCommitsBlocked() {
 		replicas := c.filterMembers(func(m clusterMember) bool { return m.Node() != leader.Node() })
 		showJournals := cluster.RunOnMembers(checks.Fixf("Find out why no replica streams."), replicas, showJournalCommand)
-		advice := checks.Fixf("Or accept writes that are lost if the leader fails:\n%s",
-			patronictl("edit-config -s synchronous_mode_strict=false"))
+		advice := checks.Fixf("To accept writes without a replica, uncomment and run this command. Such writes are lost if the leader fails.").
+			Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false"))
 		finding := replicasCheck.Fail(c.provenance, clusterTarget,
 			"no replica is synchronous: every write waits until one is").
 			Got("synchronous_mode_strict").

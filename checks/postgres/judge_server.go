@@ -52,8 +52,15 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 	}
 	finding = finding.Want("a server that accepts connections")
 
+	isFull := data.Refusal.Code == sqlStateTooManyConnections
+	if !isFull {
+		finding = finding.CausedBy(dataDiskRef(node))
+	}
 	if !usesPatroni {
 		return finding.AsOutage()
+	}
+	if isFull {
+		return finding
 	}
 	// In a cluster, another member may do the work, and Patroni's checks know more about the reason.
 	return finding.CausedBy(

@@ -52,7 +52,8 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 			RunOn(node, "systemctl unmask %s", patroniUnit).
 			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true})
 	case patroni.Active != "active":
-		failure = patroniUnitCheck.Fail(result, node, "%s is %s on %s", patroniUnit, patroni.Active, node)
+		failure = patroniUnitCheck.Fail(result, node, "%s is %s on %s", patroniUnit, patroni.Active, node).
+			CausedBy(dataDiskRef(node))
 		want = "active"
 		remedy = checks.Fixf("Start Patroni, and read its log.").
 			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true}).

@@ -84,7 +84,9 @@ func (c clusterState) assessReplicaFreshness(
 	case failed && status.State != stateRunning, status.State == stateCreatingReplica:
 		return notReadyForFailover(replication.Message)
 	case c.exceedsFailoverLag(replica, leader):
-		return notReadyForFailover("it is further behind than maximum_lag_on_failover")
+		readiness := notReadyForFailover("it is further behind than maximum_lag_on_failover")
+		readiness.remedy = replication.Remedy
+		return readiness
 	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
 		// The replica's lag is small enough for a failover now, but without streaming it may soon be too large.
 		return maybeReadyForFailover("it does not stream")
@@ -179,6 +181,11 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 		service.Leader = leaders.Yes[0].Node()
 	}
 
+	// A failover would not help, because the replicas have the leader's transaction IDs and usually its settings.
+	if c.leaderRefusesWrites() {
+		service.Able, service.Unseen = nil, nil
+	}
+
 	// The leader lock is in Consul. Without Consul the leader steps down, however many database nodes work.
 	if !c.survivesConsulLoss() {
 		service.Rests = []string{"mesh"}
@@ -229,6 +236,10 @@ func (c clusterState) judgeFailureTolerance(
 	case c.areCommitsBlocked():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL has stopped: every write waits for a synchronous standby")
+	case c.leaderRefusesWrites():
+		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
+			"PostgreSQL has stopped working because its leader refuses writes").
+			CausedBy(leaderCheck.Ref(clusterTarget))
 	case c.isFailsafeActive():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,7 +13,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -54,12 +52,14 @@ type sqlSessionData struct {
 	// ReadOnly is set if default_transaction_read_only is on for all users and databases.
 	ReadOnly       bool `json:"read_only,omitempty"`
 	MaxConnections int  `json:"limit,omitempty"`
-	// ReservedConnections is the part of MaxConnections that only superusers may use.
+	// ReservedConnections is the part of MaxConnections that only superusers and privileged roles may use.
 	ReservedConnections int                 `json:"reserved,omitempty"`
 	Connections         int                 `json:"connections,omitempty"`
 	Databases           []databaseOwnership `json:"databases,omitempty"`
 	Slots               []replicationSlot   `json:"slots,omitempty"`
 	Collations          *collationData      `json:"collations,omitempty"`
+	// Work is nil in observations of 0.3.0 and earlier.
+	Work *workData `json:"work,omitempty"`
 }
 
 // A loginRefusal is the error with which PostgreSQL rejected a login.
@@ -103,7 +103,7 @@ type replicationSlot struct {
 const serverStateQuery = `SELECT current_setting('server_version_num'), pg_is_in_recovery(),
  coalesce((SELECT setting FROM pg_settings WHERE name = 'default_transaction_read_only' AND source NOT IN ('user', 'database', 'database user')), 'off'),
  current_setting('max_connections'), (SELECT count(*) FROM pg_stat_activity WHERE coalesce(backend_type = 'client backend', datid IS NOT NULL AND usesysid IS NOT NULL)),
- current_setting('superuser_reserved_connections');
+ current_setting('superuser_reserved_connections')::int + coalesce(current_setting('reserved_connections', true), '0')::int;
 SELECT datname, pg_get_userbyid(datdba) FROM pg_database WHERE NOT datistemplate ORDER BY datname;
 SELECT slot_name, active, coalesce(pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END, restart_lsn), 0)::bigint,
  coalesce(to_jsonb(s)->>'wal_status', '') FROM pg_replication_slots s ORDER BY slot_name LIMIT 100`
@@ -116,8 +116,6 @@ const (
 	// maxServerMessageBytes limits the size of a single protocol message from PostgreSQL.
 	maxServerMessageBytes = 1 << 16
 )
-
-var errUnexpectedResults = errors.New("the results are not those of the query")
 
 // observeLogin logs in to one PostgreSQL server over the best available transport, and returns the server's state.
 func observeLogin(ctx context.Context, host checks.Host, target checks.Target[loginParams]) (sqlSessionData, error) {
@@ -286,15 +284,20 @@ func (t loginTransport) logInAndQuery(ctx context.Context, user, password string
 	}()
 	defer conn.Close(ctx)
 
-	results, err := conn.Exec(ctx, serverStateQuery).ReadAll()
+	results, err := runReadOnly(ctx, conn, serverStateQuery)
 	if err != nil {
-		return sqlSessionData{}, cmp.Or(ctx.Err(), err)
+		return sqlSessionData{}, err
 	}
 	data, err := parseServerState(results)
+	if err != nil {
+		return sqlSessionData{}, err
+	}
+
 	if data.Version >= minCollationTrackingVersion {
 		data.Collations = queryCollations(ctx, conn)
 	}
-	return data, err
+	data.Work = queryWork(ctx, conn, data.Version)
+	return data, nil
 }
 
 // describeFailedLogin converts an error of pgconn.ConnectConfig into the probe's data or error.
@@ -337,8 +340,14 @@ func (t loginTransport) newConfig(
 	config.Database = maintenanceDatabase
 	config.TLSConfig = t.tlsConfig
 	config.Fallbacks = nil
-	// The search path keeps a superuser's session from calling functions that another user has created.
-	config.RuntimeParams = map[string]string{"application_name": "carbonio-check", "search_path": "pg_catalog"}
+	config.RuntimeParams = map[string]string{
+		"application_name": "carbonio-check",
+		// The search path keeps a superuser's session from calling functions that another user has created.
+		"search_path": "pg_catalog",
+		// The server does not notice that the probe has left while a query waits, so it needs its own time limits.
+		"statement_timeout": "10s",
+		"lock_timeout":      "2s",
+	}
 	config.RequireAuth = allowedAuthMethods
 	if password == "" {
 		config.RequireAuth = "none"
@@ -402,7 +411,7 @@ func parseServerState(results []*pgconn.Result) (sqlSessionData, error) {
 	stateRow := state.Rows[0]
 	data := sqlSessionData{
 		Version:             parseCount(stateRow[0]),
-		InRecovery:          string(stateRow[1]) == "t",
+		InRecovery:          isTrue(stateRow[1]),
 		ReadOnly:            string(stateRow[2]) == "on",
 		MaxConnections:      parseCount(stateRow[3]),
 		Connections:         parseCount(stateRow[4]),
@@ -419,24 +428,10 @@ func parseServerState(results []*pgconn.Result) (sqlSessionData, error) {
 		retained, _ := strconv.ParseInt(string(row[2]), 10, 64)
 		data.Slots = append(data.Slots, replicationSlot{
 			Name:          string(row[0]),
-			Active:        string(row[1]) == "t",
+			Active:        isTrue(row[1]),
 			RetainedBytes: retained,
 			WALStatus:     string(row[3]),
 		})
 	}
 	return data, nil
-}
-
-// hasColumnCount reports whether every row of the result has the given number of columns.
-func hasColumnCount(result *pgconn.Result, columns int) bool {
-	return xslices.All(result.Rows, func(row [][]byte) bool { return len(row) == columns })
-}
-
-// parseCount returns the non-negative integer in text, or -1 if text is anything else.
-func parseCount(text []byte) int {
-	n, err := strconv.Atoi(string(text))
-	if err != nil || n < 0 {
-		return -1
-	}
-	return n
 }

@@ -60,7 +60,7 @@ func observeLoginAt(t *testing.T, ctx context.Context, address string) (sqlSessi
 	})
 }
 
-// serveHealthySession accepts the login and answers the probe's two queries.
+// serveHealthySession accepts the login and answers the probe's queries.
 func serveHealthySession(backend *pgproto3.Backend) {
 	backend.Send(&pgproto3.AuthenticationOk{})
 	backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
@@ -73,14 +73,20 @@ func serveHealthySession(backend *pgproto3.Backend) {
 	})
 
 	replyToQuery(backend, [][][]string{{{"core", "2.31", "2.35"}}})
+	replyToQuery(backend, [][][]string{{{"core", "900", "7", "t", "f"}, {"ha", "-2", "0", "", "f"}}})
+	replyToQuery(backend, [][][]string{{{"t"}}})
+	replyToQuery(backend, [][][]string{{{"t", "2", "33554432", "1000", ""}}})
+	replyToQuery(backend, [][][]string{{{"40", "310", "77", "core", "core", "idle in transaction"}}})
 	_, _ = backend.Receive() // The client ends with a Terminate message.
 }
 
-// replyToQuery reads one query and sends the result sets.
+// replyToQuery reads one query and sends the result sets. It ignores a query that is not read-only.
 func replyToQuery(backend *pgproto3.Backend, results [][][]string) {
-	if _, err := backend.Receive(); err != nil {
+	message, _ := backend.Receive()
+	if query, ok := message.(*pgproto3.Query); !ok || !strings.HasPrefix(query.String, "SET TRANSACTION READ ONLY;") {
 		return
 	}
+	backend.Send(&pgproto3.CommandComplete{CommandTag: []byte("SET")})
 
 	row := func(values ...string) {
 		dataRow := &pgproto3.DataRow{}
@@ -124,6 +130,25 @@ func TestObserveSQL(t *testing.T) {
 			{Name: "old", Active: false, RetainedBytes: 3 << 30, WALStatus: "extended"},
 		},
 		Collations: &collationData{Mismatches: []collationMismatch{{"core", "2.31", "2.35"}}},
+		Work: &workData{
+			Writes: writesData{Databases: []databaseWriteState{
+				{Name: "core", TransactionAge: 900, MultixactAge: 7, ReadOnly: true},
+				{Name: "ha"},
+			}},
+			Archive: &archiveData{
+				Enabled:           true,
+				Failing:           true,
+				WaitingSegments:   2,
+				WaitingBytes:      32 << 20,
+				OldestWaitSeconds: 1000,
+				IdleSeconds:       -1,
+			},
+			Locks: &lockData{
+				WaitingSessions:    40,
+				LongestWaitSeconds: 310,
+				Blocker:            blockingSession{PID: 77, User: "core", Database: "core", State: "idle in transaction"},
+			},
+		},
 	}, got)
 }
 

@@ -30,6 +30,8 @@ const (
 
 	// requeryDelay is the pause before a probe repeats a query, for example to see whether a lagging replica advances.
 	requeryDelay = time.Second
+	// admissionTimeout limits the wait for the leader's first reply to a new connection.
+	admissionTimeout = 500 * time.Millisecond
 	// maxElectionRequeries limits how often a member is queried again while the leader changes.
 	maxElectionRequeries = 10
 
@@ -50,6 +52,9 @@ type patroniData struct {
 	Contact peer.Contact `json:"contact,omitzero"`
 	// PostgresContact records whether PostgreSQL itself responds. It is set only if Patroni returned no status.
 	PostgresContact peer.Contact `json:"database,omitzero"`
+
+	// IsFull is set if the member leads, and its PostgreSQL refused new connections repeatedly because it has too many.
+	IsFull bool `json:"full,omitempty"`
 
 	Status *memberStatus `json:"status,omitempty"`
 	// LaterStatus is the member's status from the last repeated request.
@@ -128,8 +133,7 @@ func (d patroniData) seemsToLag(self parameterlessTarget) bool {
 	return replayLag > playbookMaxLagBytes || d.findListedMember(self).Lag > playbookMaxLagBytes
 }
 
-// observePatroni queries Patroni's REST API on one node.
-// It sends all requests at once, so that a request that hangs on Consul cannot hide the member's own status.
+// observePatroni queries Patroni's REST API on one node, first without TLS and, if Patroni hangs up, with it.
 func observePatroni(ctx context.Context, host checks.Host, target parameterlessTarget) (patroniData, error) {
 	if target.Address == "" {
 		return patroniData{}, checks.ErrNoAddress
@@ -138,10 +142,47 @@ func observePatroni(ctx context.Context, host checks.Host, target parameterlessT
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
+	data, err := queryPatroni(ctx, host.Network, host.Network, target)
+	if data.Contact.State == peer.HungUp {
+		overTLS := &tlsNetwork{Network: host.Network}
+		tlsData, tlsErr := queryPatroni(ctx, overTLS, host.Network, target)
+
+		if tlsData.Status != nil {
+			data, err = tlsData, tlsErr
+		} else if overTLS.wantsCertificate.Load() {
+			return patroniData{}, errors.New("the REST API of Patroni requires a TLS client certificate")
+		}
+	}
+
+	if data.latestStatus().isRunningLeader() {
+		data.IsFull = isOutOfConnections(ctx, host.Network, target.Address)
+	}
+	return data, err
+}
+
+// isOutOfConnections reports whether the PostgreSQL next to a Patroni refuses every client because it has too many.
+// PostgreSQL reports that before it asks for a password, so no login is needed. One refusal is not enough, because the
+// other probes of this run may hold the last connections for a moment.
+func isOutOfConnections(ctx context.Context, network checks.Network, patroniAddress string) bool {
+	host, _, _ := net.SplitHostPort(patroniAddress)
+	isRefused := func() bool {
+		// A firewall may drop the connection, because not every node needs the database.
+		ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
+		defer cancel()
+
+		reply, _ := startLogin(ctx, network, joinHostPort(host, postgresPort))
+		return reply.Refusal.Code == sqlStateTooManyConnections
+	}
+	return isRefused() && xtime.Sleep(ctx, requeryDelay) && isRefused()
+}
+
+// queryPatroni sends all requests at once, so that one that hangs on Consul cannot hide the member's own status.
+// It reaches Patroni through apiNetwork, and PostgreSQL through network.
+func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, target parameterlessTarget) (patroniData, error) {
 	// The status request has a client of its own, so that classifyFailure sees only that request's connection.
-	statusClient := newHTTPClient(host.Network, target.Address)
+	statusClient := newHTTPClient(apiNetwork, target.Address)
 	defer statusClient.Close()
-	dcsClient := newHTTPClient(host.Network, target.Address)
+	dcsClient := newHTTPClient(apiNetwork, target.Address)
 	defer dcsClient.Close()
 
 	var (
@@ -158,7 +199,7 @@ func observePatroni(ctx context.Context, host checks.Host, target parameterlessT
 			data.Contact, statusErr = statusClient.classifyFailure(ctx, statusErr)
 		}
 	})
-	requests.Go(func() { postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, host.Network, target.Address) })
+	requests.Go(func() { postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, network, target.Address) })
 	requests.Go(func() { data.Cluster, clusterErr = dcsClient.fetchCluster(ctx) })
 	requests.Go(func() { data.History, _, historyErr = fetchJSON[[][]any](ctx, dcsClient, "/history") })
 	requests.Go(func() { data.Config = dcsClient.fetchConfig(ctx) })

@@ -58,6 +58,9 @@ var transitionalStates = []string{
 	"initializing new cluster", "in archive recovery", stateUnknown,
 }
 
+// maxIdentifierBytes is the length to which PostgreSQL truncates names.
+const maxIdentifierBytes = 63
+
 // roleStandbyLeader is the role of the leader in a standby cluster, which replicates from another cluster.
 const roleStandbyLeader = "standby_leader"
 
@@ -74,7 +77,6 @@ func (s memberStatus) isRunningLeader() bool { return s.State == stateRunning &&
 // replicationStateOf returns the state of this member's connection to the named replica, or "" if there is none.
 func (s memberStatus) replicationStateOf(replicaName string) string {
 	// PostgreSQL truncates application names to the maximum length of an identifier.
-	const maxIdentifierBytes = 63
 	applicationName := replicaName[:min(len(replicaName), maxIdentifierBytes)]
 
 	state := ""

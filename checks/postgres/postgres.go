@@ -12,6 +12,8 @@
 package postgres
 
 import (
+	"time"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
@@ -29,6 +31,10 @@ var Module = &checks.Module{
 		replicaLagSetting,
 		connectionUsageSetting,
 		slotRetainedWALSetting,
+		wraparoundWarnSetting,
+		wraparoundFailSetting,
+		archiveWaitSetting,
+		lockWaitSetting,
 	},
 	Judge:       judgePostgres,
 	RemedyScope: checks.RemedyInCluster,
@@ -37,7 +43,8 @@ var Module = &checks.Module{
 var allChecks = []*checks.Check{
 	serverCheck, memberListAgreementCheck, leaderLockCheck, leaderCheck, replicasCheck,
 	failoverPausedCheck, timelineCheck, configurationCheck, pendingRestartCheck,
-	patroniUnitCheck, haproxyCheck, connectionsCheck, replicationSlotsCheck,
+	patroniUnitCheck, haproxyCheck, connectionsCheck, writesCheck, wraparoundCheck,
+	locksCheck, archiveCheck, replicationSlotsCheck,
 	databaseOwnersCheck, collationCheck, versionCheck, failureToleranceCheck,
 }
 
@@ -107,9 +114,45 @@ var slotRetainedWALSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_slot",
 	Default: 1024,
 	Unit:    "MiB",
-	Doc:     "The WAL that a replication slot which nobody uses may keep before there is a warning.",
+	Doc:     "How much WAL an unused replication slot or a failing archiver may retain before a warning is reported.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 1<<20),
+}
+
+var wraparoundWarnSetting = &checks.Setting[int]{
+	Key:     "policy.postgres_xid_age_warn",
+	Default: 1000,
+	Unit:    "million transactions",
+	Doc:     "The age of PostgreSQL's oldest transaction ID at which a warning is reported.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(1, 2147),
+}
+
+var wraparoundFailSetting = &checks.Setting[int]{
+	Key:     "policy.postgres_xid_age_fail",
+	Default: 1800,
+	Unit:    "million transactions",
+	Doc:     "The age of PostgreSQL's oldest transaction ID at which the check fails.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(1, 2147),
+}
+
+var archiveWaitSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.postgres_archive_wait",
+	Default: platform.Duration(15 * time.Minute),
+	Unit:    "a duration, such as 15m",
+	Doc:     "How long a WAL segment may wait for a failing or stalled archiver before a warning is reported.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(7*24*time.Hour)),
+}
+
+var lockWaitSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.postgres_lock_wait",
+	Default: platform.Duration(5 * time.Minute),
+	Unit:    "a duration, such as 5m",
+	Doc:     "How long a PostgreSQL session may wait for a lock before a warning is reported.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(24*time.Hour)),
 }
 
 var patroniProbe = &checks.Probe[checks.NoParams, patroniData]{
@@ -315,6 +358,78 @@ var connectionsCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
 	Since:      "0.2",
+}
+
+var writesCheck = &checks.Check{
+	ID:    "postgres.writes",
+	Title: "PostgreSQL and Carbonio's databases are not read-only",
+	Why: "Files, Tasks, Chats and the Advanced modules cannot save anything while their database is read-only. " +
+		"The server still accepts logins, so health checks pass. This check reads the settings and writes nothing.",
+	Manual: manualPsql + `-c 'SELECT pg_is_in_recovery()' -c 'SHOW default_transaction_read_only' -c '\drds'`,
+	Remedy: checks.Fixf("Find out where default_transaction_read_only is set, and turn it off.").
+		Run("%s", psql(`-c 'SHOW default_transaction_read_only' -c '\drds'`)),
+	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
+}
+
+var transactionAgeMetric = &checks.Metric{
+	Name: "postgres_xid_age_transactions",
+	Doc:  "The age of the oldest transaction ID or multixact ID that is not frozen.",
+}
+
+var wraparoundCheck = &checks.Check{
+	ID:    "postgres.wraparound",
+	Title: "PostgreSQL is far from transaction ID wraparound",
+	Why: "PostgreSQL refuses all writes when its oldest transaction ID is about 2.1 billion transactions old. " +
+		"Autovacuum normally prevents this, but an old transaction or an unused replication slot can hold it back.",
+	Manual: manualPsql + "-c 'SELECT datname, age(datfrozenxid), mxid_age(datminmxid) FROM pg_database'",
+	Remedy: wraparoundRemedy,
+	Sources: []platform.Source{
+		platform.SourcePolicy.WithDetail(wraparoundWarnSetting.Key),
+		platform.SourcePolicy.WithDetail(wraparoundFailSetting.Key),
+	},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
+	Metrics:    []*checks.Metric{transactionAgeMetric},
+}
+
+// blockersQuery lists the sessions that other sessions wait for.
+const blockersQuery = "SELECT pid, usename, datname, state, xact_start FROM pg_stat_activity " +
+	"WHERE pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks WHERE NOT granted)"
+
+var locksCheck = &checks.Check{
+	ID:    "postgres.locks",
+	Title: "No transaction blocks other sessions for a long time",
+	Why: "Users' requests hang while their database session waits for a lock, and the waiting sessions can use up all connections. " +
+		"Advisory locks are ignored, and the text of queries is never read.",
+	Manual: manualPsql + "-c '" + blockersQuery + "'",
+	Remedy: checks.Fixf("Find the blocking session, and end it if it is not doing necessary work such as a backup.").
+		Run("%s", psql("-c '"+blockersQuery+"' -c 'TABLE pg_prepared_xacts'")),
+	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(lockWaitSetting.Key)},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
+}
+
+var archiveCheck = &checks.Check{
+	ID:    "postgres.archive",
+	Title: "WAL archiving keeps up, if it is enabled",
+	Why: "PostgreSQL keeps every WAL segment until it is archived, so a broken archiver fills the disk and stops the server. " +
+		"Backups that rely on the archive are also incomplete.",
+	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
+	Remedy: checks.Fixf("Check the archive command and its destination, and do not delete WAL files by hand.").
+		Run("%s", psql("-c 'SHOW archive_command' -c 'TABLE pg_stat_archiver'")),
+	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(archiveWaitSetting.Key)},
+	Phases:     healthPhaseOnly,
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{loginProbe},
+	Wants:      loginSetting,
 }
 
 var replicationSlotsCheck = &checks.Check{

@@ -380,7 +380,7 @@ func TestInterruptedProbesPassNothing(t *testing.T) {
 
 	findings, _ := judgePostgres(testCase.Scope, checks.NewObservations(testCase.Seen))
 	for _, finding := range findings {
-		if finding.Target == clusterTarget && finding.Check != databaseOwnersCheck {
+		if finding.Target == clusterTarget && finding.Check.Wants == nil {
 			require.Equal(t, checks.Unknown, finding.Status, finding.Check.ID)
 		}
 	}

@@ -108,12 +108,12 @@ func showJournalAndDiskRemedy(node string) checks.Remedy {
 
 // rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort, patronictl
 // reinit, deletes the replica's data and copies the leader's. That copy may fail for the same reason as the replication
-// did. The remedy therefore prints reinit as advice, so that it is not pasted with the other commands.
+// did. The remedy therefore prints reinit as a comment, so that pasting all commands does not run it.
 func rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 	return showJournalAndDiskRemedy(replica.Node()).Then(checks.Fixf(
-		"As a last resort, copy the leader's data again. That deletes the replica's data first, so do it only if the "+
-			"disk has room and the leader accepts the replica's login (pg_hba.conf). Run on %s itself:\n%s",
-		replica.Node(), patronictl("reinit %s %s", replica.clusterName(), replica.patroniName)))
+		"As a last resort, uncomment and run this command to copy the leader's data again. It first deletes the replica's "+
+			"data, so make sure that the disk has room and that the leader accepts the replica's login (pg_hba.conf).").
+		RunOn(replica.Node(), "# %s", patronictl("reinit %s %s", replica.clusterName(), replica.patroniName)))
 }
 
 // diagnoseReplayRemedy returns the commands that show why a replica replays WAL slowly.

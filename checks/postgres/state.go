@@ -244,7 +244,23 @@ func (c clusterState) isFromOtherCluster(member clusterMember) bool {
 // acceptsWrites reports whether the cluster has exactly one leader, and that leader can commit transactions.
 func (c clusterState) acceptsWrites() bool {
 	leader, ok := c.soleLeader()
-	return ok && leader.latestStatus().Role != roleStandbyLeader && !leader.sql.ReadOnly && !c.areCommitsBlocked()
+	return ok && leader.latestStatus().Role != roleStandbyLeader &&
+		!leader.IsFull && !c.leaderRefusesWrites() && !c.areCommitsBlocked()
+}
+
+// leaderRefusesWrites reports whether a login has shown that the leader is read-only or has no transaction IDs left.
+func (c clusterState) leaderRefusesWrites() bool {
+	leader, ok := c.soleLeader()
+	return ok && (leader.sql.ReadOnly || c.hasExhaustedIDs(leader))
+}
+
+// hasExhaustedIDs reports whether the leader has no transaction IDs left. Without a login to the leader, any replica
+// shows that as well.
+func (c clusterState) hasExhaustedIDs(leader clusterMember) bool {
+	if leader.hasSQLData() {
+		return leader.sql.hasExhaustedIDs()
+	}
+	return c.hasMemberWith(func(m clusterMember) bool { return m.sql.hasExhaustedIDs() })
 }
 
 // isStrictlySynchronous reports whether commits must wait for a synchronous standby even when there is none.

@@ -113,7 +113,12 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 	return serverModeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
 		Want("leader or follower").
 		WithRemedy(unreachableServerRemedy(member)).
-		CausedBy(checks.PingRef(node))
+		CausedBy(checks.PingRef(node), dataDiskRef(node))
+}
+
+// dataDiskRef returns a reference to the failure of a full or dead disk that holds ZooKeeper's data on the node.
+func dataDiskRef(node string) checks.FindingRef {
+	return checks.DataDiskRef(checks.ZooKeeperData, node)
 }
 
 // judgeLeaderlessServer returns the failure for a server that has no leader.
@@ -124,7 +129,8 @@ func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Findi
 		"ZooKeeper on %s is running but serves no requests: it has no leader", node).
 		Got("not currently serving requests").
 		Want("leader or follower").
-		WithRemedy(showElectionRemedy(member))
+		WithRemedy(showElectionRemedy(member)).
+		CausedBy(dataDiskRef(node))
 
 	down := xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
 	if 2*len(down) >= len(e.Members) {
