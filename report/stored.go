@@ -95,6 +95,7 @@ var moduleTraitsForStoredResults = map[string]*checks.Module{
 // checkTraitsForStoredResults holds the check flags that reports need, such as Local, for results that are read from a
 // file.
 var checkTraitsForStoredResults = map[string]*checks.Check{
+	checks.NetworkGatewayID:  {Local: true},
 	checks.NetworkOutboundID: {Local: true},
 	"network.firewall":       {Local: true},
 }

@@ -180,6 +180,9 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 		finding = offsetCheck.Unknown(basis, allNodesTargetName,
 			"the clocks of %d nodes are within %v of each other according to %s; that of %s is unknown",
 			len(offsets), roundDuration(spread), server, strings.Join(unknown, ", "))
+		if len(unknown) == 1 {
+			finding = finding.CausedBy(timeSourcesCheck.Ref(unknown[0]))
+		}
 	default:
 		finding = offsetCheck.Pass(basis, allNodesTargetName,
 			"the clocks of %d nodes are within %v of each other according to %s", len(offsets), roundDuration(spread), server)

@@ -71,7 +71,8 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 		return offsetCheck.Skip(node.basis, node.name,
 			"the clock follows %s, and no time server is configured to compare it with", refclocks)
 	case len(readings) == 0:
-		return offsetCheck.Unknown(node.basis, node.name, "no time server returned a time to compare the clock with")
+		return offsetCheck.Unknown(node.basis, node.name, "no time server returned a time to compare the clock with").
+			CausedBy(lookupCauses(node.name)...)
 	case slices.Min(offsets) > l.fail:
 		return offsetCheck.Fail(basis, node.name, "the time servers disagree, and the clock is wrong according to all of them").
 			Got("%s", checks.JoinTexts(readings, ", ")).

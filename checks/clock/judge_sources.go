@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 )
 
@@ -38,6 +39,9 @@ func judgeTimeSources(node nodeClock) []checks.Finding {
 			summary = summary.CausedBy(checks.ResolversRef(node.name)).
 				WithRemedy(node.unusableServerRemedy(node.servers[0]))
 		}
+		if xslices.All(node.servers, timeServerResult.mayNeedDefaultRoute) {
+			summary = summary.CausedBy(checks.DefaultRouteRef(node.name))
+		}
 		return []checks.Finding{summary}
 	}
 	return append([]checks.Finding{summary}, serverFindings...)
@@ -53,7 +57,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 
 		switch {
 		case !ok:
-			findings = append(findings, timeSourcesCheck.UnknownFromProbe(server, name))
+			findings = append(findings, timeSourcesCheck.UnknownFromProbe(server, name).CausedBy(lookupCauses(node.name)...))
 		case reason.String() != "":
 			findings = append(findings, timeSourcesCheck.Warn(server, name, "%s is unusable: %s", name, reason).
 				WithRemedy(node.unusableServerRemedy(server)))
@@ -105,7 +109,8 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 		return timeSourcesCheck.Pass(basis, node.name,
 			"%d of %d time servers respond: %s", len(usable), len(node.servers), strings.Join(usable, ", "))
 	case unusableCount < len(node.servers), len(node.servers) == 0:
-		return timeSourcesCheck.Unknown(node.basis, node.name, "no time server in %s is known to respond", config.File)
+		return timeSourcesCheck.Unknown(node.basis, node.name, "no time server in %s is known to respond", config.File).
+			CausedBy(lookupCauses(node.name)...)
 	case refclocks != "":
 		return timeSourcesCheck.Warn(node.basis, node.name,
 			"no time server responds: the clock only follows %s", refclocks).
@@ -115,6 +120,11 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 	return timeSourcesCheck.Fail(node.basis, node.name, "none of the %d time servers in %s is usable: %s",
 		len(node.servers), config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
 		WithRemedy(node.addServerRemedy())
+}
+
+// lookupCauses returns the findings that can explain why the lookup of a time server's name did not finish.
+func lookupCauses(node string) []checks.FindingRef {
+	return []checks.FindingRef{checks.ResolversRef(node), checks.DefaultRouteRef(node)}
 }
 
 // hasErrors reports whether the time service rejects its configuration or ignores part of it.
@@ -187,6 +197,11 @@ func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 		"chronyd may refuse %s, and could not be asked", n.machine.Config.SuspectLine).
 		Want("a directive of chrony.conf(5), with no comment after it").
 		WithRemedy(remedy)
+}
+
+// mayNeedDefaultRoute reports whether a missing route or a dead gateway can be the reason why the server is unusable.
+func (s timeServerResult) mayNeedDefaultRoute() bool {
+	return s.Best == nil && s.Contact.State != peer.Refused
 }
 
 // unusableReason returns why the time server cannot be used, or an empty text if it can.

@@ -76,7 +76,7 @@ var resolversCheck = &checks.Check{
 		platform.SourceManPages.WithDetail("resolv.conf(5)"),
 		platform.SourcePolicy.WithDetail("the response time"),
 	},
-	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe},
+	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe, externalNamesProbe},
 }
 
 var forwardLookupCheck = &checks.Check{

@@ -54,6 +54,13 @@ var (
 		Targets: resolverTargets,
 		Observe: observeResolver,
 	}
+	// externalNamesProbe only explains why outside services are unreachable.
+	externalNamesProbe = &checks.LocalProbe[externalNamesData]{
+		Kind:     "external",
+		Optional: true,
+		Targets:  externalNamesTargets,
+		Observe:  observeExternalNames,
+	}
 	dkimProbe = &checks.Probe[dkimParams, dkimData]{
 		Kind:    "dkim",
 		Root:    checks.RootForCarbonioCommands,

@@ -53,6 +53,10 @@ func TestUnreadableFiles(t *testing.T) {
 		}
 		require.NoError(t, err)
 
+		if probe.Name() == "external" {
+			require.Empty(t, plan, "no resolver is known")
+			continue
+		}
 		if probe.Name() == "dkim" || probe.Name() == "outgoing" {
 			require.Empty(t, plan, "there is no DKIM key and no outgoing mail before the installation")
 			continue
@@ -80,6 +84,7 @@ func healthyZone(change map[string]fakedns.Answer) fakedns.Zone {
 		mbox:                                 {"A 10.0.0.7"},
 		"mail.example.com":                   {"A 203.0.113.124"},
 		"webmail.example.com":                {"A 203.0.113.125"},
+		"repo.zextras.io":                    {"A 198.51.100.1"},
 		"example.com":                        {"MX 10 mail.example.com.", spfCheck, `TXT "some-verification=1"`},
 		"_dmarc.example.com":                 {dmarcCheck},
 		"_spf.example.net":                   {`TXT "v=spf1 ip4:198.51.100.0/24 -all"`},

@@ -10,11 +10,16 @@ import (
 // judge judges the DNS observations of each node, and then the differences between the nodes.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	tally := scope.NewTally()
+	vantages := collectProbingNodes(scope, observations)
+
+	hasNoResolver := map[string]bool{}
+	for _, vantage := range vantages {
+		hasNoResolver[vantage.Vantage] = vantage.judgeAnyResolverResponds().Status == checks.Fail
+	}
 	for result := range resolvConfProbe.Results(observations) {
-		tally.Add(judgeResolvConf(result))
+		tally.Add(judgeResolvConf(result, hasNoResolver[result.Vantage]))
 	}
 
-	vantages := collectProbingNodes(scope, observations)
 	nodeRecords := newNodeRecordsJudge(scope, tally, vantages)
 	typicalLatency := typicalLatencies(vantages)
 	maxLatency := time.Duration(maxResolverLatencySetting.Value(scope))
@@ -22,7 +27,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		for _, resolver := range vantage.Members {
 			tally.Add(vantage.judgeResolver(resolver, maxLatency, typicalLatency[vantage.resolverIdentityKey(resolver)]))
 		}
-		tally.Add(vantage.judgeAnyResolverResponds())
+		tally.Add(vantage.judgeExternalNames(scope, vantage.judgeAnyResolverResponds())...)
 		nodeRecords.judgeFromProbingNode(vantage)
 		tally.Add(vantage.judgeExchangerPTRs()...)
 		tally.Add(vantage.judgeWebmailName())

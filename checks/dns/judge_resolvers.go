@@ -9,12 +9,14 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
 
 // judgeResolvConf judges whether the system uses the servers that /etc/resolv.conf lists.
-func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
+// hasNoResolver is set if none of the servers that the system does use responds.
+func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) checks.Finding {
 	conf, ok := result.Data()
 	switch {
 	case !ok:
@@ -45,9 +47,15 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 			Want("nameserver ADDRESS").
 			WithRemedy(remedy.Repeatable())
 
+	case conf.BrokenLink != "":
+		return chooseFailOrWarn(resolversCheck, hasNoResolver)(result, resolvConfPath,
+			"%s is a link to %s, which does not exist", resolvConfPath, conf.BrokenLink).
+			Want("a file with a nameserver line").
+			WithRemedy(brokenLinkRemedy(conf.BrokenLink))
+
 	case conf.UsesDefault:
-		return resolversCheck.Warn(result, resolvConfPath,
-			"%s lists no nameserver, so the system asks %s", resolvConfPath, defaultNameserver).
+		return chooseFailOrWarn(resolversCheck, hasNoResolver)(result, resolvConfPath,
+			"%s lists no name server, so the system queries %s", resolvConfPath, defaultNameserver).
 			Want("nameserver ADDRESS")
 
 	case len(conf.TrailingServers) > 0:
@@ -60,6 +68,15 @@ func judgeResolvConf(result checks.LocalResult[resolvConf]) checks.Finding {
 		return resolversCheck.Pass(result, resolvConfPath, "systemd-resolved asks %s", strings.Join(conf.Upstream, ", "))
 	}
 	return resolversCheck.Pass(result, resolvConfPath, "the system asks %s", strings.Join(conf.Servers, ", "))
+}
+
+func brokenLinkRemedy(target string) checks.Remedy {
+	if strings.Contains(target, "systemd/resolve/") {
+		return checks.Fixf("Start systemd-resolved, which creates the file. If it was disabled on purpose, replace the " +
+			"link with a file that lists your name servers.").RunHere("systemctl enable --now systemd-resolved")
+	}
+	return checks.Fixf("Start the program that creates the file, or replace the link with a file that lists your name servers.").
+		RunHere("ls -l %s", resolvConfPath).Repeatable()
 }
 
 // warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
@@ -122,10 +139,20 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 		finding = cluster.CausedByMembers(finding.WithRemedy(remedy.Repeatable()), resolversCheck, v.upstreamResolvers())
 		finding = v.withNoUpstreamCause(finding)
 	}
-	if v.conf.encodingHidesAllServers() {
+	if v.conf.UsesDefault {
 		finding = finding.CausedBy(resolversCheck.Ref(resolvConfPath))
 	}
+	if resolver.mayNeedDefaultRoute() {
+		finding = finding.CausedBy(checks.DefaultRouteRef(v.Vantage))
+	}
 	return finding
+}
+
+// mayNeedDefaultRoute reports whether a missing route or a dead gateway can be the reason why the resolver fails.
+// A resolver on the node itself needs the route to forward queries, but that does not explain a closed port.
+func (r resolverState) mayNeedDefaultRoute() bool {
+	server, state := r.Target.Name, r.answers[0].Contact.State
+	return state == peer.Unreachable || isPublicAddress(server) || isLoopbackAddress(server) && state != peer.Refused
 }
 
 // judgeResolverLatency judges the median response time of a resolver that responds.

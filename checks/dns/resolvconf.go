@@ -40,6 +40,8 @@ type resolvConf struct {
 	Servers []string `json:"servers"`
 	// UsesDefault is set if the file lists no valid server, so that the C library falls back to 127.0.0.1.
 	UsesDefault bool `json:"default,omitempty"`
+	// BrokenLink is the target of /etc/resolv.conf, if that is a symbolic link to a file that does not exist.
+	BrokenLink string `json:"broken_link,omitempty"`
 	// SurplusServers are listed after the third nameserver line, so they are never queried.
 	SurplusServers []string `json:"ignored,omitempty"`
 	// BadLines are the nameserver lines that the C library ignores, in the form "line 3: TEXT".
@@ -117,6 +119,9 @@ func readResolvConf(host checks.Host) (resolvConf, error) {
 	}
 
 	conf := parseResolvConf(content)
+	if err != nil {
+		conf.BrokenLink, _ = fs.ReadLink(host.Files, resolvConfPath[1:]) // This fails if the file is just missing.
+	}
 	conf.Flaw = findResolvConfEncodingProblem(content)
 	conf.TrailingServers = findExtraAddressesOnLine(content, conf.Servers)
 	if len(conf.Servers) == 0 {

@@ -21,7 +21,7 @@ func TestResolvConfWithInvisibleCharacters(t *testing.T) {
 
 		observations := checkstest.Observe(t, module, checkstest.Scope(checkstest.Node("core.example.com", "")),
 			checks.Host{Files: files})
-		return judgeResolvConf(slices.Collect(resolvConfProbe.Results(checks.NewObservations(observations)))[0])
+		return judgeResolvConf(slices.Collect(resolvConfProbe.Results(checks.NewObservations(observations)))[0], false)
 	}
 
 	tests := map[string]string{

@@ -16,6 +16,8 @@ type probingNode struct {
 	conf      resolvConf
 	hostsFile hostsFileResult
 	topology  platform.Topology
+	// externalNames holds the results of querying each resolver for names outside the platform.
+	externalNames []externalNamesResult
 	// isSingleServer is set if the platform has no other node.
 	isSingleServer bool
 	// interfaceAddresses maps the lower-case name of each probed node to the addresses of its interfaces.
@@ -87,6 +89,11 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 		}
 	}
 
+	externalNames := map[string][]externalNamesResult{}
+	for result := range externalNamesProbe.Results(observations) {
+		externalNames[result.Vantage] = append(externalNames[result.Vantage], result)
+	}
+
 	indexAnswers := checks.MemoizeByData(resolverProbe, newAnswerIndex)
 	newResolver := func(result resolverResult) resolverState {
 		data, _ := result.Data()
@@ -108,6 +115,7 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 			conf:               confs[view.Vantage],
 			hostsFile:          hostsFiles[view.Vantage],
 			topology:           scope.Topology,
+			externalNames:      externalNames[view.Vantage],
 			isSingleServer:     isSingleServer,
 			interfaceAddresses: interfaceAddresses,
 		})
@@ -224,7 +232,7 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 		finding.Message = checks.Textf("could not check %s in DNS: the answer is from /etc/hosts", subject)
 	}
 
-	finding = v.withNoUpstreamCause(finding)
+	finding = v.withNoUpstreamCause(finding).CausedBy(checks.ExternalNamesRef(v.Vantage))
 	for _, resolver := range v.Members {
 		finding = finding.CausedBy(resolversCheck.Ref(resolver.Target.Name))
 		if !resolver.probeCompleted() {

@@ -58,7 +58,7 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 
 		actual := fleet.interfaceAddresses[strings.ToLower(node.Name)]
 		if remedy := fleet.correctAllFilesRemedy(node, actual); len(remedy) > 0 {
-			return finding.Want("%s", formatList(actual)).WithRemedy(remedy)
+			return finding.Want("%s", formatList(xslices.Filter(actual, netip.Addr.IsGlobalUnicast))).WithRemedy(remedy)
 		}
 		showAddresses := checks.Fixf("Find out which address is the node's, and correct /etc/hosts where it has another.").
 			RunOn(node.Name, "ip -br -4 address").Repeatable()

@@ -7,7 +7,8 @@ import (
 
 // allChecks lists this package's checks in the order in which reports show them.
 var allChecks = []*checks.Check{
-	pingCheck, tracePathCheck, mtuCheck, portCheck, firewallCheck, TranslationCheck, outboundCheck, interfaceCheck,
+	pingCheck, tracePathCheck, mtuCheck, portCheck, firewallCheck, TranslationCheck, gatewayCheck, outboundCheck,
+	interfaceCheck,
 }
 
 // These check IDs are constants so that pingTraceMTUTargets can test which checks are selected.
@@ -102,6 +103,20 @@ var TranslationCheck = &checks.Check{
 		"On Linux, these commands show its rules.").Run("iptables -t nat -S POSTROUTING\nnft list ruleset"),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{listenerProbe},
+}
+
+var gatewayCheck = &checks.Check{
+	ID:    checks.NetworkGatewayID,
+	Title: "The node has a working default route, if it needs one",
+	Why: "Without a default route, the node cannot download packages, reach public DNS or time servers, or send mail " +
+		"to other domains. The check fails only if network.outbound cannot reach a required service because of the " +
+		"route. A node that uses a proxy, a local mirror and a mail relay does not need one.",
+	Manual: "ip route get 192.88.99.1\nip neigh",
+	Remedy: checks.Fixf("Add a default route through the gateway of this network in %s.", networkTool).
+		RunHere("ip -br addr\nip route").Repeatable(),
+	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
+	Probes:  []checks.AnyProbe{defaultRouteProbe},
+	Local:   true,
 }
 
 var outboundCheck = &checks.Check{

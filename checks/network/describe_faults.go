@@ -151,6 +151,10 @@ func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []traffi
 func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []trafficEdge) checks.Finding {
 	node := d.nodes[fault.node]
 	example := edges[0]
+	triedBytes := minMTUSetting.Value(d.scope)
+	if loss := d.largePacketLosses[trafficEdge{from: example.from, to: example.to}]; loss != nil {
+		triedBytes = loss.triedBytes
+	}
 
 	var finding checks.Finding
 	switch fault.kind {
@@ -173,7 +177,7 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	return finding.
 		Got("small ones get through, and no router reports it: from %s to %s, for one",
 			d.nodes[example.from].Name, d.nodes[example.to].Name).
-		Want("%d bytes (policy)", minMTUSetting.Value(d.scope))
+		Want("packets of %d bytes arrive", triedBytes)
 }
 
 func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []trafficEdge) checks.Finding {

@@ -26,6 +26,10 @@ type networkDiagnosis struct {
 	causes []*rootCause
 	// lossCauseByNode maps the index of a node that loses packets to the root cause that reports the loss.
 	lossCauseByNode map[int]*rootCause
+	// addressCauseByNode and netmaskCauseByNode do the same for a node with a wrong address or netmask.
+	addressCauseByNode, netmaskCauseByNode map[int]*rootCause
+	// largePacketLosses holds the pairs of nodes between which large packets are dropped silently.
+	largePacketLosses map[trafficEdge]*largePacketLoss
 	// causesByLink maps an ordered pair of nodes to the root causes that explain its failed traffic.
 	causesByLink map[trafficEdge][]linkFailureCause
 }
@@ -48,15 +52,18 @@ type linkFailureCause struct {
 // node cannot tell its own fault from that of another.
 func diagnose(index *platformIndex, observations checks.Observations) *networkDiagnosis {
 	d := &networkDiagnosis{
-		platformIndex:   index,
-		impostorMACs:    map[int]string{},
-		lossCauseByNode: map[int]*rootCause{},
-		causesByLink:    map[trafficEdge][]linkFailureCause{},
+		platformIndex:      index,
+		impostorMACs:       map[int]string{},
+		lossCauseByNode:    map[int]*rootCause{},
+		addressCauseByNode: map[int]*rootCause{},
+		netmaskCauseByNode: map[int]*rootCause{},
+		causesByLink:       map[trafficEdge][]linkFailureCause{},
 	}
 	if len(index.scope.Vantages) < 2 {
 		return d
 	}
 
+	d.largePacketLosses = index.collectLargePacketLosses(observations)
 	largePacketLinks := d.buildLinkMatrices(observations)
 	d.markDuplicateAddressLinks(observations)
 
@@ -90,6 +97,7 @@ func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 
 	if len(edges) > 0 {
 		cause.finding = d.describeFault(fault, edges)
+		cause.finding = d.withLocalCause(cause, edges)
 		d.addCause(cause, edges)
 	}
 }
@@ -134,9 +142,11 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 		}
 		d.mergeLink(from, to, result.Target.Address, linkFromPings(data, from, to))
 		if data.MTU != nil {
+			loss := d.largePacketLosses[trafficEdge{from: from.index, to: to.index}]
+			isLost := loss != nil && !loss.isDueToDestinationMTU()
 			largePacketLinks[from.index][to.index] = linkState{
-				passed: trafficLargePacket.onlyIf(!data.MTU.BlackHole),
-				failed: trafficLargePacket.onlyIf(data.MTU.BlackHole),
+				passed: trafficLargePacket.onlyIf(!isLost),
+				failed: trafficLargePacket.onlyIf(isLost),
 			}
 		}
 	}

@@ -23,7 +23,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for name, vantageObservations := range observations.ByVantage() {
 		vantage.loadProbeResults(name, vantageObservations)
 		vantage.judgePeersAndPorts()
-		tally.Add(judgeOutboundServices(scope, vantage.Vantage, vantageObservations)...)
+
+		outbound := judgeOutboundServices(scope, vantage.Vantage, vantageObservations)
+		tally.Add(vantage.judgeGateway(vantageObservations, outbound)...)
+		tally.Add(outbound...)
 		isolated[name] = vantage.isIsolated
 	}
 
@@ -31,7 +34,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		tally.Add(index.listenersByNode[node].judgeAddressTranslation(scope, node))
 	}
 	for result := range interfacesProbe.Results(observations) {
-		finding := judgeInterface(result, index.nodeNamedIgnoringCase(result.Vantage).Node)
+		node := index.nodeNamedIgnoringCase(result.Vantage)
+		finding := judgeInterface(result, node.Node)
+		if cause := diagnosis.addressCauseByNode[node.index]; cause != nil && finding.Status == checks.Warn {
+			finding = finding.InGroup(cause.finding)
+		}
 		if finding.Status == checks.Fail && scope.Identity(result.Vantage).MayBeOtherMachine {
 			finding = finding.WithRemedy(fix.IdentityConflictRemedy(scope, result.Vantage)).
 				CausedBy(checks.HostsSelfRef(result.Vantage))

@@ -25,6 +25,11 @@ func (p measuredPeer) Node() string { return p.Target.Node }
 
 func (p measuredPeer) lifeSigns() lifeSigns { return p.from.lifeSignsOf(p.Target.Node) }
 
+// hasNoRoute reports whether the probing node's own kernel found no route to the peer.
+func (p measuredPeer) hasNoRoute() bool {
+	return p.wasPinged() && p.Ping.Stop == "network unreachable" && !p.Ping.By.IsValid()
+}
+
 // judgeIsolation returns a failure, and sets v.isIsolated, if the probing node gets no response from any of several
 // peers. The fault is then more likely on this node than on all the others.
 func (v *probingNode) judgeIsolation() []checks.Finding {
@@ -55,6 +60,9 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 		Want("a response from any of them").
 		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").
 			RunHere("%s", showNetworkCommands).Repeatable())
+	if xslices.All(silent, measuredPeer.hasNoRoute) {
+		finding = finding.CausedBy(checks.DefaultRouteRef(v.Node))
+	}
 	return []checks.Finding{v.groupIsolationUnderCause(finding, v.self)}
 }
 
@@ -81,7 +89,7 @@ func (v *probingNode) judgeInterfaceMTU() []checks.Finding {
 func (p measuredPeer) isLimitedByLocalMTU() bool {
 	mtu := p.MTU
 	return mtu != nil && !mtu.BlackHole && !mtu.Hop.IsValid() &&
-		mtu.Bytes < minMTUSetting.Value(p.from.scope) && mtu.Bytes < p.Target.Ask.MTU
+		mtu.Bytes < minMTUSetting.Value(p.from.scope) && mtu.Bytes < p.Target.Ask.largestSize()
 }
 
 // judgePeer adds the ping, path and MTU findings about one peer to the report.
@@ -249,6 +257,9 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 	case blocker.isOnSender():
 		finding = pingCheck.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, ping.Stop).
 			WithRemedy(senderBlockRemedy(blocker, address))
+		if p.hasNoRoute() {
+			finding = finding.CausedBy(checks.DefaultRouteRef(p.Vantage))
+		}
 	case signs.isAlive() && ping.Stop != "":
 		finding = pingCheck.Warn(p, p.name,
 			"ping to %s is rejected: %s according to %s, though %s",
@@ -321,19 +332,12 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 		return mtuCheck.Unknown(p, p.name, "could not be measured: %s responds neither to ping nor to probes", p.name)
 
 	case mtu.BlackHole:
-		lowerMTU := checks.Fixf(`Let ICMP "fragmentation needed" through every firewall on the path to %s. Until then, `+
-			"you can set the MTU of this node's interface to %d. The command shows which interface that is.",
-			p.Target.Address, mtu.Bytes).
-			RunHere("ip route get %s", p.Target.Address).Repeatable()
-		return mtuCheck.Fail(p, p.name, "packets to %s larger than %d bytes are dropped silently", p.name, mtu.Bytes).
-			Got("%d bytes get through, larger packets do not, and no router reports it", mtu.Bytes).
-			Want("%s", want).
-			WithRemedy(lowerMTU)
+		return p.judgeLargePacketLoss()
 
 	case p.receivesFullSizePackets():
 		return mtuCheck.Pass(p, p.name, "packets of %d bytes reach %s", mtu.Bytes, p.name)
 
-	case mtu.Bytes >= p.Target.Ask.MTU:
+	case mtu.Bytes >= p.Target.Ask.largestSize():
 		return mtuCheck.Unknown(p, p.name, "packets of %d bytes reach %s; larger ones were not tried", mtu.Bytes, p.name).
 			Want("%s", want)
 	}
@@ -353,4 +357,27 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 			RunHere("ip route get %s", p.Target.Address).Repeatable()
 	}
 	return mtuCheck.Warn(p, p.name, "%s", message).Got("%d bytes", mtu.Bytes).Want("%s", want).WithRemedy(remedy)
+}
+
+// judgeLargePacketLoss judges a peer to which large packets are dropped without an ICMP error.
+func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
+	arrivedBytes := p.MTU.Bytes
+	loss := p.from.largePacketLosses[trafficEdge{from: p.from.self.index, to: p.from.nodeNamed(p.name).index}]
+	if loss.isDueToDestinationMTU() {
+		return mtuCheck.Skip(p, p.name, "the interface of %s limits packets to %d bytes, and TCP adapts to that limit",
+			p.name, loss.reverse.Bytes)
+	}
+
+	report := mtuCheck.Warn
+	if loss.isFailure(arrivedBytes, minMTUSetting.Value(p.from.scope)) {
+		report = mtuCheck.Fail
+	}
+
+	lowerMTU := checks.Fixf(`Use the same MTU on both nodes and on the switches between them, and allow ICMP `+
+		`"fragmentation needed" in every firewall. As a workaround, set the MTU of this node's interface to %d.`, arrivedBytes).
+		RunHere("ip route get %s\nip link", p.Target.Address).Repeatable()
+	return report(p, p.name, "packets to %s that are larger than %d bytes are dropped silently", p.name, arrivedBytes).
+		Got("packets of %d bytes arrive, but larger ones are lost without an ICMP error", arrivedBytes).
+		Want("packets of %d bytes arrive", p.Target.Ask.largestSize()).
+		WithRemedy(lowerMTU)
 }

@@ -245,8 +245,8 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 	case !p.nodeIsAlive:
 		return portCheck.Unknown(p.basis, p.target, "no response from %s, nor from anything else on the node", p.target)
 	case !p.SilentAfterRetries: // ICMP rate limiting on the other node may have suppressed the error.
-		return portCheck.Unknown(p.basis, p.target,
-			"no response from %s; could not tell whether a firewall drops the packets: a node sends \"port unreachable\" only once a second (%s)",
+		return portCheck.Skip(p.basis, p.target,
+			"%s did not respond, but a closed UDP port can only be tested reliably with fleet --listen (%s)",
 			p.target, purpose)
 	}
 

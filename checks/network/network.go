@@ -9,10 +9,11 @@
 // (matrix.go), and explains the failures with as few faults as it can (solve.go), such as one firewall or one node
 // that is down. Then the results of each node are judged one by one (judge_nodes.go, judge_ports.go), and each problem
 // is grouped under the fault that explains it. So a single fault is reported once and not for every pair of nodes.
+// A faulty node's own address and netmask are looked at before a firewall is blamed (local_causes.go).
 // Start reading at judge in judge.go.
 //
 // The checks of the node's own interface (interface.go), of its ports for clients (client_ports.go) and of outside
-// services (outbound*.go) stand alone.
+// services (outbound*.go, gateway.go) stand alone.
 package network
 
 import (
@@ -77,6 +78,13 @@ var (
 		Targets:  firewallTargets,
 		Observe:  observeFirewall,
 		Certain:  checks.AlwaysConclusive[firewall.State],
+	}
+	// defaultRouteProbe runs after the other probes, because their traffic makes the kernel look for the gateway.
+	defaultRouteProbe = &checks.LocalProbe[defaultRouteData]{
+		Kind:    "default-route",
+		Alone:   true,
+		Targets: checks.ThisNode,
+		Observe: observeDefaultRoute,
 	}
 	// arpProbe runs after all other probes, because their traffic fills the ARP table.
 	arpProbe = &checks.Probe[[]netip.Addr, arpTable]{

@@ -148,10 +148,10 @@ func TestObserveAndJudge(t *testing.T) {
 		byStatus[finding.Status]++
 	}
 
-	// The passes are svc2's ping, its MTU and its 12 ports. mbox1 has no address, which gives the unknown and the skips.
+	// The passes are svc2's ping, its MTU, its 12 ports and the route. mbox1 has no address, which gives the unknown and the skips.
 	// The outside services fail because they refuse, and the warning is about the vantage's own address.
 	require.Equal(t, map[checks.Status]int{
-		checks.Pass:    14,
+		checks.Pass:    15,
 		checks.Unknown: 1,
 		checks.Skip:    7,
 		checks.Fail:    3,

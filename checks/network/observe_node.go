@@ -19,14 +19,19 @@ const (
 // pingTraceMTUParams selects the measurements that are made of another node.
 type pingTraceMTUParams struct {
 	Pings int `json:"pings,omitempty"`
-	// MTU is the size of the largest packet to try, or 0 to leave the path MTU unmeasured.
+	// MTU is the packet size that the setting policy.mtu requires, or 0 to leave the path MTU unmeasured.
 	MTU int `json:"mtu,omitempty"`
+	// InterfaceMTU is the MTU of this node's interface, if that is larger than the field MTU.
+	InterfaceMTU int `json:"interface_mtu,omitempty"`
 	// Trace requests a trace of the path even if the node responds to ping.
 	Trace bool `json:"trace,omitempty"`
 	// Ports are TCP ports to try if the node answers neither ping nor traceroute. The list is empty if the port probe,
 	// which runs separately, tries these ports anyway.
 	Ports portsByProtocol `json:"ports,omitempty"`
 }
+
+// largestSize returns the size of the largest packet that the probe tries.
+func (p pingTraceMTUParams) largestSize() int { return max(p.MTU, p.InterfaceMTU) }
 
 // pingTraceMTUTargets returns all other nodes, with only the measurements that the selected checks need.
 func pingTraceMTUTargets(scope checks.Scope, host checks.Host) ([]checks.Target[pingTraceMTUParams], error) {
@@ -39,6 +44,9 @@ func pingTraceMTUTargets(scope checks.Scope, host checks.Host) ([]checks.Target[
 	}
 	if scope.IsSelected(mtuCheckID) {
 		params.MTU = minMTUSetting.Value(scope)
+		if mtu := ownInterfaceMTU(scope, host); mtu > params.MTU {
+			params.InterfaceMTU = mtu
+		}
 	}
 
 	fallbackPorts := map[string]portsByProtocol{}
@@ -64,6 +72,28 @@ func pingTraceMTUTargets(scope checks.Scope, host checks.Host) ([]checks.Target[
 		})
 	}
 	return targets, nil
+}
+
+// ownInterfaceMTU returns the MTU of the interface that has this node's address. If none has it, as behind NAT, it
+// returns the largest MTU of all, which the kernel lowers to that of the route. It returns 0 if the MTU is unknown.
+func ownInterfaceMTU(scope checks.Scope, host checks.Host) int {
+	if host.Machine == nil {
+		return 0
+	}
+	interfaces, _ := host.Machine.Interfaces() // The check network.interface reports the error.
+
+	own := interfacesData{Interfaces: interfaces}.interfaceWith(scope.Node(scope.Self().Node).Address)
+	if own.Name != "" && !own.Loopback {
+		return own.MTU
+	}
+
+	largest := 0
+	for _, iface := range interfaces {
+		if !iface.Loopback {
+			largest = max(largest, iface.MTU)
+		}
+	}
+	return largest
 }
 
 // pingTraceMTUData holds the measurements of another node. A measurement is nil if it failed or was not made. If it
@@ -118,11 +148,7 @@ func observePingTraceMTU(
 		workers.Go(func() { trace(firstHalf) })
 	}
 	if params.MTU > 0 {
-		workers.Go(func() {
-			ctx, cancel := context.WithTimeout(firstHalf, mtuProbeTimeout)
-			defer cancel()
-			data.MTU, data.MTUError = valueOrProbeError(host.Network.PathMTU(ctx, address, params.MTU))
-		})
+		workers.Go(func() { data.MTU, data.MTUError = valueOrProbeError(measureMTU(firstHalf, host, address, params)) })
 	}
 	workers.Wait()
 	if data.answeredPingOrTrace() {
@@ -151,6 +177,27 @@ func observePingTraceMTU(
 		data.MTUError = nil
 	}
 	return data, nil
+}
+
+// measureMTU measures the path MTU at the size of the interface. If that does not show that packets of the required
+// size arrive, it measures again at the required size.
+func measureMTU(ctx context.Context, host checks.Host, address netip.Addr, params pingTraceMTUParams) (checks.MTU, error) {
+	measure := func(limit int) (checks.MTU, error) {
+		ctx, cancel := context.WithTimeout(ctx, mtuProbeTimeout)
+		defer cancel()
+		return host.Network.PathMTU(ctx, address, limit)
+	}
+
+	mtu, err := measure(params.largestSize())
+	gotNoReply := checks.ClassifyError(err).Code == checks.CodeOther
+	if params.largestSize() == params.MTU || !gotNoReply && (!mtu.BlackHole || mtu.Bytes >= params.MTU) {
+		return mtu, err
+	}
+
+	// If packets of the required size arrive, the larger ones were lost.
+	mtu, err = measure(params.MTU)
+	mtu.BlackHole = mtu.BlackHole || mtu.Bytes == params.MTU
+	return mtu, err
 }
 
 // valueOrProbeError returns a pointer to value if err is nil, and the classified error otherwise.

@@ -110,9 +110,13 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	case data.State == peer.Open:
 		return outboundCheck.Pass(origin, target, "%s is reachable (%s)", target, service.Why)
 	case data.LookupTimedOut:
-		return outboundCheck.Unknown(origin, target,
-			"could not check whether %s is reachable: no name server responds (%s)", target, service.Why).
+		finding := outboundCheck.Unknown(origin, target,
+			"could not check whether %s is reachable because no name server responds (%s)", target, service.Why).
 			CausedBy(checks.ResolversRef(origin.Vantage))
+		if data.Proxy == "" && !service.Optional {
+			finding.Whole = checks.ExternalNamesRef(origin.Vantage)
+		}
+		return finding
 	case problem == "":
 		return outboundCheck.Unknown(origin, target, unknownConnectionStateFormat, data.State)
 	}
@@ -129,6 +133,7 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	}
 	if data.Proxy == "" && data.LookupError != "" {
 		finding = finding.CausedBy(checks.ResolversRef(origin.Vantage))
+		finding.Whole = checks.ExternalNamesRef(origin.Vantage)
 	}
 
 	return finding.
@@ -147,9 +152,8 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 		return checks.Fixf("Set HTTPS_PROXY to that proxy, and test whether it lets the connection through.").
 			RunHere("curl -sSI https://%s", service)
 	case data.LookupError != "":
-		configuration := shell.PerOS(shell.Sentencef("netplan"), shell.Sentencef("NetworkManager"))
 		showResolvers := shell.PerOS(shell.Commandf("resolvectl status"), shell.Commandf("nmcli device show"))
-		return checks.Fixf("Configure name servers in %s that resolve public names too.", configuration).
+		return checks.Fixf("Configure name servers in %s that resolve public names too.", networkTool).
 			RunHere("getent ahosts %s\ncat /etc/resolv.conf\n%s", service.Host, showResolvers).Repeatable()
 	case service.Port == smtpPort:
 		return checks.Fixf("Have outgoing port 25 opened, in the firewall and by the provider. " +

@@ -31,7 +31,7 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 	for result := range meshPortProbe.Results(observations) {
 		findings = append(findings, nodes.judgePort(scope, result, hung))
 	}
-	return findings
+	return groupPortsBehindOwnFirewall(scope, observations, findings)
 }
 
 // skipIfPortDisabled turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a

@@ -1,0 +1,118 @@
+package dns
+
+// A resolver may serve the platform's own zone and fail for every other name, for example because its forwarder is
+// down. On an air-gapped platform that is normal. So the failure is a group, which the runner reports only if the check
+// network.outbound adds a service that the node needs and cannot resolve.
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// externalQueryTimeout limits the time that a resolver without access to the Internet adds to a run.
+const externalQueryTimeout = 3 * time.Second
+
+// externalQuestions are in two unrelated zones, so that an outage of one zone is not blamed on the resolver.
+var externalQuestions = []dnsQuestion{{"A", packageRepositoryHostname}, {"A", platform.PublicMailExchanger}}
+
+// externalNamesData describes how one resolver handles names outside the platform.
+type externalNamesData struct {
+	// Failures holds the answers to externalQuestions if none of them has an address. Otherwise it is empty.
+	Failures []dnsAnswer `json:"failures,omitempty"`
+	// HasRelay is set if there are failures, and the node's Postfix may send its mail through a relay.
+	HasRelay bool `json:"relay,omitempty"`
+}
+
+// externalNamesTargets returns the resolvers that the C library queries.
+func externalNamesTargets(_ checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
+	conf, _ := readResolvConf(host) // The probe of the resolvers reports the error.
+	return xslices.Map(conf.Servers, func(server string) checks.Target[checks.NoParams] {
+		return checks.Target[checks.NoParams]{Name: server, Address: withDNSPort(server)}
+	}), nil
+}
+
+func observeExternalNames(
+	ctx context.Context, host checks.Host, target checks.Target[checks.NoParams],
+) (externalNamesData, error) {
+	ctx, cancel := context.WithTimeout(ctx, externalQueryTimeout)
+	defer cancel()
+
+	answers, err := queryServer(ctx, host.Network, target.Address, externalQuestions, noFollowUps)
+	mayResolve := func(answer dnsAnswer) bool { return len(answer.Values) > 0 || !answer.gotReplyOrFailure() }
+	if err != nil || slices.ContainsFunc(answers, mayResolve) {
+		return externalNamesData{}, err
+	}
+
+	relaySetting, _, err := carbonio.RelayHost(host)
+	return externalNamesData{Failures: answers, HasRelay: relaySetting != "" || err != nil}, nil
+}
+
+type externalNamesResult = checks.LocalResult[externalNamesData]
+
+// judgeExternalNames takes the node's finding that a resolver responds. If every resolver fails for external names, it
+// returns a qualified finding in its place, and the group that reports the failure.
+func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Finding) []checks.Finding {
+	failsAll := func(result externalNamesResult) bool {
+		data, _ := result.Data()
+		return len(data.Failures) > 0
+	}
+	if responds.Status == checks.Fail || len(v.externalNames) == 0 || !xslices.All(v.externalNames, failsAll) {
+		return []checks.Finding{responds}
+	}
+
+	var evidence checks.TextLines
+	for _, result := range v.externalNames {
+		data, _ := result.Data()
+		for _, answer := range data.Failures {
+			evidence = append(evidence, checks.Textf("%s at %s: %s", answer.Name, result.Target.Name, answer.describe()))
+		}
+	}
+
+	basis := checks.Combine(v.externalNames...)
+	servers := strings.Join(cluster.NodeNames(v.effectiveResolvers()), ", ")
+	first, _ := v.externalNames[0].Data()
+	describe := func(report findingConstructor, target, consequence string) checks.Finding {
+		return report(basis, target, "the resolver of %s (%s) fails for every external name%s", v.Vantage, servers, consequence).
+			Got("%s", evidence).
+			Want("an address").
+			WithRemedy(checks.Fixf("Repair the forwarding or recursion on %s, or configure another resolver with %s.",
+				servers, networkTool).
+				RunHere("getent ahosts %s\n%s", packageRepositoryHostname, showResolvers).Repeatable())
+	}
+
+	isMTA := scope.Vantage(v.Vantage).Phase == checks.Health && scope.Node(v.Vantage).Has(platform.ComponentMTA)
+	consequence := ""
+	if isMTA && !first.HasRelay {
+		consequence = ", so no mail can be sent to other domains"
+	}
+
+	group := describe(resolversCheck.Fail, checks.ExternalNamesRef(v.Vantage).Target(), consequence).
+		WithAliases(checks.ResolversRef(v.Vantage)).
+		CausedBy(checks.DefaultRouteRef(v.Vantage)).
+		AsGroup()
+	group.StandsOnUnknowns = true
+
+	switch {
+	case responds.Status != checks.Pass:
+		responds = responds.CausedBy(checks.ExternalNamesRef(v.Vantage))
+	case consequence != "" && !xslices.All(first.Failures, isDeliberateDenial):
+		// This warning is shown only if the group is dropped, as in a run without network.outbound.
+		responds = describe(resolversCheck.Warn, v.Vantage, consequence).InGroup(group)
+	default:
+		responds.Message = checks.Textf("%s, but external names do not resolve", responds.Message)
+	}
+	return []checks.Finding{responds, group}
+}
+
+// isDeliberateDenial reports whether an answer looks like the policy of a resolver for internal names only.
+func isDeliberateDenial(answer dnsAnswer) bool {
+	return answer.isConclusive() || answer.Rcode == "REFUSED"
+}

@@ -1,0 +1,251 @@
+package network
+
+// A node without a working default route reaches nothing outside its own network. That is no fault by itself: a node
+// may use a proxy, a mirror and a relay, or reach the Internet over IPv6. So network.gateway fails only if it explains
+// why network.outbound cannot reach a service that the node needs.
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
+)
+
+// routeLookupAddress stands for any host on the Internet. It is the retired anycast address of 6to4 (RFC 7526), so no
+// local network contains it. Nothing is sent to it.
+const routeLookupAddress = "192.88.99.1:9"
+
+// These are the kernel's errors for a missing route and for an unanswered ARP request, as a [peer.Contact] has them.
+const (
+	noRouteWords    = "network is unreachable"
+	noARPReplyWords = "no route to host"
+)
+
+// defaultRouteData describes a node's IPv4 route to the Internet.
+type defaultRouteData struct {
+	// IsMissing is set if the kernel finds no route in any table that the routing rules select.
+	IsMissing bool `json:"missing,omitempty"`
+	// Gateway and Interface are those of the preferred default route in the main table, if there is one.
+	Gateway   netip.Addr `json:"gateway,omitzero"`
+	Interface string     `json:"interface,omitempty"`
+	// GatewayIsSilent is set if the kernel has sent ARP requests for the gateway, and has received no reply.
+	GatewayIsSilent bool `json:"silent,omitempty"`
+}
+
+// observeDefaultRoute has the kernel look up a route by connecting a UDP socket, which sends no packet.
+// Unlike reading the main routing table, that follows the rules of policy routing.
+func observeDefaultRoute(
+	ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams],
+) (defaultRouteData, error) {
+	conn, err := host.Network.Dial(ctx, protocolUDP, routeLookupAddress)
+	switch {
+	case err == nil:
+		conn.Close()
+	case errors.Is(err, syscall.ENETUNREACH):
+		return defaultRouteData{IsMissing: true}, nil
+	case checks.IsResourceExhausted(err), ctx.Err() != nil:
+		return defaultRouteData{}, err
+	}
+
+	// The errors are ignored, because the tables only add details. A router's table may exceed the size limit.
+	routes, _ := host.ReadFile("/proc/net/route")
+	neighbours, _ := host.ReadFile("/proc/net/arp")
+
+	data := parseDefaultRoute(routes)
+	data.GatewayIsSilent = data.hasUnresolvedGateway(neighbours)
+	return data, nil
+}
+
+// parseDefaultRoute returns the first default route in /proc/net/route, which has the lowest metric.
+func parseDefaultRoute(table string) defaultRouteData {
+	const zeroAddress = "00000000"
+	for line := range strings.Lines(table) {
+		// The columns are: interface, destination, gateway, flags, references, use, metric, mask, and three more.
+		fields := strings.Fields(line)
+		if len(fields) < 8 || fields[1] != zeroAddress || fields[7] != zeroAddress {
+			continue
+		}
+
+		route := defaultRouteData{Interface: fields[0]}
+		if gateway, err := strconv.ParseUint(fields[2], 16, 32); err == nil && gateway != 0 {
+			route.Gateway, _ = netip.AddrFromSlice(binary.NativeEndian.AppendUint32(nil, uint32(gateway)))
+		}
+		return route
+	}
+	return defaultRouteData{}
+}
+
+// hasUnresolvedGateway reports whether /proc/net/arp has an entry for the gateway that is incomplete or has failed.
+func (d defaultRouteData) hasUnresolvedGateway(table string) bool {
+	for line := range strings.Lines(table) {
+		// The columns are: IP address, hardware type, flags, MAC address, mask, device.
+		fields := strings.Fields(line)
+		if len(fields) == 6 && fields[0] == d.Gateway.String() && fields[5] == d.Interface {
+			return fields[2] == "0x0"
+		}
+	}
+	return false
+}
+
+// explains reports whether the state of the route can be the reason why a connection to an outside service failed.
+// A failed lookup counts only if the node reaches no outside service, because it may have routes to single hosts.
+func (d defaultRouteData) explains(attempt outboundData, reachesAnyService bool) bool {
+	lookupFailed := attempt.LookupError != "" || attempt.LookupTimedOut
+	switch {
+	case attempt.Proxy != "":
+		return false
+	case d.IsMissing:
+		return attempt.Words == noRouteWords || lookupFailed && !reachesAnyService
+	case d.GatewayIsSilent:
+		return !reachesAnyService && (lookupFailed || attempt.Words == noARPReplyWords || attempt.State == peer.NoResponse)
+	}
+	return false
+}
+
+// outboundAttempts holds a node's attempts to reach outside services, by the target of their findings.
+type outboundAttempts map[string]outboundData
+
+func collectOutboundAttempts(observations checks.Observations) outboundAttempts {
+	attempts := outboundAttempts{}
+	for result := range outboundProbe.Results(observations) {
+		data, _ := result.Data()
+		attempts[result.Target.Name] = data
+
+		// A mirror may be on the node's own network, so only a missing route to it says something about the gateway.
+		for _, mirror := range data.Mirrors {
+			if mirror.Connection.Words == noRouteWords {
+				attempts[mirror.Address] = mirror.Connection
+			}
+		}
+	}
+	return attempts
+}
+
+// reachesAnyService reports whether the node reaches any outside service without a proxy.
+func (a outboundAttempts) reachesAnyService() bool {
+	for _, attempt := range a {
+		if attempt.State == peer.Open && attempt.Proxy == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// judgeGateway returns the finding on the probing node's default route, if there is one. It modifies the node's
+// findings about outside services, so that those which the route explains become its consequences.
+func (v *probingNode) judgeGateway(observations checks.Observations, outbound []checks.Finding) []checks.Finding {
+	attempts := collectOutboundAttempts(observations)
+	reachesAnyService := attempts.reachesAnyService()
+
+	// Observations of 0.3.0 have no route, so there the kernel's errors alone must show that it is missing.
+	route := defaultRouteData{IsMissing: !reachesAnyService && attempts.anyLacksRoute()}
+	basis := checks.Inferred(v.Node)
+	wasProbed := false
+	for result := range defaultRouteProbe.Results(observations) {
+		if !result.Proof().IsComplete() {
+			return []checks.Finding{gatewayCheck.UnknownFromProbe(result, v.Node)}
+		}
+		route, _ = result.Data()
+		basis, wasProbed = result.Proof(), true
+	}
+
+	var explained []*checks.Finding
+	var needed []string
+	for i := range outbound {
+		finding := &outbound[i]
+		if route.explains(attempts[finding.Target], reachesAnyService) {
+			explained = append(explained, finding)
+			if v.isRequiredAndNotWaived(*finding) {
+				needed = append(needed, finding.Target)
+			}
+		}
+	}
+
+	switch {
+	case len(needed) > 0:
+		for _, finding := range explained {
+			*finding = asConsequenceOfGateway(*finding)
+		}
+		return []checks.Finding{v.failGateway(basis, route, needed)}
+	case !wasProbed:
+		return nil
+	}
+	return []checks.Finding{judgeUnneededOrWorkingRoute(basis, v.Node, route)}
+}
+
+func (a outboundAttempts) anyLacksRoute() bool {
+	for _, attempt := range a {
+		if attempt.Words == noRouteWords {
+			return true
+		}
+	}
+	return false
+}
+
+// isRequiredAndNotWaived reports whether a finding shows that the node cannot reach an outside service that it needs.
+// The administrator of an air-gapped platform may have waived such findings.
+func (v *probingNode) isRequiredAndNotWaived(finding checks.Finding) bool {
+	// A lookup that timed out is unknown, and joins the group of external names only if the service is required.
+	isRequired := finding.Status == checks.Fail ||
+		finding.Status == checks.Unknown && finding.Whole == checks.ExternalNamesRef(v.Node)
+
+	return isRequired && !slices.ContainsFunc(checks.Waivers.Value(v.scope), func(waiver checks.Waiver) bool {
+		return waiver.Matches(finding)
+	})
+}
+
+// asConsequenceOfGateway returns a finding about an outside service with the default route as its first cause.
+// A warning cannot be a consequence, so it is skipped instead.
+func asConsequenceOfGateway(finding checks.Finding) checks.Finding {
+	if finding.Status == checks.Warn {
+		return outboundCheck.Skip(checks.Unobserved(finding.Vantage), finding.Target,
+			"%s cannot be reached until the default route works", finding.Target)
+	}
+
+	finding.Needs = append([]checks.FindingRef{checks.DefaultRouteRef(finding.Vantage)}, finding.Needs...)
+	return finding
+}
+
+func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteData, unreachable []string) checks.Finding {
+	var finding checks.Finding
+	if route.IsMissing {
+		finding = gatewayCheck.Fail(basis, v.Node, "%s has no default route, so it cannot reach the Internet", v.Node).
+			Want("a default route through a gateway")
+	} else {
+		finding = gatewayCheck.Fail(basis, v.Node,
+			"the default gateway %s does not respond on %s, so %s cannot reach the Internet",
+			route.Gateway, route.Interface, v.Node).
+			Want("an ARP reply from the gateway").
+			WithRemedy(checks.Fixf("Check that the router is running, or correct the gateway's address in %s.", networkTool).
+				RunHere("ip route\nip neigh show %s", route.Gateway).Repeatable())
+	}
+
+	if cause := v.netmaskCauseByNode[v.self.index]; cause != nil {
+		finding = finding.CausedBy(cause.finding.Check.Ref(cause.finding.Target))
+	}
+	return finding.Got("unreachable: %s", strings.Join(unreachable, ", "))
+}
+
+func judgeUnneededOrWorkingRoute(basis checks.Provenance, node string, route defaultRouteData) checks.Finding {
+	switch {
+	case route.IsMissing:
+		return gatewayCheck.Skip(basis, node, "%s has no IPv4 default route, but no checked service requires one", node)
+	case route.GatewayIsSilent:
+		return gatewayCheck.Skip(basis, node,
+			"the default gateway %s has not responded, but no checked service requires it", route.Gateway)
+	case route.Gateway.IsValid():
+		return gatewayCheck.Pass(basis, node, "%s has a default route through %s on %s", node, route.Gateway, route.Interface)
+	}
+	return gatewayCheck.Pass(basis, node, "%s has a default route", node)
+}
+
+// networkTool is the program in which a node's addresses, routes and name servers are configured.
+var networkTool = shell.PerOS(shell.Sentencef("netplan"), shell.Sentencef("NetworkManager"))
