@@ -8,7 +8,8 @@ package runner
 // stays a failure. The others are its consequences, and become skips with the message "blocked by hosts.nodes mbox2".
 //
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
-// named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. An
+// named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. The
+// exception is a warning that names a failing disk as its cause, such as "no space left" in a log. An
 // outage, such as a lost quorum, is never hidden: it names its root cause but stays a failure.
 //
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
@@ -192,7 +193,7 @@ func (g causeGraph) rootCauses() map[int]int {
 	for i := range g.findings {
 		_, isGrouped := g.groupOf[i]
 		status := g.findings[i].Status
-		if !isGrouped && status != checks.Fail && status != checks.Unknown {
+		if !isGrouped && status != checks.Fail && status != checks.Unknown && !g.isWarningCausedByDisk(i) {
 			continue
 		}
 
@@ -201,6 +202,17 @@ func (g causeGraph) rootCauses() map[int]int {
 		}
 	}
 	return rootCauses
+}
+
+// isWarningCausedByDisk reports whether finding i is a warning whose direct cause is a full or dead disk.
+func (g causeGraph) isWarningCausedByDisk(i int) bool {
+	if g.findings[i].Status != checks.Warn {
+		return false
+	}
+	cause, ok := g.directCause(i)
+	return ok && slices.ContainsFunc(g.findings[i].Needs, func(ref checks.FindingRef) bool {
+		return ref.Check() == checks.StorageSpaceID && slices.Contains(g.failures[ref], cause)
+	})
 }
 
 // rootCause follows the chain of causes from finding i, and returns the last one.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -314,8 +313,7 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 	}
 
 	for name, want := range tests {
-		hits := findLogSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: meshAgentJournal},
-			time.Time{})
+		hits := findLogSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: meshAgentJournal})
 		if !assert.Len(t, hits, 1, name) {
 			continue
 		}

@@ -15,7 +15,12 @@ const allNodesTargetName = "all nodes"
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 
-	nodes := buildServicesByNode(scope, observations)
+	errorsByNode := map[string]errorsByUnit{}
+	for result := range frequentErrorsProbe.Results(observations) {
+		errorsByNode[result.Vantage], _ = result.Data()
+	}
+
+	nodes := buildServicesByNode(scope, observations, errorsByNode)
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		node := nodes[name]
 		findings = append(findings, node.judgeUnits()...)
@@ -23,13 +28,22 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for result := range healthProbe.Results(observations) {
-		findings = append(findings, nodes.judgeHealth(scope, result))
+		finding := nodes.judgeHealth(scope, result)
+		if finding.Status == checks.Fail {
+			unit := checks.UnitOfMeshService(result.Target.Name)
+			finding = errorsByNode[result.Vantage].addTo(finding, unit).CausedBy(dataDiskRefs(unit, result.Vantage)...)
+		}
+		findings = append(findings, finding)
 	}
 	for result := range meshRegistrationProbe.Results(observations) {
 		findings = append(findings, judgeMeshRegistration(result)...)
 	}
 
 	findings = append(findings, nodes.judgePorts(scope, observations)...)
+	for result := range brokerProbe.Results(observations) {
+		findings = append(findings, nodes.judgeBroker(result)...)
+	}
+
 	findings = append(findings, judgePackages(scope, observations)...)
 	findings = append(findings, judgeConfigurations(scope, observations)...)
 

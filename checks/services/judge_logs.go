@@ -7,9 +7,12 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
+
+type logResult = checks.ProbeResult[logSource, []logSignatureMatch]
 
 // judgeLogs returns the findings on all logs. A fault that several logs of a node show is reported once.
 func judgeLogs(scope checks.Scope, observations checks.Observations) []checks.Finding {
@@ -28,7 +31,7 @@ func judgeLogs(scope checks.Scope, observations checks.Observations) []checks.Fi
 }
 
 // judgeLog returns a warning for each known fault message that was found in a log, or a pass if there is none.
-func judgeLog(scope checks.Scope, result checks.ProbeResult[logSource, []logSignatureMatch]) []checks.Finding {
+func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 	logName, node := result.Target.Name, result.Vantage
 	target := checks.ServiceTarget(logName, node)
 	if !result.Proof().IsComplete() {
@@ -56,13 +59,74 @@ func judgeLog(scope checks.Scope, result checks.ProbeResult[logSource, []logSign
 		if signature.needsDatabase {
 			finding = finding.CausedBy(databaseCauses(scope)...)
 		}
+		if signature.needsDataDisk {
+			finding = finding.CausedBy(dataDiskRefs(signature.log.Unit, node)...)
+		}
 		findings = append(findings, finding)
+	}
+
+	for _, match := range matches {
+		if finding, ok := judgeExhaustedResource(result, match); ok {
+			findings = append(findings, finding)
+		}
 	}
 
 	if len(findings) > 0 {
 		return findings
 	}
-	return []checks.Finding{logsCheck.Pass(result, target, "%s of %s shows no known fault", logName, node)}
+	return []checks.Finding{logsCheck.Pass(result, target,
+		"the latest entries in %s on %s contain no known errors", result.Target.Ask.describe(), node)}
+}
+
+// judgeExhaustedResource returns the warning for a resource that a service has run out of.
+// It returns false if the match is about something else.
+func judgeExhaustedResource(result logResult, match logSignatureMatch) (checks.Finding, bool) {
+	log, isKnown := findServiceLog(result.Target.Ask)
+	if !isKnown {
+		return checks.Finding{}, false
+	}
+	node := result.Vantage
+
+	var (
+		name   string
+		remedy checks.Remedy
+		causes []checks.FindingRef
+	)
+	switch resource(match.Pattern) {
+	case heapResource:
+		name = "Java heap space"
+		remedy = checks.Fixf("Give %s a larger heap, or find out what uses its memory.", log.unit)
+		if log.unit == mailboxUnit {
+			remedy = remedy.RunHere("%s", fix.AsZextras("zmlocalconfig mailboxd_java_heap_size"))
+		}
+		remedy = remedy.RunHere("free -m")
+	case diskSpaceResource:
+		name = "disk space"
+		remedy = checks.Fixf("Find the file system that has run out of space or inodes, and free some up.").
+			RunHere("df -h\ndf -i")
+		causes = dataDiskRefs(log.unit, node)
+	case openFilesResource:
+		name = "file descriptors"
+		remedy = fileDescriptorsCheck.Remedy
+	default:
+		return checks.Finding{}, false
+	}
+
+	finding := logsCheck.Warn(result, checks.ServiceTarget(log.unit+" "+match.Pattern, node),
+		"%s on %s ran out of %s in the last hour (logged %s)", log.unit, node, name, formatOccurrences(match.Count)).
+		Got("%s", checks.Amount(match.LastLine)).
+		WithEvidence("log", "%s", result.Target.Name).
+		CausedBy(causes...).
+		WithRemedy(remedy.Repeatable())
+	return finding, true
+}
+
+// describe returns the name of a log for a message.
+func (s logSource) describe() string {
+	if s.File != "" {
+		return s.File
+	}
+	return "the " + s.Unit + " journal"
 }
 
 // openPortRemedy returns the commands that open a port of a node to the other nodes.

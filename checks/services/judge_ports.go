@@ -22,10 +22,14 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 	}
 
 	hung := findHungServices(observations)
+	programs := findListeningPrograms(observations)
 
 	var findings []checks.Finding
 	for result := range portProbe.Results(observations) {
 		finding := nodes.judgePort(scope, result, hung)
+		if program := programs[result.Target.Name]; program != "" {
+			finding = finding.WithEvidence("program", "%s", program)
+		}
 		findings = append(findings, skipIfPortDisabled(scope, finding, result, disabledByNode[result.Vantage]))
 	}
 	for result := range meshPortProbe.Results(observations) {
@@ -100,6 +104,9 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 			CausedBy(causes...)
 	}
 
+	if contact.State != peer.WrongProtocol {
+		finding = finding.CausedBy(dataDiskRefsOfUnits(causes, result.Vantage)...)
+	}
 	if result.Target.Address == scope.Node(result.Vantage).AddressWithPort(protocol.Port) {
 		finding = finding.CausedBy(ownAddressCauses(scope, result.Vantage)...)
 	}
@@ -134,17 +141,26 @@ func ownAddressCauses(scope checks.Scope, node string) []checks.FindingRef {
 	return []checks.FindingRef{checks.HostsSelfRef(node)}
 }
 
-// findRespondingPorts returns the ports on which any server responded, by the finding on the unit that should own them.
-func findRespondingPorts(scope checks.Scope, observations checks.Observations) map[checks.FindingRef][]int {
-	portsByUnit := map[checks.FindingRef][]int{}
+// occupiedPort is a port on which a program listens. The program is empty if its name is unknown.
+type occupiedPort struct {
+	number  int
+	program string
+}
+
+// findOccupiedPorts returns the ports on which any program listens, by the finding on the unit that should own them.
+func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map[checks.FindingRef][]occupiedPort {
+	programs := findListeningPrograms(observations)
+
+	portsByUnit := map[checks.FindingRef][]occupiedPort{}
 	for result := range portProbe.Results(observations) {
-		if contact, _ := result.Data(); contact.State != peer.Open && contact.State != peer.WrongProtocol {
+		port := occupiedPort{number: result.Target.Ask.Port, program: programs[result.Target.Name]}
+		contact, _ := result.Data()
+		if contact.State != peer.Open && contact.State != peer.WrongProtocol && port.program == "" {
 			continue
 		}
 
-		number := result.Target.Ask.Port
-		for _, unit := range portOwnerRefs(scope, result.Vantage, number) {
-			portsByUnit[unit] = append(portsByUnit[unit], number)
+		for _, unit := range portOwnerRefs(scope, result.Vantage, port.number) {
+			portsByUnit[unit] = append(portsByUnit[unit], port)
 		}
 	}
 	return portsByUnit

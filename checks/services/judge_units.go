@@ -1,6 +1,7 @@
 package services
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -78,10 +79,14 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 	}
 
 	units := xslices.Map(down, func(service serviceStatus) string { return service.unit })
-	return unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
+	finding := unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
 		Want("all of them running").
 		WithRemedy(n.startAllRemedy(down))
+	for _, service := range xslices.Filter(down, serviceStatus.mayHaveCrashed) {
+		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)
+	}
+	return finding
 }
 
 // blockingServiceRefs finds the services that are in a restart loop and may therefore keep the waiting service from
@@ -117,6 +122,10 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding = finding.WithEvidence("stops", "%s", service.impact)
 	}
 
+	if service.mayHaveCrashed() {
+		finding = n.addCrashEvidence(finding, service).CausedBy(dataDiskRefs(service.unit, n.Node)...)
+	}
+
 	// slapd binds to the address of the node's name, and exits if no interface has it.
 	if service.unit == ldapUnit && service.hasFailed() {
 		finding = finding.CausedBy(n.addressCauses...)
@@ -134,4 +143,23 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding = finding.CausedBy(checks.MeshLDAPRef(n.Node))
 	}
 	return finding
+}
+
+// addCrashEvidence returns the finding with the service's frequent errors, and with the programs that hold its ports.
+func (n *nodeServices) addCrashEvidence(finding checks.Finding, service serviceStatus) checks.Finding {
+	var holders []string
+	for _, port := range n.occupiedPorts(service) {
+		if port.program != "" {
+			holders = append(holders, fmt.Sprintf("%s is listening on port %d", port.program, port.number))
+		}
+	}
+	if len(holders) > 0 {
+		finding = finding.WithEvidence("ports", "%s", strings.Join(holders, "\n"))
+	}
+
+	// zmcontrol reports the mailbox and MariaDB as one service.
+	if service.unit == mailboxUnit && service.isFromZmcontrol() {
+		return n.frequentErrors.addTo(finding, mailboxUnit, mariaDBUnit)
+	}
+	return n.frequentErrors.addTo(finding, service.unit)
 }

@@ -69,6 +69,10 @@ func (s serviceStatus) hasFailed() bool {
 	return s.problem == problemFailed || s.problem == problemRestartLoop
 }
 
+// mayHaveCrashed reports whether a service that is down may have ended by itself. zmcontrol does not distinguish that
+// from a deliberate stop.
+func (s serviceStatus) mayHaveCrashed() bool { return s.hasFailed() || s.isFromZmcontrol() }
+
 // indexOfUnit returns the index of the service with the given unit, or -1.
 func indexOfUnit(services []serviceStatus, unit string) int {
 	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.unit == unit })
@@ -88,15 +92,16 @@ type nodeServices struct {
 
 	// addressCauses holds the finding that explains why nothing works at the node's address, if that address is in doubt.
 	addressCauses []checks.FindingRef
-	// respondingPortsByUnit holds the ports on which a server responded, by the finding on the unit that should own them.
-	respondingPortsByUnit map[checks.FindingRef][]int
+	// occupiedPortsByUnit holds the ports on which a program listens, by the finding on the unit that should own them.
+	occupiedPortsByUnit map[checks.FindingRef][]occupiedPort
+	frequentErrors      errorsByUnit
 }
 
 // servicesByNode maps the name of each probed node to its state.
 type servicesByNode map[string]*nodeServices
 
 // buildServicesByNode returns the state of each node whose units were probed.
-func buildServicesByNode(scope checks.Scope, observations checks.Observations) servicesByNode {
+func buildServicesByNode(scope checks.Scope, observations checks.Observations, errorsByNode map[string]errorsByUnit) servicesByNode {
 	zmcontrolByNode := map[string]*zmcontrolResult{}
 	for result := range zmcontrolProbe.Results(observations) {
 		zmcontrolByNode[result.Vantage] = &result
@@ -107,7 +112,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations) s
 		enabledByNode[result.Vantage], _ = result.Data()
 	}
 
-	respondingPorts := findRespondingPorts(scope, observations)
+	occupiedPorts := findOccupiedPorts(scope, observations)
 
 	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
@@ -118,7 +123,8 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations) s
 			enabledServices: enabledByNode[result.Vantage],
 			addressCauses:   ownAddressCauses(scope, result.Vantage),
 
-			respondingPortsByUnit: respondingPorts,
+			occupiedPortsByUnit: occupiedPorts,
+			frequentErrors:      errorsByNode[result.Vantage],
 		}
 		node.collectServices(scope)
 		nodes[result.Vantage] = node

@@ -14,12 +14,13 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 )
 
 const (
-	maxLogTailBytes = 512 << 10
+	maxLogTailBytes = 2 << 20
 	maxJournalLines = "5000"
-	// logTimeLayout is the timestamp that starts a line in the logs of the mailbox and of PostgreSQL, in the system's
+	// logTimeLayout is the timestamp that starts a line in the logs of the mailbox and the databases, in the system's
 	// time zone.
 	logTimeLayout = "2006-01-02 15:04:05"
 )
@@ -32,6 +33,7 @@ type logSource struct {
 }
 
 // logSignatureMatch records how often the pattern of a known fault occurs in a log.
+// If a service has run out of a resource, Pattern is the resource, and LastLine holds only the shape of the error.
 type logSignatureMatch struct {
 	Pattern  string `json:"pattern"`
 	Count    int    `json:"count"`
@@ -46,17 +48,26 @@ func distinctLogSources() []logSource {
 			sources = append(sources, signature.log)
 		}
 	}
+	for _, log := range serviceLogs {
+		if !slices.Contains(sources, log.source) {
+			sources = append(sources, log.source)
+		}
+	}
 	return sources
 }
 
 // logTargets returns the logs to search for known fault messages.
-// It omits missing files, and the journals of components that the node does not have.
+// It omits missing files, and the journals of components and services that the node does not have.
 func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource], error) {
 	self := scope.Self().Node
 
 	var targets []checks.Target[logSource]
 	for _, source := range distinctLogSources() {
 		if components, ok := componentsByJournal[source.Unit]; ok && !scope.Node(self).Has(components...) {
+			continue
+		}
+		hasSignatures := slices.ContainsFunc(logSignatures, func(s logSignature) bool { return s.log == source })
+		if source.Unit != "" && !hasSignatures && !hasUnitFile(host, source.Unit) {
 			continue
 		}
 		if source.File != "" {
@@ -70,21 +81,44 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 	return targets, nil
 }
 
-// observeLog returns the known fault messages that occur in the last hour of a journal, or in the end of a log file.
+// observeLog returns the known fault messages that occur in the last hour of a log, and the resources that the service
+// has run out of.
 func observeLog(ctx context.Context, host checks.Host, target checks.Target[logSource]) ([]logSignatureMatch, error) {
 	source := target.Ask
+
+	since := time.Now().Add(-time.Hour)
 
 	var text string
 	var err error
 	if source.Unit != "" {
 		text, err = readRecentJournal(ctx, host, source.Unit)
 	} else {
-		text, err = readLogTail(host, source.File)
+		var modified time.Time
+		text, modified, err = readLogTail(host, source.File)
+		text = keepRecentLines(text, source, modified, since)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return findLogSignatures(text, source, time.Now().Add(-time.Hour)), nil
+	return append(findLogSignatures(text, source), findExhaustedResources(text, source)...), nil
+}
+
+// findExhaustedResources returns how often a service has logged that it ran out of each resource.
+func findExhaustedResources(text string, source logSource) []logSignatureMatch {
+	log, isKnown := findServiceLog(source)
+	if !isKnown {
+		return nil
+	}
+
+	errs := log.findErrors(text)
+	var matches []logSignatureMatch
+	for _, kind := range []resource{heapResource, diskSpaceResource, openFilesResource} {
+		if found := xslices.Filter(errs, func(err logError) bool { return err.exhausted == kind }); len(found) > 0 {
+			last := found[len(found)-1]
+			matches = append(matches, logSignatureMatch{Pattern: string(kind), Count: len(found), LastLine: last.String()})
+		}
+	}
+	return matches
 }
 
 // readRecentJournal returns the last hour of a unit's journal, up to maxJournalLines.
@@ -96,43 +130,44 @@ func readRecentJournal(ctx context.Context, host checks.Host, unit string) (stri
 		"-u", unit, "--since", "-1h", "-n", maxJournalLines, "-o", "short-iso", "-q", "--no-pager")
 }
 
-// readLogTail returns the last maxLogTailBytes of a file. For a directory it reads the newest file.
-func readLogTail(host checks.Host, name string) (string, error) {
+// readLogTail returns the last maxLogTailBytes of a file, and when the file was modified.
+// For a directory it reads the newest file.
+func readLogTail(host checks.Host, name string) (string, time.Time, error) {
 	name = strings.TrimPrefix(name, "/")
 	info, err := fs.Stat(host.Files, name)
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
 
 	if info.IsDir() {
 		entries, err := fs.ReadDir(host.Files, name)
 		if err != nil || len(entries) == 0 {
-			return "", err
+			return "", time.Time{}, err
 		}
 		return readLogTail(host, path.Join("/", name, findNewestFile(entries)))
 	}
 	if !info.Mode().IsRegular() {
-		return "", fmt.Errorf("/%s is not a regular file", name)
+		return "", time.Time{}, fmt.Errorf("/%s is not a regular file", name)
 	}
 
 	file, err := host.Files.Open(name)
 	if err != nil {
-		return "", err
+		return "", time.Time{}, err
 	}
 	defer file.Close()
 
 	if info.Size() > maxLogTailBytes {
 		seeker, ok := file.(io.Seeker)
 		if !ok {
-			return "", errors.New("only its beginning can be read")
+			return "", time.Time{}, errors.New("cannot seek to the end of the file")
 		}
 		if _, err := seeker.Seek(-maxLogTailBytes, io.SeekEnd); err != nil {
-			return "", err
+			return "", time.Time{}, err
 		}
 	}
 
 	tail, err := io.ReadAll(io.LimitReader(file, maxLogTailBytes))
-	return string(tail), err
+	return string(tail), info.ModTime(), err
 }
 
 // findNewestFile returns the name of the entry that was modified last. Among equals, the last one wins.
@@ -150,12 +185,7 @@ func findNewestFile(entries []fs.DirEntry) string {
 }
 
 // findLogSignatures returns the known fault messages of the given log that occur in text.
-// In a file with timestamps, it ignores the lines that were logged before the time since.
-func findLogSignatures(text string, source logSource, since time.Time) []logSignatureMatch {
-	if source.File != "" && source.File != pendingSetupsLogDir {
-		text = dropLinesBefore(text, since)
-	}
-
+func findLogSignatures(text string, source logSource) []logSignatureMatch {
 	// Consul puts an error in quotes, and escapes the quotes inside it.
 	lines := strings.SplitAfter(strings.ReplaceAll(text, `\"`, `"`), "\n")
 
@@ -182,10 +212,23 @@ func findLogSignatures(text string, source logSource, since time.Time) []logSign
 	return matches
 }
 
+// keepRecentLines returns the part of a log file that was written at or after since.
+func keepRecentLines(text string, source logSource, modified, since time.Time) string {
+	switch {
+	case source.File == pendingSetupsLogDir:
+		return text // The last run counts, however long ago it was.
+	case source.File != mailboxOutputPath:
+		return dropLinesBefore(text, since)
+	case modified.Before(since):
+		return ""
+	}
+	return text
+}
+
 // dropLinesBefore returns a log from its first line with a timestamp at or after since, or "" if there is none.
 func dropLinesBefore(text string, since time.Time) string {
 	for line := range strings.Lines(text) {
-		timestamp := line[:min(len(line), len(logTimeLayout))]
+		timestamp := strings.ReplaceAll(line[:min(len(line), len(logTimeLayout))], "/", "-") // nginx uses slashes.
 		loggedAt, err := time.ParseInLocation(logTimeLayout, timestamp, time.Local)
 		if err == nil && !loggedAt.Before(since) {
 			return text[strings.Index(text, line):]

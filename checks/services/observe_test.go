@@ -622,7 +622,7 @@ func TestObserveLog(t *testing.T) {
 
 	targets, err := logTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
-	require.Len(t, targets, len(distinctLogSources())-len(componentsByJournal))
+	require.Len(t, targets, 7, "four files exist, and three journals are read on every node")
 
 	host.Machine = checkstest.FakeMachine{User: 1000}
 	_, err = observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{Unit: meshAgentJournal}})

@@ -104,3 +104,11 @@ func isCarbonioUnitFile(name string) bool {
 		!strings.Contains(name, "@") &&
 		shell.IsPlain(name)
 }
+
+// hasUnitFile reports whether a service is installed. The unit name has no suffix.
+func hasUnitFile(host checks.Host, unit string) bool {
+	return slices.ContainsFunc(unitFileDirs, func(dir string) bool {
+		exists, _ := host.Exists(path.Join(dir, unit+".service"))
+		return exists
+	})
+}

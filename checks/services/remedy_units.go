@@ -2,6 +2,7 @@ package services
 
 import (
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -56,10 +57,14 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			Repeatable()
 	}
 	if service.isFromZmcontrol() && unit != meshAgentUnit {
-		if data.HasRunTemplates {
-			return zmcontrolStartRemedy.RunHere("journalctl -u 'carbonio-run-*' -n 50")
+		remedy := n.occupiedPortsRemedy(service).Then(zmcontrolStartRemedy)
+		if unit == mailboxUnit {
+			remedy = remedy.RunHere("tail -n 50 " + mailboxLogPath + " " + mariaDBLogPath)
 		}
-		return zmcontrolStartRemedy.RunHere("tail -n 50 " + mailLogPath)
+		if data.HasRunTemplates {
+			return remedy.RunHere("journalctl -u 'carbonio-run-*' -n 50")
+		}
+		return remedy.RunHere("tail -n 50 " + mailLogPath)
 	}
 
 	start := fix.StartUnit{Unit: unit}
@@ -83,25 +88,39 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	}
 
 	findCause := checks.Fixf("Find out why %s fails, and restart it when the cause is removed.", unit).
-		RunHere("systemctl status %s\njournalctl -u %[1]s -n 50", unit).
-		Repeatable()
-	return n.occupiedPortsRemedy(service).Then(findCause)
+		RunHere("systemctl status %s\njournalctl -u %[1]s -n 50", unit)
+	for _, log := range serviceLogs {
+		if log.unit == unit && log.source.File != "" {
+			findCause = findCause.RunHere("tail -n 50 %s", log.source.File)
+		}
+	}
+	return n.occupiedPortsRemedy(service).Then(findCause.Repeatable())
 }
 
-// occupiedPortsRemedy returns the commands that show which programs respond on the ports of a failed service.
-// It returns no remedy if none responds, or if the service is running between two failures and may respond itself.
-func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
+// occupiedPorts returns the ports of a crashed service on which some program listens.
+// It returns none if the service is running between two failures.
+func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	data, _ := n.units.Data()
 	unit, _ := data.findUnit(service.unitFile)
-	ports := n.respondingPortsByUnit[checks.UnitRef(service.unit, n.Node)]
-	if len(ports) == 0 || unit.Active == "active" {
+	isBetweenFailures := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
+	if !service.mayHaveCrashed() || isBetweenFailures {
+		return nil
+	}
+	return n.occupiedPortsByUnit[checks.UnitRef(service.unit, n.Node)]
+}
+
+// occupiedPortsRemedy returns the commands that show which programs listen on the ports of a crashed service.
+// It returns no remedy if there are none.
+func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
+	ports := n.occupiedPorts(service)
+	if len(ports) == 0 {
 		return nil
 	}
 
-	remedy := checks.Fixf("Something responds on a port of %s although it is down. Find out whether another program has taken the port.",
+	remedy := checks.Fixf("A port of %s is in use although the service is down. If another program has taken it, stop that program.",
 		service.unit)
 	for _, port := range ports {
-		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port)
+		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port.number)
 	}
 	return remedy.Repeatable()
 }

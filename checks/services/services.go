@@ -24,7 +24,7 @@ var Module = &checks.Module{
 }
 
 var allChecks = []*checks.Check{
-	unitsCheck, serviceManagerCheck, startAtBootCheck, healthCheck, meshRegistrationCheck, portsCheck,
+	unitsCheck, serviceManagerCheck, startAtBootCheck, healthCheck, meshRegistrationCheck, portsCheck, brokerCheck,
 	packagesCheck, singletonCheck, configConsistencyCheck, exposedPortsCheck, fileDescriptorsCheck, logsCheck,
 }
 
@@ -115,8 +115,25 @@ var (
 		Targets: logTargets,
 		Observe: observeLog,
 	}
-
-	serviceStateProbes = []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe}
+	frequentErrorsProbe = &checks.LocalProbe[errorsByUnit]{
+		Kind:     "errors",
+		Optional: true,
+		Targets:  checks.ThisNode,
+		Observe:  observeFrequentErrors,
+		Certain:  checks.AlwaysConclusive[errorsByUnit],
+	}
+	listenersProbe = &checks.LocalProbe[[]checks.Listener]{
+		Kind:     "listeners",
+		Optional: true,
+		Targets:  checks.ThisNode,
+		Observe:  observeListeners,
+		Certain:  checks.AlwaysConclusive[[]checks.Listener],
+	}
+	brokerProbe = &checks.LocalProbe[brokerMetrics]{
+		Kind:    "broker",
+		Targets: brokerTargets,
+		Observe: observeBrokerMetrics,
+	}
 )
 
 const listUnitsCommand = "systemctl list-units --all 'carbonio*' 'service-discover*'"
@@ -141,7 +158,7 @@ var unitsCheck = &checks.Check{
 		platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service"),
 	},
 	Phases: healthPhaseList,
-	Probes: serviceStateProbes,
+	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, frequentErrorsProbe},
 }
 
 var serviceManagerCheck = &checks.Check{
@@ -195,7 +212,7 @@ var healthCheck = &checks.Check{
 		platform.SourceChatsRepo.WithDetail("health"),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{healthProbe},
+	Probes: []checks.AnyProbe{healthProbe, frequentErrorsProbe},
 }
 
 var meshRegistrationCheck = &checks.Check{
@@ -229,7 +246,20 @@ var portsCheck = &checks.Check{
 		platform.SourceMessageDispatcherRepo.WithDetail("mongooseim.toml"),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe},
+	Probes: []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe, listenersProbe},
+}
+
+var brokerCheck = &checks.Check{
+	ID:    "services.broker",
+	Title: "The message broker reports no alarms",
+	Why: "During an alarm, RabbitMQ blocks the services that send it messages, so Chats and Files hang. It raises an " +
+		"alarm when it is low on disk space, memory or file descriptors, and its port keeps responding. The check is " +
+		"skipped if the broker serves no metrics on port 15692.",
+	Manual:  "curl -s http://" + brokerMetricsAddress + "/metrics | grep ^rabbitmq_alarms",
+	Remedy:  checks.Fixf("Look for the alarm in the broker's log.").RunHere("journalctl -u " + brokerUnit + " -n 50").Repeatable(),
+	Sources: []platform.Source{platform.SourceMessageBrokerRepo.WithDetail("enabled_plugins")},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{brokerProbe},
 }
 
 var packagesCheck = &checks.Check{
@@ -313,9 +343,10 @@ var fileDescriptorsCheck = &checks.Check{
 
 var logsCheck = &checks.Check{
 	ID:    "services.logs",
-	Title: "The logs show no fault whose cause is known",
-	Why: "Some faults of Carbonio have one cause each, and a line that only the log shows. Of each log the last " +
-		"hour is read, or its end.",
+	Title: "The recent logs contain no known errors",
+	Why: "Some problems that stop a service appear only in its log. The check looks for known error messages, and for " +
+		"services that have run out of Java heap, disk space or file descriptors. It reads the last hour of each log, " +
+		"up to 2 MiB of a file or 5,000 lines of a journal. Other errors are not reported.",
 	Manual: "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy: checks.Fixf("Read the log around the line that shows the fault.").
 		RunHere("journalctl -u service-discover --since -1h").

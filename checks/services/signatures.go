@@ -20,6 +20,8 @@ type logSignature struct {
 	blockedPort firewall.PortRange
 	// needsDatabase is set if a stopped PostgreSQL explains the line.
 	needsDatabase bool
+	// needsDataDisk is set if a failure of the service's disk explains the line.
+	needsDataDisk bool
 }
 
 const (
@@ -254,18 +256,20 @@ var logSignatures = []logSignature{
 		source: platform.SourcePatroniDocs,
 	},
 	{
-		log:     logSource{Unit: kafkaJournal},
-		pattern: "No `meta.properties` found in",
-		meaning: kafkaUnformattedMessage,
-		remedy:  findKafkaDataRemedy,
-		source:  platform.SourceKafkaDocs,
+		log:           logSource{Unit: kafkaJournal},
+		pattern:       "No `meta.properties` found in",
+		meaning:       kafkaUnformattedMessage,
+		remedy:        findKafkaDataRemedy,
+		needsDataDisk: true,
+		source:        platform.SourceKafkaDocs,
 	},
 	{
-		log:     logSource{Unit: kafkaJournal},
-		pattern: "No readable meta.properties files found",
-		meaning: kafkaUnformattedMessage,
-		remedy:  findKafkaDataRemedy,
-		source:  platform.SourceKafkaDocs,
+		log:           logSource{Unit: kafkaJournal},
+		pattern:       "No readable meta.properties files found",
+		meaning:       kafkaUnformattedMessage,
+		remedy:        findKafkaDataRemedy,
+		needsDataDisk: true,
+		source:        platform.SourceKafkaDocs,
 	},
 	{
 		log:     logSource{Unit: kafkaJournal},

@@ -2,7 +2,6 @@ package services
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -48,7 +47,7 @@ var logSamples = map[logSource][]string{
 func TestEverySignatureMatchesALineOfItsSource(t *testing.T) {
 	matched := map[logSource][]string{}
 	requireOneMatch := func(source logSource, text string) {
-		matches := findLogSignatures(text, source, time.Time{})
+		matches := findLogSignatures(text, source)
 		if assert.Len(t, matches, 1, "%v: %s", source, text) {
 			matched[source] = append(matched[source], matches[0].Pattern)
 		}
@@ -73,5 +72,5 @@ func TestEverySignatureMatchesALineOfItsSource(t *testing.T) {
 func TestKafkasFirstStartIsNoFault(t *testing.T) {
 	require.Empty(t,
 		findLogSignatures("WARN No meta.properties file under dir /var/lib/queue/meta.properties",
-			logSource{Unit: "carbonio-kafka"}, time.Time{}), "the file is expected to be missing at the first start")
+			logSource{Unit: "carbonio-kafka"}), "the file is expected to be missing at the first start")
 }

@@ -1,0 +1,191 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+const (
+	// brokerMetricsAddress is where the plugin rabbitmq_prometheus serves metrics. Carbonio enables the plugin, and
+	// leaves it on its default port of all addresses.
+	brokerMetricsAddress = "127.0.0.1:15692"
+	// maxBrokerMetricsBytes limits the response, which has about 100 KB unless it lists every queue.
+	maxBrokerMetricsBytes = 16 << 20
+)
+
+// brokerAlarm is a condition under which RabbitMQ stops accepting messages or connections.
+type brokerAlarm struct {
+	name string
+	// metric is 1 while the alarm is in effect. valueMetric and limitMetric are the numbers that RabbitMQ compares.
+	metric, valueMetric, limitMetric string
+	// effect completes the sentence "the message broker on NODE …".
+	effect string
+	// valueName describes valueMetric, and limitName describes limitMetric.
+	valueName, limitName string
+	remedy               checks.Remedy
+}
+
+const brokerDiskAlarmName = "disk alarm"
+
+var brokerAlarms = []brokerAlarm{
+	{
+		name:        brokerDiskAlarmName,
+		metric:      "rabbitmq_alarms_free_disk_space_watermark",
+		valueMetric: "rabbitmq_disk_space_available_bytes",
+		limitMetric: "rabbitmq_disk_space_available_limit_bytes",
+		effect:      "accepts no messages because it is low on disk space",
+		valueName:   "free",
+		limitName:   "at least",
+		remedy: checks.Fixf("Free up space on the broker's disk, or correct disk_free_limit if it is too high.").
+			RunHere("df -h /var/lib/carbonio-message-broker\ngrep disk_free_limit " + brokerConfigPath),
+	},
+	{
+		name:        "memory alarm",
+		metric:      "rabbitmq_alarms_memory_used_watermark",
+		valueMetric: "rabbitmq_process_resident_memory_bytes",
+		limitMetric: "rabbitmq_resident_memory_limit_bytes",
+		effect:      "accepts no messages because it has reached its memory limit",
+		valueName:   "in use",
+		limitName:   "less than",
+		remedy: checks.Fixf("Start any stopped service whose messages are piling up, or correct vm_memory_high_watermark if it is too low.").
+			RunHere(listUnitsCommand + "\ngrep vm_memory_high_watermark " + brokerConfigPath),
+	},
+	{
+		name:   "file descriptor alarm",
+		metric: "rabbitmq_alarms_file_descriptor_limit",
+		effect: "accepts no new connections because it has run out of file descriptors",
+		remedy: checks.Fixf("Find the client that opens too many connections, or raise LimitNOFILE for the unit.").
+			RunHere("ss -tnp 'dst 127.78.0.18:10000'\nsystemctl show -p LimitNOFILE " + brokerUnit),
+	},
+}
+
+const brokerConfigPath = "/etc/carbonio/message-broker/rabbitmq.conf"
+
+// brokerMetrics is the broker's response to a request for its metrics.
+type brokerMetrics struct {
+	peer.Contact
+	Status int `json:"status,omitempty"`
+	// Values holds the metrics that brokerAlarms lists.
+	Values map[string]float64 `json:"values,omitempty"`
+}
+
+// brokerTargets returns the local node if it has the broker's unit or its Consul service definition.
+func brokerTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
+	isDefined, _ := host.Exists(meshDefinitionsDir + "/" + brokerUnit + ".hcl")
+	if !isDefined && !hasUnitFile(host, brokerUnit) {
+		return nil, nil
+	}
+	return checks.ThisNode(scope, host)
+}
+
+// observeBrokerMetrics returns the state of the broker's alarms. Unlike the management API, the metrics need no login.
+func observeBrokerMetrics(ctx context.Context, host checks.Host, _ targetWithoutParams) (brokerMetrics, error) {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
+	defer cancel()
+
+	client := peer.NewHTTPClient(host.Network, maxBrokerMetricsBytes, 0)
+	defer client.Close()
+
+	response, err := client.Get(ctx, "http://"+brokerMetricsAddress+"/metrics", nil)
+	if err != nil {
+		contact, err := classifyRequestError(ctx, err)
+		return brokerMetrics{Contact: contact}, err
+	}
+	return brokerMetrics{
+		Contact: peer.Contact{State: peer.Open},
+		Status:  response.Status,
+		Values:  parseBrokerMetrics(string(response.Body)),
+	}, nil
+}
+
+// parseBrokerMetrics returns the values of the metrics that brokerAlarms lists, from Prometheus' text format.
+func parseBrokerMetrics(text string) map[string]float64 {
+	values := map[string]float64{}
+	for line := range strings.Lines(text) {
+		name, number, _ := strings.Cut(strings.TrimSpace(line), " ")
+		isWanted := name != "" && slices.ContainsFunc(brokerAlarms, func(alarm brokerAlarm) bool {
+			return name == alarm.metric || name == alarm.valueMetric || name == alarm.limitMetric
+		})
+		if !isWanted {
+			continue
+		}
+
+		// RabbitMQ reports NaN for a value that it has not measured yet.
+		if value, err := strconv.ParseFloat(number, 64); err == nil && !math.IsNaN(value) && !math.IsInf(value, 0) {
+			values[name] = value
+		}
+	}
+	return values
+}
+
+// judgeBroker returns a failure for each alarm that is in effect, or else one finding on the broker.
+func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]) []checks.Finding {
+	node := result.Vantage
+	metrics, _ := result.Data()
+
+	var findings []checks.Finding
+	for _, alarm := range brokerAlarms {
+		if metrics.Values[alarm.metric] > 0 {
+			findings = append(findings, alarm.failure(result, metrics.Values))
+		}
+	}
+	if len(findings) > 0 {
+		return findings
+	}
+
+	target := checks.ServiceTarget(brokerUnit, node)
+	unitRef := checks.UnitRef(brokerUnit, node)
+	// RabbitMQ 4 has no alarm for file descriptors, so only the first two alarms are required.
+	_, hasDiskAlarm := metrics.Values[brokerAlarms[0].metric]
+	_, hasMemoryAlarm := metrics.Values[brokerAlarms[1].metric]
+
+	var finding checks.Finding
+	switch {
+	case !result.Proof().IsComplete():
+		finding = brokerCheck.UnknownFromProbe(result, target)
+	case hasDiskAlarm && hasMemoryAlarm:
+		finding = brokerCheck.Pass(result, target, "the message broker on %s reports no alarms", node)
+	case nodes.isInTransition(unitRef):
+		finding = brokerCheck.Skip(result, target, "the message broker on %s is starting", node)
+	case metrics.State == peer.Refused, metrics.Status == http.StatusUnauthorized, metrics.Status == http.StatusNotFound:
+		finding = brokerCheck.Skip(result, target, "the message broker's metrics are not available at %s", brokerMetricsAddress)
+	case metrics.State == peer.Open:
+		finding = brokerCheck.Unknown(result, target, "the response from %s (HTTP %s) does not include the message broker's alarms",
+			brokerMetricsAddress, strconv.Itoa(metrics.Status))
+	default:
+		finding = brokerCheck.Unknown(result, target, "the message broker's metrics endpoint %s %s", brokerMetricsAddress, metrics.Contact).
+			CausedBy(unitRef, portsCheck.Ref(checks.ServiceTarget("127.78.0.18:10000", node))).
+			CausedBy(dataDiskRefs(brokerUnit, node)...)
+	}
+	return []checks.Finding{finding}
+}
+
+// failure returns the finding for an alarm that is in effect.
+func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], values map[string]float64) checks.Finding {
+	node := result.Vantage
+	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node), "the message broker on %s %s", node, a.effect).
+		WithRemedy(a.remedy.Repeatable())
+
+	value, hasValue := values[a.valueMetric]
+	limit, hasLimit := values[a.limitMetric]
+	if hasValue && hasLimit {
+		finding = finding.Got("%s %s", formatMegabytes(value), a.valueName).Want("%s %s", a.limitName, formatMegabytes(limit))
+	}
+
+	if a.name == brokerDiskAlarmName {
+		finding = finding.CausedBy(dataDiskRefs(brokerUnit, node)...)
+	}
+	return finding
+}
+
+func formatMegabytes(bytes float64) checks.Amount {
+	return checks.Amount(fmt.Sprintf("%.0f MB", bytes/1e6))
+}
