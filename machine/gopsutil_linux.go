@@ -28,10 +28,11 @@ const maxHangingStatfsCalls = 8
 type localMachine struct {
 	// statfsSlots holds a token for each call of statfs that has not returned.
 	statfsSlots chan struct{}
+	mounts      *mountGuard
 }
 
 func newLocalMachine() localMachine {
-	return localMachine{statfsSlots: make(chan struct{}, maxHangingStatfsCalls)}
+	return localMachine{statfsSlots: make(chan struct{}, maxHangingStatfsCalls), mounts: &mountGuard{}}
 }
 
 func (localMachine) Hostname() (string, error) { return os.Hostname() }
@@ -95,9 +96,14 @@ func (localMachine) Memory(ctx context.Context) (uint64, error) {
 	return memory.Total, nil
 }
 
-// Usage returns the space and inodes of the file system that holds path. On a mount whose server is gone,
-// statfs cannot be interrupted, so the call is abandoned in its goroutine when ctx ends.
+// Usage returns the space and inodes of the file system that holds path. If the mount hangs, the error matches
+// syscall.ETIMEDOUT. A mount may also begin to hang after its test. statfs cannot be interrupted, so the call is then
+// abandoned in its goroutine when ctx ends.
 func (m localMachine) Usage(ctx context.Context, path string) (checks.Usage, error) {
+	if err := m.mounts.checkPath(ctx, path, finalLinkFollow, func() time.Duration { return hungMountPatience }); err != nil {
+		return checks.Usage{}, fmt.Errorf("statfs %s: %w", path, err)
+	}
+
 	select {
 	case m.statfsSlots <- struct{}{}:
 	case <-ctx.Done():

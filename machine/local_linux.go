@@ -19,15 +19,18 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 	network := Net{Patience: connectTimeout}
 
 	if root == "" || filepath.Clean(root) == "/" {
+		local := newLocalMachine()
+		guard := local.mounts
+
 		host := checks.Host{
-			Files:   os.DirFS("/"),
-			Run:     withCommandLog(runCommand, ""),
-			Zextras: withCommandLog(newZextrasCommand(), zextrasUsername),
-			Plugin:  func(username string) checks.Command { return newLoggedPluginCommand(username) },
+			Files:   guardedFS{guard},
+			Run:     withCommandLog(guard.guardCommand(runCommand), ""),
+			Zextras: withCommandLog(guard.guardCommand(newZextrasCommand(), zextrasSearchPath...), zextrasUsername),
+			Plugin:  func(username string) checks.Command { return guard.guardCommand(newLoggedPluginCommand(username)) },
 			SudoCallerPlugin: func(username string) checks.Command {
-				return newLoggedPluginCommand(username, SudoCallerUID())
+				return guard.guardCommand(newLoggedPluginCommand(username, SudoCallerUID()))
 			},
-			Machine: newLocalMachine(),
+			Machine: local,
 			Network: network,
 			Secret:  ReadSecret,
 			Owner:   localPeerUsername,

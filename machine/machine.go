@@ -6,7 +6,8 @@
 //   - commands (run_linux.go), also as the user zextras (zextras_linux.go) or as site plugins (plugin_linux.go);
 //   - facts from the kernel, such as memory and listening sockets (gopsutil_linux.go);
 //   - the network ([Net]), which leaves pings and traces to package path;
-//   - files, which --root confines to a directory (chroot.go).
+//   - files, which --root confines to a directory (chroot.go);
+//   - a guard that keeps files and commands away from hung mounts (mount_guard_linux.go).
 //
 // Each command and network operation is logged through log/slog at debug level (debug_log_linux.go).
 //
