@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -46,7 +47,7 @@ func readBootConfig(host checks.Host, mounts []activeMount) bootConfig {
 	// systemd-fstab-generator ignores devices in a container whose /sys is read-only. Outside a container, a read-only
 	// /sys only means that this process runs as a service with ProtectKernelTunables.
 	sys, _ := findMount(mounts, "/sys")
-	ignoresDevices := isInContainer(host) && sys.Point == "/sys" && slices.Contains(sys.Options, "ro")
+	ignoresDevices := systemd.IsInContainer(host) && sys.Point == "/sys" && slices.Contains(sys.Options, "ro")
 
 	entries := parseFstab(content, func(point string) string { return resolveLinks(host, point) })
 	config.fstab = xslices.Filter(entries, func(e mountEntry) bool { return !ignoresDevices || !e.namesDevice() })

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/platform/text"
 )
 
@@ -118,7 +119,7 @@ func observeLayout(_ context.Context, host checks.Host) (mountLayoutData, error)
 	}
 
 	// findMount cannot fail here, because readMounts guarantees a mount of "/", which holds every path.
-	layout := mountLayoutData{OptPath: resolveLinks(host, optDir), InContainer: isInContainer(host)}
+	layout := mountLayoutData{OptPath: resolveLinks(host, optDir), InContainer: systemd.IsInContainer(host)}
 	layout.RootMount, _ = findMount(mounts, "/")
 	layout.OptMount, _ = findMount(mounts, layout.OptPath)
 	layout.ZextrasMount, _ = findMount(mounts, resolveLinks(host, path.Join(layout.OptPath, path.Base(zextrasDir))))
@@ -146,12 +147,4 @@ func observeLayout(_ context.Context, host checks.Host) (mountLayoutData, error)
 // isDataDirectory reports whether a file system at the given mount point may hold Carbonio's data.
 func isDataDirectory(point string) bool {
 	return strings.HasPrefix(point, optDir+"/") || isWithin(point, "/var")
-}
-
-func isInContainer(host checks.Host) bool {
-	markers := []string{"run/systemd/container", ".dockerenv", "run/.containerenv"}
-	return slices.ContainsFunc(markers, func(marker string) bool {
-		exists, _ := host.Exists(marker)
-		return exists
-	})
 }

@@ -550,12 +550,15 @@ func TestObserveAndJudgeHealthyMailstore(t *testing.T) {
 	plannedUsersSetting.Set(scope.Settings, 150)
 	usage := checks.Usage{Total: 900 * bytesPerGB, Free: 800 * bytesPerGB, Inodes: 100, InodesFree: 99}
 
+	files := withUdevDisks(map[string]string{
+		"proc/self/mountinfo":           ubuntuMountinfo,
+		"etc/fstab":                     "UUID=0c6d /opt ext4 defaults 0 2\n/dev/vdc /opt/zextras/store xfs\n",
+		"sys/fs/ext4/vdb1/errors_count": "0\n",
+	})
+	files["tmp"] = &fstest.MapFile{Mode: fs.ModeDir | 0o777}
+
 	for _, finding := range checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
-		Files: withUdevDisks(map[string]string{
-			"proc/self/mountinfo":           ubuntuMountinfo,
-			"etc/fstab":                     "UUID=0c6d /opt ext4 defaults 0 2\n/dev/vdc /opt/zextras/store xfs\n",
-			"sys/fs/ext4/vdb1/errors_count": "0\n",
-		}),
+		Files: files,
 		Machine: checkstest.FakeMachine{
 			Usages: map[string]checks.Usage{"/": usage, "/opt": usage, "/opt/zextras/store": usage},
 		},

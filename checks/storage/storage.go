@@ -1,12 +1,13 @@
 // Package storage checks a node's file systems: where /opt is, how it is mounted, and how much space is free.
 //
-// Four probes run on every node:
+// Five probes run on every node:
 //
 //   - mountLayoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
 //     judge_mount.go and judge_options.go compare the two, and remedy.go repairs a difference with actions.go.
 //   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go, and whether it can be read.
 //     data_directories.go finds the file systems that hold the data of PostgreSQL, LDAP and the other stores.
 //   - tmpProbe (tmp.go) records whether /tmp allows programs to run.
+//   - tmpAccessProbe (tmp_access.go) records whether ordinary users can write to /tmp, now and after the next boot.
 //   - diskErrorsProbe (disk_errors.go) records the errors of ext4 and the state of RAID arrays.
 //
 // The hard part is predicting the next boot. boot.go does that from fstab (fstab.go), systemd's unit files (units.go)
@@ -31,7 +32,7 @@ var Module = &checks.Module{
 }
 
 var catalogue = []*checks.Check{
-	optMountCheck, dataDisksCheck, optMountOptionsCheck, tmpExecutableCheck, diskErrorsCheck,
+	optMountCheck, dataDisksCheck, optMountOptionsCheck, tmpExecutableCheck, tmpAccessCheck, diskErrorsCheck,
 	freeSpaceCheck, freeInodesCheck, diskSizeCheck,
 }
 
@@ -64,6 +65,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	for result := range tmpProbe.Results(observations) {
 		findings = append(findings, judgeTmpMount(scope, result))
+	}
+	for result := range tmpAccessProbe.Results(observations) {
+		findings = append(findings, judgeTmpAccess(result))
 	}
 	for result := range diskErrorsProbe.Results(observations) {
 		findings = append(findings, judgeDiskErrors(result, filesystemsByNode[result.Vantage])...)

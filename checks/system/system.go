@@ -26,9 +26,12 @@ import (
 
 // Module holds the checks whose IDs begin with "system.".
 var Module = &checks.Module{
-	Name:     "system",
-	Checks:   catalogue,
-	Settings: []checks.AnySetting{checks.SizingProfilesSetting},
+	Name:   "system",
+	Checks: catalogue,
+	Settings: []checks.AnySetting{
+		checks.SizingProfilesSetting, availableMemorySetting, memoryPressureSetting, ioPressureSetting, oomKillAgeSetting,
+		kernelTableSetting,
+	},
 	AddFacts: addHostnameFacts,
 	Judge:    judge,
 	Local:    true,
@@ -54,6 +57,11 @@ var catalogue = []*checks.Check{
 	occupiedPortsCheck,
 	cpuCheck,
 	memoryCheck,
+	availableMemoryCheck,
+	pressureCheck,
+	oomKillsCheck,
+	kernelTablesCheck,
+	failedUnitsCheck,
 	sysctlConsistencyCheck,
 	rhelRepositoriesCheck,
 }
@@ -86,6 +94,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		judgeEachNodeMultiFinding(input, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts),
 		judgeEachNode(input, cpuCheck, cpuProbe, judgeCPU),
 		judgeEachNode(input, memoryCheck, memoryProbe, judgeMemory),
+		judgeEachNode(input, availableMemoryCheck, memoryUseProbe, judgeAvailableMemory),
+		judgeEachNode(input, pressureCheck, pressureProbe, judgePressure),
+		judgeEachNode(input, oomKillsCheck, oomKillsProbe, judgeOOMKills),
+		judgeEachNodeMultiFinding(input, kernelTablesCheck, kernelTablesProbe, judgeKernelTables),
+		judgeEachNodeMultiFinding(input, failedUnitsCheck, failedUnitsProbe, judgeFailedUnits),
 		judgeSysctlConsistency(input),
 		judgeEachNode(input, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories),
 	), nil

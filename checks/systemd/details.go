@@ -38,7 +38,7 @@ const UnitDetailPropertyNames = unitStatePropertyNames + ",Type,Result,NRestarts
 
 // ShowDetails returns the details of the named units.
 func ShowDetails(ctx context.Context, host checks.Host, names ...string) ([]UnitDetails, error) {
-	uptime := readUptime(host)
+	uptime := Uptime(host)
 	units, err := queryProperties(ctx, host, UnitDetailPropertyNames, names)
 	return xslices.Map(units, func(unit unitProperties) UnitDetails { return parseUnitDetails(unit, uptime) }), err
 }
@@ -66,8 +66,8 @@ func parseUnitDetails(properties unitProperties, uptime time.Duration) UnitDetai
 	return details
 }
 
-// readUptime returns the time since boot from proc_uptime(5), or zero if it cannot be read.
-func readUptime(host checks.Host) time.Duration {
+// Uptime returns the time since boot from proc_uptime(5), or zero if it cannot be read.
+func Uptime(host checks.Host) time.Duration {
 	content, err := host.ReadFile("/proc/uptime")
 	if err != nil {
 		return 0

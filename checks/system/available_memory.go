@@ -1,0 +1,99 @@
+package system
+
+import (
+	"context"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+var availableMemoryCheck = &checks.Check{
+	ID:    "system.memory-available",
+	Title: "The node has memory available",
+	Why: "When memory runs out, the node becomes very slow and the kernel kills services, often ClamAV or the mailbox. " +
+		"Caches that the kernel can free count as available. Used swap space is only reported as a metric.",
+	Manual:  "free -h",
+	Remedy:  largestProcessesRemedy,
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("memory_available")},
+	Probes:  []checks.AnyProbe{memoryUseProbe},
+	Metrics: []*checks.Metric{availableMemoryMetric, usedSwapMetric},
+}
+
+var largestProcessesRemedy = checks.Fixf("Find the programs that use the most memory, or give the node more memory.").
+	RunHere("ps -eo rss,user,comm --sort=-rss | head").Repeatable()
+
+var availableMemorySetting = newPercentSetting("policy.memory_available", 3,
+	"The minimum share of memory that must be available.")
+
+var (
+	availableMemoryMetric = &checks.Metric{Name: "system_memory_available_ratio", Doc: "The share of memory that is available."}
+	usedSwapMetric        = &checks.Metric{Name: "system_swap_used_bytes", Doc: "The amount of swap space in use."}
+)
+
+var memoryUseProbe = checks.NewLocalProbe("memory-use", observeMemoryUse)
+
+// memoryUseData holds sizes in bytes. Total is 0 in a container that has no memory limit.
+type memoryUseData struct {
+	Total     uint64 `json:"total"`
+	Available uint64 `json:"available"`
+	SwapUsed  uint64 `json:"swap_used"`
+}
+
+func observeMemoryUse(_ context.Context, host checks.Host) (memoryUseData, error) {
+	counters, err := openKernelCounters(host)
+	if err != nil {
+		return memoryUseData{}, err
+	}
+
+	meminfo := parseCounters(counters.readProc("meminfo"))
+	availableKiB, isKnown := meminfo["MemAvailable"]
+	if !isKnown {
+		return readCgroupMemoryUse(counters), nil
+	}
+
+	// ZFS shrinks its cache on demand, but the kernel does not count that cache as available.
+	zfs := parseCounters(counters.readProc("spl/kstat/zfs/arcstats"))
+	return memoryUseData{
+		Total:     meminfo["MemTotal"] * 1024,
+		Available: availableKiB*1024 + subtractOrZero(zfs["size"], zfs["c_min"]),
+		SwapUsed:  subtractOrZero(meminfo["SwapTotal"], meminfo["SwapFree"]) * 1024,
+	}, nil
+}
+
+// readCgroupMemoryUse returns the memory that a container uses of its limit.
+func readCgroupMemoryUse(counters kernelCounters) memoryUseData {
+	limit := parseNumberField(counters.readCgroup("memory.max"), 0)
+	if limit == 0 {
+		return memoryUseData{}
+	}
+
+	stat := parseCounters(counters.readCgroup("memory.stat"))
+	caches := stat["active_file"] + stat["inactive_file"] + stat["slab_reclaimable"]
+	used := subtractOrZero(parseNumberField(counters.readCgroup("memory.current"), 0), caches)
+
+	return memoryUseData{
+		Total:     limit,
+		Available: subtractOrZero(limit, used),
+		SwapUsed:  parseNumberField(counters.readCgroup("memory.swap.current"), 0),
+	}
+}
+
+func subtractOrZero(a, b uint64) uint64 { return a - min(a, b) }
+
+func judgeAvailableMemory(result nodeResult[memoryUseData]) checks.Finding {
+	node, data := result.Vantage, result.data
+	if data.Total == 0 {
+		return availableMemoryCheck.Skip(result, node, "this container has no memory limit that can be read")
+	}
+
+	ratio := float64(data.Available) / float64(data.Total)
+	minPercent := availableMemorySetting.Value(result.scope)
+
+	finding := availableMemoryCheck.Pass(result, node, "%.0f %% of the memory is available", ratio*100)
+	if ratio*100 < minPercent {
+		finding = availableMemoryCheck.Warn(result, node,
+			"only %.1f %% of the memory is available, but the minimum is %g %%", ratio*100, minPercent).
+			Got("%d of %d MiB", data.Available>>20, data.Total>>20)
+	}
+	return finding.WithMeasurement(availableMemoryMetric, ratio).WithMeasurement(usedSwapMetric, float64(data.SwapUsed))
+}

@@ -1,0 +1,90 @@
+package system
+
+import (
+	"path"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/platform"
+)
+
+// kernelCounters reads the kernel's counters for this node.
+//
+// In a container, most files in /proc describe the whole host, whose load is no fault of the node. There, a file counts
+// only if the container's manager has mounted its own version over it, as LXCFS does. The container's control group
+// takes the place of the other files.
+type kernelCounters struct {
+	host        checks.Host
+	inContainer bool
+	mountinfo   string
+}
+
+// openKernelCounters returns an error if /proc cannot be read, so that this is not mistaken for a missing counter.
+func openKernelCounters(host checks.Host) (kernelCounters, error) {
+	mountinfo, err := host.ReadFile("/proc/self/mountinfo")
+	return kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mountinfo: mountinfo}, err
+}
+
+// readProc returns the content of a file below /proc, or "" if the file is missing or describes a container's host.
+func (c kernelCounters) readProc(name string) string {
+	file := path.Join("/proc", name)
+	isReplaced := strings.Contains(c.mountinfo, " "+file+" ") ||
+		path.Dir(name) == "pressure" && strings.Contains(c.mountinfo, " /proc/pressure ")
+	if c.inContainer && !isReplaced {
+		return ""
+	}
+
+	content, _ := c.host.ReadFile(file)
+	return content
+}
+
+// readCgroup returns the content of a file of the container's control group (version 2), or "" if there is none.
+func (c kernelCounters) readCgroup(name string) string {
+	// The host's root group has no file cgroup.type. A container sees that group if it has no cgroup namespace.
+	if isOwnGroup, _ := c.host.Exists("/sys/fs/cgroup/cgroup.type"); !c.inContainer || !isOwnGroup {
+		return ""
+	}
+
+	content, _ := c.host.ReadFile("/sys/fs/cgroup/" + name)
+	return content
+}
+
+// parseCounters returns the numbers in lines such as "oom_kill 2" and "MemTotal: 8000 kB", by name.
+func parseCounters(content string) map[string]uint64 {
+	counters := map[string]uint64{}
+	for line := range strings.Lines(content) {
+		fields := strings.Fields(strings.TrimSuffix(strings.TrimSpace(line), "kB"))
+		if len(fields) < 2 {
+			continue
+		}
+		if value, err := strconv.ParseUint(fields[len(fields)-1], 10, 64); err == nil {
+			counters[strings.TrimSuffix(fields[0], ":")] = value
+		}
+	}
+	return counters
+}
+
+// parseNumberField returns the whole number in a field of a line, counted from 0. It returns 0 if there is none.
+func parseNumberField(line string, index int) uint64 {
+	fields := strings.Fields(line)
+	if index >= len(fields) {
+		return 0
+	}
+
+	value, _ := strconv.ParseUint(fields[index], 10, 64)
+	return value
+}
+
+// newPercentSetting returns a setting for a threshold between 0 and 100 %.
+func newPercentSetting(key string, defaultValue float64, doc string) *checks.Setting[float64] {
+	return &checks.Setting[float64]{
+		Key:     key,
+		Default: defaultValue,
+		Doc:     doc,
+		Unit:    "percent",
+		Sources: []platform.Source{platform.SourcePolicy},
+		Within:  checks.Between(0.0, 100),
+	}
+}

@@ -1,0 +1,156 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+var oomKillsCheck = &checks.Check{
+	ID:    "system.oom-kills",
+	Title: "The kernel has not recently killed a program for lack of memory",
+	Why: "A killed service loses its current work, and will probably be killed again under the same load. " +
+		"systemd restarts most services, so they look healthy afterward. Kills before the last boot do not count.",
+	Manual: "grep oom_kill /proc/vmstat\njournalctl -k --since -24h | grep 'Killed process'",
+	Remedy: checks.Fixf("Give the node more memory, or reduce the memory use of its largest programs.").
+		RunHere("journalctl -b | grep -E 'Killed process|OOM killer' | tail\nps -eo rss,user,comm --sort=-rss | head").
+		Repeatable(),
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("oom_kill_age")},
+	Probes:  []checks.AnyProbe{oomKillsProbe},
+}
+
+var oomKillAgeSetting = &checks.Setting[time.Duration]{
+	Key:     "policy.oom_kill_age",
+	Default: 24 * time.Hour,
+	Doc:     "How long an out-of-memory kill is reported as a warning.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(time.Minute, 30*24*time.Hour),
+}
+
+var oomKillsProbe = &checks.LocalProbe[oomKillsData]{
+	Kind:    "oom-kills",
+	Root:    checks.RootForJournal,
+	Targets: checks.ThisNode,
+	Observe: observeOOMKills,
+}
+
+type oomKillsData struct {
+	// SinceBoot is the kernel's count of kills. It is nil if the kernel or the container has no such counter.
+	SinceBoot *uint64       `json:"since_boot,omitempty"`
+	Uptime    time.Duration `json:"uptime,omitempty"`
+	// Logged lists the latest kills in the journal. The counter alone does not show when they happened.
+	Logged     []oomKill         `json:"logged,omitempty"`
+	JournalErr checks.ProbeError `json:"journal_unseen,omitzero"`
+}
+
+type oomKill struct {
+	// Victim is the name of the process. In a container it is the name of the unit.
+	Victim string        `json:"victim"`
+	Age    time.Duration `json:"age"`
+}
+
+const (
+	maxLoggedOOMKills = 100
+
+	// unitOOMMessageID identifies systemd's message that the kernel has killed a process of a unit.
+	unitOOMMessageID = "fe6faa94e7774663a0da52717891d8ef"
+)
+
+// These patterns match lines of "journalctl --output=short-unix". They capture the time and the victim.
+var (
+	kernelOOMPattern = regexp.MustCompile(`(?m)^(\d+)\.\d+ .* Killed process \d+ \(([\w .:/@+()-]{1,15})\)`)
+	unitOOMPattern   = regexp.MustCompile(`(?m)^(\d+)\.\d+ \S+ \S+ ([\w.:@\\-]+\.(?:service|scope)): `)
+)
+
+func observeOOMKills(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (oomKillsData, error) {
+	counters, err := openKernelCounters(host)
+	if err != nil {
+		return oomKillsData{}, err
+	}
+
+	count, isCounted := parseCounters(cmp.Or(counters.readProc("vmstat"), counters.readCgroup("memory.events")))["oom_kill"]
+	if !isCounted {
+		return oomKillsData{}, nil
+	}
+
+	data := oomKillsData{SinceBoot: &count}
+	if count > 0 {
+		data.Uptime = systemd.Uptime(host)
+		data.Logged, err = readLoggedOOMKills(ctx, host, counters.inContainer)
+		data.JournalErr = optionalProbeError(err)
+	}
+	return data, nil
+}
+
+// readLoggedOOMKills returns the latest kills in the journal of this boot. The journal of a container has no messages
+// from the kernel, so systemd's messages are read there.
+func readLoggedOOMKills(ctx context.Context, host checks.Host, inContainer bool) ([]oomKill, error) {
+	matches, pattern := []string{"_TRANSPORT=kernel", "PRIORITY=3"}, kernelOOMPattern
+	if inContainer {
+		matches, pattern = []string{"_PID=1", "MESSAGE_ID=" + unitOOMMessageID}, unitOOMPattern
+	}
+
+	args := []string{"--boot", "--quiet", "--no-pager", "--output=short-unix", "--lines=1000"}
+	journal, err := host.Run(ctx, "journalctl", append(args, matches...)...)
+	if err != nil {
+		return nil, err
+	}
+
+	var kills []oomKill
+	for _, match := range pattern.FindAllStringSubmatch(journal, -1) {
+		at := time.Unix(int64(parseNumberField(match[1], 0)), 0)
+		kills = append(kills, oomKill{Victim: match[2], Age: max(0, time.Since(at).Round(time.Second))})
+	}
+
+	// journalctl reports no error to a user who can read only a part of the journal.
+	if len(kills) == 0 && host.Machine.UID() != 0 {
+		return nil, fmt.Errorf("the system journal: %w", fs.ErrPermission)
+	}
+	return kills[max(0, len(kills)-maxLoggedOOMKills):], nil
+}
+
+func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
+	node, data := result.Vantage, result.data
+	maxAge := oomKillAgeSetting.Value(result.scope)
+	recent := xslices.Filter(data.Logged, func(kill oomKill) bool { return kill.Age <= maxAge })
+
+	switch {
+	case data.SinceBoot == nil:
+		return oomKillsCheck.Skip(result, node, "this kernel or container does not count out-of-memory kills")
+
+	case *data.SinceBoot == 0:
+		return oomKillsCheck.Pass(result, node, "there has been no out-of-memory kill since the last boot")
+
+	case len(recent) > 0:
+		victims := xslices.SortedUnique(xslices.Map(recent, func(kill oomKill) string { return kill.Victim }))
+		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
+			english.ListUpTo(victims, 5), formatHours(maxAge)).
+			Got("%s", checks.Amount(english.Count(len(recent), "kill")))
+
+	case data.Uptime > 0 && data.Uptime <= maxAge:
+		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
+			checks.Amount(english.Count(int(*data.SinceBoot), "program")), formatHours(maxAge))
+
+	case data.JournalErr != checks.ProbeError{}:
+		return oomKillsCheck.Unknown(result, node,
+			"the kernel has killed a program for lack of memory, but the time is unknown: %s", data.JournalErr)
+	}
+	return oomKillsCheck.Pass(result, node, "the journal shows no out-of-memory kill in the last %s", formatHours(maxAge))
+}
+
+// formatHours returns a duration in hours, or in minutes if it is not a whole number of hours.
+func formatHours(duration time.Duration) string {
+	if duration%time.Hour != 0 {
+		return english.Count(int(duration.Minutes()), "minute")
+	}
+	return english.Count(int(duration.Hours()), "hour")
+}
