@@ -41,6 +41,10 @@ type Config struct {
 	// AllowObjectLock permits writing to a bucket with object lock, where the objects may be impossible to delete.
 	AllowObjectLock bool `json:"-"`
 
+	// DecideBy, if set, makes a run of the ladder workload quick: write steps are short, and a read step ends as soon as
+	// its values are clearly on one side of these limits. Duration and Bytes remain the upper bounds.
+	DecideBy *Limits `json:"-"`
+
 	// Begin, if set, synchronises the run with other nodes. The first benchmark step starts at this time on all nodes,
 	// and later steps follow at fixed intervals. A synchronised step keeps running even after its rate has become
 	// stable, because the other nodes must be measured under this node's load.
@@ -107,7 +111,7 @@ func defaultObjectSizes(workload string) []int64 {
 func (c Config) Validate() error {
 	switch {
 	case !slices.Contains(Workloads, c.Workload):
-		return fmt.Errorf("workload %q: want one of %s", c.Workload, strings.Join(Workloads, ", "))
+		return fmt.Errorf("unknown workload %q; use one of %s", c.Workload, strings.Join(Workloads, ", "))
 	case c.Duration <= 0:
 		return errors.New("the duration of a step must be positive")
 	case c.Objects <= 0:
@@ -115,18 +119,18 @@ func (c Config) Validate() error {
 	case c.Bytes <= 0:
 		return errors.New("the number of bytes must be positive")
 	case c.Workload == WorkloadMail && len(c.Sizes) > 0:
-		return errors.New("the mail workload chooses its own sizes")
+		return errors.New("the mail workload does not accept object sizes, because it uses random ones")
 	}
 
 	for _, threads := range c.Threads {
 		if threads < 1 || threads > maxThreads {
-			return fmt.Errorf("%d threads: want 1 to %d", threads, maxThreads)
+			return fmt.Errorf("cannot use %d threads; the allowed range is 1 to %d", threads, maxThreads)
 		}
 	}
 
 	for _, size := range c.Sizes {
 		if size < 1 || size > maxObjectBytes {
-			return fmt.Errorf("objects of %d bytes: want 1 byte to 5 GiB", size)
+			return fmt.Errorf("cannot use objects of %d bytes; the allowed range is 1 byte to 5 GiB", size)
 		}
 	}
 	return nil

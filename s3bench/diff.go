@@ -21,7 +21,7 @@ func WriteDiff(w io.Writer, names [2]string, olderJSON, newerJSON []byte) (worse
 	}
 
 	if older.Node != newer.Node || older.Endpoint != newer.Endpoint || older.Bucket != newer.Bucket {
-		fmt.Fprintln(w, "note: not the same: measured from another node, or another bucket")
+		fmt.Fprintln(w, "note: the two results are from different nodes or buckets")
 	}
 
 	currentStep := ""

@@ -25,7 +25,7 @@ func TestDiff(t *testing.T) {
 	worse, err := WriteDiff(&output, [2]string{"old", "new"}, asJSON(older), asJSON(slower))
 	require.NoError(t, err)
 	require.True(t, worse)
-	require.Contains(t, output.String(), "note: not the same")
+	require.Contains(t, output.String(), "note: the two results are from different nodes")
 	require.Contains(t, output.String(), "worse\n")
 	require.Contains(t, output.String(), "verdict: ")
 

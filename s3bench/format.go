@@ -80,13 +80,13 @@ func (s StepResult) operationAndSizeTitle() string {
 		return fmt.Sprintf("List (%s) of %d keys", s.Op, keysPerListing)
 	case s.Size == 0:
 		noun := map[string]string{OpGet: "Reads", OpPut: "Writes", OpDelete: "Deletes"}[s.Op]
-		return noun + " (" + s.Op + ") among mail"
+		return noun + " (" + s.Op + ") of mail-sized objects"
 	case s.Op == OpMultipart:
-		return fmt.Sprintf("Upload in parts of %s with objects of %s", FormatSize(multipartPartBytes), FormatSize(s.Size))
+		return fmt.Sprintf("Multipart upload of %s objects in %s parts", FormatSize(s.Size), FormatSize(multipartPartBytes))
 	}
 
 	noun := map[string]string{OpGet: "Download", OpPut: "Upload"}[s.Op]
-	return fmt.Sprintf("%s (%s) with objects of %s", noun, s.Op, FormatSize(s.Size))
+	return fmt.Sprintf("%s (%s) of %s objects", noun, s.Op, FormatSize(s.Size))
 }
 
 // groupSteps returns the steps grouped by operation and object size, in order of first appearance.
@@ -128,13 +128,13 @@ func latencyKindsForGroup(group []StepResult) []latencyKind {
 // earlyEndExplanations holds the remarks for benchmark steps that ended before their rate had become stable. The key is
 // the reason why the step ended, as in StepResult.Ended.
 var earlyEndExplanations = map[string]string{
-	EndedDurationLimit: "the time was up",
-	EndedObjectLimit:   "the limit of objects was reached",
-	EndedByteLimit:     "their share of the bytes was written",
+	EndedDurationLimit: "the time limit was reached",
+	EndedObjectLimit:   "the request limit was reached",
+	EndedByteLimit:     "the byte limit was reached",
 	EndedBucketFull:    "the bucket was full",
 	EndedInterrupted:   "the run was interrupted",
-	EndedRunDeadline:   "the time of the run was up",
-	EndedAllFailed:     "nothing succeeded",
+	EndedRunDeadline:   "the deadline was reached",
+	EndedAllFailed:     "every request failed",
 }
 
 // describeStepProblems returns the remarks to print below the table of steps with one operation and object size: first
@@ -149,7 +149,7 @@ func describeStepProblems(group []StepResult) []string {
 		}
 
 		explanation := earlyEndExplanations[step.Ended]
-		if explanation == "" || step.isSettled() {
+		if explanation == "" || step.isSettled() || step.Shortened {
 			continue
 		}
 		if threadCountsByExplanation[explanation] == nil {
@@ -160,7 +160,7 @@ func describeStepProblems(group []StepResult) []string {
 
 	for _, explanation := range explanations {
 		threadCounts := formatThreadCounts(threadCountsByExplanation[explanation])
-		remarks = append(remarks, fmt.Sprintf("not settled with %s: %s", threadCounts, explanation))
+		remarks = append(remarks, fmt.Sprintf("the rate with %s had not settled when %s", threadCounts, explanation))
 	}
 	return remarks
 }
@@ -169,10 +169,10 @@ func describeStepProblems(group []StepResult) []string {
 func (s StepResult) describeFailures() string {
 	var failures []string
 	if s.Throttled > 0 {
-		failures = append(failures, fmt.Sprintf("%d × throttled", s.Throttled))
+		failures = append(failures, english.Count(int(s.Throttled), "request")+" throttled")
 	}
 	if s.Errors > 0 {
-		failures = append(failures, fmt.Sprintf("%d × failed: %s", s.Errors, strings.Join(s.Samples, "; ")))
+		failures = append(failures, english.Count(int(s.Errors), "request")+" failed: "+strings.Join(s.Samples, "; "))
 	}
 	return strings.Join(failures, ", ")
 }

@@ -47,6 +47,7 @@ func (r *Result) sanitizeTexts() {
 
 	sanitize(&r.Tool, &r.Node, &r.ID, &r.Endpoint, &r.Bucket, &r.Payload)
 	sanitize(&r.Config.Workload, &r.Stopped, &r.Verdict, &r.Remove)
+	sanitizeList(r.Warnings)
 	sanitizeList(r.Notes)
 	sanitizeList(r.Left)
 

@@ -1,9 +1,9 @@
 package s3bench
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,11 +25,14 @@ const (
 	CriterionStability  = "stability"
 )
 
-// Limits holds the thresholds that a storage must meet when objects are read.
+// Limits holds the thresholds that a storage must meet.
 type Limits struct {
 	Throughput float64       // Throughput is the minimum read rate in MB/s.
 	TTFB       time.Duration // TTFB is the limit that the average time to first byte must stay below.
 	Stability  float64       // Stability is the largest factor by which results may worsen as threads are added.
+
+	// WriteTime is the time to write a small object above which the result gets a warning. Zero disables the warning.
+	WriteTime time.Duration
 }
 
 // A Verdict is the comparison of a result with one of the [Limits].
@@ -44,31 +47,30 @@ type Verdict struct {
 	Value float64 `json:"-"`
 }
 
-// maxAlwaysStableTTFBMillis is the time to first byte up to which any growth with more threads is acceptable.
-// The good example in the Carbonio manual's S3 benchmark itself grows from 6 to 10 ms between 2 and 6 threads.
-const maxAlwaysStableTTFBMillis = 10
+// maxSmallObjectBytes is the largest object size at which the time of a write shows the storage's delay rather than
+// the speed of the link.
+const maxSmallObjectBytes = 256 << 10
 
 // Judge returns a verdict on throughput, time to first byte and stability.
-// Like the Carbonio manual, it considers only reads. It ignores steps whose rate has not settled.
+// Like the Carbonio manual, it considers only reads. A step whose rate has not settled counts only where its values are
+// clearly on one side of a limit.
 // It returns verdicts only for the workload "ladder", because the manual sets no limits for the others.
 func Judge(result Result, limits Limits) []Verdict {
 	if result.Config.Workload != WorkloadLadder {
 		return []Verdict{}
 	}
 
-	settledReads := xslices.Filter(result.Steps, func(step StepResult) bool {
-		return step.Op == OpGet && step.isSettled()
-	})
 	return []Verdict{
-		judgeThroughput(result, settledReads, limits.Throughput),
-		judgeTTFB(result, settledReads, limits.TTFB),
-		judgeStability(result, settledReads, limits.Stability),
+		judgeThroughput(result, limits.Throughput),
+		judgeTTFB(result, limits.TTFB),
+		judgeStability(result, limits),
 	}
 }
 
-// ApplyLimits judges the result against the limits, and stores the individual verdicts and the overall verdict in it.
+// ApplyLimits judges the result against the limits, and stores the verdicts and the warnings in it.
 func (r *Result) ApplyLimits(limits Limits) {
 	r.Verdicts = Judge(*r, limits)
+	r.Warnings = findWarnings(*r, limits)
 	if r.Config.Workload == WorkloadLadder {
 		r.LimitRate = limits.Throughput
 		r.LimitTTFB = toMilliseconds(limits.TTFB)
@@ -113,59 +115,54 @@ func okOrBelowPolicy(meetsLimit bool) string {
 // judgeThroughput judges the highest rate at which the largest objects were read. Small objects are ignored, because
 // their rate mostly reflects the time per request.
 //
-// Only benchmark steps whose rate has settled count. One fast step is enough to pass. The verdict is a failure only if
-// every read step for that size has settled and was too slow.
-func judgeThroughput(result Result, settledReads []StepResult, minRate float64) Verdict {
-	verdict := Verdict{Name: CriterionThroughput, Want: fmt.Sprintf("at least %g MB/s", minRate)}
+// One fast step is enough to pass. The verdict is a failure only if every read step for that size was too slow.
+func judgeThroughput(result Result, minRate float64) Verdict {
+	verdict := Verdict{Name: CriterionThroughput, Want: fmt.Sprintf("at least %s MB/s", formatLimit(minRate))}
 
 	size := result.Config.largestObjectSize()
-	best := findFastestStep(settledReads, OpGet, size)
-	gaps := result.describeMeasurementGaps(size)
-	if best.Rate == 0 || best.Rate < minRate && gaps != "" {
+	var best readEstimate
+	var undecided []readEstimate
+	for _, read := range result.estimateReads(size) {
+		if !read.isMeasured() || read.rateRange.low < minRate && read.rateRange.high >= minRate {
+			undecided = append(undecided, read)
+		} else if read.Rate > best.Rate {
+			best = read
+		}
+	}
+
+	if !best.isMeasured() || best.Rate < minRate && len(undecided) > 0 {
 		verdict.Verdict = VerdictUndetermined
-		verdict.Message = gaps
+		verdict.Message = result.describeUndecidedReads(undecided)
 		return verdict
 	}
 
 	verdict.Verdict = okOrBelowPolicy(best.Rate >= minRate)
 	verdict.Value = best.Rate
 	verdict.Seen = fmt.Sprintf("%.1f MB/s with %s", best.Rate, formatThreadCount(best.Threads))
-	verdict.Message = fmt.Sprintf("objects of %s are read at %.1f MB/s", FormatSize(size), best.Rate)
-
-	if bestWrite := findFastestStep(result.Steps, OpPut, size); bestWrite.isSettled() {
-		verdict.Message += fmt.Sprintf(" and written at %.1f MB/s", bestWrite.Rate)
-	}
+	verdict.Message = fmt.Sprintf("%s objects are read at %.1f MB/s, %s the minimum is %s MB/s",
+		FormatSize(size), best.Rate, verdict.conjunction(), formatLimit(minRate))
 	return verdict
 }
 
-// findFastestStep returns the step with the highest rate for an operation and object size, or a zero step.
-func findFastestStep(steps []StepResult, op string, size int64) StepResult {
-	var fastest StepResult
-	for _, step := range steps {
-		if step.Op == op && step.Size == size && step.Rate > fastest.Rate {
-			fastest = step
-		}
-	}
-	return fastest
-}
-
-// judgeTTFB judges the worst average time to first byte, among the read steps of all object sizes whose rate has
-// settled. One slow step is enough to fail. A pass requires that the rate of every read step has settled.
-func judgeTTFB(result Result, settledReads []StepResult, limit time.Duration) Verdict {
+// judgeTTFB judges the worst average time to first byte among the read steps of all object sizes.
+// One slow step is enough to fail. A pass requires that every read step was fast enough.
+func judgeTTFB(result Result, limit time.Duration) Verdict {
 	limitMillis := toMilliseconds(limit)
-	verdict := Verdict{Name: CriterionTTFB, Want: fmt.Sprintf("less than %g ms on average", limitMillis)}
+	verdict := Verdict{Name: CriterionTTFB, Want: fmt.Sprintf("less than %s ms on average", formatLimit(limitMillis))}
 
-	var worst StepResult
-	for _, step := range settledReads {
-		if step.TTFB != nil && (worst.TTFB == nil || step.TTFB.Avg > worst.TTFB.Avg) {
-			worst = step
+	var worst readEstimate
+	var undecided []readEstimate
+	for _, read := range result.estimateReads(result.Config.Sizes...) {
+		if read.TTFB == nil || read.ttfbRange.low < limitMillis && read.ttfbRange.high >= limitMillis {
+			undecided = append(undecided, read)
+		} else if worst.TTFB == nil || read.TTFB.Avg > worst.TTFB.Avg {
+			worst = read
 		}
 	}
 
-	gaps := result.describeMeasurementGaps(result.Config.Sizes...)
-	if worst.TTFB == nil || worst.TTFB.Avg < limitMillis && gaps != "" {
+	if worst.TTFB == nil || worst.TTFB.Avg < limitMillis && len(undecided) > 0 {
 		verdict.Verdict = VerdictUndetermined
-		verdict.Message = cmp.Or(gaps, "no first byte was timed")
+		verdict.Message = result.describeUndecidedReads(undecided)
 		return verdict
 	}
 
@@ -174,144 +171,87 @@ func judgeTTFB(result Result, settledReads []StepResult, limit time.Duration) Ve
 	verdict.Value = average
 	verdict.Seen = fmt.Sprintf("%.1f ms for %s with %s",
 		average, FormatSize(worst.Size), formatThreadCount(worst.Threads))
-	verdict.Message = fmt.Sprintf("at worst, the first byte arrives after %.1f ms on average", average)
+	verdict.Message = fmt.Sprintf("the average time to first byte is %.1f ms in the slowest step, %s the limit is %s ms",
+		average, verdict.conjunction(), formatLimit(limitMillis))
 	return verdict
 }
 
-// judgeStability judges how much worse throughput or time to first byte gets when more threads read objects of the
-// same size. An improvement, however large, does not count as instability.
-func judgeStability(result Result, settledReads []StepResult, maxFactor float64) Verdict {
-	verdict := Verdict{
-		Name: CriterionStability,
-		Want: fmt.Sprintf("no more than %g times worse with more threads", maxFactor),
+// conjunction returns the word between the measured value and the limit in the verdict's message.
+func (v Verdict) conjunction() string {
+	if v.Verdict == VerdictOK {
+		return "and"
 	}
-
-	worst := findWorstDegradation(settledReads, result.Config.Sizes)
-	if worst.factor > 0 {
-		verdict.Seen = fmt.Sprintf("%.1f times", worst.factor)
-	}
-
-	gaps := result.describeMeasurementGaps(result.Config.Sizes...)
-	switch {
-	case worst.factor > maxFactor:
-		verdict.Verdict = VerdictBelowPolicy
-		verdict.Message = "the " + worst.description
-	case len(result.Config.Threads) < 2:
-		verdict.Verdict = VerdictUndetermined
-		verdict.Message = "stability needs at least two thread counts"
-	case gaps != "":
-		verdict.Verdict = VerdictUndetermined
-		verdict.Message = gaps
-	default:
-		verdict.Verdict = VerdictOK
-		verdict.Message = "neither throughput nor time to first byte gets much worse with more threads"
-	}
-	return verdict
+	return "but"
 }
 
-// A scalingDegradation is the factor by which a measurement gets worse from one thread count to a higher one.
-type scalingDegradation struct {
-	factor      float64
-	description string
-}
-
-// findWorstDegradation compares every pair of reads with the same object size, and returns the largest degradation.
-// The reads of each size must be in order of increasing thread count.
-func findWorstDegradation(reads []StepResult, sizes []int64) scalingDegradation {
-	var worst scalingDegradation
-	for _, size := range sizes {
-		sameSize := xslices.Filter(reads, func(step StepResult) bool { return step.Size == size })
-
-		for i, more := range sameSize {
-			for _, fewer := range sameSize[:i] {
-				if degradation := throughputDegradation(fewer, more); degradation.factor > worst.factor {
-					worst = degradation
-				}
-				if degradation := ttfbDegradation(fewer, more); degradation.factor > worst.factor {
-					worst = degradation
-				}
-			}
-		}
-	}
-	return worst
-}
-
-// throughputDegradation returns how much the rate falls from the step with fewer threads to the step with more.
-func throughputDegradation(fewer, more StepResult) scalingDegradation {
-	return scalingDegradation{
-		factor: fewer.Rate / more.Rate,
-		description: fmt.Sprintf(
-			"throughput of %s falls from %.1f MB/s with %s to %.1f MB/s with %s",
-			FormatSize(more.Size),
-			fewer.Rate, formatThreadCount(fewer.Threads),
-			more.Rate, formatThreadCount(more.Threads),
-		),
-	}
-}
-
-// ttfbDegradation compares two benchmark steps, one with fewer threads and one with more. It returns the factor by
-// which the time to first byte grows with more threads.
-//
-// It returns the zero value if either step has no time to first byte. It also does so if the time with more threads is
-// at most maxAlwaysStableTTFBMillis, which is always acceptable.
-func ttfbDegradation(fewer, more StepResult) scalingDegradation {
-	if fewer.TTFB == nil || more.TTFB == nil || more.TTFB.Avg <= maxAlwaysStableTTFBMillis {
-		return scalingDegradation{}
+// findWarnings returns a warning if small objects are written slowly in every step that writes them.
+func findWarnings(result Result, limits Limits) []string {
+	smallWrites := xslices.Filter(result.Steps, func(step StepResult) bool {
+		return step.Op == OpPut && step.Size <= maxSmallObjectBytes && step.TTLB != nil
+	})
+	if limits.WriteTime == 0 || len(smallWrites) == 0 {
+		return nil
 	}
 
-	return scalingDegradation{
-		factor: more.TTFB.Avg / max(fewer.TTFB.Avg, 0.001),
-		description: fmt.Sprintf(
-			"time to first byte of %s grows from %.1f ms with %s to %.1f ms with %s",
-			FormatSize(more.Size),
-			fewer.TTFB.Avg, formatThreadCount(fewer.Threads),
-			more.TTFB.Avg, formatThreadCount(more.Threads),
-		),
+	medianMillis := slices.Min(xslices.Map(smallWrites, func(step StepResult) float64 { return step.TTLB.P50 }))
+	if medianMillis <= toMilliseconds(limits.WriteTime) {
+		return nil
 	}
+	return []string{fmt.Sprintf(
+		"writing a small object takes %.0f ms, but the limit is %s ms; this delays every incoming message",
+		medianMillis, formatLimit(toMilliseconds(limits.WriteTime)),
+	)}
 }
 
-// describeMeasurementGaps returns a message that lists the reads of the given sizes that cannot be judged, and the
-// flags that would help. It returns "" if every planned read was measured until its rate had settled.
-func (r Result) describeMeasurementGaps(sizes ...int64) string {
-	isUnmeasured := func(step StepResult) bool { return !step.isMeasured() }
-	isUnsettled := func(step StepResult) bool { return step.isMeasured() && !step.isSettled() }
+// describeUndecidedReads returns a message that lists the reads that prevent a verdict, and the flags that would help.
+// It omits the reads whose rate has settled, because a longer run would not change them.
+func (r Result) describeUndecidedReads(reads []readEstimate) string {
+	unmeasured := xslices.Filter(reads, func(read readEstimate) bool { return !read.isMeasured() })
+	unsettled := xslices.Filter(reads, func(read readEstimate) bool { return read.isMeasured() && !read.isSettled() })
 
 	var gaps []string
-	if reads := r.describeMatchingReads(sizes, isUnmeasured); reads != "" {
-		gaps = append(gaps, "not measured: "+reads)
+	if len(unmeasured) > 0 {
+		gaps = append(gaps, "reads of "+r.listReads(unmeasured)+" were not measured")
 	}
-	if reads := r.describeMatchingReads(sizes, isUnsettled); reads != "" {
-		gaps = append(gaps, "not settled: "+reads)
+	if len(unsettled) > 0 {
+		gaps = append(gaps, "reads of "+r.listReads(unsettled)+" need a longer measurement")
+	}
+	if len(gaps) == 0 {
+		return "too little was measured"
 	}
 
-	if flags := r.suggestLargerLimitFlags(); len(gaps) > 0 && flags != "" {
-		gaps = append(gaps, "measure again with "+flags)
+	if flags := r.suggestLargerLimitFlags(append(unmeasured, unsettled...)); flags != "" {
+		gaps = append(gaps, "run s3bench with "+flags)
 	}
 	return strings.Join(gaps, "; ")
 }
 
-// describeMatchingReads returns a list, such as "64 KiB with 2, 4 threads", of the planned reads for which matches
-// returns true. A read step that never ran is treated as unmeasured.
-func (r Result) describeMatchingReads(sizes []int64, matches func(StepResult) bool) string {
+// listReads returns a list such as "64 KiB (2, 4 threads) and 1 MiB (6 threads)".
+func (r Result) listReads(reads []readEstimate) string {
 	var descriptions []string
-	for _, size := range sizes {
+	for _, size := range r.Config.Sizes {
 		threadCounts := xslices.Filter(r.Config.Threads, func(threads int) bool {
-			return matches(r.findStep(OpGet, size, threads))
+			return slices.ContainsFunc(reads, func(read readEstimate) bool {
+				return read.Size == size && read.Threads == threads
+			})
 		})
 
 		if len(threadCounts) > 0 {
-			descriptions = append(descriptions, FormatSize(size)+" with "+formatThreadCounts(threadCounts))
+			descriptions = append(descriptions, FormatSize(size)+" ("+formatThreadCounts(threadCounts)+")")
 		}
 	}
-	return strings.Join(descriptions, "; ")
+	return strings.Join(descriptions, " and ")
 }
 
 // suggestLargerLimitFlags returns command-line flags for a longer run, such as "--duration 30s". There is one flag for
-// each limit that ended a benchmark step before the step's rate had settled.
-func (r Result) suggestLargerLimitFlags() string {
+// each limit that ended one of the undecided reads, or that left a write step without a measurement.
+func (r Result) suggestLargerLimitFlags(undecided []readEstimate) string {
 	endedEarly := map[string]bool{}
+	for _, read := range undecided {
+		endedEarly[read.Ended] = true
+	}
 	for _, step := range r.Steps {
-		if !step.isSettled() {
+		if step.Op == OpPut && !step.isMeasured() {
 			endedEarly[step.Ended] = true
 		}
 	}
@@ -328,6 +268,9 @@ func (r Result) suggestLargerLimitFlags() string {
 	}
 	return strings.Join(flags, " ")
 }
+
+// formatLimit returns a configured limit without an exponent or trailing zeros.
+func formatLimit(limit float64) string { return strconv.FormatFloat(limit, 'f', -1, 64) }
 
 func toMilliseconds(duration time.Duration) float64 {
 	return float64(duration) / float64(time.Millisecond)

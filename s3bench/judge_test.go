@@ -23,7 +23,7 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-var manualLimits = Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2}
+var manualLimits = Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2, WriteTime: time.Second}
 
 // readStep returns a settled GET step with the given rate and average time to first byte.
 func readStep(size int64, threads int, rate, ttfb float64) StepResult {
@@ -100,6 +100,13 @@ func unsettledStep(step StepResult, reason string) StepResult {
 	return withEndReason(step, reason)
 }
 
+// varyingRead returns a GET step that ran out of time while its rate still varied by 15 %.
+func varyingRead(threads int, rate, ttfb float64) StepResult {
+	step := readStep(2<<20, threads, rate, ttfb)
+	step.Low, step.High = rate*0.85, rate*1.15
+	return withEndReason(step, EndedDurationLimit)
+}
+
 // unmeasuredStep returns a GET step whose byte budget ran out before anything was measured.
 func unmeasuredStep(threads int) StepResult {
 	return StepResult{Op: OpGet, Size: 2 << 20, Threads: threads, Unit: unitMegabytesPerSecond, Ended: EndedByteLimit}
@@ -119,6 +126,9 @@ func TestJudge(t *testing.T) {
 	put := readStep(2<<20, 2, 400, 1)
 	put.Op = OpPut
 
+	brief := varyingRead(2, 500, 500)
+	brief.Took = Seconds(time.Second)
+
 	tests := map[string]struct {
 		result Result
 		want   string // want has the first letter of the verdicts on throughput, TTFB and stability.
@@ -134,8 +144,8 @@ func TestJudge(t *testing.T) {
 			"obo",
 		},
 		"first byte grows too much": {
-			ladderResult(readStep(2<<20, 2, 120, 10), readStep(2<<20, 4, 120, 20), readStep(2<<20, 6, 120, 40)),
-			"oob",
+			ladderResult(readStep(2<<20, 2, 120, 10), readStep(2<<20, 4, 120, 20), readStep(2<<20, 6, 120, 60)),
+			"obb",
 		},
 		"first byte grows but stays fast": {
 			ladderResult(readStep(2<<20, 2, 120, 1), readStep(2<<20, 4, 120, 4), readStep(2<<20, 6, 120, 9)),
@@ -154,17 +164,17 @@ func TestJudge(t *testing.T) {
 		"the fastest did not settle": {
 			ladderResult(readStep(2<<20, 2, 80, 6), unsettledStep(readStep(2<<20, 4, 120, 6), EndedDurationLimit),
 				readStep(2<<20, 6, 90, 6)),
-			"uuu",
+			"uou",
 		},
-		"one step is fast enough": {
+		"one step is fast enough, and another is far too slow": {
 			ladderResult(readStep(2<<20, 2, 120, 6), unsettledStep(readStep(2<<20, 4, 20, 90), EndedDurationLimit),
 				readStep(2<<20, 6, 120, 6)),
-			"ouu",
+			"obb",
 		},
 		"throughput falls without settling": {
 			ladderResult(readStep(2<<20, 2, 300, 6), readStep(2<<20, 4, 300, 6),
 				unsettledStep(readStep(2<<20, 6, 20, 6), EndedObjectLimit)),
-			"ouu",
+			"oob",
 		},
 		"the byte budget ran out": {
 			ladderResult(readStep(2<<20, 2, 120, 6), readStep(2<<20, 4, 120, 6), unmeasuredStep(6)),
@@ -175,8 +185,29 @@ func TestJudge(t *testing.T) {
 				readStep(2<<20, 6, 120, 6)),
 			"ooo",
 		},
-		"only writes": {ladderResult(put), "uuu"},
-		"no steps":    {ladderResult(), "uuu"},
+		"rates vary far above the limit": {
+			ladderResult(varyingRead(2, 200, 2), varyingRead(4, 200, 8), varyingRead(6, 200, 12)),
+			"ooo",
+		},
+		"rates vary far below the limit": {
+			ladderResult(varyingRead(2, 40, 70), varyingRead(4, 40, 70), varyingRead(6, 40, 70)),
+			"bbo",
+		},
+		"values vary near the limits": {
+			ladderResult(varyingRead(2, 110, 45), varyingRead(4, 95, 55), varyingRead(6, 110, 45)),
+			"uuo",
+		},
+		"first byte grows on a slow link": {
+			ladderResult(readStep(2<<20, 2, 48, 4), readStep(2<<20, 4, 48, 9), readStep(2<<20, 6, 48, 14)),
+			"boo",
+		},
+		"first byte grows on a full link": {
+			ladderResult(readStep(2<<20, 2, 118, 11), readStep(2<<20, 4, 118, 23), readStep(2<<20, 6, 118, 38)),
+			"ooo",
+		},
+		"too short to judge": {ladderResult(brief), "uuu"},
+		"only writes":        {ladderResult(put), "uuu"},
+		"no steps":           {ladderResult(), "uuu"},
 	}
 
 	for name, test := range tests {
@@ -290,6 +321,15 @@ func TestCompare(t *testing.T) {
 	}
 }
 
+// slowWritesResult returns a result with good reads, in which each write takes two seconds.
+func slowWritesResult() Result {
+	write := readStep(64<<10, 2, 0.06, 500)
+	write.Op = OpPut
+	write.Shortened = true
+
+	return ladderResult(append([]StepResult{write}, manualLANExample().Steps...)...)
+}
+
 func troubledResult() Result {
 	result := manualWANExample()
 	result.Steps[1].Throttled = 12
@@ -314,7 +354,7 @@ func troubledResult() Result {
 	result.Steps = append([]StepResult{write, nothing}, result.Steps...)
 	result.Interrupted = true
 	result.Stopped = "the bucket is full"
-	result.Notes = []string{"the bucket's versioning is enabled: every version was removed"}
+	result.Notes = []string{"bucket versioning is enabled, so the cleanup also removes old versions of the test objects"}
 	result.Left = []string{"carbonio-check/0011223344556677/2097152/1"}
 	return result
 }
@@ -323,13 +363,14 @@ func troubledResult() Result {
 func TestUnmeasuredValuesAreAbsent(t *testing.T) {
 	result := ladderResult(readStep(2<<20, 2, 120, 6), unmeasuredStep(4),
 		unsettledStep(readStep(2<<20, 6, 120, 6), EndedDurationLimit))
-	want := "not measured: 2 MiB with 4 threads; not settled: 2 MiB with 6 threads; measure again with --duration 30s --bytes 16GiB"
-	assert.Equal(t, want, result.Verdicts[1].Message)
+	want := "reads of 2 MiB (4 threads) were not measured; reads of 2 MiB (6 threads) need a longer measurement; " +
+		"run s3bench with --duration 30s --bytes 16GiB"
+	assert.Equal(t, want, result.Verdicts[2].Message)
 
 	var asJSON, asCSV, asTTY, asHTML bytes.Buffer
 	require.NoError(t, WriteJSON(&asJSON, result))
 	require.NoError(t, WriteCSV(&asCSV, result))
-	require.NoError(t, WriteTTY(&asTTY, result, terminal.Terminal{Width: 80}))
+	require.NoError(t, WriteTTY(&asTTY, result, terminal.Terminal{Width: 80, Verbose: true}))
 	require.NoError(t, WriteHTML(&asHTML, result))
 	assert.Equal(t, 1, strings.Count(asJSON.String(), `"rate": null`))
 
@@ -398,10 +439,12 @@ func TestTTY(t *testing.T) {
 		result Result
 		term   terminal.Terminal
 	}{
-		"good":     {manualLANExample(), terminal.Terminal{Width: 80}},
-		"wide":     {manualLANExample(), terminal.Terminal{Width: 130}},
-		"troubled": {troubledResult(), terminal.Terminal{Width: 80}},
-		"ascii":    {troubledResult(), terminal.Terminal{Width: 80, ASCII: true}},
+		"good":        {manualLANExample(), terminal.Terminal{Width: 80}},
+		"wide":        {manualLANExample(), terminal.Terminal{Width: 130, Verbose: true}},
+		"verbose":     {troubledResult(), terminal.Terminal{Width: 80, Verbose: true}},
+		"slow-writes": {slowWritesResult(), terminal.Terminal{Width: 60}},
+		"troubled":    {troubledResult(), terminal.Terminal{Width: 80}},
+		"ascii":       {troubledResult(), terminal.Terminal{Width: 80, ASCII: true}},
 	}
 
 	for name, test := range tests {
@@ -433,7 +476,7 @@ func TestJSONFollowsItsSchema(t *testing.T) {
 	mail.Config = Config{Workload: WorkloadMail}.WithDefaults()
 	mail.ApplyLimits(manualLimits)
 
-	for _, result := range []Result{manualLANExample(), manualWANExample(), troubledResult(), mail, ladderResult()} {
+	for _, result := range []Result{manualLANExample(), manualWANExample(), troubledResult(), slowWritesResult(), mail, ladderResult()} {
 		var output bytes.Buffer
 		require.NoError(t, WriteJSON(&output, result))
 

@@ -81,6 +81,7 @@ func TestReadIsSafeToShow(t *testing.T) {
 	result := troubledResult()
 	const evil = "\x1b[2J\x1b]0;owned\x07\nOK"
 	result.Notes = []string{evil}
+	result.Warnings = []string{evil}
 	result.Left = []string{evil}
 	result.Stopped = evil
 	result.Verdict = evil

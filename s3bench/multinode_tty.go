@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/english"
 	"carbonio-check/report/terminal"
 )
 
@@ -16,33 +17,32 @@ const (
 	totalsRowLabel = "all"
 )
 
-// WriteMultiNodeTTY writes a multi-node result for a terminal, with a table for each operation and object size.
-// Each node has a row that shows, for each thread count, its rate alone and its rate together with the others.
+// WriteMultiNodeTTY writes a multi-node result for a terminal: the verdicts, and then a table for each operation and
+// object size. Each node has a row that shows, for each thread count, its rate alone and together with the others.
 func WriteMultiNodeTTY(w io.Writer, result MultiNodeResult, term terminal.Terminal) error {
 	page := newTerminalPage(term)
+
+	page.writeOverallVerdict(result.Verdict, "")
+	for _, node := range result.Nodes {
+		page.writeNodeSummary(node)
+	}
 
 	// The first node that completed the simultaneous run supplies the header and the list of steps.
 	if i := slices.IndexFunc(result.Nodes, func(node NodeResults) bool { return node.Together != nil }); i >= 0 {
 		reference := result.Nodes[i].Together
+		page.WriteNewline()
 		page.writeTitle(*reference)
 		page.writeWrapped(0, fmt.Sprintf("%s at %s", reference.Bucket, reference.Endpoint))
 		page.writeWrapped(0, fmt.Sprintf(
-			"%d nodes, each alone and then all at once; MB = 10^6 bytes. The last row is what all get together, and its share of what they get alone.",
-			len(result.Nodes),
+			"Measured from %s, first one at a time and then all together; MB = 10^6 bytes. "+
+				"The last row shows the combined rate, also as a percentage of the sum of the separate rates.",
+			english.Count(len(result.Nodes), "node"),
 		))
 
 		for _, group := range groupSteps(reference.Steps) {
 			page.writeMultiNodeGroup(result, group)
 		}
 	}
-
-	page.WriteNewline()
-	for _, node := range result.Nodes {
-		page.writeNodeSummary(node)
-	}
-
-	page.WriteNewline()
-	page.writeOverallVerdict(result.Verdict, "")
 
 	_, err := w.Write(page.Bytes())
 	return err
@@ -117,7 +117,7 @@ func (p *terminalPage) writeTotalsRow(totals []StepTotal, steps []StepResult, na
 
 // alignRateCell returns text right-aligned in a column of the multi-node table, with at least one leading space.
 func (p *terminalPage) alignRateCell(text string) string {
-	return strings.Repeat(" ", max(1, nodeRateColumnWidth-p.TextWidth(text))) + text
+	return p.alignRight(text, nodeRateColumnWidth)
 }
 
 // writeNodeSummary writes a node's verdicts from the simultaneous run, and the problems of both of its runs.

@@ -39,6 +39,7 @@ type Result struct {
 
 	Verdict  string    `json:"verdict"`
 	Verdicts []Verdict `json:"verdicts"`
+	Warnings []string  `json:"warnings,omitempty"` // Warnings are problems that do not affect the verdict.
 	Notes    []string  `json:"notes,omitempty"`
 	Left     []string  `json:"left"` // Left lists the objects and uploads that could not be deleted.
 	// Remove is the command that deletes the objects that the run left in the bucket.
@@ -90,6 +91,9 @@ type StepResult struct {
 	// Ended is the reason why the step ended, such as [EndedSettled].
 	Ended string `json:"ended"`
 
+	// Shortened is set if a quick run ended the step before Config.Duration. Ended is then [EndedDurationLimit].
+	Shortened bool `json:"shortened,omitempty"`
+
 	Throttled int64    `json:"throttled"` // Throttled counts the responses that asked for a lower request rate.
 	Errors    int64    `json:"errors"`    // Errors counts the failed requests, except those that were throttled.
 	Samples   []string `json:"error_samples,omitempty"`
@@ -98,7 +102,7 @@ type StepResult struct {
 // These are the reasons why a step ends, as stored in StepResult.Ended.
 const (
 	EndedSettled       = "settled"      // The step's rate had settled.
-	EndedDurationLimit = "time"         // The step reached the limit set with --duration.
+	EndedDurationLimit = "time"         // The step reached the limit set with --duration, or was shortened.
 	EndedObjectLimit   = "objects"      // The step reached the limit set with --objects.
 	EndedByteLimit     = "bytes"        // The step used up its share of the limit set with --bytes.
 	EndedAllFailed     = "failing"      // None of the step's requests succeeded.

@@ -27,7 +27,7 @@ const (
 )
 
 // ErrObjectLock is returned by [Run] for a bucket with object lock, unless Config.AllowObjectLock is set.
-var ErrObjectLock = errors.New("the bucket has object lock: what is written might never be deleted")
+var ErrObjectLock = errors.New("the bucket has object lock, so test objects might be impossible to delete")
 
 // A ProgressUpdate reports the current state of a running benchmark.
 type ProgressUpdate struct {
@@ -111,12 +111,12 @@ func Run(ctx context.Context, s *store.Store, config Config, progress func(Progr
 
 	run.runWorkload() //nolint:contextcheck // Requests in flight may finish after the run is interrupted.
 	if run.isPastDeadline() && run.result.Stopped == "" {
-		run.result.Stopped = "the time was up"
+		run.result.Stopped = "the deadline was reached"
 	}
 
 	run.cleanUp(ctx)
 	if unreported := s.LostConnections() - run.lostConnectionsInSteps; unreported > 0 {
-		run.addNote("connections lost with requests that no step counts, such as deletions: %d", unreported)
+		run.addNote("connections lost outside the measured steps, for example during cleanup: %d", unreported)
 	}
 
 	run.result.Payload = s.PayloadProtection()
@@ -162,15 +162,15 @@ func (r *benchmarkRun) preflight(ctx context.Context) error {
 		// The error becomes a note and does not stop the run, because most bucket policies do not let Carbonio's S3
 		// user read the object lock setting. A lock is still detected later, when the first test object is written and
 		// deleted.
-		r.addNote("whether the bucket has object lock could not be read: %v", err)
+		r.addNote("could not read the bucket's object lock setting: %v", err)
 	}
 
 	if versioning, err := r.store.Versioning(ctx); err == nil && versioning != "" {
-		r.addNote("the bucket's versioning is %s: every version was removed", strings.ToLower(versioning))
+		r.addNote("bucket versioning is %s, so the cleanup also removes old versions of the test objects", strings.ToLower(versioning))
 	}
 
 	if !r.writeBudget.trySpend(1 + r.namespace.ManifestSize()) {
-		return errors.New("the limit on bytes leaves nothing to write")
+		return errors.New("the byte limit is too small to write any object")
 	}
 	err = retryPreflightRequest(ctx, func(ctx context.Context) error {
 		_, err := r.namespace.Put(ctx, "probe", strings.NewReader("x"), 1)
@@ -181,7 +181,7 @@ func (r *benchmarkRun) preflight(ctx context.Context) error {
 	}
 
 	if _, err = r.namespace.CleanExceptManifest(ctx); err != nil && !hasObjectLock {
-		return fmt.Errorf("what is written cannot be deleted again: %w", err)
+		return fmt.Errorf("test objects cannot be deleted: %w", err)
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func (r *benchmarkRun) cleanUp(ctx context.Context) {
 	left, err := r.namespace.Clean(ctx)
 	r.result.Left = append(r.result.Left, left...)
 	if err != nil {
-		r.addNote("cleaning up: %v", err)
+		r.addNote("the cleanup failed: %v", err)
 	}
 }
 

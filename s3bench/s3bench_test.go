@@ -259,18 +259,18 @@ func TestThrottlingAndErrorsAreShown(t *testing.T) {
 		respond func(http.ResponseWriter)
 		want    string
 	}{
-		"throttled": {respondWithError(http.StatusServiceUnavailable, "SlowDown"), `× throttled`},
-		"denied":    {respondWithError(http.StatusForbidden, "AccessDenied"), `× failed: get: AccessDenied`},
+		"throttled": {respondWithError(http.StatusServiceUnavailable, "SlowDown"), `requests? throttled`},
+		"denied":    {respondWithError(http.StatusForbidden, "AccessDenied"), `requests? failed: get: AccessDenied`},
 		// A client may retry after losing an idle connection, but this connection is lost during a request.
 		"connection lost": {
 			func(http.ResponseWriter) { panic(http.ErrAbortHandler) },
-			`× failed: get: the server closed the connection\n`,
+			`requests? failed: get: the server closed the connection\n`,
 		},
 		"connection lost during the body": {
 			respondWithShortBody("65536"),
-			`× failed: get: the server closed the connection\n`,
+			`requests? failed: get: the server closed the connection\n`,
 		},
-		"too small": {respondWithShortBody("100"), `× failed: get: received 100 bytes of an object of 65536`},
+		"too small": {respondWithShortBody("100"), `requests? failed: get: received 100 of 65536 bytes`},
 	}
 
 	for name, test := range tests {
@@ -488,12 +488,12 @@ func TestFrozen(t *testing.T) {
 
 					if last == 2 { // The first two writes are the manifest and the one-byte test object.
 						assert.ErrorContains(t, err,
-							"cannot be deleted again: delete: the server did not respond in time")
+							"cannot be deleted: delete: the server did not respond in time")
 						return
 					}
 
 					require.NoError(t, err)
-					assert.Equal(t, "the time was up, and the server had not responded", result.Stopped)
+					assert.Equal(t, "the server had not responded by the deadline", result.Stopped)
 				})
 			})
 		}

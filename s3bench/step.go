@@ -56,7 +56,12 @@ type stepPlan struct {
 
 	// isShared is true if other nodes run the same step at the same time and rely on its load.
 	isShared bool
+
+	// isDecided is set only in a quick run. It reports whether the measurements so far are enough for the verdict.
+	isDecided func(StepResult) bool
 }
+
+func (p stepPlan) isQuick() bool { return p.isDecided != nil }
 
 // A sendRequestFunc sends one request on behalf of a worker and times it.
 type sendRequestFunc func(context.Context, *workerState) requestMeasurement
@@ -114,6 +119,8 @@ type activeStep struct {
 	failureCount    int64
 	lostConnections int64
 	serverResponded bool // serverResponded is true once the server has sent any response, even an error.
+	examinedWindows int  // examinedWindows is the number of rate samples when plan.isDecided was last called.
+	isShortened     bool
 }
 
 func newActiveStep(plan stepPlan) *activeStep {
@@ -164,7 +171,7 @@ func (r *benchmarkRun) executeStep(plan stepPlan) []StepResult {
 	case endReason == EndedBucketFull:
 		r.result.Stopped = "the bucket is full"
 	case step.abandonedRequest.Load() && r.isPastDeadline():
-		r.result.Stopped = "the time was up, and the server had not responded"
+		r.result.Stopped = "the server had not responded by the deadline"
 	case allFailed && r.ctx.Err() == nil:
 		endReason = EndedAllFailed
 		if !step.serverResponded {
@@ -294,7 +301,8 @@ func (s *activeStep) recordRequest(workerIndex int, outcome requestMeasurement, 
 	s.serverResponded = true
 	recorder.addRequest(start, start+outcome.ttlb, float64(outcome.bytes))
 
-	if s.warmUpEnd > 0 && start >= s.warmUpEnd {
+	// A quick step may be shorter than one slow request, so it also counts requests that began during the warm-up.
+	if s.warmUpEnd > 0 && (start >= s.warmUpEnd || s.plan.isQuick()) {
 		recorder.ttlb.record(outcome.ttlb)
 		if outcome.ttfb > 0 {
 			recorder.ttfb.record(outcome.ttfb)
@@ -337,7 +345,8 @@ func (s *activeStep) pollStatus() (rates []float64, endReason string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.endWarmUpIfDue(elapsed)
-	rates = s.windowRates(s.fullyRecordedUntil(elapsed))
+	recordedUntil := s.fullyRecordedUntil(elapsed)
+	rates = s.windowRates(recordedUntil)
 
 	onlyFailures := s.successCount == 0 && s.failureCount > int64(s.plan.headline.Threads)
 	switch {
@@ -351,18 +360,42 @@ func (s *activeStep) pollStatus() (rates []float64, endReason string) {
 		return rates, EndedSettled
 	case elapsed-s.warmUpEnd >= s.plan.maxDuration:
 		return rates, EndedDurationLimit
+	case s.plan.isQuick() && s.canEndEarly(elapsed, recordedUntil, len(rates)):
+		s.isShortened = true
+		return rates, EndedDurationLimit
 	}
 	return rates, ""
 }
 
-// endWarmUpIfDue ends the warm-up once its time is over and every worker has completed a request. It ends the
-// warm-up earlier if a quarter of the step's requests or bytes is used up. The caller must hold s.mu.
+// canEndEarly reports whether a step of a quick run has measured enough. The caller must hold s.mu.
+func (s *activeStep) canEndEarly(elapsed, recordedUntil time.Duration, windows int) bool {
+	if s.plan.headline.Op == OpPut {
+		return elapsed-s.warmUpEnd >= quickWriteDuration
+	}
+
+	// Summarizing the latencies keeps the workers waiting, so it is done only once for each new rate sample.
+	if windows == s.examinedWindows {
+		return false
+	}
+	s.examinedWindows = windows
+
+	soFar := s.plan.headline
+	s.recorders[0].fillMeasurements(&soFar, s.warmUpEnd, recordedUntil)
+	return s.plan.isDecided(soFar)
+}
+
+// endWarmUpIfDue ends the warm-up once its time is over and every worker has completed a request; a quick step
+// waits only for the time. It ends the warm-up earlier if a quarter of the step's requests or bytes is used up.
+// The caller must hold s.mu.
 func (s *activeStep) endWarmUpIfDue(elapsed time.Duration) {
 	if s.warmUpEnd > 0 {
 		return
 	}
 
 	isWarm := elapsed >= min(maxWarmUp, s.plan.maxDuration/5) && !slices.Contains(s.hasFinishedOne, false)
+	if s.plan.isQuick() {
+		isWarm = elapsed >= min(quickWarmUp, s.plan.maxDuration/5)
+	}
 	usedQuarterOfRequests := s.requestsStarted.Load() > s.plan.maxRequests/4
 
 	budget := s.plan.writeBudget
@@ -415,6 +448,7 @@ func (s *activeStep) buildResults(endReason string) []StepResult {
 		recorder := &s.recorders[i]
 		result.Threads = s.plan.headline.Threads
 		result.Ended = endReason
+		result.Shortened = s.isShortened && endReason == EndedDurationLimit
 		result.Throttled = recorder.throttledCount
 		result.Errors = recorder.errorCount
 		result.Samples = recorder.errorSamples

@@ -27,16 +27,30 @@ const (
 // maxLeftoversShown limits the undeleted objects that the terminal report lists. The JSON report lists them all.
 const maxLeftoversShown = 16
 
-// WriteTTY writes a result for a terminal. It uses the table layout of github.com/zextras/s3-benchmark,
-// and adds a sparkline under each column that shows how the value changes with the thread count.
+// WriteTTY writes a result for a terminal: the verdict, and then a summary of the steps.
+//
+// If term.Verbose is set, tables of percentiles replace the summary. They have the layout of
+// github.com/zextras/s3-benchmark, with a sparkline under each column that shows how the value changes with the thread
+// count.
 func WriteTTY(w io.Writer, result Result, term terminal.Terminal) error {
 	page := newTerminalPage(term)
 
+	page.writeOverallVerdict(result.Verdict, verdictSuffix(result))
+	page.writeCriteria(result)
+	page.writeNotesAndLeftovers(result)
+
+	page.WriteNewline()
 	page.writeHeader(result)
-	for _, group := range groupSteps(result.Steps) {
-		page.writeStepGroup(group)
+
+	if term.Verbose {
+		for _, group := range groupSteps(result.Steps) {
+			page.writeStepGroup(group)
+		}
+		page.WriteNewline()
+		page.writeOverallVerdict(result.Verdict, verdictSuffix(result))
+	} else {
+		page.writeSummary(result)
 	}
-	page.writeFooter(result)
 
 	_, err := w.Write(page.Bytes())
 	return err
@@ -74,7 +88,7 @@ func (p *terminalPage) writeHeader(result Result) {
 	p.writeTitle(result)
 	p.writeWrapped(0, strings.TrimSpace(fmt.Sprintf("%s  %s at %s", result.Node, result.Bucket, result.Endpoint)))
 	p.writeWrapped(0, fmt.Sprintf(
-		"%.0f s, %s written, payload %s; MB = 10^6 bytes, times in ms",
+		"took %.0f s and wrote %s, %s; MB = 10^6 bytes, times in ms",
 		float64(result.Took)/1e9, FormatSize(result.Written), result.Payload,
 	))
 }
@@ -196,20 +210,19 @@ func (p *terminalPage) formatSparkline(values []float64, width int) string {
 	return strings.Repeat(" ", width-len(values)) + terminal.Sparkline(values, p.asciiOnly)
 }
 
-func (p *terminalPage) writeFooter(result Result) {
-	p.WriteNewline()
-	p.writeCriteria(result)
-	p.writeNotesAndLeftovers(result)
-
+// verdictSuffix returns the text that follows the overall verdict, such as ", 1 warning".
+func verdictSuffix(result Result) string {
 	suffix := ""
-	if result.Interrupted {
-		suffix = " (INTERRUPTED)"
+	if len(result.Warnings) > 0 {
+		suffix += ", " + english.Count(len(result.Warnings), "warning")
 	}
-	p.WriteNewline()
-	p.writeOverallVerdict(result.Verdict, suffix)
+	if result.Interrupted {
+		suffix += " (INTERRUPTED)"
+	}
+	return suffix
 }
 
-// writeCriteria writes one line for each criterion, with the measured and the required value.
+// writeCriteria writes one line for each criterion and for each warning.
 func (p *terminalPage) writeCriteria(result Result) {
 	for _, criterion := range result.Verdicts {
 		mark := terminal.Span{Text: "✓", Style: terminal.StyleGreen}
@@ -220,8 +233,13 @@ func (p *terminalPage) writeCriteria(result Result) {
 			mark = terminal.Span{Text: "?"}
 		}
 
-		text := fmt.Sprintf(" %-10s  %s; want %s", criterion.Name, criterion.Message, criterion.Want)
+		text := fmt.Sprintf(" %-10s  %s", criterion.Name, criterion.Message)
 		p.WriteParagraph(2, 16, mark, terminal.Span{Text: text})
+	}
+
+	for _, warning := range result.Warnings {
+		mark := terminal.Span{Text: "!", Style: terminal.StyleYellow}
+		p.WriteParagraph(2, 16, mark, terminal.Span{Text: fmt.Sprintf(" %-10s  %s", "warning", warning)})
 	}
 }
 
@@ -249,7 +267,7 @@ func (p *terminalPage) writeNotesAndLeftovers(result Result) {
 	p.WriteLine(2, terminal.Span{Text: "to remove them: " + cmp.Or(result.Remove, "carbonio-check s3bench clean")})
 }
 
-// writeOverallVerdict writes the last line of the report: the verdict in capitals, followed by suffix.
+// writeOverallVerdict writes the verdict in capitals, followed by suffix.
 func (p *terminalPage) writeOverallVerdict(verdict, suffix string) {
 	style := terminal.StyleGreen
 	if verdict == VerdictBelowPolicy || verdict == VerdictUndetermined {

@@ -105,7 +105,14 @@ func (r *benchmarkRun) measureStep(plan stepPlan) {
 
 	plan.maxDuration = r.config.Duration
 	plan.maxRequests = r.config.Objects
+	if r.config.isQuick() {
+		plan.isDecided = r.isStepDecided
+	}
 	r.result.Steps = append(r.result.Steps, r.executeStep(plan)...)
+
+	if r.config.isQuick() && r.currentStep < r.totalSteps && !r.isStopped() && r.hasFailedLongEnough() {
+		r.result.Stopped = "the storage had already missed a limit"
+	}
 }
 
 // runWriteThenReadSteps writes objects of one size with each thread count, and then reads them with each thread count.
@@ -118,7 +125,7 @@ func (r *benchmarkRun) runWriteThenReadSteps(size int64) {
 
 	if len(written.objects) == 0 {
 		r.currentStep += len(r.config.Threads)
-		r.addNote("no object of %s could be written, so none was read", FormatSize(size))
+		r.addNote("no %s object could be written, so none was read", FormatSize(size))
 		return
 	}
 
@@ -188,7 +195,7 @@ func (r *benchmarkRun) readObject(ctx context.Context, worker *workerState, obje
 	outcome.ttlb = time.Since(start)
 
 	if outcome.bytes != object.size {
-		outcome.err = fmt.Errorf("get: received %d bytes of an object of %d", outcome.bytes, object.size)
+		outcome.err = fmt.Errorf("get: received %d of %d bytes", outcome.bytes, object.size)
 	}
 	return outcome
 }
@@ -250,7 +257,7 @@ func (r *benchmarkRun) runListSteps(size int64) {
 		start := time.Now()
 		listed, err := r.store.List(ctx, r.namespace.Prefix(), keysPerListing)
 		if err == nil && len(listed) < objectCount {
-			err = fmt.Errorf("list: %d keys of %d", len(listed), objectCount)
+			err = fmt.Errorf("list: received %d of %d keys", len(listed), objectCount)
 		}
 		return requestMeasurement{ttlb: time.Since(start), err: err}
 	}
@@ -274,7 +281,7 @@ func (r *benchmarkRun) writeObjectsForListing(size int64) int {
 	for _, step := range r.executeStep(plan) {
 		if step.Errors+step.Throttled > 0 {
 			r.addNote(
-				"filling the bucket for listings: %d errors, %d throttled %v",
+				"of the requests that wrote the objects to list, %d failed and %d were throttled %v",
 				step.Errors, step.Throttled, step.Samples,
 			)
 		}

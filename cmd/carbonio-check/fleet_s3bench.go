@@ -14,18 +14,18 @@ func newFleetS3benchCommand(suite checks.Suite) *cobra.Command {
 	var opts bench.FleetOptions
 	cmd := &cobra.Command{
 		Use:   "s3bench -i INVENTORY [-- OPTIONS OF ansible-playbook]",
-		Short: "Measure the object storage from all mailstores: one by one, then all at once",
-		Long: `Measure a bucket from every mailstore of the inventory: from one after the other,
-then from all of them, which begin each step at the same instant. So it shows what
-each gets when the others are busy too, and what the storage gives in all.
+		Short: "Measure the speed of the S3 object storage from all mailstores",
+		Long: `Measure a bucket from every mailstore in the inventory, first from one at a time
+and then from all together. This shows the speed of each mailstore while the
+others are busy, and the total speed of the storage.
 
-What carbonio-check s3bench says of the bucket, the keys and the limits holds here
-too. Every mailstore writes no more than --bytes, twice.`,
+Each mailstore runs the benchmark twice, and writes at most --bytes each time.
+See "carbonio-check s3bench --help" for the bucket, the keys and the limits.`,
 		Example: `  carbonio-check fleet s3bench -i inventory -c config.yaml
   carbonio-check fleet s3bench -i inventory -c config.yaml --sizes 4MiB --threads 4 -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
-				return fmt.Errorf("%s: fleet s3bench takes no arguments but options of ansible-playbook, after --", args[0])
+				return fmt.Errorf("unexpected argument %s; options for ansible-playbook must follow --", args[0])
 			}
 
 			opts.AnsibleArgs = args

@@ -23,16 +23,18 @@ func newS3benchCleanCommand(suite checks.Suite) *cobra.Command {
 	var opts bench.CleanOptions
 	cmd := &cobra.Command{
 		Use:   "clean",
-		Short: "List and remove what a killed benchmark left in the bucket",
-		Long: `List what earlier runs left below carbonio-check/<run>/ in the bucket, and remove
-it with --yes, or after asking on a terminal. An object is removed only if the
-manifest of its run gives exactly its key, and its own metadata names the run.
-Whatever else is below carbonio-check/ is reported, and kept.
+		Short: "List and remove test objects that a killed benchmark left in the bucket",
+		Long: `List the test objects that earlier runs left below carbonio-check/ in the bucket.
+They are removed if you confirm, or if you use --yes.
 
-carbonio-check 0.1.0 wrote no manifest. What looks like one of its runs is removed
-only if you name it with --run.
+An object is removed only if both its metadata and the run's manifest show that
+it belongs to a run. Other objects are listed and kept. A run that has no
+manifest is removed only if you select it with --run.
 
-Exit status: 0 nothing is left, 1 something is left, 2 could not list or remove.`,
+Exit status:
+  0  no test objects remain
+  1  test objects remain
+  2  the objects could not be listed or removed`,
 		Example: `  carbonio-check s3bench clean -c config.yaml
   carbonio-check s3bench clean -c config.yaml --yes`,
 		Args: cobra.NoArgs,
@@ -44,10 +46,10 @@ Exit status: 0 nothing is left, 1 something is left, 2 could not list or remove.
 
 	flags := cmd.Flags()
 	addBucketFlags(cmd, &opts.Bucket)
-	flags.StringVar(&opts.RunID, "run", "", "`ID` of the only run to look for")
-	flags.BoolVar(&opts.AssumeYes, "yes", false, "remove without asking")
+	flags.StringVar(&opts.RunID, "run", "", "clean up only the run with this `ID`")
+	flags.BoolVar(&opts.AssumeYes, "yes", false, "remove the objects without asking for confirmation")
 	flags.DurationVar(&opts.Deadline, "deadline", 10*time.Minute,
-		"how long it may take: half of it to list, half of it to remove")
+		"time limit; half is for listing and half for removing")
 	return cmd
 }
 

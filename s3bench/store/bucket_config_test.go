@@ -39,7 +39,7 @@ func TestProperties(t *testing.T) {
 			status:     200,
 			body:       "<rss><Status>Enabled</Status></rss>",
 			versioning: "",
-			err:        "versioning: the response is not S3's, but something else (HTTP 200)",
+			err:        "versioning: expected an S3 response, but received an unknown format (HTTP 200)",
 		},
 		"refused by a proxy": {
 			status:     405,

@@ -89,7 +89,7 @@ func (n *Namespace) runCleanupPhase(ctx context.Context, phase cleanupPhase) err
 
 		giveUp := attempt > 0 && !shouldRetryCleanup(err, attempt)
 		if giveUp || !xtime.Sleep(ctx, min(time.Duration(attempt)*retryDelayStep, maxRetryDelay)) {
-			return cmp.Or(err, errors.New("the server reported them as deleted, but still lists them"))
+			return cmp.Or(err, errors.New("the server reported the objects as deleted, but still lists them"))
 		}
 	}
 	return nil
@@ -302,7 +302,7 @@ func (n *Namespace) describeRemainingObjects() []string {
 			descriptions = append(descriptions, fmt.Sprintf("%s (open upload %s)", key, n.store.Scrub(uploadID)))
 		}
 		if state.mayHaveUnknownUpload {
-			descriptions = append(descriptions, key+" (perhaps an open upload)")
+			descriptions = append(descriptions, key+" (possibly an open upload)")
 		}
 	}
 

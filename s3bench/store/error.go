@@ -209,7 +209,7 @@ func (s *Store) describeTransportError(trace *s3CallRecord, err error) (message 
 	timedOut := errors.Is(err, context.DeadlineExceeded)
 	switch {
 	case timedOut && trace.successfulResponses > 1:
-		message = "the server listed more and more, until the time was up"
+		message = "the listing did not end within the time limit"
 	case timedOut:
 		message = "the server did not respond in time"
 	default:

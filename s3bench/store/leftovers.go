@@ -223,7 +223,7 @@ func keepMarkersOverForeignVersions(leftovers []Leftover) {
 
 	for i, leftover := range leftovers {
 		if leftover.Marker && hasForeignVersion[leftover.Key] {
-			leftovers[i].Foreign = "another object is under this key"
+			leftovers[i].Foreign = "a different object has this key"
 		}
 	}
 }
@@ -271,11 +271,11 @@ func reasonToKeepByKey(manifests map[string]runManifest, leftover Leftover) stri
 	manifest, hasManifest := manifests[leftover.Run]
 	switch {
 	case leftover.Run == "":
-		return "its key is not of the form that carbonio-check writes"
+		return "its key does not have the format that carbonio-check uses"
 	case !hasManifest:
 		return "its run has no manifest"
 	case leftover.Key != manifestKey(manifest.Run) && !manifest.ownsObjectKey(leftover.Key):
-		return "the manifest of the run does not give this key"
+		return "its key does not match the run's manifest"
 	}
 	return ""
 }
@@ -305,7 +305,7 @@ func (s *Store) verifyLeftoverMetadata(ctx context.Context, leftover *Leftover) 
 	}
 
 	if !matchesKey {
-		leftover.Foreign = "its metadata does not name the run"
+		leftover.Foreign = "its metadata does not contain the run ID"
 	}
 	return nil
 }

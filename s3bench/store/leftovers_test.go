@@ -45,8 +45,8 @@ func TestLeftovers(t *testing.T) {
 				"carbonio-check/0011223344556677/65536/1":                                        "form",
 				"carbonio-check/ffeeddccbbaa9988/a/1":                                            "form",
 				namespace.Key("a/1") + "0":                                                       "form",
-				"carbonio-check/ffeeddccbbaa9988/a/1-0011223344556677":                           "does not give this key",
-				strings.Replace(namespace.Key("a/1"), "a/1", "a/2", 1):                           "does not give this key",
+				"carbonio-check/ffeeddccbbaa9988/a/1-0011223344556677":                           "does not match the run's manifest",
+				strings.Replace(namespace.Key("a/1"), "a/1", "a/2", 1):                           "does not match the run's manifest",
 				strings.Replace(namespace.Key("a/1"), "ffeeddccbbaa9988", "1111111111111111", 1): "no manifest",
 				"carbonio-check/1111111111111111/manifest":                                       "no manifest",
 				namespace.Key("replaced"):                                                        "metadata",
@@ -234,7 +234,7 @@ func TestReplacedAfterListing(t *testing.T) {
 
 	server.Put(namespace.Key("a"), []byte("foreign"))
 	left, err := store.RemoveLeftovers(t.Context(), bucket, found)
-	require.ErrorContains(t, err, "metadata does not name the run")
+	require.ErrorContains(t, err, "metadata does not contain the run ID")
 	require.Len(t, left, 1)
 	assert.Equal(t, namespace.Key("a"), left[0].Key)
 	assert.Contains(t, server.Keys(), namespace.Key("a"))

@@ -18,8 +18,8 @@ var legacyKeyPattern = regexp.MustCompile(
 
 // These are the values of Leftover.Foreign for objects that appear to come from carbonio-check 0.1.0.
 const (
-	keepReasonNeedsRunID = "it looks like an object of carbonio-check 0.1.0, and is removed only if its run is named"
-	keepReasonUnprovable = "it may be an object of carbonio-check 0.1.0, but its key does not say enough to remove it"
+	keepReasonNeedsRunID = "it looks like an object from carbonio-check 0.1.0, and is removed only with --run"
+	keepReasonUnprovable = "it may be from carbonio-check 0.1.0, but its key does not prove that"
 )
 
 // findLegacyRuns returns the IDs of the runs of carbonio-check 0.1.0, each with the reason for keeping its objects.

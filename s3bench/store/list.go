@@ -20,7 +20,7 @@ const (
 
 // ErrListingTruncated means that the bucket may hold more objects than were listed.
 var ErrListingTruncated = fmt.Errorf(
-	"there are more than the %d objects that are looked at in one go",
+	"only the first %d objects were listed",
 	maxListedObjects,
 )
 

@@ -43,7 +43,7 @@ func NewRunID() string {
 
 func validateRunID(runID string) error {
 	if !runIDPattern.MatchString(runID) {
-		return fmt.Errorf("run ID %q: want 16 hexadecimal digits", runID)
+		return fmt.Errorf("run ID %q must have 16 hexadecimal digits", runID)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (n *Namespace) prepareWrite(
 		return "", err
 	}
 	if !objectNamePattern.MatchString(name) {
-		return "", fmt.Errorf("object name %q: want lower-case letters, digits and single separators", name)
+		return "", fmt.Errorf("object name %q must consist of lowercase letters, digits and single separators", name)
 	}
 
 	// The key is recorded before the run's manifest is written, so that Delete accepts the key even if that write
@@ -303,7 +303,7 @@ func (n *Namespace) Delete(ctx context.Context, name string) error {
 	n.mu.Unlock()
 
 	if !isTracked {
-		return fmt.Errorf("%s: not written by this run", key)
+		return fmt.Errorf("%s was not written by this run", key)
 	}
 	return n.deleteVersion(ctx, key, "")
 }

@@ -143,9 +143,9 @@ func TestEndlessListings(t *testing.T) {
 
 		options := fakes3.Options{Intercept: intercept}
 		runWithFakeClock(t, options, func(t *testing.T, server *fakes3.Server, bucket *store.Store) {
-			want := "gives the same marker again"
+			want := "the same continuation marker"
 			if advancing {
-				want = "listed more and more, until the time was up"
+				want = "did not end within the time limit"
 			}
 
 			for _, list := range []func(context.Context) error{

@@ -31,7 +31,7 @@ func (t *s3CallRecord) inspectResponse(req *http.Request, resp *http.Response, b
 		t.serverError.Server = t.serverTime
 	case expectsXML && !isS3XML(body):
 		t.serverError = &Error{
-			Message: "the response is not S3's, but " + describeNonS3Body(body),
+			Message: "expected an S3 response, but received " + describeNonS3Body(body),
 			Status:  resp.StatusCode,
 			Alien:   true,
 			Server:  t.serverTime,
@@ -95,13 +95,13 @@ func describeNonS3Body(body []byte) string {
 	head := strings.ToLower(string(bytes.TrimSpace(body[:min(len(body), maxDisplayedTextBytes)])))
 	switch {
 	case head == "":
-		return "empty"
+		return "an empty body"
 	case strings.HasPrefix(head, "<!doctype html"), strings.HasPrefix(head, "<html"):
 		return "an HTML page"
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["):
 		return "JSON"
 	}
-	return "something else"
+	return "an unknown format"
 }
 
 // parseErrorResponse returns the error in a response with a status of 300 or above. It uses the S3 code and message

@@ -112,9 +112,9 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 	case err != nil || parsed.Scheme != "https" && parsed.Scheme != "http" || parsed.Hostname() == "":
 		return nil, errors.New("the endpoint is not a URL such as https://s3.example.com:9000")
 	case parsed.User != nil:
-		return nil, errors.New("the endpoint contains credentials: give them by reference")
+		return nil, errors.New("the endpoint must not contain credentials; use access_key and secret_key")
 	case strings.Trim(parsed.Path, "/") != "" || parsed.RawQuery != "" || parsed.Fragment != "":
-		return nil, errors.New("the endpoint has a path: give the bucket separately")
+		return nil, errors.New("the endpoint must not contain a path; set the bucket separately")
 	}
 	return &url.URL{Scheme: parsed.Scheme, Host: parsed.Host}, nil
 }

@@ -53,7 +53,7 @@ func (t *s3CallRecord) beginRequest(req *http.Request) error {
 
 	if t.lastRequest == previousRequest && t.serverError == nil && t.lastBody != nil {
 		return errors.New(
-			"the listing does not end: the server says that there is more, and gives the same marker again",
+			"the listing never ends, because the server keeps returning the same continuation marker",
 		)
 	}
 

@@ -49,7 +49,7 @@ func newResponseInspectingTransport(config Config) (*responseInspectingTransport
 		roots = x509.NewCertPool()
 	}
 	if len(config.CAPEM) > 0 && !roots.AppendCertsFromPEM(config.CAPEM) {
-		return nil, errors.New("the CA file holds no PEM certificate")
+		return nil, errors.New("the CA file contains no PEM certificate")
 	}
 
 	dial := config.Dial
@@ -151,7 +151,7 @@ func readLimitedBody(resp *http.Response) ([]byte, error) {
 	case len(body) > limit:
 		return nil, errors.New("the response is larger than 8 MiB")
 	case bytes.Count(body, []byte("<")) > maxResponseXMLTags:
-		return nil, fmt.Errorf("the response holds more than %d tags", maxResponseXMLTags)
+		return nil, fmt.Errorf("the response contains more than %d XML tags", maxResponseXMLTags)
 	}
 	return body, nil
 }

@@ -57,11 +57,11 @@ func findConfiguredBucket(configured []platform.Bucket, opts BucketOptions) (pla
 	switch {
 	case len(configured) == 0:
 		return platform.Bucket{}, errors.New(
-			"no bucket: give a configuration with an s3: list (-c FILE), or --endpoint and --bucket")
+			"no bucket is selected; use -c with a configuration that has an s3 list, or use --endpoint and --bucket")
 	case len(matches) == 0:
-		return platform.Bucket{}, fmt.Errorf("--bucket %s: %s has only %s", wanted, opts.ConfigPath, names)
+		return platform.Bucket{}, fmt.Errorf("bucket %s is not configured; %s lists only %s", wanted, opts.ConfigPath, names)
 	case len(matches) > 1:
-		return platform.Bucket{}, fmt.Errorf("%s has %d matching buckets: choose one with --bucket or --endpoint: %s",
+		return platform.Bucket{}, fmt.Errorf("%s has %d matching buckets; choose one with --bucket or --endpoint: %s",
 			opts.ConfigPath, len(matches), names)
 	}
 	return matches[0], nil

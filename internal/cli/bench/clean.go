@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/english"
 	"carbonio-check/s3bench"
 	"carbonio-check/s3bench/store"
 )
@@ -74,7 +75,7 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 		return app.ExitFailed
 	}
 	if summary.removableCount == 0 {
-		fmt.Fprintln(env.Stdout, "nothing is left from earlier runs")
+		fmt.Fprintln(env.Stdout, "no test objects remain from earlier runs")
 	}
 	return nil
 }
@@ -136,7 +137,7 @@ func removeLeftovers(
 	if omitted := len(remaining) - maxListedObjects; omitted > 0 {
 		fmt.Fprintf(env.Stdout, "left: and %d more\n", omitted)
 	}
-	return fmt.Errorf("%d could not be removed: %w", len(remaining), err)
+	return fmt.Errorf("%s could not be removed: %w", english.Count(len(remaining), "object"), err)
 }
 
 // confirmRemoval asks the user whether to remove the objects. It returns false if standard input is not a terminal.
@@ -146,7 +147,7 @@ func confirmRemoval(env app.Env, count int) bool {
 		return false
 	}
 
-	fmt.Fprintf(env.Stderr, "remove %d objects? A benchmark that is running would fail. [y/N] ", count)
+	fmt.Fprintf(env.Stderr, "Remove %s? This would make a running benchmark fail. [y/N] ", english.Count(count, "object"))
 	reply, _ := bufio.NewReader(stdin).ReadString('\n')
 	reply = strings.ToLower(strings.TrimSpace(ansi.Strip(reply)))
 	return reply == "y" || reply == "yes"
@@ -176,7 +177,7 @@ func printLeftoverRuns(w io.Writer, objects []store.Leftover, cleanCommand strin
 	for _, runID := range runIDs {
 		printRunSummary(w, runID, objectsByRun[runID])
 		if objectsByRun[runID][0].NeedsRunID() {
-			fmt.Fprintln(w, "  it looks like a run of carbonio-check 0.1.0; to remove it:", cleanCommand, "--run="+runID)
+			fmt.Fprintln(w, "  this looks like a run of carbonio-check 0.1.0; to remove it:", cleanCommand, "--run="+runID)
 		}
 	}
 }
@@ -195,7 +196,7 @@ func printRunSummary(w io.Writer, runID string, objects []store.Leftover) {
 		}
 	}
 
-	fmt.Fprintf(w, "%s%s/  %d objects, %d open uploads, %s, last written %s\n",
-		store.RootPrefix, runID, len(objects)-openUploads, openUploads,
+	fmt.Fprintf(w, "%s%s/  %s, %s, %s, last written %s\n",
+		store.RootPrefix, runID, english.Count(len(objects)-openUploads, "object"), english.Count(openUploads, "open upload"),
 		s3bench.FormatSize(totalBytes), lastWritten.UTC().Format("2006-01-02 15:04:05 UTC"))
 }

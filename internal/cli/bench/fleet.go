@@ -72,11 +72,12 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 
 	play := newBenchmarkPlay(opts, request, workload)
 	if play.Nodes == 0 {
-		return fmt.Errorf("%s has no mailstore: the group %s is empty", request.Inventory.File, platform.ComponentMailstore)
+		return fmt.Errorf("%s has no mailstore, because the group %s is empty", request.Inventory.File, platform.ComponentMailstore)
 	}
 
-	fmt.Fprintf(env.Stderr, "writing at most %s from each of %d mailstores, twice, below %s in %s, and deleting it again\n",
-		s3bench.FormatSize(workload.Bytes), play.Nodes, store.RootPrefix, bucket)
+	fmt.Fprintf(env.Stderr, "writing at most %s per run below %s in %s, in two runs on each mailstore; "+
+		"the test objects are deleted afterward\n",
+		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
 	outcome, err := fleetrun.RunPlay(ctx, env, play, workDir)
 	if err != nil {
 		return err
@@ -192,10 +193,10 @@ func readNodeResult(host, path, cleanCommand string) (*s3bench.Result, error) {
 
 	result, err := s3bench.ParseResult([]byte(text.DecodeToUTF8(content)))
 	if err != nil {
-		return nil, fmt.Errorf("its output is not a benchmark result: %w", err)
+		return nil, fmt.Errorf("the node's output is not a benchmark result: %w", err)
 	}
 	if !strings.EqualFold(result.Node, host) {
-		return nil, errors.New("its output is from another node")
+		return nil, errors.New("the node's output is from another node")
 	}
 
 	result.Remove = ""

@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/english"
 	"carbonio-check/report/terminal"
 	"carbonio-check/s3bench"
 )
@@ -27,8 +28,9 @@ func startProgress(env app.Env) (show func(s3bench.ProgressUpdate), stop func())
 
 	line := &progressLine{screen: screen, width: terminal.DetectWidth(screen)}
 	show = func(update s3bench.ProgressUpdate) {
-		line.draw(fmt.Sprintf("  step %d of %d  %s, %d threads  %.1f %s  %s written",
-			update.Step, update.Steps, update.What, update.Threads, update.Rate, update.Unit, s3bench.FormatSize(update.Written)))
+		line.draw(fmt.Sprintf("  step %d of %d  %s, %s  %.1f %s  %s written",
+			update.Step, update.Steps, update.What, english.Count(update.Threads, "thread"),
+			update.Rate, update.Unit, s3bench.FormatSize(update.Written)))
 	}
 	return show, line.erase
 }

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/english"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench"
@@ -38,7 +39,11 @@ type Options struct {
 	// Deadline limits the whole run, including the cleanup. Zero leaves the limit to package s3bench.
 	Deadline time.Duration
 	// Outputs holds the values of --output, each of the form FORMAT or FORMAT=FILE.
-	Outputs   []string
+	Outputs []string
+	// Quick ends each step as soon as the verdict allows. It is set unless --duration or --bytes was given.
+	Quick bool
+	// Verbose adds the percentiles to the terminal report.
+	Verbose   bool
 	FleetNode FleetNodeOptions
 }
 
@@ -50,6 +55,9 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 		return err
 	}
 	defer destinations.Close()
+	if opts.Verbose {
+		destinations.SetVerbose()
+	}
 
 	workload, err := parseWorkload(opts.Workload)
 	if opts.Deadline < 0 {
@@ -80,14 +88,19 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	}
 	defer client.Close()
 
-	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s, and deleting it again\n",
+	limits := s3.BenchmarkLimits(loaded.Scope())
+	if opts.Quick {
+		workload.DecideBy = &limits
+	}
+
+	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s; the test objects are deleted afterward\n",
 		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
 	result, err := measureWithProgress(ctx, env, opts, client, workload)
 	if err != nil {
 		return err
 	}
 
-	result.ApplyLimits(s3.BenchmarkLimits(loaded.Scope()))
+	result.ApplyLimits(limits)
 	if err := destinations.Write(result); err != nil {
 		return err
 	}
@@ -114,7 +127,7 @@ func measureWithProgress(
 	showProgress, stopProgress := startProgress(env)
 	stopWatchingInterrupt := context.AfterFunc(ctx, func() {
 		stopProgress()
-		fmt.Fprintln(env.Stderr, "interrupted: deleting what was written")
+		fmt.Fprintln(env.Stderr, "interrupted; deleting the test objects")
 	})
 
 	runCtx, cancel := app.WithDeadline(ctx, opts.Deadline)
@@ -126,7 +139,7 @@ func measureWithProgress(
 	if len(result.Left) > 0 {
 		result.Remove = opts.Bucket.CleanCommand
 		if err != nil {
-			err = fmt.Errorf("%w; to remove it: %s", err, result.Remove)
+			err = fmt.Errorf("%w; to clean up, run: %s", err, result.Remove)
 		}
 	}
 	if err != nil && ctx.Err() != nil {
@@ -157,7 +170,8 @@ func exitErrorForResult(result s3bench.Result) error {
 	case result.Interrupted:
 		return app.ExitInterrupted
 	case len(result.Left) > 0:
-		return fmt.Errorf("%d objects could not be deleted; to remove them: %s", len(result.Left), result.Remove)
+		return fmt.Errorf("%s could not be deleted; to clean up, run: %s",
+			english.Count(len(result.Left), "object"), result.Remove)
 	}
 	return exitErrorForVerdict(result.Verdict)
 }

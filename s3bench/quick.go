@@ -1,0 +1,68 @@
+// This file shortens a quick run, which measures only for as long as the verdict needs. See Config.DecideBy.
+
+package s3bench
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// quickWarmUp is the warm-up of each step. It does not wait for slow requests to finish.
+	quickWarmUp = 500 * time.Millisecond
+
+	// quickWriteDuration is the measuring time of a write step. Writes do not affect the verdict.
+	quickWriteDuration = time.Second
+
+	// maxQuickRateSpread is the largest uncertainty of the rate at which a read step may end early.
+	// Later steps are compared with this rate, and a wider range would leave the stability undetermined.
+	maxQuickRateSpread = 0.2
+
+	// maxFailingRunTime is the time after which a run that has already missed a limit is stopped.
+	maxFailingRunTime = 50 * time.Second
+)
+
+// isQuick reports whether steps end as soon as the verdict allows. A run that is synchronized with other nodes is never
+// quick, because they rely on its load.
+func (c Config) isQuick() bool {
+	return c.DecideBy != nil && c.Workload == WorkloadLadder && c.Begin.IsZero()
+}
+
+// isStepDecided reports whether measuring the running read step for longer could not change the verdict.
+func (r *benchmarkRun) isStepDecided(soFar StepResult) bool {
+	if r.hasFailedLongEnough() {
+		return true
+	}
+
+	limits := *r.config.DecideBy
+	read := estimateUnsettledRead(soFar)
+	if read.relativeSpread() > maxQuickRateSpread || !read.ttfbRange.isClearOf(toMilliseconds(limits.TTFB)) {
+		return false
+	}
+	if read.Size == r.config.largestObjectSize() && !read.rateRange.isClearOf(limits.Throughput) {
+		return false
+	}
+
+	for _, earlier := range r.result.estimateReads(read.Size) {
+		if earlier.Threads >= read.Threads {
+			break
+		}
+		for _, degradation := range compareReads(earlier, read, limits) {
+			if !degradation.factorRange.isClearOf(limits.Stability) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// hasFailedLongEnough reports whether the run has taken maxFailingRunTime, and a finished step has missed a limit.
+// The remaining steps cannot change that verdict, and on a slow storage they would take minutes.
+func (r *benchmarkRun) hasFailedLongEnough() bool {
+	if time.Since(r.result.Started) < maxFailingRunTime {
+		return false
+	}
+	return slices.ContainsFunc(Judge(r.result, *r.config.DecideBy), func(criterion Verdict) bool {
+		return criterion.Verdict == VerdictBelowPolicy
+	})
+}

@@ -1,0 +1,62 @@
+package s3bench_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/fixtures/fakes3"
+	"carbonio-check/s3bench"
+	"carbonio-check/s3bench/store"
+)
+
+// A quick run has as many steps as the default one, and must reach a clear verdict within a minute.
+// The objects are small and the delays are long, so that the test needs few requests.
+func TestQuickRun(t *testing.T) {
+	t.Parallel()
+	limits := s3bench.Limits{Throughput: 0.001, TTFB: time.Second, Stability: 2, WriteTime: time.Second}
+
+	tests := map[string]struct {
+		read, write time.Duration
+		verdict     string
+		warnings    int
+		isStopped   bool
+	}{
+		"good":            {read: 150 * time.Millisecond, write: 300 * time.Millisecond, verdict: s3bench.VerdictOK},
+		"slow writes":     {read: 150 * time.Millisecond, write: 2 * time.Second, verdict: s3bench.VerdictOK, warnings: 1},
+		"very slow reads": {read: 3 * time.Second, write: 300 * time.Millisecond, verdict: s3bench.VerdictBelowPolicy, isStopped: true},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			delay := func(_ http.ResponseWriter, r *http.Request) bool {
+				switch {
+				case r.Method == http.MethodPut:
+					time.Sleep(test.write)
+				case r.Method == http.MethodGet && strings.Contains(r.URL.Path, store.RootPrefix):
+					// Reads take a quarter longer in every other second, so their rate never settles.
+					time.Sleep(test.read + test.read/4*time.Duration(time.Now().Second()%2))
+				}
+				return false
+			}
+
+			runWithFakeClock(t, fakes3.Options{Intercept: delay}, func(t *testing.T, server *fakes3.Server, bucket *store.Store) {
+				config := s3bench.Config{Sizes: []int64{16 << 10, 20 << 10, 24 << 10}, DecideBy: &limits}
+				result, err := s3bench.Run(t.Context(), bucket, config, nil)
+				require.NoError(t, err)
+				result.ApplyLimits(limits)
+
+				assert.Equal(t, test.verdict, result.Verdict, result.Verdicts)
+				assert.Len(t, result.Warnings, test.warnings)
+				assert.Less(t, time.Duration(result.Took), time.Minute)
+				assert.Equal(t, test.isStopped, len(result.Steps) < 18, result.Stopped)
+				assert.Empty(t, requireForeignKeysIntact(t, server, result.ID))
+			})
+		})
+	}
+}
