@@ -90,7 +90,7 @@ func TestDialects(t *testing.T) {
 		"a code that is not known": {
 			options:      refuseRequests("", 403, "NotSignedUp", ""),
 			wantProblems: "fail s3.credentials",
-			wantText:     "forbids every request",
+			wantText:     "denies all their requests",
 		},
 		"Garage, a quota": {
 			options: refuseRequests("PUT", 403, "AccessDenied",
@@ -109,7 +109,7 @@ func TestDialects(t *testing.T) {
 		"SeaweedFS, a limit": {
 			options:      refuseRequests("PUT", 503, "ErrTooManyRequest", "Too many simultaneous request count"),
 			wantProblems: "warn s3.bucket",
-			wantText:     "throttling",
+			wantText:     "throttled",
 		},
 		"SeaweedFS, every request is limited": {
 			options:      refuseRequests("", 503, "ErrTooManyRequest", "Too many simultaneous request count"),
@@ -124,12 +124,12 @@ func TestDialects(t *testing.T) {
 		"Amazon, only late errors": {
 			options:      fakes3.Options{Intercept: lateError},
 			wantProblems: "fail s3.bucket",
-			wantText:     "the object storage fails",
+			wantText:     "returns server errors",
 		},
 		"Amazon, dots in the name": {
 			options:      fakes3.Options{Bucket: "mail.example"},
 			wantProblems: "fail s3.endpoint",
-			wantText:     "path_style: true",
+			wantText:     "Enable path_style",
 		},
 		"Amazon, tiers": {
 			options: fakes3.Options{
@@ -142,7 +142,7 @@ func TestDialects(t *testing.T) {
 		"nginx drops the port": {
 			options:      fakes3.Options{Intercept: dropsPort},
 			wantProblems: "fail s3.credentials",
-			wantText:     "the keys are right",
+			wantText:     "the keys are correct",
 		},
 		"nginx drops the port and the secret is wrong": {
 			options:      fakes3.Options{Intercept: dropsPort, SecretKey: "another"},

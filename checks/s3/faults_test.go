@@ -320,13 +320,14 @@ func TestFaults(t *testing.T) {
 					writeResponse(w, 403, "<html><head><title>Request blocked</title></head></html>")
 			},
 		}},
-		"throttled":           {options: fakes3.Options{TLS: true, Throttle: func(int) bool { return true }}},
-		"sometimes-throttled": {options: fakes3.Options{TLS: true, Throttle: func(n int) bool { return n%5 == 0 }}},
-		"full":                {options: fakes3.Options{TLS: true, Full: true}},
-		"corrupt":             {options: fakes3.Options{TLS: true, Corrupt: true}},
-		"ranges-ignored":      {options: fakes3.Options{TLS: true, IgnoreRange: true}},
-		"stale-list":          {options: fakes3.Options{TLS: true, StaleList: true}},
-		"stale-delete":        {options: fakes3.Options{TLS: true, StaleDelete: true}},
+		"throttled":                  {options: fakes3.Options{TLS: true, Throttle: func(int) bool { return true }}},
+		"sometimes-throttled":        {options: fakes3.Options{TLS: true, Throttle: func(n int) bool { return n%5 == 0 }}},
+		"full":                       {options: fakes3.Options{TLS: true, Full: true}},
+		"corrupt":                    {options: fakes3.Options{TLS: true, Corrupt: true}},
+		"ranges-ignored":             {options: fakes3.Options{TLS: true, IgnoreRange: true}},
+		"stale-list":                 {options: fakes3.Options{TLS: true, StaleList: true}},
+		"stale-delete":               {options: fakes3.Options{TLS: true, StaleDelete: true}},
+		"balancer-before-two-stores": {options: fakes3.Options{TLS: true, Intercept: readFromSecondStore(t)}},
 		"no-s3": {
 			options: fakes3.Options{
 				TLS: true,

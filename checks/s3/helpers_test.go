@@ -137,6 +137,21 @@ func failAnonymousRequests(w http.ResponseWriter, r *http.Request) bool {
 	return r.Header.Get("Authorization") == "" && writeResponse(w, 500, "Internal Server Error")
 }
 
+// readFromSecondStore imitates a load balancer in front of two separate stores. The second store gets the requests that
+// read an object or continue an upload.
+func readFromSecondStore(t *testing.T) func(http.ResponseWriter, *http.Request) bool {
+	second := startFakeS3(t, fakes3.Options{})
+
+	return func(w http.ResponseWriter, r *http.Request) bool {
+		isObjectRead := r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/carbonio-check/")
+		isPart := r.Method == http.MethodPut && r.URL.Query().Has("uploadId")
+		if isObjectRead || isPart {
+			second.ServeHTTP(w, r)
+		}
+		return isObjectRead || isPart
+	}
+}
+
 // lifecycleRuleXML returns the XML of an enabled lifecycle rule.
 func lifecycleRuleXML(id, actions string) string {
 	return "<Rule><ID>" + id + "</ID><Status>Enabled</Status>" + actions + "</Rule>"
@@ -215,12 +230,14 @@ var (
 	runIDPattern      = regexp.MustCompile(`carbonio-check/[0-9a-f]{16}/`)
 	keyTagPattern     = regexp.MustCompile(`-[0-9a-f]{16}\b`)
 	validUntilPattern = regexp.MustCompile(`valid until \d{4}-\d\d-\d\d`)
+	writeTimePattern  = regexp.MustCompile(`(a small object takes|s3_write_seconds\W+) ?[\d.]+(ms|s)?`)
 	uploadIDPattern   = regexp.MustCompile(`u0000000\d`)
 )
 
 // maskVariableText returns the text without the parts that differ in every run.
 func maskVariableText(text string) string {
 	text = runIDPattern.ReplaceAllString(text, "carbonio-check/RUN/")
+	text = writeTimePattern.ReplaceAllString(text, "$1 TIME")
 	text = keyTagPattern.ReplaceAllString(text, "-TAG")
 	text = uploadIDPattern.ReplaceAllString(text, "UPLOAD")
 	return validUntilPattern.ReplaceAllString(text, "valid until DAY")

@@ -18,7 +18,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, endpoint.judgeEndpoint(), endpoint.judgeClock())
 	}
 	for _, bucket := range buckets {
-		findings = append(findings, bucket.judge()...)
+		findings = append(findings, bucket.judge(scope)...)
 	}
 
 	for result := range carbonioProbe.Results(observations) {

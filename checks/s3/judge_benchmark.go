@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/platform"
+	"carbonio-check/internal/english"
 	"carbonio-check/s3bench"
 )
 
-type benchmarkResult = checks.ProbeResult[platform.Bucket, benchmarkData]
+type benchmarkResult = checks.ProbeResult[benchmarkParams, benchmarkData]
 
 // judgeBenchmark returns one finding for each criterion of the benchmark: throughput, time to first byte and stability.
 func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Finding {
@@ -31,12 +31,12 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 		case data.Locked:
 			findings = append(findings, check.Skip(result, target, "%s", data.RunErr))
 		case data.RunErr != "":
-			findings = append(findings, check.Unknown(result, target, "could not be measured: %s", data.RunErr).
+			findings = append(findings, check.Unknown(result, target, "the benchmark could not run: %s", data.RunErr).
 				CausedBy(clockSkewCheck.Ref(result.Target.Address), endpointCheck.Ref(result.Target.Address)))
 		case data.Result == nil:
 			findings = append(findings, check.UnknownFromProbe(result, target))
 		case i < 0:
-			findings = append(findings, check.Unknown(result, target, "not measured"))
+			findings = append(findings, check.Unknown(result, target, "the benchmark has no result for this check"))
 		default:
 			findings = append(findings, verdictToFinding(check, result, *data.Result, verdicts[i]))
 		}
@@ -62,7 +62,7 @@ func verdictToFinding(
 		finding = check.Fail(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).
 			Want("%s", verdict.Want)
 	case run.Stopped != "":
-		finding = check.Unknown(result, target, "%s: the measurement ended early: %s", message, run.Stopped)
+		finding = check.Unknown(result, target, "the benchmark ended early because %s; %s", run.Stopped, message)
 	default:
 		finding = check.Unknown(result, target, "%s", message)
 	}
@@ -80,7 +80,8 @@ func verdictToFinding(
 		throttled += step.Throttled
 	}
 	if throttled > 0 {
-		finding = finding.WithEvidence("throttled", "the object storage throttled %d requests", throttled)
+		finding = finding.WithEvidence("throttled", "the object storage throttled %s",
+			checks.Amount(english.Count(int(throttled), "request")))
 	}
 	return withLeftoverObjects(finding, run.Left)
 }

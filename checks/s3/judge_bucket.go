@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
@@ -15,7 +16,7 @@ import (
 // bucketProbeChecks lists the checks that are judged from the bucket probe, each after the checks that it depends on.
 var bucketProbeChecks = []*checks.Check{
 	regionCheck, credentialsCheck, bucketCheck, lifecycleCheck,
-	operationsCheck, permissionsCheck, integrityCheck, consistencyCheck,
+	operationsCheck, permissionsCheck, integrityCheck, consistencyCheck, writeTimeCheck,
 }
 
 // A bucketResult is the bucket probe's result for one bucket on one node.
@@ -25,7 +26,7 @@ type bucketResult struct {
 }
 
 // judge returns a finding for each check in bucketProbeChecks.
-func (b bucketResult) judge() []checks.Finding {
+func (b bucketResult) judge(scope checks.Scope) []checks.Finding {
 	switch {
 	case len(b.Steps) == 0:
 		return b.judgeWhenNoRequestSent()
@@ -40,6 +41,7 @@ func (b bucketResult) judge() []checks.Finding {
 		b.judgePermissions(),
 		b.judgeIntegrity(),
 		b.judgeConsistency(),
+		b.judgeWriteTime(time.Duration(maxWriteTimeSetting.Value(scope))),
 	)
 }
 
@@ -70,7 +72,7 @@ func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 		}
 	}
 
-	signedFor := "the region that it reports"
+	signedFor := "its own region"
 	if region := b.Target.Ask.Region; region != "" {
 		signedFor = "region " + region
 	}
@@ -147,26 +149,26 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 
 	switch {
 	case b.PortDropped:
-		remedy := checks.Fixf("Make the proxy in front of %s pass on the Host header with its port. "+
-			"For nginx, use proxy_set_header Host $http_host in place of $host.", b.Target.Address)
+		remedy := checks.Fixf("Make the proxy in front of %s forward the Host header with its port "+
+			"(in nginx, use $http_host instead of $host).", b.Target.Address)
 		return credentialsCheck.Fail(b, target,
-			"the keys are right, but a proxy in front of the object storage drops the port from the Host header, which is signed").
+			"the keys are correct, but a proxy breaks the signature by removing the port from the Host header").
 			Got("%s; accepted when signed without the port", first.Error).
-			Want("the Host header is handed on as it is").
+			Want("the Host header is forwarded unchanged").
 			WithRemedy(remedy)
 	case badCredentialsReasons[first.Code] != "", b.forbidsEverything():
 		return b.judgeRejectedCredentials(first)
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
-		remedy := checks.Fixf("Set region: %s in the configuration, and use that region in carbonio core doCreateBucket.", first.Region)
+		remedy := checks.Fixf("Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.", first.Region)
 		return regionCheck.Fail(b, target, "the bucket is in region %s, not in %s", first.Region,
 			cmp.Or(config.Region, "us-east-1")).
 			Got("%s", cmp.Or(config.Region, "no region configured")).
 			Want("%s", first.Region).
 			WithRemedy(remedy)
 	case first.Code == codeNoSuchBucket:
-		remedy := checks.Fixf("Correct the bucket's name in the configuration, or create the bucket if it is meant to be new. "+
-			"List the existing buckets first.").
+		remedy := checks.Fixf("List the existing buckets, then correct the bucket name in the configuration "+
+			"or create the bucket.").
 			Run("%s s3 ls", b.awsCommand()).Repeatable()
 		return bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
@@ -186,17 +188,17 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	config := b.Target.Ask
 	reason := badCredentialsReasons[first.Code]
 
-	remedy := checks.Fixf("Put valid keys where access_key and secret_key in the configuration point, then test them.")
+	remedy := checks.Fixf("Store valid keys in the files or variables that access_key and secret_key refer to, then test them.")
 	if reason == accountBlockedReason || reason == "" {
-		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another one, then test the keys.")
+		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another account, then test the keys.")
 	}
 	remedy = remedy.RunHere("%s s3 ls s3://%s", b.awsCommand(), config.Bucket)
 	if first.Code == codeSignatureMismatch {
-		remedy = remedy.Then(checks.Fixf("If the keys are right, a proxy changes the request. nginx needs proxy_set_header Host $http_host."))
+		remedy = remedy.Then(checks.Fixf("If the keys are correct, make sure that no proxy changes the Host header."))
 	}
 
-	return credentialsCheck.Fail(b, b.Target.Name, "the object storage rejects the keys: %s",
-		cmp.Or(reason, "it forbids every request")).
+	return credentialsCheck.Fail(b, b.Target.Name, "the keys were rejected because %s",
+		cmp.Or(reason, "the object storage denies all their requests")).
 		Got("%s", first.Error).
 		Want("the keys in %s and %s are accepted", config.AccessKey, config.SecretKey).
 		WithRemedy(remedy)
@@ -209,7 +211,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	if i := slices.IndexFunc(b.Steps, func(step stepOutcome) bool { return step.Full }); i >= 0 {
 		return bucketCheck.Fail(b, target, "the object storage is full: %s", b.Steps[i].Error).
 			Got("%s", b.Steps[i].Error).
-			WithRemedy(checks.Fixf("Free space on the object storage, or raise the quota of bucket %s.", b.Target.Ask.Bucket)).
+			WithRemedy(checks.Fixf("Free up space on the object storage, or raise the quota of bucket %s.", b.Target.Ask.Bucket)).
 			AsOutage()
 	}
 
@@ -224,16 +226,16 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	}
 
 	if problems, remedy := b.unexpectedSettings(); len(problems) > 0 {
-		return bucketCheck.Warn(b, target, "Carbonio does not expect this: %s", checks.JoinTexts(problems, "; ")).
+		return bucketCheck.Warn(b, target, "%s", checks.JoinTexts(problems, "; ")).
 			Got("%s", problems).
 			Want("no versioning, no object lock, no throttling").
 			WithRemedy(remedy)
 	}
 	if unknown := strings.Join(b.unknownBucketProperties(), ", "); unknown != "" {
-		return bucketCheck.Pass(b, target, "the bucket exists; these keys may not read its %s", unknown).
+		return bucketCheck.Pass(b, target, "the bucket exists, but the keys are not allowed to read these settings: %s", unknown).
 			WithEvidence("not seen", "%s", unknown)
 	}
-	return bucketCheck.Pass(b, target, "the bucket exists, and has no rules that Carbonio does not expect")
+	return bucketCheck.Pass(b, target, "the bucket exists, and has no versioning or object lock")
 }
 
 // judgeServerErrors returns a finding that reports an outage.
@@ -241,10 +243,10 @@ func (b bucketResult) judgeBucket() checks.Finding {
 func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
-	return bucketCheck.Fail(b, b.Target.Name, "the object storage fails: %s", failed[0].Error).
+	return bucketCheck.Fail(b, b.Target.Name, "the object storage returns server errors: %s", failed[0].Error).
 		Got("%s", strings.Join(messages, "\n")).
-		Want("every request is carried out").
-		WithRemedy(checks.Fixf("Look at the disks and servers of the object storage: too few of them may be running, or it is still starting; SeaweedFS also fails like this when a bucket is over its quota.")).
+		Want("every request succeeds").
+		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online; on SeaweedFS, also check the bucket quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).
 		AsOutage()
 }
@@ -259,20 +261,20 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 	versioned := b.Versioning == "Enabled" || b.Versioned && slices.Contains(b.UnreadProperties, propertyVersioning)
 
 	if b.Lock {
-		problems = append(problems, checks.Textf("object lock: deleted mail stays until its retention ends"))
+		problems = append(problems, checks.Textf("the bucket has object lock, so deleted mail is kept until its retention period ends"))
 		remedy = checks.Fixf("Use a new bucket without object lock, because the lock cannot be turned off. " +
 			"Keep the old bucket until its mail has been moved.")
 	} else if versioned {
-		remedy = checks.Fixf("Suspend versioning with aws s3api put-bucket-versioning, unless a backup or the replication of %s "+
-			"relies on it. Objects that are deleted afterwards cannot be restored.", name)
+		remedy = checks.Fixf("Suspend versioning for the bucket %s, unless a backup or replication "+
+			"relies on it. Objects that are deleted afterward cannot be restored.", name)
 	}
 	if versioned {
-		problems = append(problems, checks.Textf("versioning: deleted mail stays as old versions, and keeps taking space"))
+		problems = append(problems, checks.Textf("the bucket is versioned, so deleted mail still takes up space"))
 	}
 
 	if throttled := xslices.Filter(b.Steps, func(step stepOutcome) bool { return step.Throttled }); len(throttled) > 0 {
 		problems = append(problems,
-			checks.Textf("throttling: %d of %d requests were refused: %s", len(throttled), len(b.Steps), throttled[0].Error))
+			checks.Textf("the object storage throttled %d of %d requests: %s", len(throttled), len(b.Steps), throttled[0].Error))
 		remedy = remedy.Then(checks.Fixf("Raise the request limits of the object storage for these keys."))
 	}
 	return problems, remedy

@@ -8,13 +8,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
 type carbonioResult = checks.LocalResult[carbonioData]
 
 // judgeVolumes judges whether every mailstore has a volume in each bucket, and whether this mailstore's primary
-// volumes are centralised.
+// volumes are centralized.
 func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
@@ -23,12 +24,12 @@ func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
 	case !ok:
 		return []checks.Finding{volumesCheck.UnknownFromProbe(result, node)}
 	case len(mailstoreNames(scope)) < 2:
-		return []checks.Finding{volumesCheck.Skip(result, node, "the platform has a single mailstore: its volumes need not be shared")}
+		return []checks.Finding{volumesCheck.Skip(result, node, "the platform has only one mailstore, so its volumes do not need to be shared")}
 	case data.ListErr == "" && len(data.Buckets) == 0:
 		finding := volumesCheck.Warn(result, node,
-			"Carbonio has no bucket: every mailstore keeps its mail on local volumes, and no other can take over").
+			"Carbonio has no bucket, so mail is stored on local volumes and no mailstore can take over from another").
 			Got("no bucket in carbonio core listBuckets all").
-			Want("a centralised volume, if the platform is to be highly available")
+			Want("a centralized volume, for high availability")
 		return []checks.Finding{finding}
 	}
 	return append(judgeBucketUsages(scope, result, data), judgePrimaryVolumes(result, data))
@@ -38,7 +39,7 @@ func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
 // Only the volume that is marked as current receives new mail. An older local volume therefore causes only a warning.
 // The installation creates such a local volume.
 func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Finding {
-	const want = "centralized true for every primary volume"
+	const want = "every primary volume is centralized"
 	node := result.Target.Name
 
 	var centralized, currentLocal, olderLocal, unknown []string
@@ -64,27 +65,27 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 	case len(currentLocal) > 0:
 		var remedy checks.Remedy
 		if len(centralized) == 1 {
-			remedy = checks.Fixf("Store new mail on the centralised volume %s, once s3.carbonio passes for its bucket.", destination.Name).
+			remedy = checks.Fixf("Store new mail on the centralized volume %s, once s3.carbonio passes for its bucket.", destination.Name).
 				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true",
 					strings.ToUpper(destination.Store), destination.Name))
 		}
-		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralised: %s", strings.Join(currentLocal, ", ")).
+		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralized: %s", strings.Join(currentLocal, ", ")).
 			Got("%s", strings.Join(currentLocal, "\n")).
 			Want("%s", want).
 			WithRemedy(remedy)
 	case len(unknown) > 0:
 		return volumesCheck.Unknown(result, node,
-			"getAllVolumes does not say whether these are centralised: %s", strings.Join(unknown, ", "))
+			"Carbonio does not report whether these volumes are centralized: %s", strings.Join(unknown, ", "))
 
 	case len(olderLocal) > 0:
-		remedy := checks.Fixf("Move the mail to a centralised volume with carbonio powerstore doVolumeToVolumeMove. " +
+		remedy := checks.Fixf("Move the mail to a centralized volume with Carbonio's doVolumeToVolumeMove operation. " +
 			"That deletes the local copies and may take hours, so check the backup first.")
-		return volumesCheck.Warn(result, node, "older mail on %s is not centralised", strings.Join(olderLocal, ", ")).
+		return volumesCheck.Warn(result, node, "older mail on %s is not centralized", strings.Join(olderLocal, ", ")).
 			Got("%s", strings.Join(olderLocal, "\n")).
 			Want("%s", want).
 			WithRemedy(remedy)
 	}
-	return volumesCheck.Pass(result, node, "new and old mail is on centralised volumes: %s", strings.Join(centralized, ", "))
+	return volumesCheck.Pass(result, node, "new and old mail is on centralized volumes: %s", strings.Join(centralized, ", "))
 }
 
 // judgeBucketUsages returns a finding for each bucket that holds volumes.
@@ -106,7 +107,7 @@ func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioD
 
 	if len(findings) == 0 {
 		return []checks.Finding{volumesCheck.Fail(result, "buckets", "no bucket is used by a volume").
-			Got("%d buckets, none with usage in powerstore volumes", len(data.Buckets))}
+			Got("%s without volumes", checks.Amount(english.Count(len(data.Buckets), "bucket")))}
 	}
 	return findings
 }
@@ -125,7 +126,7 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 	}
 
 	existing := bucket.Usages[0]
-	remedy := checks.Fixf("Add the centralised volume %s to each mailstore that lacks it.", existing.Volume)
+	remedy := checks.Fixf("Add the centralized volume %s to each mailstore where it is missing.", existing.Volume)
 	for _, node := range missing {
 		remedy = remedy.RunOn(node, "%s",
 			fix.AsZextras("carbonio powerstore doCreateVolume Centralized %s %s", existing.Server, existing.Volume))
@@ -136,7 +137,7 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 	})
 	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, strings.Join(missing, ", ")).
 		Got("%s", strings.Join(lines, "\n")).
-		Want("every mailstore under usage in powerstore volumes").
+		Want("every mailstore has a volume in the bucket").
 		WithRemedy(remedy)
 }
 
@@ -172,9 +173,9 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 	switch {
 	case test == nil:
 		return carbonioConnectionCheck.Unknown(result, target,
-			"not tested: there are more than %d buckets", maxTestedBuckets)
+			"the bucket was not tested, because only the first %d buckets are tested", maxTestedBuckets)
 	case test.RunErr != "":
-		return carbonioConnectionCheck.Unknown(result, target, "could not be tested: %s", test.RunErr).
+		return carbonioConnectionCheck.Unknown(result, target, "the bucket could not be tested: %s", test.RunErr).
 			WithAnswerSample(test.Sample)
 	case !test.OK:
 		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then repeat Carbonio's test.").
@@ -188,5 +189,5 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 
 	// A successful test is conclusive even if the probe was cut short afterwards.
 	return carbonioConnectionCheck.Pass(result.Proof().AcceptPartial(), target,
-		"Carbonio can write, read and delete in its bucket %s", bucket.Name)
+		"Carbonio can write, read and delete objects in its bucket %s", bucket.Name)
 }

@@ -62,12 +62,12 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 	for _, bucket := range e.buckets {
 		if reason := bucket.notS3Reason(); reason != "" {
 			remedy := checks.Fixf("Set endpoint in the configuration to the address and port of the S3 API, "+
-				"not of a console or a web server. See what responds there now.").
+				"not of a console or a web server.").
 				RunHere("curl -sSi %s/", e.Target.Ask.Endpoint).
 				Repeatable()
-			return endpointCheck.Fail(bucket, target, "what responds is not the API of an object storage: %s", reason).
+			return endpointCheck.Fail(bucket, target, "the endpoint is not an S3 API: %s", reason).
 				Got("%s", reason).
-				Want("responses of S3").
+				Want("an S3 response").
 				WithRemedy(remedy)
 		}
 	}
@@ -78,28 +78,28 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		return endpointCheck.CouldNotCheck(e, target, "%s",
 			cmp.Or(e.ProbeError().String(), "not every address was tried"))
 	case usesPlainHTTP(e.Target.Ask):
-		return endpointCheck.Warn(e, target, "the object storage is used over plain HTTP: mail crosses the network unencrypted").
+		return endpointCheck.Warn(e, target, "the endpoint uses plain HTTP, so mail crosses the network unencrypted").
 			Got("http").
 			Want("https").
-			WithRemedy(checks.Fixf("Give the object storage a certificate, then set endpoint: https://%s in the configuration.", target))
+			WithRemedy(checks.Fixf("Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS."))
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
 			"the object storage responds over TLS; its certificate is valid until %s", e.earliestExpiryDate())
 	}
 	return endpointCheck.Pass(e, target,
-		"the %d addresses of the object storage respond over TLS; the certificate is valid until %s",
+		"all %d addresses of the object storage respond over TLS; the certificate is valid until %s",
 		len(e.Addresses), e.earliestExpiryDate())
 }
 
 func (e endpointResult) judgeUnresolvedName() checks.Finding {
-	finding := endpointCheck.Fail(e, e.Target.Name, "the name of the object storage does not resolve: %s", e.ResolveErr)
+	finding := endpointCheck.Fail(e, e.Target.Name, "the object storage's hostname does not resolve: %s", e.ResolveErr)
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
 		return finding.WithRemedy(checks.Fixf(
-			"Set path_style: true in the configuration, if the bucket has no host name of its own below %s.", configured))
+			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", configured))
 	}
-	return finding.WithRemedy(checks.Fixf("Correct endpoint in the configuration, or add its name to DNS. Then look it up.").
+	return finding.WithRemedy(checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.").
 		RunHere("getent ahosts %s", e.hostname()).Repeatable())
 }
 
@@ -130,12 +130,12 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 	case 0:
 		return checks.Finding{}, false
 	case len(e.Addresses):
-		return endpointCheck.Fail(e, e.Target.Name, "the object storage cannot be used: %s", firstProblem).
+		return endpointCheck.Fail(e, e.Target.Name, "the object storage cannot be used because %s", firstProblem).
 			Got("%s", strings.Join(lines, "\n")).
 			WithRemedy(firstRemedy), true
 	}
 	return endpointCheck.Fail(e, e.Target.Name,
-		"%d of the %d addresses of the object storage cannot be used", len(lines), len(e.Addresses)).
+		"%d of the object storage's %d addresses cannot be used", len(lines), len(e.Addresses)).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("every address responds").
 		WithRemedy(firstRemedy), true
@@ -177,19 +177,19 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	contact := address.Contact
 	switch {
 	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
-		return "it speaks TLS, not plain HTTP", checks.Fixf("Set endpoint: https://%s in the configuration.", e.Target.Name)
+		return "it uses TLS instead of plain HTTP", checks.Fixf("Change the endpoint in the configuration to HTTPS.")
 	case address.OtherScheme:
-		return "it speaks plain HTTP, not TLS",
-			checks.Fixf("Give the object storage a certificate, or set endpoint: http://%s in the configuration.", e.Target.Name)
+		return "it uses plain HTTP instead of TLS",
+			checks.Fixf("Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.")
 	case address.Status >= 500 && !address.Throttled:
-		remedy = checks.Fixf("Check the object storage and the proxy in front of it. Start with their error message.").
+		remedy = checks.Fixf("Check the object storage and any proxy in front of it, starting with the error that they return.").
 			RunHere("curl -sS %s/", e.Target.Ask.Endpoint)
 		return fmt.Sprintf("it responds with HTTP %d", address.Status), remedy.Repeatable()
 
 	case contact == peer.Contact{}, contact.State == peer.Open:
 		return "", nil
 	case contact.State == peer.Refused:
-		remedy = checks.Fixf("Start the object storage, or the proxy in front of it, or correct the port of endpoint in the configuration.")
+		remedy = checks.Fixf("Start the object storage and its proxy, or correct the endpoint's port in the configuration.")
 	case !contact.ReachedHost():
 		host, port, _ := net.SplitHostPort(address.Address)
 		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test it.").
@@ -206,15 +206,15 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 	case "":
 		return "", nil
 	case peer.Expired:
-		remedy = checks.Fixf("Renew the certificate of the object storage.")
+		remedy = checks.Fixf("Renew the object storage's certificate.")
 	case peer.NotYetValid:
-		remedy = checks.Fixf("Compare this node's clock with that of the object storage.").RunHere("date -u").Repeatable()
+		remedy = checks.Fixf("Compare this node's clock with the object storage's clock.").RunHere("date -u").Repeatable()
 
 	case peer.NameMismatch:
 		problem += ", only for " + cmp.Or(strings.Join(cert.Names, ", "), cert.Subject)
 		remedy = checks.Fixf("Use a name from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
 		if e.isValidForPathStyle(cert) {
-			remedy = checks.Fixf("Set path_style: true in the configuration: the certificate is valid for the endpoint, but not with this bucket's name before it.")
+			remedy = checks.Fixf("Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname.")
 		}
 
 	case peer.UntrustedCA:
@@ -222,7 +222,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		if e.CAFileErr != "" {
 			problem += "; " + e.CAFileErr
 		}
-		remedy = checks.Fixf("Set ca_file in the configuration to the certificate of that CA; Carbonio needs the same CA in its own trust store.")
+		remedy = checks.Fixf("Set ca_file in the configuration to that CA's certificate, and add the CA to Carbonio's trust store.")
 	}
 	return problem, remedy
 }
@@ -287,30 +287,30 @@ func (e endpointResult) judgeClock() checks.Finding {
 	switch {
 	case skew.Abs() >= clockSkewFailLimit && accepted:
 		return clockSkewCheck.Warn(basis, target,
-			"the clock of the object storage is %s; it accepts requests all the same, where others reject every one at 15 minutes",
+			"the object storage's clock is %s; it still accepts requests, but most S3 servers allow only 15 minutes",
 			description).
 			Got("%s", description).
-			Want("the same time")
+			Want("synchronized clocks")
 	case skew.Abs() >= clockSkewFailLimit || rejected:
 		return clockSkewCheck.Fail(basis, target,
-			"the clock of the object storage is %s: it rejects requests signed here", description).
+			"the object storage's clock is %s, so it rejects this node's requests", description).
 			Got("%s", description).
 			Want("less than 15 minutes apart")
 	case skew.Abs() >= clockSkewWarnLimit:
 		return clockSkewCheck.Warn(e, target,
-			"the clock of the object storage is %s; at 15 minutes it rejects every request", description).
+			"the object storage's clock is %s; requests will fail when the difference reaches 15 minutes", description).
 			Got("%s", description).
-			Want("the same time")
+			Want("synchronized clocks")
 	}
-	return clockSkewCheck.Pass(e, target, "the clock of the object storage agrees with this node's")
+	return clockSkewCheck.Pass(e, target, "the object storage's clock matches this node's clock")
 }
 
-// formatClockSkew returns a phrase about the server's clock, such as "1h0m0s behind this node's".
+// formatClockSkew returns a phrase about the server's clock, such as "1h0m0s behind this node's clock".
 // It rounds to ten seconds because the measurement is not accurate to the second.
 func formatClockSkew(skew time.Duration) checks.Amount {
 	skew = skew.Round(10 * time.Second)
 	if skew < 0 {
-		return checks.Amount(skew.Abs().String() + " behind this node's")
+		return checks.Amount(skew.Abs().String() + " behind this node's clock")
 	}
-	return checks.Amount(skew.String() + " ahead of this node's")
+	return checks.Amount(skew.String() + " ahead of this node's clock")
 }

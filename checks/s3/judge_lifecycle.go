@@ -42,13 +42,13 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.disableLifecycleRulesRemedy())
 	case len(risky) > 0:
-		return lifecycleCheck.Warn(b, target, "some of the mail may be affected: %s", strings.Join(risky, "; ")).
+		return lifecycleCheck.Warn(b, target, "some mail may be lost or unreadable: %s", strings.Join(risky, "; ")).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
 
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):
-		return lifecycleCheck.Skip(b, target, "the lifecycle rules of the bucket could not be read with these keys")
+		return lifecycleCheck.Skip(b, target, "the bucket's lifecycle rules could not be read with these keys")
 	case !slices.ContainsFunc(b.Steps, stepOutcome.succeeded):
 		return lifecycleCheck.CouldNotCheck(b, target, "%s", b.Steps[0].Error).CausedBy(permissionsCheck.Ref(target))
 	case len(harmless) > 0:
@@ -66,7 +66,7 @@ func (b bucketResult) inspectTieringRemedy() checks.Remedy {
 		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool {
 			return move.Class == "INTELLIGENT_TIERING"
 		}) {
-			return checks.Fixf("List the bucket's archive tiers. INTELLIGENT_TIERING is harmless if there is none.").
+			return checks.Fixf("List the bucket's archive tiers; if there are none, INTELLIGENT_TIERING is harmless.").
 				Run("%s s3api list-bucket-intelligent-tiering-configurations --bucket %s", b.awsCommand(), b.Target.Ask.Bucket)
 		}
 	}
@@ -102,12 +102,12 @@ func assessLifecycleRule(rule store.LifecycleRule) (effect string, harm lifecycl
 	}
 
 	if len(rule.Unknown) > 0 {
-		actions = append(actions, "does what carbonio-check does not know: "+strings.Join(rule.Unknown, ", "))
+		actions = append(actions, "has unknown actions ("+strings.Join(rule.Unknown, ", ")+")")
 		harm = max(harm, lifecycleHarmPossible)
 	}
 
 	if len(actions) == 0 {
-		return "only tidies up uploads and old versions", lifecycleHarmNone
+		return "removes only incomplete uploads and old versions", lifecycleHarmNone
 	}
 	if strings.HasPrefix(rule.Prefix, store.RootPrefix) {
 		harm = lifecycleHarmNone
@@ -142,10 +142,10 @@ func (b bucketResult) disableLifecycleRulesRemedy() checks.Remedy {
 	file := name + "-lifecycle.json"
 
 	// The query drops the fields of the response that the upload does not accept.
-	return checks.Fixf("Download the lifecycle rules, to disable those that affect mail.").
+	return checks.Fixf("Download the lifecycle rules.").
 		Run("%s s3api get-bucket-lifecycle-configuration --bucket %s --query '{Rules: Rules}' --output json > %s",
 			b.awsCommand(), name, file).
-		Then(checks.Fixf("In %s, set the Status of those rules to Disabled. Then upload the file.", file).
+		Then(checks.Fixf("In %s, set the Status of each rule that affects mail to Disabled, then upload the file.", file).
 			Run("%s s3api put-bucket-lifecycle-configuration --bucket %s --lifecycle-configuration file://%s",
 				b.awsCommand(), name, file))
 }

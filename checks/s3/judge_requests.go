@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
@@ -33,10 +34,10 @@ func (d bucketData) auditOperations() operationsAudit {
 		step, ran := d.findStep(name)
 		optional := isOptionalSDKRequest(name)
 
-		description := "carried out"
+		description := "ok"
 		switch {
 		case optional && (step.isUnsupported() || step.isServerError() || step.Mismatch != ""):
-			description = cmp.Or(step.Error, "other content was stored: "+step.Mismatch)
+			description = cmp.Or(step.Error, "different content was stored: "+step.Mismatch)
 			audit.unsupportedOptional = append(audit.unsupportedOptional, name)
 		case step.isUnsupported():
 			description = step.Error
@@ -62,26 +63,26 @@ func (b bucketResult) judgeOperations() checks.Finding {
 	switch {
 	case len(audit.refusals) > 0:
 		return operationsCheck.Fail(b, target,
-			"requests that Carbonio sends are refused: %s", strings.Join(xslices.SortedUnique(audit.refusals), "; ")).
+			"the object storage refuses requests that Carbonio needs: %s", strings.Join(xslices.SortedUnique(audit.refusals), "; ")).
 			Got("%s", evidence).
-			Want("every request is carried out").
+			Want("every request succeeds").
 			WithRemedy(b.refusedRequestsRemedy())
 	case b.unsafeToWriteReason() != "":
-		return operationsCheck.Skip(b, target, "nothing was written: %s", b.unsafeToWriteReason())
+		return operationsCheck.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
 	case len(audit.untested) > 0:
-		return operationsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
+		return operationsCheck.Unknown(b, target, "these requests could not be tested: %s", strings.Join(audit.untested, ", ")).
 			Got("%s", evidence).
 			CausedBy(permissionsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(audit.unsupportedOptional) > 0:
 		return operationsCheck.Warn(b, target,
-			"Carbonio's SDK may send requests that the object storage does not carry out (whether it does is not documented): %s",
+			"the object storage does not support optional requests that Carbonio's S3 library may send: %s",
 			strings.Join(audit.unsupportedOptional, ", ")).
 			Got("%s", evidence).
-			Want("every request is carried out")
+			Want("every request succeeds")
 	}
 
 	return operationsCheck.Pass(b, target,
-		"the object storage carries out every request that Carbonio sends, and those that its SDK may send").
+		"the object storage supports all requests that Carbonio or its S3 library may send").
 		Got("%s", evidence)
 }
 
@@ -90,8 +91,8 @@ func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
 	if slices.ContainsFunc(b.Steps, func(step stepOutcome) bool {
 		return step.Status == http.StatusRequestEntityTooLarge
 	}) {
-		return checks.Fixf("Make the proxy in front of %s accept large requests, because each part of an upload has 5 MiB or more. "+
-			"For nginx, set client_max_body_size 0 in the server block.", address)
+		return checks.Fixf("Make the proxy in front of %s accept requests of 5 MiB and more "+
+			"(in nginx, raise client_max_body_size).", address)
 	}
 	return checks.Fixf("Check whether a proxy in front of %s refuses these requests. "+
 		"If not, use an object storage that supports them.", address)
@@ -128,7 +129,7 @@ func (d bucketData) auditPermissions() permissionsAudit {
 		case !ran:
 			description, conclusive = "not tried", false
 		case step.isAccessDenied() && isRead && readDenialIsAmbiguous:
-			description, conclusive = "not known: the object was never written", false
+			description, conclusive = "unknown, because the test object was not written", false
 		case step.isAccessDenied():
 			description = "denied: " + required.action
 			audit.deniedActions = append(audit.deniedActions, required.action)
@@ -158,21 +159,21 @@ func (b bucketResult) judgePermissions() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case denied != "":
-		finding = permissionsCheck.Fail(b, target, "the keys do not allow everything that Carbonio does: denied: %s", denied).
-			Want("all allowed").
+		finding = permissionsCheck.Fail(b, target, "the keys are missing permissions that Carbonio needs: %s", denied).
+			Want("all actions are allowed").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
 		return withLeftoverObjects(permissionsCheck.Skip(b, target,
-			"nothing was written: %s", b.unsafeToWriteReason()), b.Leftovers)
+			"no test object was written because %s", b.unsafeToWriteReason()), b.Leftovers)
 	case len(audit.untested) > 0:
-		finding = permissionsCheck.Unknown(b, target, "could not be tested: %s", strings.Join(audit.untested, ", ")).
-			CausedBy(operationsCheck.Ref(target))
+		finding = permissionsCheck.Unknown(b, target, "these requests could not be tested: %s", strings.Join(audit.untested, ", ")).
+			CausedBy(operationsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(b.Leftovers) > 0:
 		remedy := checks.Fixf("Delete the test objects below carbonio-check/ in the bucket.")
 		if b.Versioned || b.Versioning != "" {
 			remedy = checks.Fixf("Allow s3:DeleteObjectVersion on %s/carbonio-check/*, then delete the test objects there.", arn)
 		}
-		finding = permissionsCheck.Warn(b, target, "objects written by this run could not be removed").
+		finding = permissionsCheck.Warn(b, target, "the test objects could not be deleted").
 			CausedBy(consistencyCheck.Ref(target)).
 			WithRemedy(remedy.Run("carbonio-check s3bench clean -c carbonio-check.yaml"))
 	default:
@@ -183,30 +184,40 @@ func (b bucketResult) judgePermissions() checks.Finding {
 }
 
 func (b bucketResult) judgeIntegrity() checks.Finding {
+	steps := []string{stepGet, stepHead, stepGetRanges}
+	describeMismatch := func(step stepOutcome) string {
+		if !slices.Contains(steps, step.Name) {
+			return ""
+		}
+		return step.Mismatch
+	}
+
 	return b.judgeReadBack(integrityCheck,
 		"a 64 KiB object was read back exactly as written, whole and in ranges",
-		func(step stepOutcome) string { return step.Mismatch },
-		stepGet, stepHead, stepGetRanges)
+		describeMismatch, steps...)
 }
 
 func (b bucketResult) judgeConsistency() checks.Finding {
 	return b.judgeReadBack(consistencyCheck,
-		"writes and deletions are visible at once",
+		"writes and deletions are visible immediately",
 		stepOutcome.describeStaleRead,
 		stepGet, stepHead, stepListAfterPut, stepHeadAfterDelete, stepListAfterDelete)
 }
 
-// judgeReadBack returns a finding on the named S3 requests, which read the test object after it was written or deleted.
+// judgeReadBack returns a finding on the requests that read an object after it was written or deleted.
+// A pass requires that the named steps succeeded.
 // The callback problemOf returns what is wrong with one request's outcome, or "" if the given check has no objection.
 func (b bucketResult) judgeReadBack(
 	check *checks.Check, passMessage string, problemOf func(stepOutcome) string, stepNames ...string,
 ) checks.Finding {
 	var problems, untested []string
-	for _, name := range stepNames {
-		step, ran := b.findStep(name)
+	for _, step := range b.Steps {
 		if problem := problemOf(step); problem != "" {
 			problems = append(problems, problem)
-		} else if !ran || !step.succeeded() {
+		}
+	}
+	for _, name := range stepNames {
+		if step, ran := b.findStep(name); !ran || !step.succeeded() {
 			untested = append(untested, name)
 		}
 	}
@@ -216,18 +227,47 @@ func (b bucketResult) judgeReadBack(
 	put, putRan := b.findStep(stepPut)
 	switch {
 	case b.unsafeToWriteReason() != "":
-		return check.Skip(b, target, "nothing was written: %s", b.unsafeToWriteReason())
+		return check.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
 	case !putRan:
-		return check.Unknown(b, target, "nothing was written")
+		return check.Unknown(b, target, "no test object was written")
 	case !put.succeeded():
-		return check.Unknown(b, target, "nothing was written: %s", put.Error).CausedBy(operationsCheck.Ref(target))
+		return check.Unknown(b, target, "the test object could not be written: %s", put.Error).CausedBy(operationsCheck.Ref(target))
 	case len(problems) > 0:
 		return check.Fail(b, target, "%s", strings.Join(problems, "; ")).
 			Got("%s", strings.Join(problems, "\n")).
-			Want("what was written")
+			Want("reads match the latest write")
 	case len(untested) > 0:
-		return check.Unknown(b, target, "could not be tested: %s", strings.Join(untested, ", ")).
-			CausedBy(operationsCheck.Ref(target))
+		causes := []checks.FindingRef{operationsCheck.Ref(target)}
+		if check != consistencyCheck {
+			causes = append(causes, consistencyCheck.Ref(target))
+		}
+		return check.Unknown(b, target, "these requests could not be tested: %s", strings.Join(untested, ", ")).
+			CausedBy(causes...)
 	}
 	return check.Pass(b, target, "%s", passMessage)
+}
+
+// judgeWriteTime judges the median time of the probe's small writes. Of two middle values it takes the lower one.
+func (b bucketResult) judgeWriteTime(limit time.Duration) checks.Finding {
+	target := b.Target.Name
+	if len(b.WriteMillis) == 0 {
+		return writeTimeCheck.Skip(b, target, "no write was timed")
+	}
+
+	sorted := slices.Sorted(slices.Values(b.WriteMillis))
+	median := time.Duration(sorted[(len(sorted)-1)/2]) * time.Millisecond
+
+	var finding checks.Finding
+	switch put, _ := b.findStep(stepPut); {
+	case median > limit:
+		finding = writeTimeCheck.Warn(b, target, "writing a small object takes %s, but the limit is %s",
+			median, limit).
+			Got("%s", median).
+			Want("at most %s (%s)", limit, maxWriteTimeSetting.Key)
+	case !put.succeeded():
+		return writeTimeCheck.Skip(b, target, "the test object could not be written")
+	default:
+		finding = writeTimeCheck.Pass(b, target, "writing a small object takes %s", max(median, time.Millisecond))
+	}
+	return finding.WithMeasurement(writeTimeMetric, median.Seconds())
 }

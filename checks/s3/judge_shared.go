@@ -51,10 +51,10 @@ func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []
 func skipSingleMailstore(mailstore sharedBucketResult) checks.Finding {
 	target := mailstore.Target.Name
 	if _, ok := mailstore.Data(); ok && mailstore.OpenErr == "" && len(mailstore.Target.Ask.Others) == 0 {
-		return sharedBucketCheck.Skip(mailstore, target, "the platform has a single mailstore: nothing is shared")
+		return sharedBucketCheck.Skip(mailstore, target, "the platform has only one mailstore, so the bucket is not shared")
 	}
 	return sharedBucketCheck.Skip(mailstore, target,
-		"judged from all mailstores together: run carbonio-check observe on each of them at the same time, then carbonio-check judge")
+		"this check needs a fleet run that covers all mailstores at the same time")
 }
 
 // judgeSharedBucket judges whether the expected mailstores all use the same bucket.
@@ -65,7 +65,7 @@ func judgeSharedBucket(expected []string, target string, results []sharedBucketR
 	if separated := findPairsWithDifferentBuckets(groupsByMarker); len(separated) > 0 {
 		return sharedBucketCheck.Fail(basis, target, "the mailstores do not use the same bucket").
 			Got("%s", strings.Join(separated, "\n")).
-			Want("each sees what the others wrote")
+			Want("each mailstore sees the objects of the others")
 	}
 
 	groupsByContent := groupLinkedMailstores(results, func(a, b sharedBucketResult) bool {
@@ -75,16 +75,16 @@ func judgeSharedBucket(expected []string, target string, results []sharedBucketR
 
 	switch {
 	case len(gaps) > 0:
-		return sharedBucketCheck.Unknown(basis, target, "not checked from every mailstore: %s", strings.Join(gaps, "; "))
+		return sharedBucketCheck.Unknown(basis, target, "the bucket was not checked from every mailstore: %s", strings.Join(gaps, "; "))
 	case len(groupsByMarker) == 1:
-		return sharedBucketCheck.Pass(basis, target, "the %d mailstores read what the others wrote", len(results))
+		return sharedBucketCheck.Pass(basis, target, "all %d mailstores can read each other's objects", len(results))
 	case len(groupsByContent) == 1:
 		return sharedBucketCheck.Pass(basis, target,
-			"the %d mailstores see the same objects in the bucket; they did not write at the same time, so not all of them could read what another had just written",
+			"all %d mailstores see the same objects; new writes were not compared because the checks ran at different times",
 			len(results))
 	}
 	return sharedBucketCheck.Unknown(basis, target,
-		"the mailstores did not write at the same time, and the contents of the bucket do not show whether it is the same one: run carbonio-check observe on all of them at once")
+		"the mailstores were checked at different times, and the existing objects do not show whether they share the bucket; check them together in a fleet run")
 }
 
 // exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.
@@ -192,7 +192,7 @@ func describeMissingResults(expected []string, results []sharedBucketResult) []s
 		}
 
 		if reason != "" {
-			lines = append(lines, result.Vantage+": "+reason)
+			lines = append(lines, result.Vantage+" ("+reason+")")
 		}
 	}
 
@@ -200,7 +200,7 @@ func describeMissingResults(expected []string, results []sharedBucketResult) []s
 		if !slices.ContainsFunc(results, func(result sharedBucketResult) bool {
 			return strings.EqualFold(result.Vantage, name)
 		}) {
-			lines = append(lines, name+" did not look")
+			lines = append(lines, name+" was not checked")
 		}
 	}
 	return lines

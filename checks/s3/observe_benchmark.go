@@ -5,8 +5,16 @@ import (
 	"errors"
 
 	"carbonio-check/checks"
+	"carbonio-check/platform"
 	"carbonio-check/s3bench"
 )
+
+// benchmarkParams names the bucket to measure.
+type benchmarkParams struct {
+	platform.Bucket
+	// Limits let the benchmark end as soon as its verdict is clear.
+	Limits s3bench.Limits `json:"-"`
+}
 
 // benchmarkData is the result of a benchmark, or the reason why there is none.
 type benchmarkData struct {
@@ -19,14 +27,14 @@ type benchmarkData struct {
 	Result *s3bench.Result `json:"result,omitempty"`
 }
 
-func observeBenchmark(ctx context.Context, host checks.Host, target bucketTarget) (benchmarkData, error) {
-	client, err := OpenBucket(host, target.Ask)
+func observeBenchmark(ctx context.Context, host checks.Host, target checks.Target[benchmarkParams]) (benchmarkData, error) {
+	client, err := OpenBucket(host, target.Ask.Bucket)
 	if err != nil {
 		return benchmarkData{OpenErr: err.Error()}, nil
 	}
 	defer client.Close()
 
-	result, err := s3bench.Run(ctx, client, s3bench.Config{}, nil)
+	result, err := s3bench.Run(ctx, client, s3bench.Config{DecideBy: &target.Ask.Limits}, nil)
 	if err != nil {
 		return benchmarkData{RunErr: err.Error(), Locked: errors.Is(err, s3bench.ErrObjectLock)}, ctx.Err()
 	}

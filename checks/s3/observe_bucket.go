@@ -55,6 +55,8 @@ type bucketData struct {
 	UnreadProperties []string `json:"unread,omitempty"`
 	// Leftovers lists the objects that the probe wrote but could not delete.
 	Leftovers []string `json:"left,omitempty"`
+	// WriteMillis holds the time of each small write that succeeded, or that was still running when its step timed out.
+	WriteMillis []int64 `json:"write_ms,omitempty"`
 	// PortDropped is set if a proxy seems to remove the port from the Host header. The server then rejects a request
 	// that is signed for "host:port", but accepts a request that is signed for "host".
 	PortDropped bool `json:"port_dropped,omitempty"`
@@ -72,9 +74,9 @@ const (
 func (d bucketData) unsafeToWriteReason() string {
 	switch {
 	case d.Lock:
-		return "the bucket has object lock, and what is written may stay permanently"
+		return "the bucket has object lock, so test objects might be impossible to delete"
 	case (d.Versioning != "" || d.Versioned) && slices.Contains(d.UnreadProperties, propertyObjectLock):
-		return "the bucket is versioned, and these keys may not read whether it has object lock"
+		return "the bucket is versioned, and the keys are not allowed to read its object lock setting"
 	}
 	return ""
 }
@@ -281,8 +283,23 @@ func (s *bucketSession) planWriteSteps() []plannedStep {
 }
 
 func (s *bucketSession) putProbeObject(ctx context.Context, body []byte) error {
-	info, err := s.namespace.Put(ctx, probeObjectName, bytes.NewReader(body), int64(len(body)))
-	s.data.Versioned = info.VersionID != "" && info.VersionID != "null"
+	// The first write is two requests, because the run's manifest is written before the object.
+	return s.timeWrite(ctx, 2, func() error {
+		info, err := s.namespace.Put(ctx, probeObjectName, bytes.NewReader(body), int64(len(body)))
+		s.data.Versioned = info.VersionID != "" && info.VersionID != "null"
+		return err
+	})
+}
+
+// timeWrite calls write, which sends the given number of small objects, and records the time for each object.
+// A write that runs out of time is recorded too, because it would have taken at least as long.
+func (s *bucketSession) timeWrite(ctx context.Context, objects int64, write func() error) error {
+	start := time.Now()
+	err := write()
+
+	if err == nil || errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		s.data.WriteMillis = append(s.data.WriteMillis, time.Since(start).Milliseconds()/objects)
+	}
 	return err
 }
 
@@ -293,7 +310,12 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 	if err != nil {
 		return "", err
 	}
-	part, err := s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(body), int64(len(body)))
+
+	var part store.UploadedPart
+	err = s.timeWrite(ctx, 1, func() (err error) {
+		part, err = s.namespace.UploadPart(ctx, upload, 1, bytes.NewReader(body), int64(len(body)))
+		return err
+	})
 	if err != nil {
 		return "", err
 	}
@@ -307,7 +329,10 @@ func (s *bucketSession) verifyMultipart(ctx context.Context, body []byte) (misma
 // verifyChecksumPut writes an object with a checksum and reads it back.
 // A server that does not support HTTP trailers may store the trailer as part of the content.
 func (s *bucketSession) verifyChecksumPut(ctx context.Context, body []byte, inTrailer bool) (mismatch string, err error) {
-	if err := s.namespace.PutWithChecksum(ctx, checksumObjectName, body, inTrailer); err != nil {
+	err = s.timeWrite(ctx, 1, func() error {
+		return s.namespace.PutWithChecksum(ctx, checksumObjectName, body, inTrailer)
+	})
+	if err != nil {
 		return "", err
 	}
 	return s.readAndCompare(ctx, checksumObjectName, body, 0, -1)
@@ -338,16 +363,16 @@ func describeDifference(got, want []byte) string {
 	case bytes.Equal(got, want):
 		return ""
 	case len(got) > len(want):
-		return fmt.Sprintf("more than the %d bytes requested", len(want))
+		return fmt.Sprintf("the server returned more than the %d requested bytes", len(want))
 	case len(got) < len(want):
-		return fmt.Sprintf("%d bytes instead of %d", len(got), len(want))
+		return fmt.Sprintf("the server returned %d bytes instead of %d", len(got), len(want))
 	}
 
 	offset := 0
 	for got[offset] == want[offset] {
 		offset++
 	}
-	return fmt.Sprintf("different bytes from offset %d of %d", offset, len(want))
+	return fmt.Sprintf("the content differs at byte %d of %d", offset, len(want))
 }
 
 func (s *bucketSession) verifySize(ctx context.Context, size int) (mismatch string, err error) {
@@ -368,7 +393,7 @@ func (s *bucketSession) verifyRanges(ctx context.Context, body []byte) (string, 
 			return "", err
 		}
 		if mismatch != "" {
-			return fmt.Sprintf("range %d-%d: %s", from, to, mismatch), nil
+			return fmt.Sprintf("%s for the range %d-%d", mismatch, from, to), nil
 		}
 	}
 	return "", nil
@@ -387,9 +412,9 @@ func (s *bucketSession) verifyListing(ctx context.Context, wantListed bool) (mis
 	})
 	switch {
 	case wantListed && !listed:
-		return "the listing does not show the object just written", nil
+		return "a new object is missing from the listing", nil
 	case !wantListed && listed:
-		return "the listing still shows the deleted object", nil
+		return "the listing still shows a deleted object", nil
 	}
 	return "", nil
 }
@@ -398,7 +423,7 @@ func (s *bucketSession) verifyDeleted(ctx context.Context) (mismatch string, err
 	_, err = s.client.Head(ctx, s.namespace.Key(probeObjectName))
 	switch {
 	case err == nil:
-		return "the deleted object is still there", nil
+		return "a deleted object still exists", nil
 	case newStepOutcome(stepHeadAfterDelete, err).isNotFound():
 		return "", nil
 	}

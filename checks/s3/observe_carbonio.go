@@ -28,7 +28,7 @@ type carbonioData struct {
 	Primaries []primaryVolume `json:"primaries,omitempty"`
 	// VolumesErr is the reason why the volumes could not be read.
 	VolumesErr string `json:"unread,omitempty"`
-	// UsagesErr is set if the list of buckets does not say which volumes use them.
+	// UsagesErr is set if the list of buckets does not report which volumes use them.
 	UsagesErr string `json:"usages_unread,omitempty"`
 
 	// ListSample and VolumesSample describe an answer that was not understood.
@@ -95,7 +95,7 @@ func observeCarbonio(ctx context.Context, host checks.Host, _ checks.Target[chec
 	case err != nil:
 		data.ListErr, data.ListSample = describeError(listing.Unexpected("%s", err), secrets)
 	case len(buckets) > 0 && !strings.Contains(strings.ToLower(listing.Output), "powerstore"):
-		data.UsagesErr, data.ListSample = describeError(listing.Unexpected("does not say which volumes use the buckets"), secrets)
+		data.UsagesErr, data.ListSample = describeError(listing.Unexpected("does not report which volumes use the buckets"), secrets)
 	}
 
 	for i := range min(len(buckets), maxTestedBuckets) {

@@ -110,7 +110,7 @@ func trustedRoots(host checks.Host, bucket platform.Bucket) (*x509.CertPool, err
 	roots := peer.SystemRoots()
 	caPEM, err := readCAFile(host, bucket)
 	if err == nil && caPEM != nil && !roots.AppendCertsFromPEM(caPEM) {
-		err = fmt.Errorf("ca_file %s holds no PEM certificate", bucket.CAFile)
+		err = fmt.Errorf("ca_file %s contains no PEM certificate", bucket.CAFile)
 	}
 	return roots, err
 }

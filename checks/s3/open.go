@@ -13,7 +13,7 @@ import (
 // OpenBucket fetches the bucket's credentials and returns a client for it. Its errors never contain the credentials.
 func OpenBucket(host checks.Host, bucket platform.Bucket) (*store.Store, error) {
 	if host.Secret == nil {
-		return nil, errors.New("credentials cannot be fetched here")
+		return nil, errors.New("credentials are not available in this run")
 	}
 	accessKey, err := host.Secret(bucket.AccessKey)
 	if err != nil {

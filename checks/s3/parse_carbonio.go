@@ -45,7 +45,7 @@ func parseBucketList(output string) (buckets []carbonioBucket, secrets []string,
 	})
 
 	if hasUnknownBucket || len(buckets) == 0 && !isEmptyListing(tree) {
-		return nil, secrets, errors.New("printed a list of buckets in an unknown form")
+		return nil, secrets, errors.New("printed a bucket list in an unknown format")
 	}
 	return buckets, secrets, nil
 }
@@ -196,7 +196,7 @@ func parseVolumes(output string) ([]primaryVolume, error) {
 	})
 
 	if len(volumes) == 0 {
-		return nil, errors.New("lists no primary volume in a known form")
+		return nil, errors.New("lists no primary volume in a known format")
 	}
 	return volumes, nil
 }

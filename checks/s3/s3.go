@@ -27,6 +27,7 @@ var Module = &checks.Module{
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
 		BucketsSetting, BenchmarkSetting, minThroughputSetting, maxTTFBSetting, maxSlowdownUnderLoadSetting,
+		maxWriteTimeSetting,
 	},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
@@ -34,7 +35,7 @@ var Module = &checks.Module{
 
 var catalogue = []*checks.Check{
 	endpointCheck, clockSkewCheck, regionCheck, credentialsCheck, bucketCheck, lifecycleCheck,
-	operationsCheck, permissionsCheck, integrityCheck, consistencyCheck,
+	operationsCheck, permissionsCheck, integrityCheck, consistencyCheck, writeTimeCheck,
 	sharedBucketCheck, volumesCheck, carbonioConnectionCheck,
 	throughputCheck, ttfbCheck, benchmarkStabilityCheck,
 }
@@ -78,7 +79,7 @@ var (
 	}
 	// benchmarkProbe measures the bucket's speed.
 	// Its timeout covers 18 measurements of up to 10 seconds each, and the deletion of test objects between them.
-	benchmarkProbe = &checks.Probe[platform.Bucket, benchmarkData]{
+	benchmarkProbe = &checks.Probe[benchmarkParams, benchmarkData]{
 		Kind:    "benchmark",
 		Timeout: 10 * time.Minute,
 		Grace:   cleanupTimeout,
@@ -91,17 +92,16 @@ var (
 // BucketsSetting lists the buckets that Carbonio uses or will use.
 var BucketsSetting = &checks.Setting[[]platform.Bucket]{
 	Key: "s3",
-	Doc: "Each bucket that Carbonio uses, or will use. The keys themselves are never written here, only where " +
-		"they are: in an environment variable, or on the first line of a file. carbonio-check writes only below " +
-		"carbonio-check/ in the bucket, and removes what it wrote; it writes nothing to a bucket with object " +
-		"lock.",
+	Doc: "The buckets that Carbonio uses or will use. Do not put the keys here; refer to an environment variable, " +
+		"or to a file with the key on its first line. carbonio-check writes only below carbonio-check/ in the " +
+		"bucket, and deletes its objects afterward. It does not write to a bucket with object lock.",
 	Sources: []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Check:   validateBuckets,
-	Sample: `- endpoint: https://s3.example.com:9000    # scheme, name and port, nothing else
-  bucket: carbonio-ha                      # it must exist
-  region: eu-south-1                       # if it is left out, the object storage is asked
-  path_style: true                         # endpoint/bucket/key, as MinIO wants it; false: bucket.endpoint/key
-  ca_file: s3-ca.pem                       # for a CA of your own, in addition to the system's
+	Sample: `- endpoint: https://s3.example.com:9000    # only the scheme, hostname and port
+  bucket: carbonio-ha                      # the bucket must already exist
+  region: eu-south-1                       # default: the region that the server reports
+  path_style: true                         # true: endpoint/bucket/key (MinIO); false: bucket.endpoint/key
+  ca_file: s3-ca.pem                       # a private CA to trust, in addition to the system CAs
   access_key: {env: S3_ACCESS_KEY}
   secret_key: {file: /root/s3.key}         # chmod 600`,
 }
@@ -109,7 +109,7 @@ var BucketsSetting = &checks.Setting[[]platform.Bucket]{
 // BenchmarkSetting is the --benchmark flag, which enables a benchmark of each bucket.
 var BenchmarkSetting = &checks.Setting[bool]{
 	Flag: "benchmark",
-	Doc: fmt.Sprintf("Also benchmark each bucket, after everything else: this writes up to %d GiB, reads at least as much, and deletes it again.",
+	Doc: fmt.Sprintf("Also benchmark each bucket after all other checks. This writes up to %d GiB and deletes it afterward.",
 		s3bench.DefaultMaxBytes>>30),
 }
 
@@ -126,7 +126,7 @@ var maxTTFBSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.s3_ttfb",
 	Default: platform.Duration(50 * time.Millisecond),
 	Unit:    "duration",
-	Doc:     "The average time to the first byte of an object must be below this.",
+	Doc:     "The limit on the average time to the first byte of an object.",
 	Sources: []platform.Source{platform.SourceManualS3Benchmark},
 	Within:  checks.Clamped(platform.Duration(time.Microsecond), platform.Duration(time.Minute)),
 }
@@ -135,10 +135,19 @@ var maxSlowdownUnderLoadSetting = &checks.Setting[float64]{
 	Key:     "policy.s3_stability",
 	Default: 2,
 	Unit:    "times",
-	Doc: "How many times worse throughput or time to first byte may get with more threads: the manual requires " +
-		"them to be stable, but gives no number.",
+	Doc: "The factor by which throughput or time to first byte may get worse with more threads. Carbonio's " +
+		"documentation requires both to be stable, but gives no number.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(1.0, 1000.0),
+}
+
+var maxWriteTimeSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.s3_write_time",
+	Default: platform.Duration(time.Second),
+	Unit:    "duration",
+	Doc:     "Warn if writing a small object to the object storage usually takes longer than this.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Minute)),
 }
 
 // BenchmarkLimits returns the configured limits that a benchmark result must meet.
@@ -147,6 +156,7 @@ func BenchmarkLimits(scope checks.Scope) s3bench.Limits {
 		Throughput: minThroughputSetting.Value(scope),
 		TTFB:       time.Duration(maxTTFBSetting.Value(scope)),
 		Stability:  maxSlowdownUnderLoadSetting.Value(scope),
+		WriteTime:  time.Duration(maxWriteTimeSetting.Value(scope)),
 	}
 }
 
@@ -161,13 +171,13 @@ var (
 
 var endpointCheck = &checks.Check{
 	ID:    "s3.endpoint",
-	Title: "The object storage is reachable, speaks S3, and has a valid TLS certificate",
-	Why: "Every message that is opened or delivered goes through this address; a certificate that the mailstore " +
-		"does not trust blocks both.",
+	Title: "The S3 endpoint is reachable and has a valid TLS certificate",
+	Why: "If the mailstore cannot reach the object storage or does not trust its certificate, mail cannot be " +
+		"delivered or opened.",
 	Manual: "getent ahosts s3.example.com\n" +
 		"openssl s_client -connect s3.example.com:9000 -servername s3.example.com </dev/null | openssl x509 -noout -dates -ext subjectAltName\n" +
 		"curl -sSI https://s3.example.com:9000/",
-	Remedy: checks.Fixf("Check endpoint in the configuration; if the certificate is from a CA of your own, set ca_file there too."),
+	Remedy: checks.Fixf("Check the endpoint in the configuration, and set ca_file if the certificate is from a private CA."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualScenarioHA.WithDetail("reachable from both mailstores"),
@@ -180,11 +190,11 @@ var endpointCheck = &checks.Check{
 
 var clockSkewCheck = &checks.Check{
 	ID:    "s3.clock",
-	Title: "This node and the object storage agree on the time",
-	Why: "A request signed more than fifteen minutes early or late is rejected, whatever the keys: it looks " +
-		"like a wrong key, but is not.",
+	Title: "The clocks of this node and the object storage match",
+	Why: "S3 rejects every request if the clocks are more than 15 minutes apart, so mail cannot be stored or read. " +
+		"The error is easy to mistake for a wrong key.",
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
-	Remedy: checks.Fixf("Check this node's clock. If it is right, correct the clock of the object storage.").
+	Remedy: checks.Fixf("Check this node's clock, and if it is correct, fix the object storage's clock.").
 		RunHere("carbonio-check clock").Repeatable(),
 	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
 	Components: mailstoreComponentList,
@@ -195,9 +205,9 @@ var clockSkewCheck = &checks.Check{
 var regionCheck = &checks.Check{
 	ID:         "s3.region",
 	Title:      "The bucket is in the configured region",
-	Why:        "The region is part of every signature: with the wrong one every request is rejected.",
+	Why:        "The region is part of each request's signature, so a wrong region makes every request fail.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
-	Remedy:     checks.Fixf("Use the region of the bucket, in the configuration and in carbonio core doCreateBucket."),
+	Remedy:     checks.Fixf("Set the bucket's region both in the carbonio-check configuration and in Carbonio's bucket settings."),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("region is mandatory for S3")},
 	Components: mailstoreComponentList,
 	Probes:     bucketProbeList,
@@ -205,11 +215,12 @@ var regionCheck = &checks.Check{
 }
 
 var credentialsCheck = &checks.Check{
-	ID:         "s3.credentials",
-	Title:      "The object storage accepts the access key and the secret key",
-	Why:        "Carbonio uses the same keys for every message.",
-	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
-	Remedy:     checks.Fixf("Issue new keys on the object storage, and store them where access_key and secret_key point."),
+	ID:     "s3.credentials",
+	Title:  "The object storage accepts the access key and the secret key",
+	Why:    "Without valid keys, Carbonio cannot store or read any message in the bucket.",
+	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
+	Remedy: checks.Fixf("Create new keys on the object storage, and store them in the files or variables that access_key and " +
+		"secret_key refer to."),
 	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Needs:      []*checks.Check{regionCheck},
 	Components: mailstoreComponentList,
@@ -219,16 +230,16 @@ var credentialsCheck = &checks.Check{
 
 var bucketCheck = &checks.Check{
 	ID:    "s3.bucket",
-	Title: "The bucket exists, accepts data, and has no rules that Carbonio does not expect",
-	Why: "Carbonio does not create the bucket. Versioning keeps deleted mail and the space it takes, and object " +
-		"lock keeps it until its retention ends.",
+	Title: "The bucket exists, accepts data, and has no versioning or object lock",
+	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in one with versioning or " +
+		"object lock. Carbonio does not create the bucket itself.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-object-lock-configuration --bucket carbonio-ha",
 	Remedy: checks.Fixf("Create a dedicated bucket, without versioning and object lock."),
 	Sources: []platform.Source{
 		platform.SourceManualCoreModule.WithDetail("the bucket must exist"),
-		platform.SourcePolicy.WithDetail("no rules"),
+		platform.SourcePolicy.WithDetail("no bucket rules that affect mail"),
 	},
 	Needs:      []*checks.Check{credentialsCheck, regionCheck},
 	Components: mailstoreComponentList,
@@ -238,14 +249,13 @@ var bucketCheck = &checks.Check{
 
 var lifecycleCheck = &checks.Check{
 	ID:    "s3.lifecycle",
-	Title: "No lifecycle rule of the bucket deletes or archives mail",
-	Why: "A rule that expires objects deletes mail behind Carbonio's back; one that moves them to an archive " +
-		"makes mail unreadable until somebody restores it. Rules that only remove uploads that were never " +
-		"completed, or old versions, are harmless.",
+	Title: "No lifecycle rule deletes or archives mail",
+	Why: "A lifecycle rule that expires or archives objects makes mail disappear or become unreadable, and " +
+		"Carbonio does not notice. Rules that remove only incomplete uploads or old versions are harmless.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
 	Remedy: checks.Fixf("Remove the lifecycle rules that delete or archive objects from the bucket."),
 	Sources: []platform.Source{
-		platform.SourcePolicy.WithDetail("no rules"),
+		platform.SourcePolicy.WithDetail("no bucket rules that affect mail"),
 		platform.SourceAmazonS3Docs.WithDetail("LifecycleRule"),
 	},
 	Needs:      []*checks.Check{bucketCheck, credentialsCheck, regionCheck},
@@ -257,9 +267,9 @@ var lifecycleCheck = &checks.Check{
 
 var operationsCheck = &checks.Check{
 	ID:    "s3.operations",
-	Title: "The object storage carries out every request that Carbonio sends",
-	Why: "A gateway that lacks one of them, or a proxy that refuses it, loses the mail that needs it: large " +
-		"messages are uploaded in parts, and a proxy may limit their size.",
+	Title: "The object storage supports every request that Carbonio sends",
+	Why: "If the object storage or a proxy refuses one type of request, some mail cannot be stored or read. For " +
+		"example, large messages are uploaded in parts, and a proxy may limit the size of a part.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
 	Remedy: checks.Fixf("Check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them."),
 	Sources: []platform.Source{
@@ -274,9 +284,10 @@ var operationsCheck = &checks.Check{
 
 var permissionsCheck = &checks.Check{
 	ID:    "s3.permissions",
-	Title: "The keys allow everything that Carbonio does",
-	Why: "A missing permission shows only when it is needed: without DeleteObject the bucket grows forever, " +
-		"without AbortMultipartUpload half-written mail stays.",
+	Title: "The keys have all permissions that Carbonio needs",
+	Why: "A missing permission prevents Carbonio from storing, reading or deleting mail. Some effects appear late: " +
+		"without DeleteObject the bucket keeps growing, and without AbortMultipartUpload incomplete uploads " +
+		"remain.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 rm s3://carbonio-ha/probe",
 	Remedy:     checks.Fixf("Allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*."),
 	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions")},
@@ -290,12 +301,12 @@ var permissionsCheck = &checks.Check{
 var readBackPrerequisites = []*checks.Check{permissionsCheck, bucketCheck, credentialsCheck, regionCheck}
 
 var integrityCheck = &checks.Check{
-	ID:    "s3.integrity",
-	Title: "Objects are read back exactly as written, whole and in ranges",
-	Why: "A gateway or cache that alters, truncates or pads objects corrupts mail, and nobody notices until it " +
-		"is opened.",
-	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
-	Remedy:     checks.Fixf("Bypass the proxies and caches in front of the object storage, and check again; if nothing changes, ask its vendor."),
+	ID:     "s3.integrity",
+	Title:  "Objects are read back exactly as written, whole and in ranges",
+	Why:    "A gateway or cache that changes objects corrupts mail, and nobody notices until the message is opened.",
+	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
+	Remedy: checks.Fixf("Repeat the check without any proxy or cache in front of the object storage, and contact its vendor if " +
+		"the problem remains."),
 	Sources:    []platform.Source{platform.SourcePolicy},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
@@ -305,11 +316,11 @@ var integrityCheck = &checks.Check{
 
 var consistencyCheck = &checks.Check{
 	ID:    "s3.consistency",
-	Title: "Writes and deletions are visible at once",
-	Why: "Carbonio reads on one mailstore what another has just written; storage that shows it later causes " +
-		"errors for mail that exists.",
+	Title: "Writes and deletions are visible immediately",
+	Why: "If a new object is not visible immediately, users get errors when they open new mail. A common cause is " +
+		"a load balancer in front of separate object stores.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
-	Remedy: checks.Fixf("Disable caches in front of the object storage, and sites that replicate with a delay; ask its vendor for read-after-write consistency."),
+	Remedy: checks.Fixf("Make sure that all servers behind the endpoint share one storage, with no cache or delayed replication between them."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency"),
@@ -320,17 +331,37 @@ var consistencyCheck = &checks.Check{
 	Wants:      BucketsSetting,
 }
 
+var writeTimeMetric = &checks.Metric{
+	Name: "s3_write_seconds",
+	Doc:  "The median time to write a small object.",
+}
+
+var writeTimeCheck = &checks.Check{
+	ID:    "s3.writes",
+	Title: "The object storage accepts small objects quickly",
+	Why: "Every incoming message is written to the bucket, so slow writes delay delivery and fill the MTA queue. " +
+		"The check uses the median of up to four writes, so a single slow write causes no warning.",
+	Manual:     "time aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe",
+	Remedy:     checks.Fixf("Check the disks, the load and the replication of the object storage, and any proxy in front of it."),
+	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(maxWriteTimeSetting.Key)},
+	Needs:      readBackPrerequisites,
+	Components: mailstoreComponentList,
+	Probes:     bucketProbeList,
+	Wants:      BucketsSetting,
+	Metrics:    []*checks.Metric{writeTimeMetric},
+}
+
 var sharedBucketCheck = &checks.Check{
 	ID:    "s3.shared",
-	Title: "All mailstores use the same bucket, and see what the others wrote",
-	Why: "After a failover a mailstore serves from the bucket what the other one stored; if it uses another " +
-		"bucket, it has nothing to serve.",
+	Title: "All mailstores use the same bucket and see each other's objects",
+	Why:   "If the mailstores use different buckets, users cannot open their mail after a failover.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
-	Remedy: checks.Fixf("Configure the same endpoint and bucket on every mailstore, then check s3.shared on all of them at once, with the verb fleet."),
+	Remedy: checks.Fixf("Configure the same endpoint and bucket on every mailstore, then check all mailstores together in a fleet " +
+		"run."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
-		platform.SourceManualScenarioHA.WithDetail("one centralised storage"),
+		platform.SourceManualScenarioHA.WithDetail("one centralized storage"),
 	},
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{sharedBucketProbe},
@@ -339,10 +370,10 @@ var sharedBucketCheck = &checks.Check{
 
 var volumesCheck = &checks.Check{
 	ID:     "s3.volumes",
-	Title:  "Every primary volume is centralised, and every mailstore uses the bucket",
-	Why:    "Mail on a local volume cannot be served by anybody else while its mailstore is down.",
+	Title:  "Every primary volume is centralized, and every mailstore uses the bucket",
+	Why:    "Mail on a local volume is unavailable while its mailstore is down.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
-	Remedy: checks.Fixf("On every mailstore, add the centralised volume (carbonio powerstore doCreateVolume Centralized) and make it the current one (doUpdateVolume)."),
+	Remedy: checks.Fixf("On every mailstore, add the centralized volume and make it the current volume."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualCoreModule,
@@ -357,11 +388,12 @@ var volumesCheck = &checks.Check{
 var carbonioConnectionCheck = &checks.Check{
 	ID:    checks.S3CarbonioID,
 	Title: "Carbonio itself can use each of its buckets",
-	Why: "Its own test writes, reads and deletes an object with the settings that Carbonio has, which may " +
-		"differ from those given to carbonio-check.",
+	Why: "If Carbonio cannot use a bucket, it cannot store or read the mail in it. Carbonio's own test writes, " +
+		"reads and deletes an object with Carbonio's settings, which may differ from the carbonio-check " +
+		"configuration.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'\n" +
 		"su - zextras -c 'carbonio core testS3Connection UUID'     # connection ok",
-	Remedy: checks.Fixf("Correct the endpoint and the keys of the bucket with carbonio core doUpdateBucket."),
+	Remedy: checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel."),
 	Sources: []platform.Source{
 		platform.SourceManualCoreModule,
 		platform.SourceManualHAObjectStorage.WithDetail("connection ok"),
@@ -375,18 +407,18 @@ const benchmarkCommand = "carbonio-check s3bench -c carbonio-check.yaml"
 
 var slowStorageRemedy = checks.Fixf("Repeat the benchmark while nothing else is running.").
 	RunHere(benchmarkCommand).
-	Then(checks.Fixf("Then examine the network to the object storage (network.path, network.mtu), its disks, and its other users."))
+	Then(checks.Fixf("Then check the object storage's disks and load, and the network to it (network.path, network.mtu)."))
 
 var readRateMetric = &checks.Metric{
 	Name: "s3_read_bytes_per_second",
-	Doc:  "The fastest settled read of the largest objects.",
+	Doc:  "The highest read rate for the largest objects.",
 }
 
 var throughputCheck = &checks.Check{
 	ID:    "s3.throughput",
 	Title: "Reads from the object storage reach 100 MB/s or more",
-	Why: "Below that, the manual considers the storage fit for secondary volumes only: opening and moving mail " +
-		"is slow for everybody.",
+	Why: "With slow reads, opening and moving mail is slow for all users. Carbonio's documentation recommends " +
+		"storage below 100 MB/s only for secondary volumes.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
 	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("at least 100 MB/s for primary storage")},
@@ -399,13 +431,13 @@ var throughputCheck = &checks.Check{
 
 var firstByteMetric = &checks.Metric{
 	Name: "s3_first_byte_seconds",
-	Doc:  "The time to the first byte on average, at worst.",
+	Doc:  "The average time to first byte in the slowest benchmark step.",
 }
 
 var ttfbCheck = &checks.Check{
 	ID:         "s3.ttfb",
 	Title:      "The first byte arrives in less than 50 ms on average",
-	Why:        "Every message that is opened waits for it.",
+	Why:        "Users wait for the first byte each time they open a message.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
 	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("average time to first byte below 50 ms")},
@@ -418,13 +450,13 @@ var ttfbCheck = &checks.Check{
 
 var benchmarkStabilityCheck = &checks.Check{
 	ID:     "s3.stability",
-	Title:  "Throughput and time to first byte hold up with more threads",
-	Why:    "Storage that slows down with more readers fails in the morning, when everybody arrives.",
+	Title:  "Throughput and time to first byte are stable with more threads",
+	Why:    "Storage that slows down under parallel reads makes mail slow at peak times.",
 	Manual: benchmarkCommand,
 	Remedy: slowStorageRemedy,
 	Sources: []platform.Source{
 		platform.SourceManualS3Benchmark.WithDetail("stable with more threads"),
-		platform.SourcePolicy.WithDetail("not more than twice as bad"),
+		platform.SourcePolicy.WithDetail(maxSlowdownUnderLoadSetting.Key),
 	},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,

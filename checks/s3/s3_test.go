@@ -26,10 +26,10 @@ func TestDifference(t *testing.T) {
 
 	tests := []struct{ got, want string }{
 		{"0123456789", ""},
-		{"", "0 bytes instead of 10"},
-		{"01234", "5 bytes instead of 10"},
-		{"01234567890", "more than the 10 bytes requested"},
-		{"0123x56789", "different bytes from offset 4 of 10"},
+		{"", "the server returned 0 bytes instead of 10"},
+		{"01234", "the server returned 5 bytes instead of 10"},
+		{"01234567890", "the server returned more than the 10 requested bytes"},
+		{"0123x56789", "the content differs at byte 4 of 10"},
 	}
 
 	for _, test := range tests {
@@ -74,7 +74,7 @@ func TestBuckets(t *testing.T) {
 		return nil
 	})
 	require.Error(t, err)
-	require.Equal(t, s3bench.Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2},
+	require.Equal(t, s3bench.Limits{Throughput: 100, TTFB: 50 * time.Millisecond, Stability: 2, WriteTime: time.Second},
 		BenchmarkLimits(checks.Scope{}))
 }
 
@@ -130,7 +130,7 @@ func TestMeasurement(t *testing.T) {
 		string(runProbes(t.Context(), t, mailstore, benchmarkProbe)[0].Data))
 
 	mailstore.host.Secret = nil
-	require.JSONEq(t, `{"unopened": "credentials cannot be fetched here"}`,
+	require.JSONEq(t, `{"unopened": "credentials are not available in this run"}`,
 		string(runProbes(t.Context(), t, mailstore, benchmarkProbe)[0].Data))
 }
 

@@ -49,6 +49,9 @@ var requiredSteps = []struct{ step, action string }{
 // It is not documented whether Carbonio's use of the SDK sends them.
 var optionalSteps = []string{stepHeaderChecksum, stepTrailerChecksum, stepDeleteMany}
 
+// readBackSteps lists the required steps that read an object which the probe has just written.
+var readBackSteps = []string{stepGet, stepHead, stepGetRanges, stepCompleteUpload}
+
 func isOptionalSDKRequest(name string) bool { return slices.Contains(optionalSteps, name) }
 
 // These are S3 error codes.
@@ -57,6 +60,7 @@ const (
 	codeSignatureMismatch    = "SignatureDoesNotMatch"
 	codeNoSuchBucket         = "NoSuchBucket"
 	codeNoSuchKey            = "NoSuchKey"
+	codeNoSuchUpload         = "NoSuchUpload"
 )
 
 // badCredentialsReasons maps each S3 error code that rejects the credentials to an explanation.
@@ -64,12 +68,12 @@ var badCredentialsReasons = map[string]string{
 	"InvalidAccessKeyId":  "the access key is unknown",
 	"InvalidAccessKey":    "the access key is unknown",
 	codeSignatureMismatch: "the secret key does not match the access key",
-	"InvalidToken":        "the keys are not valid here",
+	"InvalidToken":        "the keys are not valid for this endpoint",
 	"ExpiredToken":        "the keys have expired",
 	"AccountProblem":      accountBlockedReason,
 	// Ceph sends UserSuspended, and MinIO sends InvalidTokenId.
 	"UserSuspended":  accountBlockedReason,
-	"InvalidTokenId": "the keys are temporary ones, which need a token",
+	"InvalidTokenId": "the keys are temporary and need a session token",
 }
 
 const accountBlockedReason = "the account is blocked"
@@ -146,7 +150,7 @@ func (s stepOutcome) isConfigError() bool {
 // isUnsupported reports whether the server, or a proxy in front of it, refuses this type of request from any client.
 func (s stepOutcome) isUnsupported() bool {
 	hasOtherCause := s.isAccessDenied() || s.isServerError() || s.isConfigError() || s.isNotFound() ||
-		s.Throttled || s.Full
+		s.Code == codeNoSuchUpload || s.Throttled || s.Full
 	return s.Status != 0 && !s.succeeded() && !hasOtherCause
 }
 
@@ -171,11 +175,13 @@ func (s stepOutcome) provesSignatureAccepted() bool {
 // describeStaleRead describes how the response failed to reflect an earlier write or deletion.
 // It returns "" if the response was up to date.
 func (s stepOutcome) describeStaleRead() string {
-	if s.Name != stepGet && s.Name != stepHead {
+	switch {
+	case s.Code == codeNoSuchUpload:
+		return "a new multipart upload was not found"
+	case s.isNotFound() && slices.Contains(readBackSteps, s.Name):
+		return "a new object was not found"
+	case s.Name == stepListAfterPut, s.Name == stepListAfterDelete, s.Name == stepHeadAfterDelete:
 		return s.Mismatch
-	}
-	if s.isNotFound() {
-		return s.Name + ": the object just written is not there"
 	}
 	return ""
 }

@@ -38,11 +38,20 @@ func endpointTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, erro
 }
 
 // benchmarkTargets returns the configured buckets if a benchmark was requested, and nothing otherwise.
-func benchmarkTargets(scope checks.Scope, host checks.Host) ([]bucketTarget, error) {
+func benchmarkTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[benchmarkParams], error) {
 	if !BenchmarkSetting.Value(scope) {
 		return nil, nil
 	}
-	return bucketTargets(scope, host)
+
+	var targets []checks.Target[benchmarkParams]
+	for _, bucket := range BucketsSetting.Value(scope) {
+		targets = append(targets, checks.Target[benchmarkParams]{
+			Name:    bucket.String(),
+			Address: bucketAddress(bucket),
+			Ask:     benchmarkParams{Bucket: bucket, Limits: BenchmarkLimits(scope)},
+		})
+	}
+	return targets, nil
 }
 
 // sharedBucketTargets returns the buckets to probe, each with the names of the mailstores that should share it.
