@@ -67,7 +67,7 @@ func CausedByMembers[M Member](finding checks.Finding, check *checks.Check, memb
 // UnknownWithoutInventory returns the finding for a cluster whose members are not all known. That is the case if there
 // is no inventory, and the discovery was turned off or could not read the cluster's configuration.
 func UnknownWithoutInventory(check *checks.Check, basis checks.Basis, target, service string) checks.Finding {
-	return check.Unknown(basis, target, "without an inventory it is unknown which nodes run %s", service)
+	return check.Unknown(basis, target, "an inventory is needed to determine which nodes run %s", service)
 }
 
 // ClearRefutedOutages removes the outage mark from each finding whose service demonstrably works. A service works if

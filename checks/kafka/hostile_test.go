@@ -144,13 +144,13 @@ func TestHostileBrokers(t *testing.T) {
 			c.Read(make([]byte, 1<<10))
 			c.Write([]byte{0, 0, 0, 4, 0, 0, 0, 9})
 			drain(c)
-		}, "it responds to request 9"},
+		}, "it responded to request 9"},
 		"garbled":       {replyInOrder([]byte("SSH-2.0-OpenSSH_9.6")), "malformed"},
 		"garbled later": {replyInOrder(healthy[0], endless), "malformed"},
 		"nothing in it": {replyInOrder(healthy[0], nil), `"state":"hung-up"`},
-		"too old":       {replyInOrder(apiVersionsResponse(0, 7)), "it supports no version of Metadata"},
-		"too new":       {replyInOrder(apiVersionsResponse(9, 20)), "it supports no version of Metadata"},
-		"knows nothing": {replyInOrder([]byte{0, 0, 0, 0, 0, 0}), "it supports no version of Metadata"},
+		"too old":       {replyInOrder(apiVersionsResponse(0, 7)), "no version of the Metadata request"},
+		"too new":       {replyInOrder(apiVersionsResponse(9, 20)), "no version of the Metadata request"},
+		"knows nothing": {replyInOrder([]byte{0, 0, 0, 0, 0, 0}), "no version of the Metadata request"},
 		"no settings": {
 			replyInOrder(healthy[0], healthy[1], endless),
 			`"config_unseen":{"code":"error","words":"its response is malformed`,

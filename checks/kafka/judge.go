@@ -76,15 +76,15 @@ func (c clusterState) unknownWithHiddenTopics(check *checks.Check) checks.Findin
 
 	if hidden > 0 {
 		return check.Unknown(c, clusterTarget,
-			"the brokers list %d partitions, and hide at least %d others from this client", len(c.partitions), hidden)
+			"the brokers list %s but hide at least %d more from this client", formatCount(len(c.partitions), "partition"), hidden)
 	}
 	return check.Unknown(c, clusterTarget,
-		"the brokers list %d partitions, and may hide others from this client", len(c.partitions))
+		"the brokers list %s but may hide more from this client", formatCount(len(c.partitions), "partition"))
 }
 
 // unknownWithStaleMetadata returns the finding for a check that cannot pass because the brokers have no controller.
 func (c clusterState) unknownWithStaleMetadata(check *checks.Check) checks.Finding {
-	return check.Unknown(c, clusterTarget, "no controller responds: what the brokers report may be out of date").
+	return check.Unknown(c, clusterTarget, "no controller responds, so the brokers' metadata may be out of date").
 		CausedBy(quorumCheck.Ref(clusterTarget), controllerCheck.Ref(clusterTarget))
 }
 
@@ -99,5 +99,5 @@ func (c clusterState) asOutageIfCertain(finding checks.Finding) checks.Finding {
 
 // formatBrokerCount returns a text such as "2 of 3 brokers".
 func (c clusterState) formatBrokerCount(n int) checks.Text {
-	return checks.Textf("%d of %d brokers", n, len(c.Members))
+	return checks.Textf("%d of %s", n, formatCount(len(c.Members), "broker"))
 }

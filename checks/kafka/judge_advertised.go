@@ -20,7 +20,7 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 	case !broker.hasResponded():
 		return advertisedAddressCheck.UnknownFromProbe(broker, node)
 	case endpoint == nil:
-		return advertisedAddressCheck.Unknown(broker, node, "%s does not list itself among the brokers", node)
+		return advertisedAddressCheck.Unknown(broker, node, "the broker on %s is missing from its own broker list", node)
 	}
 
 	finding := c.judgeEndpoint(broker, *endpoint)
@@ -47,23 +47,23 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 	switch {
 	case isLocalhost(endpoint.Host):
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s sends clients to %s, which is the client itself", node, endpoint.Host)
+			"the broker on %s advertises %s, so clients try to connect to themselves", node, endpoint.Host)
 	case namesNode && !strings.EqualFold(namedNode.Name, node):
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s sends clients to %s, which is another node", node, namedNode.Name)
+			"the broker on %s advertises %s, which is a different node", node, namedNode.Name)
 	case endpoint.Port != brokerPort:
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s sends clients to port %s, which firewalls do not open", node, strconv.Itoa(int(endpoint.Port)))
+			"the broker on %s advertises port %s, but Carbonio uses port 9092", node, strconv.Itoa(int(endpoint.Port)))
 	case broker.ResolveError != nil && broker.ResolveError.Code != checks.CodeOther:
 		return advertisedAddressCheck.Unknown(broker, node,
-			"could not check whether %s resolves here: %s", endpoint.Host, broker.ResolveError)
+			"could not check whether %s resolves on this node: %s", endpoint.Host, broker.ResolveError)
 	case broker.ResolveError != nil:
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s sends clients to %s, which does not resolve here: %s", node, endpoint.Host, broker.ResolveError).
+			"the broker on %s advertises %s, which does not resolve on this node: %s", node, endpoint.Host, broker.ResolveError).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	case !strings.EqualFold(broker.Vantage, node) && c.resolvesToLoopback(broker):
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s sends clients to %s, which resolves here to this node itself", node, endpoint.Host).
+			"the broker on %s advertises %s, which this node resolves to a loopback address", node, endpoint.Host).
 			WithEvidence("resolves to", "%s", strings.Join(broker.ResolvedAddresses, ", ")).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	}
@@ -85,14 +85,14 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 		switch {
 		case !broker.resolvesElsewhere():
 			return advertisedAddressCheck.Pass(broker, node,
-				"%s advertises its own name, which resolves here to %s", node, resolved)
+				"the broker on %s advertises its own name, which this node resolves to %s", node, resolved)
 		case addressIsGuess:
 			return advertisedAddressCheck.Unknown(broker, node,
-				"%s resolves here to %s; the broker was only asked at its ansible_host, %s",
+				"this node resolves %s to %s, but the broker was checked only at its ansible_host address, %s",
 				node, resolved, broker.Target.Address)
 		}
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s resolves here to %s, but the broker is at %s", node, resolved, broker.Target.Address).
+			"this node resolves %s to %s, but the broker is at %s", node, resolved, broker.Target.Address).
 			CausedBy(checks.AddressRefs(node)...)
 	}
 
@@ -102,9 +102,9 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 	followersInSync := slices.ContainsFunc(ledPartitions, func(p partitionState) bool { return len(p.reportedISR) > 1 })
 	if broker.resolvesElsewhere() && !followersInSync && (len(ledPartitions) > 0 || !addressIsGuess) {
 		return advertisedAddressCheck.Fail(broker, node,
-			"%s sends clients to %s, but is at %s", node, resolved, broker.Target.Address)
+			"the broker on %s directs clients to %s, but its address is %s", node, resolved, broker.Target.Address)
 	}
-	return advertisedAddressCheck.Warn(broker, node, "%s sends clients to %s, not to its full name", node, endpoint.Host)
+	return advertisedAddressCheck.Warn(broker, node, "the broker on %s advertises %s instead of its fully qualified name", node, endpoint.Host)
 }
 
 // isLocalhost reports whether host is "localhost", a loopback address or an unspecified address.

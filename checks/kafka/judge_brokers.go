@@ -25,7 +25,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	case !broker.hasResponded():
 		return brokersCheck.UnknownFromProbe(broker, node)
 	case broker.ID < 0:
-		return brokersCheck.Unknown(broker, node, "%s responds, but does not report its ID: %s", node, broker.ConfigError)
+		return brokersCheck.Unknown(broker, node, "the broker on %s responds but does not report its ID: %s", node, broker.ConfigError)
 	case c.isInOtherCluster(broker):
 		return c.judgeBrokerOfOtherCluster(broker)
 	}
@@ -33,19 +33,19 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	id := strconv.Itoa(int(broker.ID))
 	wantID := broker.Target.Ask.ID
 	if wantID != "" && id != wantID {
-		return brokersCheck.Fail(broker, node, "%s responds as broker %s", node, id).
+		return brokersCheck.Fail(broker, node, "the broker on %s has ID %s, but ID %s is expected", node, id, wantID).
 			Got("%s", id).
 			Want("%s (%s)", wantID, c.expectedIDSource()).
-			WithRemedy(checks.Fixf("Look at the broker's ID. It must be %s, according to %s.", wantID, c.expectedIDSource()).
+			WithRemedy(checks.Fixf("Check the broker's ID, which must be %s according to %s.", wantID, c.expectedIDSource()).
 				RunOn(node, "%s", showBrokerIDCommand).
 				Repeatable())
 	}
 
 	duplicates := xslices.Filter(c.responding, func(b brokerState) bool { return b.ID == broker.ID && b.Node() != node })
 	if len(duplicates) > 0 {
-		remedy := checks.Fixf("Compare the IDs of the brokers. Each needs its own.")
+		remedy := checks.Fixf("Compare the broker IDs, which must be unique.")
 		finding := brokersCheck.Fail(broker, node,
-			"%s responds as broker %s, and so does %s", node, id, duplicates[0].Node()).
+			"the broker on %s has ID %s, which is also used by %s", node, id, duplicates[0].Node()).
 			Got("%s", id).
 			WithRemedy(cluster.RunOnMembers(remedy, append(duplicates, broker), showBrokerIDCommand).Repeatable())
 
@@ -56,12 +56,12 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	}
 
 	if c.isAlive(broker) == cluster.No {
-		return brokersCheck.Fail(broker, node, "%s responds, but the other brokers do not list it as alive", node).
+		return brokersCheck.Fail(broker, node, "the broker on %s responds, but the other brokers do not list it as alive", node).
 			Got("not listed by the others").
 			Want("listed by every broker").
 			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
 	}
-	return brokersCheck.Pass(broker, node, "%s responds as broker %s", node, id)
+	return brokersCheck.Pass(broker, node, "the broker on %s responds with ID %s", node, id)
 }
 
 // judgeDownBroker returns the failure for a broker that returned no metadata.
@@ -73,11 +73,11 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
-		showAddresses := checks.Fixf("Compare that with the broker's addresses.").
+		showAddresses := checks.Fixf("Compare the result with the broker's IP addresses.").
 			RunOn(node, "ip -br address\nsystemctl status %s", kafkaUnit).
 			Repeatable()
 		return finding.
-			Got("not reached at %s, while the other brokers list it as alive", broker.Target.Address).
+			Got("unreachable at %s, although the other brokers list it as alive", broker.Target.Address).
 			WithRemedy(showNameResolutionRemedy(node).Then(showAddresses))
 
 	case !broker.Contact.ReachedHost():
@@ -92,13 +92,13 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 			RunOn(node, "%s", showJournalCommand))
 
 	case len(broker.RequiredSecurity) > 0:
-		return finding.WithRemedy(checks.Fixf("Look at the broker's listeners. Port 9092 must be PLAINTEXT.").
+		return finding.WithRemedy(checks.Fixf("Check the broker's listeners, because port 9092 must use PLAINTEXT.").
 			RunOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")).
 			Repeatable())
 	}
 
 	return finding.WithRemedy(showStatusRemedy(node).
-		Then(checks.Fixf("If the broker hangs and is not just starting, run systemctl restart %s.", kafkaUnit)))
+		Then(checks.Fixf("If the broker is hanging and not just starting up, restart %s.", kafkaUnit)))
 }
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.
@@ -106,12 +106,12 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Finding {
 	node := broker.Node()
 	clusterID := c.responding[0].ClusterID
-	finding := brokersCheck.Fail(broker, node, "%s responds as a broker of a different cluster from %s",
+	finding := brokersCheck.Fail(broker, node, "the broker on %s belongs to a different cluster than %s",
 		node, strings.Join(cluster.NodeNames(c.responding), ", ")).
 		Got("cluster %s", broker.ClusterID).
 		Want("cluster %s", clusterID)
 
-	compareIDs := checks.Fixf("Compare the cluster ID with that of the other brokers.").
+	compareIDs := checks.Fixf("Compare this broker's cluster ID with the ID on the other brokers.").
 		RunOn(node, "%s", showClusterIDCommand).
 		Repeatable()
 	if len(c.responding) <= len(c.foreign) {
@@ -130,11 +130,11 @@ func (b brokerState) describeProblem() string {
 	switch {
 	case len(b.RequiredSecurity) > 1:
 		mechanisms := strings.Join(b.RequiredSecurity[1:], ", ")
-		return "requires a login on port 9092: SASL (" + checks.TruncateErrorDetail(mechanisms) + ")"
+		return "requires a SASL login on port 9092 (" + checks.TruncateErrorDetail(mechanisms) + ")"
 	case len(b.RequiredSecurity) == 1:
 		return "requires " + b.RequiredSecurity[0] + " on port 9092"
 	}
-	return cmp.Or(b.Contact.String(), "responds, but does not describe its cluster: "+b.Contact.Words)
+	return cmp.Or(b.Contact.String(), "responds but returns no cluster metadata: "+b.Contact.Words)
 }
 
 // judgeUnexpectedBrokers returns a warning if the cluster lists brokers that are not in the topology.
@@ -155,14 +155,14 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 	slices.Sort(unexpected)
 
 	if c.scope.Topology.Inventory == nil {
-		return []checks.Finding{brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that the discovery did not find").
+		return []checks.Finding{brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that were not found by discovery").
 			Got("%s", strings.Join(unexpected, ", ")).
-			WithRemedy(checks.Fixf("Check again, because a broker may have just joined."))}
+			WithRemedy(checks.Fixf("Run the check again, because a broker may have just joined."))}
 	}
 
-	warning := brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that the inventory does not name").
+	warning := brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that are not in the inventory").
 		Got("%s", strings.Join(unexpected, ", ")).
-		Want("the hosts of [kafka]").
-		WithRemedy(checks.Fixf("Add them to [kafka] in the inventory, or stop them."))
+		Want("only the hosts in the [kafka] group").
+		WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
 	return []checks.Finding{warning}
 }

@@ -17,8 +17,8 @@ import (
 // many partitions have it.
 var partitionProblemFormats = []string{
 	partitionUnderReplicated: "%d with replicas out of sync",
-	partitionUnwritable:      "%d with too few in-sync replicas to be written",
-	partitionLeaderless:      "%d without a leader, which can be neither read nor written",
+	partitionUnwritable:      "%d with too few in-sync replicas to accept writes",
+	partitionLeaderless:      "%d without a leader",
 }
 
 // judgePartitions checks that every partition has a leader and all of its replicas in sync.
@@ -48,11 +48,11 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return partitionsCheck.Pass(c, clusterTarget, "there are no partitions yet")
 	case len(moving) > 0:
 		return partitionsCheck.Pass(c, clusterTarget,
-			"every partition has a leader and its existing replicas in sync, with %s being moved", formatCount(len(moving), "partition")).
+			"every partition has a leader, and all existing replicas are in sync (%s being moved)", formatCount(len(moving), "partition")).
 			Got("%s", formatTopicCounts(moving))
 	}
 	return partitionsCheck.Pass(c, clusterTarget,
-		"all %d partitions have a leader and all replicas in sync", len(c.partitions))
+		"every partition has a leader, and all replicas are in sync (%s checked)", formatCount(len(c.partitions), "partition"))
 }
 
 // reportUnhealthyPartitions returns the failure that counts the partitions in each unhealthy condition, worst first.
@@ -65,7 +65,7 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 		}
 	}
 	finding := partitionsCheck.Fail(c, clusterTarget,
-		"not all of %d partitions are healthy: %s", len(c.partitions), checks.JoinTexts(problems, ", ")).
+		"Kafka has problems in %d of %s: %s", len(unhealthy), formatCount(len(c.partitions), "partition"), checks.JoinTexts(problems, ", ")).
 		Got("%s", formatTopicCounts(unhealthy)).
 		Want("every replica in sync")
 
@@ -103,13 +103,13 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 	}
 	if len(unreachableLeaders) > 0 {
 		finding = finding.
-			WithEvidence("led by", "%s, which the others cannot fetch from", strings.Join(unreachableLeaders, ", ")).
+			WithEvidence("led by", "%s, which the other brokers cannot reach", strings.Join(unreachableLeaders, ", ")).
 			WithRemedy(remedy)
 	}
 
 	var counts []checks.Text
 	for _, node := range slices.Sorted(maps.Keys(outOfSyncCount)) {
-		counts = append(counts, checks.Textf("%s (of %d)", node, outOfSyncCount[node]))
+		counts = append(counts, checks.Textf("%s (%s)", node, formatCount(outOfSyncCount[node], "partition")))
 		// A replica on an unknown broker has a name such as "broker 7", which is no node to run commands on.
 		if showStatus := showStatusRemedy(node); !showStatus.IsRefused() {
 			remedy = remedy.Then(showStatus)
@@ -191,7 +191,7 @@ func formatTopicCounts(partitions []partitionState) checks.Text {
 	})
 
 	if len(texts) > maxTopics {
-		texts = append(texts[:maxTopics], checks.Textf("and %d more topics", len(texts)-maxTopics))
+		texts = append(texts[:maxTopics], checks.Textf("and %s", formatCount(len(texts)-maxTopics, "more topic")))
 	}
 	return checks.JoinTexts(texts, ", ")
 }
@@ -202,7 +202,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		return c.unknownWithoutInventory(replicationFactorCheck)
 	}
 	if c.knowsAllBrokers() && len(c.Members) == 1 {
-		return replicationFactorCheck.Skip(c, clusterTarget, "there is only one broker: nothing can be replicated")
+		return replicationFactorCheck.Skip(c, clusterTarget, "there is only one broker, so topics cannot be replicated")
 	}
 
 	unreplicated := xslices.Filter(c.partitions, func(p partitionState) bool {
@@ -216,7 +216,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		}
 
 		return replicationFactorCheck.Fail(c, clusterTarget,
-			"%d of %d partitions have only one copy", len(unreplicated), len(c.partitions)).
+			"Kafka keeps only one copy of %d of its %s, but two are expected", len(unreplicated), formatCount(len(c.partitions), "partition")).
 			Got("%s", formatTopicCounts(unreplicated)).
 			Want("%d copies", carbonioReplicationFactor).
 			WithRemedy(remedy)
@@ -239,7 +239,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		return c.unknownWithHiddenTopics(replicationFactorCheck)
 	}
 	return replicationFactorCheck.Pass(c, clusterTarget,
-		"all %d partitions have at least %d copies", len(c.partitions), carbonioReplicationFactor)
+		"every partition has at least %d copies (%s checked)", carbonioReplicationFactor, formatCount(len(c.partitions), "partition"))
 }
 
 // judgeTransactionLog checks that every partition of the transaction log can be written.
@@ -255,14 +255,14 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	minISR := logPartitions[0].minISR
 	if minISR == 0 {
 		return transactionLogCheck.Unknown(c, clusterTarget,
-			"could not check how many in-sync copies the transaction log requires")
+			"could not check how many in-sync replicas the transaction log requires")
 	}
 
 	unwritable := xslices.Filter(logPartitions, func(p partitionState) bool { return p.health() >= partitionUnwritable })
 	if len(unwritable) > 0 {
 		finding := transactionLogCheck.Fail(c, clusterTarget,
-			"transactions have stopped in %d of %d partitions of their log", len(unwritable), len(logPartitions)).
-			Got("fewer than %d replicas in sync", minISR).
+			"transactions cannot be committed in %d of %s of the transaction log", len(unwritable), formatCount(len(logPartitions), "partition")).
+			Got("fewer than %s in sync", formatCount(minISR, "replica")).
 			Want("%d in sync", minISR)
 		finding = c.addOutOfSyncBrokers(finding, unwritable)
 		return c.addPartitionCauses(c.asOutageIfCertain(finding), unwritable)
@@ -274,9 +274,9 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	smallestISR := slices.Min(xslices.Map(logPartitions, func(p partitionState) int { return len(p.liveISR) }))
 	if smallestISR == minISR {
 		return transactionLogCheck.Pass(c, clusterTarget,
-			"transactions can be committed; losing any broker stops some, because %d of %d copies must be in sync",
+			"transactions can be committed, but some will stop if a broker fails, because %d of %d replicas must be in sync",
 			minISR, len(logPartitions[0].replicaNodes))
 	}
 	return transactionLogCheck.Pass(c, clusterTarget,
-		"transactions can be committed, even with %d fewer brokers", smallestISR-minISR)
+		"transactions can be committed, even after the loss of %s", formatCount(smallestISR-minISR, "broker"))
 }

@@ -28,7 +28,7 @@ const controllerRole = "controller"
 func (c clusterState) judgeController() checks.Finding {
 	if len(c.foreign) > 0 {
 		ids, idLines := collectValuesByBroker(c.Members, func(b brokerState) string { return b.ClusterID })
-		finding := controllerCheck.Fail(c, clusterTarget, "the brokers belong to %d clusters", len(ids)).
+		finding := controllerCheck.Fail(c, clusterTarget, "the brokers belong to %d different clusters", len(ids)).
 			Got("%s", strings.Join(idLines, "; ")).
 			Want("one cluster ID")
 		return cluster.CausedByMembers(finding, brokersCheck, c.foreign)
@@ -38,12 +38,12 @@ func (c clusterState) judgeController() checks.Finding {
 		remedy := checks.Fixf("Compare how the brokers elect their controller.")
 		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
-			Want("the same on every broker").
+			Want("the same mode on every broker").
 			WithRemedy(cluster.RunOnMembers(remedy, c.responding, showPropertiesCommand("process.roles|zookeeper.connect")).Repeatable())
 	}
 
 	controllers, reports := collectValuesByBroker(c.responding, c.reportedController)
-	readLogs := checks.Fixf("Look for the election of the controller in each broker's log.")
+	readLogs := checks.Fixf("Check each broker's log for the controller election.")
 	withReports := func(finding checks.Finding) checks.Finding {
 		return finding.
 			Got("%s", strings.Join(reports, "; ")).
@@ -56,28 +56,28 @@ func (c clusterState) judgeController() checks.Finding {
 		// With KRaft, differing controllers are only a warning. Each broker reports the newest controller that it
 		// knows, and the brokers were not queried at the same instant.
 		return withReports(controllerCheck.Warn(c, clusterTarget,
-			"the controller is changing: the brokers report %d", len(controllers)))
+			"the brokers report %d different controllers, so an election is probably in progress", len(controllers)))
 	case len(controllers) > 1:
-		return withReports(controllerCheck.Fail(c, clusterTarget, "the brokers report %d controllers", len(controllers)))
+		return withReports(controllerCheck.Fail(c, clusterTarget, "the brokers report %d different controllers", len(controllers)))
 	case len(controllers) == 0:
 		return controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
 			CausedBy(quorumCheck.Ref(clusterTarget))
 	case !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(controllerCheck)
 	case controllers[0] == noControllerLabel:
-		return withReports(controllerCheck.Fail(c, clusterTarget, "there is no controller")).AsOutage()
+		return withReports(controllerCheck.Fail(c, clusterTarget, "Kafka has no controller")).AsOutage()
 	}
 
 	unchecked := xslices.Filter(c.Members, func(b brokerState) bool {
 		return c.isAlive(b) != cluster.No && !b.ControllerUnreachable && c.reportedController(b) == ""
 	})
 	if len(unchecked) > 0 {
-		finding := controllerCheck.Unknown(c, clusterTarget, "%s report %s as the controller; %s could not be asked",
+		finding := controllerCheck.Unknown(c, clusterTarget, "%s reported %s as the controller, but %s could not be queried",
 			c.formatBrokerCount(len(reports)), controllers[0], strings.Join(cluster.NodeNames(unchecked), ", "))
 		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	}
 	return controllerCheck.Pass(c, clusterTarget,
-		"%s report %s as the controller of one cluster", c.formatBrokerCount(len(reports)), controllers[0]).
+		"%s reported the same cluster, with %s as the controller", c.formatBrokerCount(len(reports)), controllers[0]).
 		WithEvidence("cluster", "%s", c.responding[0].ClusterID)
 }
 
@@ -90,13 +90,13 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		return c.judgeQuorumWithoutKRaft()
 	case c.isElecting():
 		finding := quorumCheck.Unknown(c, clusterTarget,
-			"no controller responds to the brokers yet: %s respond, enough to elect one",
+			"no controller responds yet, but %s are running, which is enough to elect one",
 			c.formatBrokerCount(len(c.responding)))
 		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
 	case c.quorum == nil && c.controllerUnreachable && c.knowsAllBrokers():
 		finding := quorumCheck.Fail(c, clusterTarget,
-			"the quorum is lost: no controller responds to the brokers, and no metadata can be changed").
-			Got("%s respond, and none reaches a controller", c.formatBrokerCount(len(c.responding))).
+			"the KRaft quorum is lost, so the brokers cannot reach a controller or change metadata").
+			Got("%s responded, and none can reach a controller", c.formatBrokerCount(len(c.responding))).
 			Want("a majority of controllers").
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
@@ -106,7 +106,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	case c.quorum.Leader < 0 && !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(quorumCheck)
 	case c.quorum.Leader < 0:
-		return quorumCheck.Fail(c, clusterTarget, "the quorum has no leader in epoch %d", c.quorum.Epoch).
+		return quorumCheck.Fail(c, clusterTarget, "the KRaft quorum has no leader in epoch %d", c.quorum.Epoch).
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
 	}
@@ -114,7 +114,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	if c.knowsAllBrokers() && !c.hasExpectedVoters() {
 		remedy := checks.Fixf("Compare the voters and IDs on each broker with %s.", c.expectedIDSource())
 		command := showPropertiesCommand("controller.quorum.voters|node.id|process.roles")
-		finding := quorumCheck.Fail(c, clusterTarget, "the voters are not the brokers of the inventory").
+		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft voters do not match the brokers in the inventory").
 			Got("%s", strings.Join(c.voterNodes(), ", ")).
 			Want("%s", strings.Join(cluster.NodeNames(c.Members), ", ")).
 			WithRemedy(cluster.RunOnMembers(remedy, c.Members, command).Repeatable())
@@ -147,13 +147,13 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 			"could not check whether the brokers run with KRaft: %s", c.responding[0].ConfigError)
 	}
 	if c.scope.Release.Before(platform.Release25_9) {
-		return quorumCheck.Skip(c, clusterTarget, "the brokers leave elections to ZooKeeper, as before 25.9")
+		return quorumCheck.Skip(c, clusterTarget, "Kafka uses ZooKeeper instead of KRaft, which is normal before Carbonio 25.9")
 	}
 
 	remedy := checks.Fixf(
-		"Plan the migration with Zextras, because the playbook creates a new cluster. Until then, keep ZooKeeper running.")
+		"Plan the migration with Zextras, because Carbonio's installer creates a new cluster. Until then, keep ZooKeeper running.")
 	return quorumCheck.Warn(c, clusterTarget,
-		"Kafka still runs with ZooKeeper; Carbonio %s installs it with KRaft", c.scope.Release).
+		"Kafka still uses ZooKeeper, but Carbonio %s installs it with KRaft", c.scope.Release).
 		Got("ZooKeeper").
 		Want("KRaft, since 25.9").
 		WithRemedy(remedy)
@@ -174,7 +174,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 	}
 
 	if len(laggingNodes) > 0 {
-		finding := quorumCheck.Fail(c, clusterTarget, "only %d of %d voters keep up with the leader, %s",
+		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft quorum has only %d of %d voters in sync with the leader, %s",
 			len(quorum.Voters)-len(laggingNodes), len(quorum.Voters), leader).
 			Got("%s", checks.JoinTexts(problems, "; ")).
 			Want("a fetch within %v", maxVoterFetchAge).
@@ -187,16 +187,17 @@ func (c clusterState) judgeVoters() checks.Finding {
 
 	if c.scope.Release.Before(platform.Release25_9) {
 		return quorumCheck.Warn(c, clusterTarget,
-			"Kafka runs with KRaft; Carbonio %s still uses ZooKeeper", c.scope.Release).
+			"Kafka uses KRaft, but Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").
 			Want("ZooKeeper, before 25.9").
-			WithRemedy(checks.Fixf("Check the release (--release), and which playbook installed Kafka."))
+			WithRemedy(checks.Fixf("Check that the Carbonio release (--release) is correct, and which installer version set up Kafka."))
 	}
 	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(quorumCheck)
 	}
 	return quorumCheck.Pass(c, clusterTarget,
-		"%s leads in epoch %d, and all %d voters keep up", leader, quorum.Epoch, len(quorum.Voters))
+		"%s is the quorum leader in epoch %d, and every voter is in sync (%s checked)",
+		leader, quorum.Epoch, formatCount(len(quorum.Voters), "voter"))
 }
 
 // isKeepingUp reports whether the voter is the leader or follows it closely enough.
@@ -221,9 +222,9 @@ func (q *metadataQuorum) describeLag(voter quorumVoter) (checks.Text, bool) {
 
 	switch {
 	case voter.LogEndOffset < 0:
-		return checks.Textf("has fetched nothing"), true
+		return checks.Textf("has not fetched any data"), true
 	case sinceFetch > maxVoterFetchAge:
-		return checks.Textf("last fetched %v ago", sinceFetch.Round(time.Second)), true
+		return checks.Textf("last fetched data %v ago", sinceFetch.Round(time.Second)), true
 	case sinceCaughtUp > maxVoterLag:
 		return checks.Textf("has been behind for %v", sinceCaughtUp.Round(time.Second)), true
 	}

@@ -148,15 +148,15 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 	case survivesOneLoss == cluster.No && len(c.Members) > 1:
 		return c.reportNoSpareBroker(services[0], summary)
 	case len(unchecked) > 0:
-		finding := failureToleranceCheck.Unknown(c, clusterTarget, "not every broker could be checked")
+		finding := failureToleranceCheck.Unknown(c, clusterTarget, "redundancy is unknown because some brokers could not be checked")
 		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	case survivesOneLoss == cluster.No:
-		return failureToleranceCheck.Skip(c, clusterTarget, "there is only one broker: none can be lost")
+		return failureToleranceCheck.Skip(c, clusterTarget, "there is only one broker, so there is no redundancy")
 	case c.hasUnknownMinISR():
 		return failureToleranceCheck.Unknown(c, clusterTarget,
-			"could not check how many in-sync copies each topic requires")
+			"could not check how many in-sync replicas each topic requires")
 	case c.mode == modeKRaft && c.quorum == nil:
-		return failureToleranceCheck.Unknown(c, clusterTarget, "could not check the quorum").
+		return failureToleranceCheck.Unknown(c, clusterTarget, "redundancy is unknown because the KRaft quorum could not be checked").
 			CausedBy(quorumCheck.Ref(clusterTarget))
 	}
 	return c.unknownWithHiddenTopics(failureToleranceCheck)
@@ -164,10 +164,10 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 
 // reportNoSpareBroker returns the failure for a Kafka cluster that has stopped or cannot lose another broker.
 func (c clusterState) reportNoSpareBroker(base checks.Cluster, summary checks.Text) checks.Finding {
-	remedy := checks.Fixf("Bring back the brokers that are down, and restart no other broker before that.")
+	remedy := checks.Fixf("Restore the brokers that are down before you restart any other broker.")
 	finding := failureToleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
 		Got("%s", summary).
-		Want("able to lose one more broker").
+		Want("enough redundancy to lose one more broker").
 		WithRemedy(cluster.RunOnMembers(remedy, c.lost, showStatusCommand).Repeatable())
 
 	if _, bestCase := cluster.FailureTolerance(base); bestCase < 0 {
@@ -189,13 +189,13 @@ func describeTolerance(service checks.Cluster) checks.Text {
 
 	switch {
 	case bestCase < 0:
-		return checks.Textf("stopped working, at least in part")
+		return checks.Textf("stopped working, partly or completely")
 	case survivesOneLoss == cluster.No:
-		return checks.Textf("will stop, at least in part, if one more broker is lost")
+		return checks.Textf("will stop partly or completely if one more broker fails")
 	case survivesOneLoss == cluster.Unknown:
-		return checks.Textf("may stop if one more broker is lost: not all of it could be checked")
+		return checks.Textf("could not be fully checked and may stop if one more broker fails")
 	case worstCase == 1:
-		return checks.Textf("can lose any one more broker")
+		return checks.Textf("can lose 1 more broker")
 	}
-	return checks.Textf("can lose any %d more brokers", worstCase)
+	return checks.Textf("can lose %d more brokers", worstCase)
 }

@@ -88,12 +88,12 @@ var (
 
 var brokersCheck = &checks.Check{
 	ID:    checks.KafkaBrokersID,
-	Title: "Every Kafka broker of the inventory responds, with its own ID",
-	Why: "Mailstores write every change of a mailbox to Kafka. While a broker is down, copies of those changes " +
-		"are missing; a broker with the ID of another one cannot join the cluster.",
+	Title: "Every Kafka broker responds and has the expected ID",
+	Why: "Mailstores replicate mailbox changes through Kafka, so a missing broker reduces redundancy and can interrupt " +
+		"replication. A broker that uses another broker's ID cannot join the cluster.",
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"systemctl status carbonio-kafka.service",
-	Remedy:     checks.Fixf("Look at Kafka's state and log on that node.").Run("%s", showStatusCommand),
+	Remedy:     checks.Fixf("Check Kafka's status and log on that node.").Run("%s", showStatusCommand),
 	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -102,13 +102,14 @@ var brokersCheck = &checks.Check{
 
 var advertisedAddressCheck = &checks.Check{
 	ID:    "kafka.advertised",
-	Title: "Every Kafka broker advertises the full name of its own node",
-	Why: "A client connects to any broker, and is then sent to the advertised names. A name that resolves to " +
-		"another host, or not at all, fails although every port is open.",
+	Title: "Every Kafka broker advertises its node's fully qualified name",
+	Why: "Mailstores cannot reach a broker if its advertised name resolves to the wrong host or does not resolve. A client " +
+		"first connects to any broker and is then redirected to the advertised names, so this fails even if every port is " +
+		"open.",
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"getent ahosts svc1.example.com   # on every mailstore",
 	Remedy: checks.Fixf(
-		"On that node, put its full name into the PLAINTEXT part of advertised.listeners in %s, and restart %s.",
+		"On that node, set the PLAINTEXT entry of advertised.listeners in %s to its fully qualified name, and restart %s.",
 		serverPropertiesPath, kafkaUnit),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
@@ -122,9 +123,9 @@ var advertisedAddressCheck = &checks.Check{
 
 var controllerCheck = &checks.Check{
 	ID:    "kafka.controller",
-	Title: "All Kafka brokers belong to one cluster and name the same controller",
-	Why: "The controller appoints the leader of every partition. Two clusters under one name, or two " +
-		"controllers, each lose what the other writes.",
+	Title: "All Kafka brokers belong to one cluster and report the same controller",
+	Why: "If the brokers form separate clusters or follow different controllers, replicated mailbox changes can be lost. " +
+		"The controller chooses the leader of every partition.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status\n" +
 		"grep cluster.id /var/lib/queue/kafka/logs/meta.properties",
 	Remedy: checks.Fixf("Compare the cluster ID on every broker, and read the log of the one that differs.").
@@ -139,10 +140,10 @@ var controllerCheck = &checks.Check{
 var quorumCheck = &checks.Check{
 	ID:    "kafka.quorum",
 	Title: "The KRaft quorum has a leader, and every voter keeps up with it",
-	Why: "A majority of the controllers decides on Kafka's metadata. A voter that does not keep up cannot " +
-		"replace one that fails; without a majority no metadata can be changed.",
+	Why: "Without a majority of controllers, Kafka cannot create topics or recover from a broker failure. A voter that is " +
+		"behind cannot replace one that fails.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
-	Remedy: checks.Fixf("Read the log on every broker. Each must reach port 9093 of the others.").Run("%s", showJournalCommand),
+	Remedy: checks.Fixf("Read the log on every broker, and check that each one can reach port 9093 on the others.").Run("%s", showJournalCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
 		platform.SourcePolicy.WithDetail("the time since the last fetch"),
@@ -154,9 +155,9 @@ var quorumCheck = &checks.Check{
 
 var partitionsCheck = &checks.Check{
 	ID:    "kafka.partitions",
-	Title: "Every partition has a leader and all of its replicas in sync",
-	Why: "A partition without a leader can be neither read nor written; with fewer replicas in sync the next " +
-		"failure loses mail that was meant to be replicated.",
+	Title: "Every partition has a leader, and all its replicas are in sync",
+	Why: "Mailbox replication stops if a partition has no leader, and the next failure can lose data if replicas are out " +
+		"of sync. A replica that a reassignment is still creating is not a problem.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
 	Remedy: checks.Fixf("On a broker, list the partitions that are out of sync.").
@@ -171,11 +172,11 @@ var partitionsCheck = &checks.Check{
 var replicationFactorCheck = &checks.Check{
 	ID:    "kafka.replication",
 	Title: "Every topic has at least two copies",
-	Why: "Carbonio keeps two copies of each topic on three brokers. A topic with one copy stops when its broker " +
-		"stops, and is lost with its disk.",
+	Why: "A topic with only one copy is unavailable while its broker is down, and is lost if that broker's disk fails. " +
+		"Carbonio keeps two copies of each topic across three brokers.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe | grep 'ReplicationFactor: 1'",
 	Remedy: checks.Fixf(
-		"Give each partition two replicas with /opt/kafka/bin/kafka-reassign-partitions.sh, and set default.replication.factor=2 in %s.",
+		"Add a second replica to each partition with Kafka's reassignment tool, and set default.replication.factor to 2 in %s.",
 		serverPropertiesPath),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties: default.replication.factor=2"),
@@ -187,9 +188,10 @@ var replicationFactorCheck = &checks.Check{
 
 var transactionLogCheck = &checks.Check{
 	ID:    "kafka.transactions",
-	Title: "Transactions can be committed",
-	Why: "The transaction log requires both of its two copies in sync (transaction.state.log.min.isr=2): losing " +
-		"one broker stops the transactions of all clients whose log it held.",
+	Title: "Kafka transactions can be committed",
+	Why: "Clients cannot commit transactions while their partition of the transaction log has too few replicas in sync. " +
+		"Carbonio requires both copies to be in sync (transaction.state.log.min.isr), so losing any broker stops some " +
+		"transactions.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --topic __transaction_state",
 	Remedy: checks.Fixf("On a broker, list the replicas of the transaction log.").
 		Run("%s --topic %s", describeTopicsCommand, transactionLogTopic).
@@ -218,11 +220,11 @@ var spaceCheck = &checks.Check{
 
 var failureToleranceCheck = &checks.Check{
 	ID:    "kafka.tolerance",
-	Title: "Kafka can lose one more broker",
-	Why:   "A cluster that cannot lose another broker stops at the next reboot.",
+	Title: "Kafka can survive the loss of one more broker",
+	Why:   "Without redundancy, the next failure or reboot of a broker stops mailbox replication.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
-	Remedy: checks.Fixf("Find the brokers that are down, and restart no other broker before they are back.").
+	Remedy: checks.Fixf("Find the brokers that are down, and do not restart any other broker until they are running again.").
 		Run("systemctl status %s", kafkaUnit),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,

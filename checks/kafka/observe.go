@@ -130,7 +130,7 @@ func fetchMetadata(client *brokerClient) (brokerData, error) {
 		return brokerData{}, err
 	}
 	if n := countMetadataEntries(response); n > maxMetadataEntries {
-		reason := fmt.Sprintf("it lists %d brokers, partitions and replicas, more than %d", n, maxMetadataEntries)
+		reason := fmt.Sprintf("it lists %d brokers, partitions and replicas, but the limit is %d", n, maxMetadataEntries)
 		return brokerData{}, unusableResponseError(reason)
 	}
 	if response.ClusterID == nil || *response.ClusterID == "" {

@@ -160,7 +160,7 @@ func TestObserve(t *testing.T) {
 		"topics": [{"name": "mail", "partitions": [
 			{"id": 0, "leader": 2, "replicas": [2, 0], "isr": [2, 0]}, {"id": 1, "leader": 1, "replicas": [1, 2], "isr": [1, 2]}, {"id": 2, "leader": 0, "replicas": [0, 1], "isr": [0, 1]}]}],
 		"defaults": {"min.insync.replicas": "1", "default.replication.factor": "2", "transaction.state.log.replication.factor": "2", "transaction.state.log.min.isr": "2"},
-		"quorum_unseen": {"code": "error", "words": "it supports no version of DescribeQuorum that carbonio-check knows"},
+		"quorum_unseen": {"code": "error", "words": "the broker and carbonio-check have no version of the DescribeQuorum request in common"},
 		"unresolved": {"code": "error", "words": "no such host"}}`, string(observations[1].Data))
 }
 
@@ -565,5 +565,5 @@ func TestSlowObserveMany(t *testing.T) {
 
 	require.Less(t, allocated, uint64(128<<20))
 	require.Contains(t, observations.Contact.Words,
-		"it lists 300000 brokers, partitions and replicas, more than 100000")
+		"it lists 300000 brokers, partitions and replicas, but the limit is 100000")
 }

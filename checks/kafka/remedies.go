@@ -18,7 +18,7 @@ var (
 
 	listReassignmentsCommand = shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:9092 --list")
 
-	readMissingBrokerLogRemedy = checks.Fixf("Look at the state and the log of each broker that is missing from Isr.").
+	readMissingBrokerLogRemedy = checks.Fixf("Check the status and log of each broker that is missing from the Isr column.").
 					Run("%s", showStatusCommand)
 )
 
@@ -29,7 +29,7 @@ func showPropertiesCommand(keys shell.Format) shell.Command {
 
 // showStatusRemedy returns the commands that show the status and the journal of Kafka on a node.
 func showStatusRemedy(node string) checks.Remedy {
-	return checks.Fixf("Look at Kafka's state and log on %s.", node).RunOn(node, "%s", showStatusCommand).Repeatable()
+	return checks.Fixf("Check Kafka's status and log on %s.", node).RunOn(node, "%s", showStatusCommand).Repeatable()
 }
 
 // showNameResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
@@ -41,7 +41,7 @@ func showNameResolutionRemedy(node string) checks.Remedy {
 
 // advertiseOwnNameRemedy returns the commands that make a broker advertise the name of its node.
 func advertiseOwnNameRemedy(node string) checks.Remedy {
-	return checks.Fixf("Make the broker advertise its full name.").
+	return checks.Fixf("Configure the broker to advertise its fully qualified name.").
 		RunOn(node, "sed -i --follow-symlinks '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s",
 			node, brokerPort, serverPropertiesPath).
 		Then(restartForSettingRemedy(node))
@@ -57,7 +57,7 @@ func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 }
 
 func restartForSettingRemedy(node string) checks.Remedy {
-	return checks.Fixf("Restart the broker while all others are running. Some transactions stop until it is back.").
+	return checks.Fixf("Restart the broker while all other brokers are running. Some transactions stop until it is running again.").
 		RunOn(node, "systemctl restart %s", kafkaUnit)
 }
 
@@ -75,8 +75,8 @@ func reformatStorageRemedy(node, clusterID string) checks.Remedy {
 		fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
 		fix.StartUnit{Unit: kafkaUnit}.Command(),
 	)
-	return checks.Fixf("Let the broker join the others with an empty log directory. Its records are not in their "+
-		"cluster, and are kept in %s, which must not exist yet.", movedDir).
+	return checks.Fixf("Join the broker to the other brokers' cluster with an empty log directory. Its current data is moved to %s, "+
+		"which must not exist yet.", movedDir).
 		RunOn(node, "%s", commands)
 }
 
@@ -91,7 +91,7 @@ func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks
 			}
 		}
 
-		remedy = remedy.Then(checks.Fixf("Check that %s reaches the other controllers, and read its log.", broker.Node()).
+		remedy = remedy.Then(checks.Fixf("Check that %s can reach the other controllers, and read its log.", broker.Node()).
 			RunOn(broker.Node(), "%s", shell.Lines(append(commands, showJournalCommand)...)))
 	}
 	return remedy.Repeatable()
@@ -133,7 +133,7 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 	node := c.responding[0].Node()
 	return checks.Fixf("Write a plan in which each partition keeps its replica and gets a second one.").
 		RunOn(node, "cat > %s <<'EOF'\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF", planFile, shell.Join(",\n", assignments...)).
-		Then(checks.Fixf("Carry out the plan. Kafka copies the partitions in the background.").
+		Then(checks.Fixf("Run the plan. Kafka copies the partitions in the background.").
 			RunOn(node, "/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
 				node, brokerPort, planFile))
 }

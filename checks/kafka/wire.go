@@ -57,8 +57,8 @@ var responseFormats = map[int16][]responseFormat{
 }
 
 var (
-	errWrongProtocol     = errors.New("it does not speak the protocol")
-	errMalformedResponse = fmt.Errorf("its response is malformed: %w", errWrongProtocol)
+	errWrongProtocol     = errors.New("it does not use the Kafka protocol")
+	errMalformedResponse = fmt.Errorf("its response is malformed, so %w", errWrongProtocol)
 )
 
 // An unusableResponseError means that the broker speaks the Kafka protocol, but the probe cannot use its response.
@@ -67,7 +67,7 @@ type unusableResponseError string
 func (e unusableResponseError) Error() string { return string(e) }
 
 func newUnsupportedError(key kmsg.Key) unusableResponseError {
-	return unusableResponseError("it supports no version of " + key.Name() + " that carbonio-check knows")
+	return unusableResponseError("the broker and carbonio-check have no version of the " + key.Name() + " request in common")
 }
 
 // newBrokerClient negotiates protocol versions with the broker and returns a client for conn. The caller must close
@@ -140,7 +140,7 @@ func readResponse(r io.Reader, correlationID int32) ([]byte, error) {
 		return nil, err
 	}
 	if size < 4 || size > maxResponseBytes {
-		return nil, fmt.Errorf("its response claims to have %d bytes: %w", size, errWrongProtocol)
+		return nil, fmt.Errorf("its response claims to have %d bytes, so %w", size, errWrongProtocol)
 	}
 
 	message := make([]byte, size)
@@ -148,7 +148,7 @@ func readResponse(r io.Reader, correlationID int32) ([]byte, error) {
 		return nil, err
 	}
 	if got := int32(binary.BigEndian.Uint32(message)); got != correlationID {
-		return nil, fmt.Errorf("it responds to request %d instead of %d: %w", got, correlationID, errWrongProtocol)
+		return nil, fmt.Errorf("it responded to request %d instead of %d, so %w", got, correlationID, errWrongProtocol)
 	}
 	return message[4:], nil
 }

@@ -156,7 +156,7 @@ func TestReceive(t *testing.T) {
 		"nothing":       {&bytes.Buffer{}, "EOF"},
 		"short":         {message(9, 7, "text"), "unexpected EOF"},
 		"no number":     {message(3, 7, "text"), "claims to have 3 bytes"},
-		"another":       {message(8, 6, "text"), "responds to request 6 instead of 7"},
+		"another":       {message(8, 6, "text"), "responded to request 6 instead of 7"},
 		"too large":     {message(maxResponseBytes+1, 7, "text"), "claims to have 4194305 bytes"},
 		"2 GiB":         {message(1<<31-1, 7, "text"), "claims to have 2147483647 bytes"},
 		"less than nil": {message(1<<32-1, 7, "text"), "claims to have 4294967295 bytes"},

@@ -56,9 +56,9 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 	switch {
 	case data.Version < minCollationTrackingVersion:
 		return collationCheck.Skip(result, node,
-			"before version 15 PostgreSQL does not record the version of a database's collation")
+			"PostgreSQL records collation versions only in version 15 and later")
 	case data.Collations == nil:
-		return collationCheck.Unknown(result, node, "%s was not asked for its collations", node)
+		return collationCheck.Unknown(result, node, "the collation versions on %s were not collected", node)
 	case data.Collations.QueryError != checks.ProbeError{}:
 		return collationCheck.CouldNotCheck(result, node, "%s", data.Collations.QueryError)
 	case len(data.Collations.Mismatches) == 0:
@@ -70,7 +70,7 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 	for _, mismatch := range data.Collations.Mismatches {
 		databases = append(databases, mismatch.Database)
 		evidence = append(evidence,
-			checks.Textf("%s: built with %s, the system has %s", mismatch.Database, mismatch.Recorded, mismatch.Actual))
+			checks.Textf("%s: built with version %s, but the system has %s", mismatch.Database, mismatch.Recorded, mismatch.Actual))
 	}
 
 	finding := collationCheck.Warn(result, node,
@@ -79,8 +79,8 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 		Want("the same version")
 	if data.InRecovery {
 		return finding.WithRemedy(checks.Fixf(
-			"Give all database nodes the same operating system release, and then rebuild the indexes on the leader. " +
-				"A replica has the leader's indexes."))
+			"Install the same operating system release on all database nodes, and then rebuild the indexes on the leader. The " +
+				"replicas copy them from there."))
 	}
 	return finding.WithRemedy(reindexRemedy(node, databases))
 }
@@ -88,7 +88,7 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 // reindexRemedy returns the commands that rebuild each database's indexes and, only if that succeeds, record the new
 // collation version. They use PGDATABASE because psql -d would treat a name containing "=" as a connection string.
 func reindexRemedy(node string, databases []string) checks.Remedy {
-	remedy := checks.Fixf("Rebuild the indexes in a maintenance window, because each table is locked meanwhile.")
+	remedy := checks.Fixf("Rebuild the indexes in a maintenance window, because this locks each table in turn.")
 	for _, database := range databases {
 		remedy = remedy.RunOn(node, "%s", fix.AsUser(postgresUser,
 			`env PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c 'REINDEX DATABASE "%[1]s"' -c 'ALTER DATABASE "%[1]s" REFRESH COLLATION VERSION'`,

@@ -72,7 +72,7 @@ func ListHAProxyDatabaseServers(ctx context.Context, network checks.Network, nod
 		}
 	}
 	if len(servers) == 0 || len(servers) > maxResponseListLength {
-		return nil, errors.New("its HAProxy has no usable list of database servers")
+		return nil, errors.New("its HAProxy does not list any usable database servers")
 	}
 	return servers, nil
 }

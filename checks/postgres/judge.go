@@ -102,7 +102,7 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	}
 	if len(readiness) == 0 && len(c.Members) > 1 {
 		findings = append(findings,
-			replicasCheck.Unknown(c.provenance, clusterTarget, "there is no replica: every database node accepts writes").
+			replicasCheck.Unknown(c.provenance, clusterTarget, "there is no replica because every database node accepts writes").
 				CausedBy(leaderCheck.Ref(clusterTarget)))
 	} else if len(readiness) == 0 {
 		findings = append(findings, replicasCheck.Skip(c.provenance, clusterTarget, "the leader is the only member that was found"))
@@ -149,16 +149,16 @@ func (c clusterState) judgeWithoutCluster(vantage string, observations checks.Ob
 		switch {
 		case c.scope.Topology.Inventory != nil:
 			findings = append(findings, check.Skip(unobserved, "",
-				"the inventory has fewer than two database nodes: PostgreSQL runs without Patroni"))
+				"the inventory has fewer than two database nodes, so PostgreSQL runs without Patroni"))
 		case knowsAllDatabaseNodes(c.scope):
 			findings = append(findings, check.Skip(unobserved, "",
 				"the platform has fewer than two database nodes, so PostgreSQL runs without Patroni"))
 		case hasPatroni:
 			findings = append(findings, check.Unknown(unobserved, clusterTarget,
-				"Patroni is installed on %s, but without an inventory the other members of its cluster are unknown", vantage))
+				"Patroni is installed on %s, but the other cluster members are unknown without an inventory", vantage))
 		default:
 			findings = append(findings, check.Skip(unobserved, "",
-				"without an inventory fewer than two database nodes are known, and no cluster to look at"))
+				"there is no cluster to check, because no inventory was given and fewer than two database nodes were found"))
 		}
 	}
 
@@ -207,10 +207,10 @@ func (c clusterState) addLostDCSCauses(finding checks.Finding) checks.Finding {
 // dataDiskRef returns a reference to the failure of a full or dead disk that holds PostgreSQL's data on the node.
 func dataDiskRef(node string) checks.FindingRef { return checks.DataDiskRef(checks.PostgresData, node) }
 
-// missingStatusSuffix returns a message suffix such as "; no status from svc2", or "" if every member has a status.
+// missingStatusSuffix returns a message suffix such as " (no status from svc2)", or "" if every member has a status.
 func (c clusterState) missingStatusSuffix() string {
 	if members := c.filterMembers(clusterMember.lacksStatus); len(members) > 0 {
-		return "; no status from " + formatNodes(members)
+		return " (no status from " + formatNodes(members) + ")"
 	}
 	return ""
 }

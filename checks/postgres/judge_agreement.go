@@ -36,20 +36,20 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 
 	switch {
 	case status.hasOtherSystemID(reference):
-		return memberListAgreementCheck.Fail(member, node, "%s holds a different database from the other nodes", node).
+		return memberListAgreementCheck.Fail(member, node, "%s holds a different database than the other nodes", node).
 			Got("system identifier %s", status.SystemID).
 			Want("%s", reference.SystemID).
 			WithRemedy(remedy)
 	case status.Patroni.Scope != reference.Patroni.Scope:
-		return memberListAgreementCheck.Fail(member, node, "%s belongs to another cluster", node).
+		return memberListAgreementCheck.Fail(member, node, "%s belongs to a different Patroni cluster", node).
 			Got("scope %s", status.Patroni.Scope).
 			Want("scope %s", reference.Patroni.Scope).
 			WithRemedy(remedy)
 	case c.isMissingFromMemberLists(member):
 		finding := memberListAgreementCheck.Fail(member, node,
-			"Patroni on %s responds, but the cluster does not list it", node).
-			Got("not among the members").
-			Want("a member %s", member.patroniName).
+			"Patroni on %s responds, but it is missing from the cluster's member list", node).
+			Got("not in the member list").
+			Want("a member named %s", member.patroniName).
 			WithRemedy(remedy)
 		// A member that cannot reach Consul (Patroni's DCS) cannot renew its registration, and so drops off the member
 		// list.
@@ -59,7 +59,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 		return finding
 	case member.Cluster == nil:
 		return memberListAgreementCheck.Unknown(member, node,
-			"%s does not report the cluster: %s", node, member.ClusterError).
+			"%s did not return the member list: %s", node, member.ClusterError).
 			CausedBy(leaderLockCheck.Ref(node))
 	}
 	return memberListAgreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
@@ -71,7 +71,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	reporters := c.membersThatListedCluster()
 	if len(reporters) == 0 {
-		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no member reports the cluster"))
+		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no Patroni member returned the member list"))
 	}
 
 	distinctListings := map[string]bool{}
@@ -85,9 +85,9 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	evidence := strings.Join(lines, "\n")
 
 	if len(distinctListings) > 1 {
-		finding := memberListAgreementCheck.Fail(c.provenance, clusterTarget, "the members report different clusters").
+		finding := memberListAgreementCheck.Fail(c.provenance, clusterTarget, "the Patroni members disagree about the member list or the leader").
 			Got("%s", evidence).
-			Want("the same from every member")
+			Want("the same list on every member")
 		if len(c.groupByLeadership().Yes) > 1 {
 			finding = finding.CausedBy(leaderCheck.Ref(clusterTarget))
 		}
@@ -105,14 +105,14 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 		return memberListAgreementCheck.Fail(c.provenance, clusterTarget,
 			"the cluster lists %s twice", formatNames(duplicates)).
 			Got("%s", evidence).
-			Want("every member once")
+			Want("each member listed once")
 	case len(unexpected) > 0 && !knowsAllDatabaseNodes(c.scope):
 		return c.Unknown(memberListAgreementCheck,
-			"without an inventory only a part of the cluster was asked, which also lists %s", formatNames(unexpected)).
+			"no inventory was given, so these cluster members were not checked: %s", formatNames(unexpected)).
 			Got("%s", evidence)
 	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
-			"the cluster has a member that HAProxy does not know: %s", formatNames(unexpected)).
+			"the cluster has a member that is missing from HAProxy's configuration: %s", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in haproxy.cfg").
 			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni there.", cluster.HAProxyConfigPath))
@@ -124,13 +124,13 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni there.").
 				Run("%s", listMembersCommand))
 	case len(names) == 0:
-		return c.Unknown(memberListAgreementCheck, "no member reports who belongs to the cluster")
+		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
 	case len(reporters) < len(c.Members):
-		finding := c.Unknown(memberListAgreementCheck, "not every member reports the cluster%s", c.missingStatusSuffix())
+		finding := c.Unknown(memberListAgreementCheck, "some Patroni members did not return the member list%s", c.missingStatusSuffix())
 		return c.addLostDCSCauses(finding.Got("%s", evidence))
 	}
 	return memberListAgreementCheck.Pass(c.provenance, clusterTarget,
-		"every member reports the same cluster: %s", formatNames(names))
+		"all Patroni members report the same member list: %s", formatNames(names))
 }
 
 // duplicateNames returns each name that occurs more than once in a sorted list.
@@ -150,13 +150,13 @@ func duplicateNames(sortedNames []string) []string {
 func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	node := member.Node()
 	if member.lacksStatus() {
-		return leaderLockCheck.Unknown(member, node, "%s reports nothing about the store", node).
+		return leaderLockCheck.Unknown(member, node, "%s did not report the state of its Consul connection", node).
 			CausedBy(memberListAgreementCheck.Ref(node))
 	}
 
-	evidence := checks.Textf("this version of Patroni does not report when it last saw the store")
+	evidence := checks.Textf("this Patroni version does not report its last contact with Consul")
 	if sinceContact, ok := member.timeSinceDCSContact(); ok {
-		evidence = checks.Textf("store last seen %v before the response", sinceContact)
+		evidence = checks.Textf("last contact with Consul %v ago", sinceContact)
 	}
 	status := member.latestStatus()
 	staleHolder := c.staleLockHolder(member)
@@ -165,25 +165,25 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	switch {
 	case status.FailsafeActive:
 		failure = leaderLockCheck.Fail(member, node,
-			"%s has lost the store of the leader lock; the members continue in failsafe mode", node).
+			"Patroni on %s cannot reach Consul, so the cluster is running in failsafe mode", node).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case staleHolder != "":
 		failure = leaderLockCheck.Fail(member, node,
-			"the store that %s reads is outdated: %s holds the leader lock there, but is a replica", node, staleHolder).
+			"Patroni on %s reads outdated data from Consul, which lists the replica %s as the leader", node, staleHolder).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case c.hasLostDCS(member):
-		failure = leaderLockCheck.Fail(member, node, "%s has lost the store of the leader lock", node).
+		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node))
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
 		failure = leaderLockCheck.Fail(member, node, "no member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	default:
-		return leaderLockCheck.Pass(member, node, "%s can reach the store and knows who holds the leader lock", node).
+		return leaderLockCheck.Pass(member, node, "Patroni on %s can reach Consul, and the leader lock is held", node).
 			Got("%s", evidence)
 	}
 
 	return failure.
 		Got("%s", evidence).
-		Want("seen within %v, and the lock held", c.lockTTL()).
+		Want("contact with Consul in the last %v, and a member that holds the lock", c.lockTTL()).
 		WithRemedy(leaderLockCheck.Remedy.OnNode(node).Repeatable())
 }

@@ -34,9 +34,9 @@ func (b haproxyBackendNode) receivesTraffic() bool { return b.isUp() || b.lacksH
 func skippedHAProxyFinding(scope checks.Scope, vantage string) checks.Finding {
 	unobserved := checks.Unobserved(vantage)
 	if !knowsAllDatabaseNodes(scope) {
-		return haproxyCheck.Skip(unobserved, "", "without an inventory it is unknown which nodes need HAProxy")
+		return haproxyCheck.Skip(unobserved, "", "an inventory is needed to determine which nodes should run HAProxy")
 	}
-	return haproxyCheck.Skip(unobserved, "", "a directory server has no HAProxy: it needs port 389 itself")
+	return haproxyCheck.Skip(unobserved, "", "LDAP servers do not run HAProxy because they use port 389 themselves")
 }
 
 // judgeHAProxyPort checks that HAProxy listens on one port and forwards it to the right servers.
@@ -50,18 +50,18 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 
 	process, hasListener := data.Ports[port]
 	if !hasListener {
-		return haproxyCheck.Fail(result, target, "nothing listens on port %s of %s", strconv.Itoa(port), node).
+		return haproxyCheck.Fail(result, target, "HAProxy is not listening on port %s on %s", strconv.Itoa(port), node).
 			Got("no listener").
 			Want("haproxy").
-			WithRemedy(checks.Fixf("Start or reload HAProxy if its configuration is valid, and read its log.").
+			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload it, and read its log.").
 				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath))
 	}
 	if process != "" && process != "haproxy" {
-		remedy := checks.Fixf("Find the program that occupies the port.").
+		remedy := checks.Fixf("Find the program that is using the port.").
 			RunHere("ss -lntp 'sport = :%d'", port).
-			Then(checks.Fixf("Stop and disable its unit, and then run systemctl reload-or-restart haproxy."))
+			Then(checks.Fixf("Stop and disable that program's unit, and then restart HAProxy."))
 		return haproxyCheck.Fail(result, target,
-			"port %s of %s is taken by %s, not by HAProxy", strconv.Itoa(port), node, process).
+			"port %s on %s is used by %s instead of HAProxy", strconv.Itoa(port), node, process).
 			Got("%s", process).
 			Want("haproxy").
 			WithRemedy(remedy)
@@ -74,12 +74,12 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 		// unknown.
 		return haproxyCheck.UnknownFromProbe(result, target)
 	case port == haproxyStatsPort && data.StatsError != "":
-		return haproxyCheck.Unknown(result, target, "the statistics cannot be read: %s", data.StatsError)
+		return haproxyCheck.Unknown(result, target, "HAProxy's statistics cannot be read: %s", data.StatsError)
 	case port == haproxyStatsPort:
-		return haproxyCheck.Pass(result, target, "HAProxy on %s provides its statistics", node)
+		return haproxyCheck.Pass(result, target, "HAProxy's statistics are available on %s", node)
 	case !hasStatsListener || data.StatsError != "":
 		return haproxyCheck.Unknown(result, target,
-			"something listens, but without statistics it is unknown where it forwards to").
+			"the port is open, but its backends cannot be checked without HAProxy's statistics").
 			CausedBy(haproxyCheck.Ref(joinHostPort(node, haproxyStatsPort)))
 	}
 	return c.judgeBackends(result, data, target, port)
@@ -93,14 +93,14 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	judgeRouting := c.judgePostgresRouting
 	if port == ldapPort {
 		component = platform.ComponentDirectory
-		noun = "directory server"
+		noun = "LDAP server"
 		judgeRouting = judgeLDAPRouting
 	}
 
 	expected := c.nodesWith(component)
 	backends := c.matchBackends(data.Servers, component, port)
 	if len(backends) == 0 {
-		return haproxyCheck.Fail(result, target, "HAProxy knows no %s", noun).
+		return haproxyCheck.Fail(result, target, "HAProxy's configuration has no %s", noun).
 			Got("no server").
 			Want("%s", formatNames(expected))
 	}
@@ -108,7 +108,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	finding := judgeRouting(result, target, backends)
 	if changing := xslices.Filter(backends, haproxyBackendNode.isTransitioning); len(changing) > 0 {
 		finding = haproxyCheck.Warn(result, target,
-			"the state of %s is changing, according to HAProxy", formatNodes(changing)).
+			"HAProxy reports that the state of %s is changing", formatNodes(changing)).
 			Want("UP or DOWN")
 	}
 
@@ -117,16 +117,16 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	allDown := !slices.ContainsFunc(backends, haproxyBackendNode.receivesTraffic)
 	switch {
 	case port == postgresPort && hasLeader && slices.Contains(missing, leader.Node()):
-		finding = haproxyCheck.Fail(result, target, "HAProxy does not know %s, the leader", leader.Node()).
+		finding = haproxyCheck.Fail(result, target, "the leader %s is missing from HAProxy's configuration", leader.Node()).
 			Want("%s", formatNames(expected)).
 			WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
 	case port == ldapPort && finding.Status == checks.Fail && len(missing) > 0 && allDown:
 		finding = haproxyCheck.Fail(result, target,
-			"HAProxy considers %s down, and does not know %s", formatNodes(backends), formatNames(missing)).
-			Want("%s up", formatNames(expected))
+			"HAProxy has marked %s as down, and its configuration does not include %s", formatNodes(backends), formatNames(missing)).
+			Want("%s marked as up", formatNames(expected))
 	case finding.Status != checks.Fail && len(missing) > 0:
 		finding = haproxyCheck.Warn(result, target,
-			"HAProxy does not know every %s: when those it knows fail, it has none to forward to", noun).
+			"HAProxy's configuration does not include every %s, so it cannot always fail over", noun).
 			Want("%s", formatNames(expected))
 		if port == postgresPort {
 			finding = finding.WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
@@ -145,7 +145,7 @@ func (c clusterState) judgePostgresRouting(
 	result haproxyResult, target string, backends []haproxyBackendNode,
 ) checks.Finding {
 	if unchecked := xslices.Filter(backends, haproxyBackendNode.lacksHealthCheck); len(unchecked) > 0 {
-		return haproxyCheck.Fail(result, target, "HAProxy does not ask Patroni on %s for the leader", formatNodes(unchecked)).
+		return haproxyCheck.Fail(result, target, "HAProxy has no Patroni health check for %s, so it cannot identify the leader", formatNodes(unchecked)).
 			Want("check port %s", strconv.Itoa(patroniPort))
 	}
 
@@ -157,14 +157,14 @@ func (c clusterState) judgePostgresRouting(
 		}
 
 		return haproxyCheck.Fail(result, target,
-			"HAProxy has no leader to forward to: it considers every database node down").
-			Want("the leader up").
+			"HAProxy has marked every database node as down, so it cannot forward connections").
+			Want("the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget)).
 			WithRemedy(remedy.Repeatable())
 	}
 	if len(upNodes) > 1 {
-		return haproxyCheck.Fail(result, target, "HAProxy sends writes to %s", formatNames(upNodes)).
-			Want("only the leader up").
+		return haproxyCheck.Fail(result, target, "HAProxy sends writes to more than one node: %s", formatNames(upNodes)).
+			Want("only the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
@@ -177,28 +177,28 @@ func (c clusterState) judgePostgresRouting(
 	}
 	if !strings.EqualFold(upNode, leader.Node()) {
 		return haproxyCheck.Fail(result, target, "HAProxy forwards to %s, but the leader is %s", upNode, leader.Node()).
-			Want("%s up", leader.Node())
+			Want("%s marked as up", leader.Node())
 	}
-	return haproxyCheck.Pass(result, target, "HAProxy forwards to %s, the leader", upNode)
+	return haproxyCheck.Pass(result, target, "HAProxy forwards to the leader, %s", upNode)
 }
 
 // judgeLDAPRouting checks that HAProxy forwards to every LDAP master that it knows.
 func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBackendNode) checks.Finding {
 	down := xslices.Filter(backends, func(b haproxyBackendNode) bool { return !b.receivesTraffic() })
 	if len(down) == 0 {
-		return haproxyCheck.Pass(result, target, "HAProxy forwards to %d directory servers", len(backends))
+		return haproxyCheck.Pass(result, target, "HAProxy forwards to %s", formatCount(len(backends), "LDAP server"))
 	}
 
-	finding := haproxyCheck.Fail(result, target, "HAProxy considers every directory server down")
+	finding := haproxyCheck.Fail(result, target, "HAProxy has marked every LDAP server as down")
 	if len(down) < len(backends) {
 		finding = haproxyCheck.Fail(result, target,
-			"HAProxy considers %s down: if the other fails too, there is no directory", formatNodes(down))
+			"HAProxy has marked %s as down, so LDAP redundancy is reduced", formatNodes(down))
 	}
 
 	for _, backend := range down {
 		finding = finding.CausedBy(checks.PortRef(backend.node, ldapPort, "tcp"), checks.PingRef(backend.node))
 	}
-	return finding.Want("both up")
+	return finding.Want("all LDAP servers marked as up")
 }
 
 // nodesWith returns the names of the nodes that have the component.

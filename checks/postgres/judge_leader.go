@@ -26,7 +26,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 	node := leader.Node()
 	switch {
 	case leader.latestStatus().Role == roleStandbyLeader:
-		return leaderCheck.Fail(c.provenance, clusterTarget, "%s leads a standby cluster: no node accepts writes", node).
+		return leaderCheck.Fail(c.provenance, clusterTarget, "%s is the leader of a standby cluster, so no node accepts writes", node).
 			Got("%s", c.describeRoles()).
 			Want("a leader that accepts writes").
 			WithRemedy(checks.Fixf("Remove standby_cluster from Patroni's settings, unless another cluster accepts the writes.").
@@ -35,9 +35,9 @@ func (c clusterState) judgeLeader() checks.Finding {
 
 	case leader.sql.ReadOnly:
 		remedy := allowWritesRemedy(node).
-			Then(checks.Fixf("Check that Patroni's settings do not turn them off.").RunOn(node, "%s", patronictl("show-config")))
+			Then(checks.Fixf("Check that Patroni's configuration does not turn the setting on again.").RunOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s is the leader, but accepts no writes: default_transaction_read_only is on", node).
+			"%s is the leader, but it refuses writes because default_transaction_read_only is on", node).
 			Got("read-only").
 			Want("a leader that accepts writes").
 			WithRemedy(remedy).
@@ -54,7 +54,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 		return c.reportFullLeader(leader)
 
 	case len(leaders.Unseen) > 0:
-		return c.Unknown(leaderCheck, "%s is a leader, but %s may be one as well", node, formatNodes(leaders.Unseen)).
+		return c.Unknown(leaderCheck, "%s is a leader, but %s may also be one", node, formatNodes(leaders.Unseen)).
 			Got("%s", c.describeRoles())
 	}
 	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the leader%s", node, c.missingStatusSuffix()).
@@ -85,7 +85,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		return c.Unknown(leaderCheck, "%s holds the leader lock but does not respond", holder.patroniName)
 	}
 	if len(possibleLeaders) == len(c.Members) {
-		return c.Unknown(leaderCheck, "no member reports whether it is the leader")
+		return c.Unknown(leaderCheck, "no Patroni member reported its role")
 	}
 	// If not all database nodes are known, the leader may be one that was not probed.
 	if len(possibleLeaders) > 0 || !knowsAllDatabaseNodes(c.scope) {
@@ -99,7 +99,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(failoverPausedCheck.Remedy)
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s holds the leader lock, but its PostgreSQL is not running: %s", holder.Node(), holder.latestStatus().State).
+			"%s holds the leader lock, but its PostgreSQL is not running (state: %s)", holder.Node(), holder.latestStatus().State).
 			WithRemedy(releaseLockRemedy(holder.Node())).
 			CausedBy(dataDiskRef(holder.Node()))
 	}
@@ -111,7 +111,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 // administrator must decide.
 func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	finding := leaderCheck.Fail(c.provenance, clusterTarget,
-		"%s accept writes at the same time: their databases diverge", formatNodes(leaders)).
+		"several nodes accept writes at the same time, so their databases are diverging: %s", formatNodes(leaders)).
 		Got("%s", c.describeRoles()).
 		Want("one leader")
 
@@ -119,7 +119,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {
 		showCluster := cluster.RunOnMembers(checks.Fixf("Compare the clusters that the leaders report."), leaders, listMembersCommand)
 		return finding.WithRemedy(showCluster.Repeatable().Then(checks.Fixf(
-			"Decide which node has the data to keep. On the others, stop Patroni, and then PostgreSQL with pg_ctl stop -m fast.")))
+			"Decide which node has the data that you want to keep. On the other nodes, stop Patroni and then PostgreSQL.")))
 	}
 
 	var remedy checks.Remedy
@@ -147,7 +147,7 @@ func (c clusterState) describeRole(member clusterMember) string {
 	case member.PostgresContact.State == peer.Open:
 		description := "no status from Patroni, but PostgreSQL responds"
 		if c.replicationState(member) == "" {
-			description += ", and streams from no other member"
+			description += " and is not replicating from another member"
 		}
 		return description
 	}

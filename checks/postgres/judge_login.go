@@ -124,27 +124,27 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			CausedBy(serverCheck.Ref(node))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
-			"the login was not sent to %s, whose identity could not be verified: %s", node, data.UnverifiedReason).
+			"the login was not sent to %s because its identity could not be verified: %s", node, data.UnverifiedReason).
 			WithRemedy(checks.Fixf(
-				"Give PostgreSQL a certificate. Or, if the network can be trusted, name the node in logins.postgres_unverified."))
+				"Install a TLS certificate for PostgreSQL or, if you trust the network, add the node to logins.postgres_unverified."))
 	case refusal.Code == sqlStateTooManyConnections:
-		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
+		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins because it has too many connections", node).
 			Got("%s", refusal.Message).
 			Want("free connections").
 			WithRemedy(noFreeConnectionRemedy(node))
 	case refusal.Code == sqlStateCannotConnectNow:
-		return connectionsCheck.Warn(result, node, "PostgreSQL on %s does not accept logins at the moment", node).
+		return connectionsCheck.Warn(result, node, "PostgreSQL on %s is temporarily not accepting logins", node).
 			Got("%s", refusal.Message).
-			Want("logins").
+			Want("a server that accepts logins").
 			WithRemedy(showLog)
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
-			"PostgreSQL on %s does not accept the login that the configuration names", node).
+			"PostgreSQL on %s rejected the login from logins.postgres", node).
 			Got("%s", refusal.Message)
 	}
 	return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins", node).
 		Got("%s: %s", refusal.Code, refusal.Message).
-		Want("logins").
+		Want("a server that accepts logins").
 		WithRemedy(showLog).
 		CausedBy(dataDiskRef(node))
 }
@@ -154,14 +154,14 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 	node := result.Target.Node
 	// Older versions of carbonio-check did not record the connections.
 	if data.MaxConnections == 0 {
-		return connectionsCheck.Unknown(result, node, "%s was not asked for its connections", node)
+		return connectionsCheck.Unknown(result, node, "the number of connections on %s was not collected", node)
 	}
 
 	usage := checks.Textf("%d of %d connections", data.Connections, data.MaxConnections)
 
 	// The probe's own session is counted too. It may have got one of the connections that are reserved for superusers.
 	if data.ReservedConnections > 0 && data.Connections > data.MaxConnections-data.ReservedConnections {
-		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins: too many connections", node).
+		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins because it has too many connections", node).
 			Got("%s; the last %d are reserved for privileged users", usage, data.ReservedConnections).
 			Want("free connections").
 			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
@@ -169,12 +169,12 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 
 	maxPercent := connectionUsageSetting.Value(scope)
 	if data.Connections*100 > data.MaxConnections*maxPercent {
-		return connectionsCheck.Warn(result, node, "PostgreSQL on %s uses %s", node, usage).
+		return connectionsCheck.Warn(result, node, "PostgreSQL on %s is using %s, which is more than %d%%", node, usage, maxPercent).
 			Got("%s", usage).
-			Want("at most %d %%", maxPercent).
+			Want("at most %d%%", maxPercent).
 			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
 	}
-	return connectionsCheck.Pass(result, node, "PostgreSQL on %s accepts logins and uses %s", node, usage)
+	return connectionsCheck.Pass(result, node, "PostgreSQL on %s accepts logins and is using %s", node, usage)
 }
 
 // judgeReplicationSlots returns one finding for a server's replication slots, based on the worst of them.
@@ -183,7 +183,7 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 	node := result.Target.Node
 	// Older versions of carbonio-check recorded neither the connections nor the slots.
 	if data.MaxConnections == 0 {
-		return replicationSlotsCheck.Unknown(result, node, "%s was not asked for its replication slots", node)
+		return replicationSlotsCheck.Unknown(result, node, "the replication slots on %s were not collected", node)
 	}
 
 	maxRetainedBytes := int64(slotRetainedWALSetting.Value(c.scope)) << 20
@@ -203,22 +203,22 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 
 	switch {
 	case len(lost) > 0:
-		remedy := checks.Fixf("Find the replica of the lost slot. It must be copied from the leader again.").
+		remedy := checks.Fixf("Find the replica that uses the lost slot, and reinitialize it from the leader.").
 			RunOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
-			"WAL that a replica still needs is removed on %s, or will be: %s", node, formatNames(lost)).
+			"replication slots on %s have lost, or are about to lose, WAL that a replica still needs: %s", node, formatNames(lost)).
 			Got("%s", evidence).
 			Want("reserved").
 			WithRemedy(remedy.Repeatable())
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
-			"a replication slot on %s keeps WAL that nobody fetches: %s", node, formatNames(abandoned)).
+			"an unused replication slot on %s retains more than %s of WAL: %s", node, formatSize(maxRetainedBytes), formatNames(abandoned)).
 			Got("%s", evidence).
 			Want("at most %s", formatSize(maxRetainedBytes)).
 			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node).Repeatable())
 	}
 	return replicationSlotsCheck.Pass(result, node,
-		"no replication slot on %s keeps WAL that nobody fetches (slots: %d)", node, len(data.Slots)).
+		"no unused replication slot on %s retains too much WAL (%s checked)", node, formatCount(len(data.Slots), "slot")).
 		Got("%s", evidence)
 }
 
@@ -235,18 +235,18 @@ func (c clusterState) isSlotOfMember(slotName string) bool {
 // describeSlots returns one line of evidence for each replication slot.
 func describeSlots(slots []replicationSlot) checks.TextLines {
 	if len(slots) == 0 {
-		return checks.TextLines{checks.Textf("no slot")}
+		return checks.TextLines{checks.Textf("no slots")}
 	}
 
 	return xslices.Map(slots, func(slot replicationSlot) checks.Text {
-		usage := "not used"
+		usage := "inactive"
 		if slot.Active {
-			usage = "used"
+			usage = "active"
 		}
 
-		line := checks.Textf("%s: %s, keeps %s", slot.Name, usage, formatSize(slot.RetainedBytes))
+		line := checks.Textf("%s: %s, retains %s", slot.Name, usage, formatSize(slot.RetainedBytes))
 		if slot.WALStatus != "" {
-			return checks.Textf("%s %s", line, slot.WALStatus)
+			return checks.Textf("%s, WAL status %s", line, slot.WALStatus)
 		}
 		return line
 	})
@@ -259,8 +259,8 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 		return slices.Contains(carbonioDatabases, d.Name)
 	})
 	if len(databases) == 0 {
-		remedy := checks.Fixf("Create the databases on a database connector, each with its own command, such as:\n" +
-			"PGPASSWORD=… carbonio-files-db-bootstrap carbonio_adm 127.0.0.1")
+		remedy := checks.Fixf("On a database connector, create each database with its bootstrap command, as in this example.").
+			Run("# PGPASSWORD=… carbonio-files-db-bootstrap carbonio_adm 127.0.0.1")
 		warning := databaseOwnersCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
 			Got("none").
 			Want("%s", formatNames(carbonioDatabases)).
@@ -271,14 +271,14 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 	misowned := xslices.Filter(databases, func(d databaseOwnership) bool { return d.Owner != d.Name })
 	if len(misowned) == 0 {
 		return []checks.Finding{databaseOwnersCheck.Pass(basis, clusterTarget,
-			"all Carbonio databases (%d) are owned by the user of the same name", len(databases))}
+			"every Carbonio database is owned by the user of the same name (%s checked)", formatCount(len(databases), "database"))}
 	}
 
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
-		remedy := checks.Fixf("On the database node that accepts writes, give the database to the user of the same name.").
+		remedy := checks.Fixf("On the database node that accepts writes, change the owner to the user of the same name.").
 			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))
 		return databaseOwnersCheck.Fail(basis, database.Name,
-			"the database %s is owned by %s", database.Name, database.Owner).
+			"the database %s is owned by %s, but the owner should be %[1]s", database.Name, database.Owner).
 			Got("%s", database.Owner).
 			Want("%s", database.Name).
 			WithRemedy(remedy)

@@ -23,7 +23,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	node := replica.Node()
 	// This check depends on the check postgres.agreement, which reports why a replica returned no status.
 	if replica.lacksStatus() {
-		return replicasCheck.Unknown(replica, node, "%s does not report its WAL position", node)
+		return replicasCheck.Unknown(replica, node, "%s did not report its WAL position", node)
 	}
 	if replica.latestStatus().isInTransition() {
 		return warnOfReplicaInTransition(replica)
@@ -32,14 +32,14 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	leader, hasLeader := c.soleLeader()
 	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
-			"%s is not a true copy of %s: it began the same timeline itself", node, leader.Node()).
+			"%s is not an exact copy of %s because both nodes started the same timeline", node, leader.Node()).
 			WithRemedy(recopyForkedReplicaRemedy(replica)).
 			CausedBy(timelineCheck.Ref(clusterTarget))
 	}
 
 	if replica.isPostgresDown() {
 		state := replica.latestStatus().State
-		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not running: %s", node, state).
+		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not running (state: %s)", node, state).
 			Got("%s", state).
 			Want("%s", stateRunning).
 			CausedBy(dataDiskRef(node))
@@ -50,7 +50,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	}
 
 	if !hasLeader || leader.lacksStatus() {
-		finding := replicasCheck.Unknown(replica, node, "there is no single leader to compare %s with", node)
+		finding := replicasCheck.Unknown(replica, node, "%s cannot be compared with the leader because no single leader was found", node)
 		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
@@ -77,11 +77,11 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 	var warning checks.Finding
 	switch state {
 	case stateCreatingReplica:
-		warning = replicasCheck.Warn(replica, node, "%s is being copied from the leader, and cannot take over yet", node)
+		warning = replicasCheck.Warn(replica, node, "%s is still copying the leader's data and cannot take over yet", node)
 	case stateUnknown:
 		warning = replicasCheck.Warn(replica, node, "Patroni on %s got no response from its PostgreSQL", node)
 	default:
-		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is changing its state: %s", node, state)
+		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is not ready (state: %s)", node, state)
 	}
 	return warning.Got("%s", state).Want("%s", stateRunning).WithRemedy(showJournalRemedy(node))
 }
@@ -97,20 +97,20 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 	switch {
 	case timeline > 0 && timeline < leader.Status.Timeline:
 		return replicasCheck.Fail(replica, node,
-			"%s is on timeline %s, its leader on %s", node, strconv.Itoa(timeline), leaderTimeline).
+			"%s is on timeline %s, but its leader is on timeline %s", node, strconv.Itoa(timeline), leaderTimeline).
 			Want("timeline %s", leaderTimeline).
 			WithRemedy(rejoinReplicaRemedy(replica))
 	case connectionState == "" && replica.hasJustStarted():
 		return replicasCheck.Warn(replica, node,
-			"PostgreSQL on %s has just started, and does not stream from %s yet", node, leader.Node()).
+			"PostgreSQL on %s has just started and is not streaming from %s yet", node, leader.Node()).
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
 	case connectionState == "":
-		return replicasCheck.Fail(replica, node, "%s does not stream from %s", node, leader.Node()).
+		return replicasCheck.Fail(replica, node, "%s is not streaming from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
 			WithRemedy(rejoinReplicaRemedy(replica))
 	case connectionState != stateStreaming:
-		return replicasCheck.Warn(replica, node, "%s is catching up with %s: %s", node, leader.Node(), connectionState).
+		return replicasCheck.Warn(replica, node, "%s is catching up with %s (state: %s)", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
 	}
@@ -127,23 +127,23 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 
 	switch {
 	case leader.Status.WAL.Written == 0:
-		return replicasCheck.Unknown(replica, node, "%s does not report how much WAL it has written", leader.Node())
+		return replicasCheck.Unknown(replica, node, "%s did not report how much WAL it has written", leader.Node())
 	case replica.latestStatus().WAL.ReplayPaused:
-		return replicasCheck.Warn(replica, node, "%s receives WAL, but its replay is paused", node).
-			Want("replay that continues").
-			WithRemedy(checks.Fixf("Resume the replay, unless it was paused on purpose.").
+		return replicasCheck.Warn(replica, node, "%s receives WAL, but WAL replay is paused", node).
+			Want("active WAL replay").
+			WithRemedy(checks.Fixf("Resume WAL replay, unless it was paused on purpose.").
 				RunOn(node, "%s", psql("-c 'SELECT pg_wal_replay_resume()'")))
 	case lag > failoverLimit && isStuck:
-		return replicasCheck.Fail(replica, node, "%s is %s behind and makes no progress", node, formatSize(lag)).
+		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, formatSize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
 	case lag > warningLimit || c.exceedsFailoverLag(replica, leader):
-		return replicasCheck.Warn(replica, node, "%s is %s behind, and moving", node, formatSize(lag)).
+		return replicasCheck.Warn(replica, node, "%s is %s behind the leader but is making progress", node, formatSize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
 	}
 	return replicasCheck.Pass(checks.Combine(replica, leader), node,
-		"%s streams, %s behind %s", node, formatSize(lag), leader.Node())
+		"%s is streaming and is %s behind %s", node, formatSize(lag), leader.Node())
 }
 
 // describeWALPositions returns the timelines and WAL positions of a replica and its leader as lines of evidence.
@@ -157,7 +157,7 @@ func describeWALPositions(replica, leader clusterMember) checks.TextLines {
 	}
 
 	if leader.findListedMember(replica.Target).Lag == unknownLag {
-		lines = append(lines, checks.Textf("lag in the cluster's own list: unknown"))
+		lines = append(lines, checks.Textf("lag according to Patroni: unknown"))
 	}
 	return lines
 }
@@ -169,11 +169,11 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 
 	if c.areCommitsBlocked() {
 		replicas := c.filterMembers(func(m clusterMember) bool { return m.Node() != leader.Node() })
-		showJournals := cluster.RunOnMembers(checks.Fixf("Find out why no replica streams."), replicas, showJournalCommand)
+		showJournals := cluster.RunOnMembers(checks.Fixf("Find out why no replica is streaming."), replicas, showJournalCommand)
 		advice := checks.Fixf("To accept writes without a replica, uncomment and run this command. Such writes are lost if the leader fails.").
 			Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false"))
 		finding := replicasCheck.Fail(c.provenance, clusterTarget,
-			"no replica is synchronous: every write waits until one is").
+			"all writes are blocked because there is no synchronous replica").
 			Got("synchronous_mode_strict").
 			Want("a synchronous standby").
 			AsOutage().

@@ -40,12 +40,12 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 			Got("%s", data.Refusal.Message).
 			WithRemedy(showLog)
 	case sqlStateTooManyConnections:
-		finding = serverCheck.Fail(result, node, "PostgreSQL on %s has no free connection", node).
+		finding = serverCheck.Fail(result, node, "PostgreSQL on %s has no free connections", node).
 			Got("%s", data.Refusal.Message).
 			WithRemedy(noFreeConnectionRemedy(node)).
 			CausedBy(connectionsCheck.Ref(node))
 	default:
-		finding = serverCheck.Fail(result, node, "PostgreSQL on %s refuses every client", node).
+		finding = serverCheck.Fail(result, node, "PostgreSQL on %s refuses all clients", node).
 			Got("%s: %s", data.Refusal.Code, data.Refusal.Message).
 			WithRemedy(showLog).
 			CausedBy(connectionsCheck.Ref(node))

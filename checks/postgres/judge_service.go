@@ -39,16 +39,16 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 		names := xslices.Map(competingUnits, func(unit systemd.Unit) string { return unit.Name })
 		failure = patroniUnitCheck.Fail(result, node,
 			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(names, ", "))
-		want = "disabled, and not running"
+		want = "disabled and not running"
 		remedy = disableCompetingUnitsRemedy(node, competingUnits)
 	case patroni.Load == systemd.LoadStateNotFound:
 		failure = patroniUnitCheck.Fail(result, node, "%s is not installed on %s", patroniUnit, node)
-		want = "enabled, running"
-		remedy = checks.Fixf("Run the playbook carbonio_patroni_install again, which installs and configures Patroni.")
+		want = "enabled and running"
+		remedy = checks.Fixf("Run Carbonio's carbonio_patroni_install playbook again to install and configure Patroni.")
 	case strings.HasPrefix(patroni.File, "masked"):
-		failure = patroniUnitCheck.Fail(result, node, "%s is masked on %s: nothing can start it", patroniUnit, node)
-		want = "enabled, running"
-		remedy = checks.Fixf("Unmask and start Patroni, unless the node was taken out on purpose.").
+		failure = patroniUnitCheck.Fail(result, node, "%s is masked on %s, so it cannot be started", patroniUnit, node)
+		want = "enabled and running"
+		remedy = checks.Fixf("Unmask and start Patroni, unless the node was removed from the cluster on purpose.").
 			RunOn(node, "systemctl unmask %s", patroniUnit).
 			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true})
 	case patroni.Active != "active":
@@ -60,9 +60,9 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 			RunOn(node, "%s", showJournalCommand)
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,
-			"%s is running on %s but does not start at boot: %s", patroniUnit, node, patroni.File)
+			"%s is running on %s, but it will not start at boot because it is %s", patroniUnit, node, patroni.File)
 		want = "enabled"
-		remedy = checks.Fixf("Start Patroni at boot.").DoOn(node, fix.EnableUnit{Unit: patroniUnit})
+		remedy = checks.Fixf("Enable Patroni so that it starts at boot.").DoOn(node, fix.EnableUnit{Unit: patroniUnit})
 	default:
 		return patroniUnitCheck.Pass(result, node,
 			"PostgreSQL on %s is started only by Patroni", node).Got("%s", evidence)
@@ -78,10 +78,10 @@ func disableCompetingUnitsRemedy(node string, units []systemd.Unit) checks.Remed
 	for _, unit := range units {
 		if unit.Sub == "running" {
 			remedy = remedy.Then(checks.Fixf(
-				"Stop and disable %s. Connections to its PostgreSQL break until Patroni has started its own.", unit.Name).
+				"Stop and disable %s. The database is unavailable on this node until Patroni has started it again.", unit.Name).
 				DoOn(node, fix.DisableUnit{Unit: unit.Name}))
 		} else {
-			remedy = remedy.Then(checks.Fixf("Keep %s from starting at boot.", unit.Name).
+			remedy = remedy.Then(checks.Fixf("Disable %s so that it does not start at boot.", unit.Name).
 				RunOn(node, "systemctl disable %s", unit.Name))
 		}
 	}

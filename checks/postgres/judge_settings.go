@@ -24,7 +24,7 @@ var expectedPatroniSettings = map[string]int64{
 // judgeConfiguration compares Patroni's cluster-wide settings with those in Carbonio's Ansible playbook.
 func (c clusterState) judgeConfiguration() checks.Finding {
 	if !c.hasMemberWith(func(m clusterMember) bool { return m.Config != nil }) {
-		return c.addLostDCSCauses(c.Unknown(configurationCheck, "no member reports the settings of the cluster"))
+		return c.addLostDCSCauses(c.Unknown(configurationCheck, "no Patroni member returned the cluster settings"))
 	}
 
 	var got, want, changedKeys []string
@@ -39,11 +39,11 @@ func (c clusterState) judgeConfiguration() checks.Finding {
 
 	if len(changedKeys) > 0 {
 		return configurationCheck.Warn(c.provenance, clusterTarget,
-			"Patroni's settings differ from those of the playbook: %s", formatNames(changedKeys)).
+			"these Patroni settings differ from the values that Carbonio's installer sets: %s", formatNames(changedKeys)).
 			Got("%s", strings.Join(got, "\n")).
 			Want("%s", strings.Join(want, "\n"))
 	}
-	return configurationCheck.Pass(c.provenance, clusterTarget, "Patroni's settings are those of the playbook").
+	return configurationCheck.Pass(c.provenance, clusterTarget, "Patroni's settings match the values that Carbonio's installer sets").
 		Got("%s", strings.Join(got, "\n"))
 }
 
@@ -58,7 +58,7 @@ func (c clusterState) judgeFailoverPaused() checks.Finding {
 	}
 
 	if !c.hasMemberWith(clusterMember.hasResponded) {
-		return c.Unknown(failoverPausedCheck, "no member reports whether automatic failover is paused")
+		return c.Unknown(failoverPausedCheck, "no Patroni member reported whether automatic failover is paused")
 	}
 	return failoverPausedCheck.Pass(c.provenance, clusterTarget,
 		"automatic failover is enabled%s", c.missingStatusSuffix())
@@ -68,7 +68,7 @@ func (c clusterState) judgeFailoverPaused() checks.Finding {
 func (c clusterState) judgePendingRestarts() checks.Finding {
 	responding := c.filterMembers(clusterMember.hasResponded)
 	if len(responding) == 0 {
-		return c.Unknown(pendingRestartCheck, "no member reports what is scheduled")
+		return c.Unknown(pendingRestartCheck, "no Patroni member reported its scheduled actions")
 	}
 
 	// The replicas come first, so that the remedy restarts the leader last.
@@ -82,12 +82,12 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 	pending := slices.Concat(restarts, switchover)
 	if len(pending) == 0 {
 		return pendingRestartCheck.Pass(c.provenance, clusterTarget,
-			"no restart is pending, and nothing is scheduled%s", c.missingStatusSuffix())
+			"no restart or switchover is pending or scheduled%s", c.missingStatusSuffix())
 	}
 
 	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, ", ")).
 		Got("%s", pending).
-		Want("nothing").
+		Want("no pending or scheduled action").
 		WithRemedy(restartRemedy.Then(switchoverRemedy))
 }
 
@@ -105,11 +105,11 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 		case status.ScheduledRestart != nil:
 			at := checks.Amount(checks.TruncateErrorDetail(status.ScheduledRestart.Schedule))
 			lines = append(lines, checks.Textf("PostgreSQL on %s will be restarted at %s", node, at))
-			remedy = remedy.Then(checks.Fixf("Cancel the restart of %s if it is not wanted.", node).
+			remedy = remedy.Then(checks.Fixf("Cancel the restart of %s if you do not want it.", node).
 				RunOn(node, "%s", patronictl("flush %s %s restart", member.clusterName(), member.patroniName)))
 		case status.RestartPending:
-			lines = append(lines, checks.Textf("PostgreSQL on %s applies changed settings only after a restart", node))
-			remedy = remedy.Then(checks.Fixf("Restart PostgreSQL on %s in a maintenance window, because its connections break.", node).
+			lines = append(lines, checks.Textf("PostgreSQL on %s needs a restart to apply changed settings", node))
+			remedy = remedy.Then(checks.Fixf("Restart PostgreSQL on %s in a maintenance window, because this closes all its connections.", node).
 				RunOn(node, "%s", patronictl("restart %s %s --pending", member.clusterName(), member.patroniName)))
 		}
 	}
@@ -119,7 +119,7 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 	})
 	if leaderNeedsRestart && len(remedy) > 1 {
 		remedy = remedy.Then(checks.Fixf(
-			"Then check again, because a setting that was lowered reaches the replicas only after the leader."))
+			"Then run the check again, because replicas apply a lowered setting only after the leader has applied it."))
 	}
 	return lines, remedy
 }
@@ -132,19 +132,19 @@ func (c clusterState) describeScheduledSwitchover(members []clusterMember) (chec
 	}
 	switchover := members[i].Cluster.Switchover
 
-	lines := checks.TextLines{checks.Textf("a switchover is scheduled for %s: from %s to %s",
+	lines := checks.TextLines{checks.Textf("a switchover is scheduled for %s, from %s to %s",
 		checks.Amount(checks.TruncateErrorDetail(switchover.At)),
-		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any")),
-		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any")),
+		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any node")),
+		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any node")),
 	)}
-	remedy := checks.Fixf("Cancel the switchover on a database node if it is not wanted.").
+	remedy := checks.Fixf("On a database node, cancel the switchover if you do not want it.").
 		Run("%s", patronictl("flush %s switchover", members[i].clusterName()))
 
 	if c.hasSharedAPIAddress() {
 		lines = append(lines, checks.Textf(
-			"it will not take place: with their connect_address the members cannot ask each other"))
+			"but it will fail because the members cannot reach each other at their connect_address"))
 		remedy = remedy.Then(checks.Fixf(
-			"To move the leader, run systemctl stop patroni on it, and start it again when a replica has taken over."))
+			"To change the leader, stop Patroni on the current leader, and start it again after a replica has taken over."))
 	}
 	return lines, remedy
 }

@@ -25,14 +25,14 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	history := c.longestFailoverHistory()
 	newest, source := c.newestTimeline(history)
 	if newest == 0 {
-		return c.Unknown(timelineCheck, "no member reports its timeline")
+		return c.Unknown(timelineCheck, "no Patroni member reported its timeline")
 	}
 	newestText := strconv.Itoa(newest)
 
 	hasLeaderStatus := hasLeader && leader.hasStatus()
 	if hasLeaderStatus && leader.Status.Timeline > 0 && leader.Status.Timeline < newest {
 		return timelineCheck.Fail(c.provenance, clusterTarget,
-			"the leader %s is on timeline %s, which is older than timeline %s of %s",
+			"the leader %s is on timeline %s, but the newer timeline %s exists according to %s",
 			leader.Node(), strconv.Itoa(leader.Status.Timeline), newestText, source).
 			Got("%s", c.describeRoles()).
 			Want("a leader on timeline %s", newestText).
@@ -41,18 +41,18 @@ func (c clusterState) judgeTimeline() checks.Finding {
 
 	if recent := c.describeRecentFailovers(history); len(recent) > 0 {
 		return timelineCheck.Warn(c.provenance, clusterTarget,
-			"the leader has changed in the last 24 hours (failovers: %s)", formatFailoverCount(len(recent), history)).
+			"the leader has changed in the last 24 hours (number of failovers: %s)", formatFailoverCount(len(recent), history)).
 			Got("%s", recent[max(0, len(recent)-maxItemsInMessage):]).
 			Want("no unplanned failover")
 	}
 
 	if !hasLeaderStatus || c.groupByLeadership().ExactlyOne() != cluster.Yes {
-		finding := c.Unknown(timelineCheck, "there is no single leader to compare with timeline %s", newestText)
+		finding := c.Unknown(timelineCheck, "the newest timeline is %s, but no single leader was found to compare it with", newestText)
 		return c.addLostDCSCauses(finding).CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasStatus() && m.HistoryError == nil })
 	if len(history) == 0 && !historyWasRead {
-		return c.addLostDCSCauses(c.Unknown(timelineCheck, "no member reports the history of failovers"))
+		return c.addLostDCSCauses(c.Unknown(timelineCheck, "no Patroni member returned the failover history"))
 	}
 	return timelineCheck.Pass(c.provenance, clusterTarget,
 		"timeline %s is the newest, and the leader has not changed in the last 24 hours%s",
@@ -82,7 +82,7 @@ func (c clusterState) longestFailoverHistory() []failoverEvent {
 }
 
 // newestTimeline returns the highest known timeline, or 0 if none is known.
-// It also returns the source of that number, which is a node name or "the history".
+// It also returns the source of that number, which is a node name or "the failover history".
 func (c clusterState) newestTimeline(history []failoverEvent) (timeline int, source string) {
 	for _, member := range c.Members {
 		if member.hasStatus() && member.Status.Timeline > timeline {
@@ -91,7 +91,7 @@ func (c clusterState) newestTimeline(history []failoverEvent) (timeline int, sou
 	}
 
 	if len(history) > 0 && history[len(history)-1].newTimeline() > timeline {
-		return history[len(history)-1].newTimeline(), "the history"
+		return history[len(history)-1].newTimeline(), "the failover history"
 	}
 	return timeline, source
 }
@@ -157,13 +157,13 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 
 	remedy := recopyForkedReplicaRemedy(forked)
 	if len(c.Members) > 2 {
-		remedy = remedy.Then(checks.Fixf("Do the same on every replica that followed %s while it led.", node))
+		remedy = remedy.Then(checks.Fixf("Do the same on every replica that followed %s while it was the leader.", node))
 	}
 
 	return timelineCheck.Fail(c.provenance, clusterTarget,
-		"%s and %s each began timeline %s: replication does not make their databases equal again",
+		"%s and %s both started timeline %s, so their databases differ and replication cannot repair that",
 		leader.Node(), node, timeline).
-		Got("%s leads on timeline %s, which %s began according to the history", leader.Node(), timeline, node).
-		Want("a timeline that the leader began").
+		Got("%s is the leader on timeline %s, but the failover history shows that %s started it", leader.Node(), timeline, node).
+		Want("a timeline that the leader started").
 		WithRemedy(remedy)
 }

@@ -45,23 +45,23 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 	case status.Tags.forbidsPromotion() || listing.Tags.forbidsPromotion():
 		return failoverReadiness{
 			canTakeOver: cluster.No,
-			reason:      checks.Textf("its tags exclude it: nofailover"),
-			remedy: checks.Fixf("Look at the tags that keep %s from taking over.", member.Node()).
+			reason:      checks.Textf("its nofailover or failover_priority tag excludes it"),
+			remedy: checks.Fixf("Check the tags that prevent %s from taking over.", member.Node()).
 				RunOn(member.Node(), "grep -A5 ^tags: %s", patroniConfigPath).
-				Then(checks.Fixf("Remove nofailover and failover_priority from that file, and run systemctl reload patroni.")),
+				Then(checks.Fixf("Remove nofailover and failover_priority from that file, and then reload Patroni.")),
 		}
 	case status.WatchdogFailed:
-		return notReadyForFailover("its watchdog cannot be used")
+		return notReadyForFailover("its watchdog device is not usable")
 	case c.isFailsafeActive():
-		return maybeReadyForFailover("the members continue without their store")
+		return maybeReadyForFailover("the cluster is running in failsafe mode without Consul")
 	case c.hasLostDCS(member):
-		return notReadyForFailover("it has lost the store of the leader lock")
+		return notReadyForFailover("it has lost its connection to Consul")
 	case c.areCommitsBlocked():
 		return notReadyForFailover("it is not a synchronous standby")
 	case isAsynchronous && c.isPatroniModeEnabled("synchronous_mode_strict"):
 		return maybeReadyForFailover("it is not a synchronous standby yet")
 	case c.mayPromoteAnyReplica(leader):
-		return maybeReadyForFailover("no replica is synchronous, and whether one ever was decides")
+		return maybeReadyForFailover("this Patroni version promotes it only if no replica has ever been synchronous")
 	case isAsynchronous:
 		return notReadyForFailover("it is not a synchronous standby")
 	}
@@ -84,18 +84,18 @@ func (c clusterState) assessReplicaFreshness(
 	case failed && status.State != stateRunning, status.State == stateCreatingReplica:
 		return notReadyForFailover(replication.Message)
 	case c.exceedsFailoverLag(replica, leader):
-		readiness := notReadyForFailover("it is further behind than maximum_lag_on_failover")
+		readiness := notReadyForFailover("its lag exceeds maximum_lag_on_failover")
 		readiness.remedy = replication.Remedy
 		return readiness
 	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
 		// The replica's lag is small enough for a failover now, but without streaming it may soon be too large.
-		return maybeReadyForFailover("it does not stream")
+		return maybeReadyForFailover("it is not streaming from the leader")
 	case failed:
 		return notReadyForFailover(replication.Message)
 	case replication.Status == checks.Unknown, status.isInTransition():
 		return maybeReadyForFailover(replication.Message)
 	case replica.Cluster == nil:
-		return maybeReadyForFailover("it does not report the cluster")
+		return maybeReadyForFailover("it did not return the member list")
 	}
 	return failoverReadiness{canTakeOver: cluster.Yes}
 }
@@ -108,7 +108,7 @@ func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) fa
 	isStreaming := c.replicationState(replica) == stateStreaming
 	lag := leader.findListedMember(replica.Target).Lag
 	isCloseBehind := lag >= 0 && int64(lag) <= c.numericPatroniSetting("maximum_lag_on_failover")
-	problem := checks.Textf("Patroni on it %s", replica.Contact)
+	problem := checks.Textf("its Patroni %s", replica.Contact)
 
 	switch {
 	case !isStreaming && replica.Contact.State == "":
@@ -220,11 +220,11 @@ func (c clusterState) judgeFailureTolerance(
 	service checks.Cluster, readiness map[string]failoverReadiness,
 ) checks.Finding {
 	if !c.hasMemberWith(clusterMember.hasStatus) {
-		return c.Unknown(failureToleranceCheck, "no member reports its status")
+		return c.Unknown(failureToleranceCheck, "no Patroni member reported its status")
 	}
 	leaders := c.groupByLeadership()
 	if len(leaders.Yes) != 1 {
-		return c.Unknown(failureToleranceCheck, "without exactly one leader it is unknown how many nodes can be lost").
+		return c.Unknown(failureToleranceCheck, "redundancy is unknown because the cluster does not have exactly one leader").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
@@ -235,39 +235,39 @@ func (c clusterState) judgeFailureTolerance(
 	switch {
 	case c.areCommitsBlocked():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"PostgreSQL has stopped: every write waits for a synchronous standby")
+			"PostgreSQL has stopped working because every write is waiting for a synchronous standby")
 	case c.leaderRefusesWrites():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL has stopped working because its leader refuses writes").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	case c.isFailsafeActive():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"PostgreSQL will stop if any database node is lost as well: the members continue in failsafe mode")
+			"PostgreSQL is running in failsafe mode, so it will stop if any database node fails")
 	case survivesOneLoss == cluster.Yes:
 		spare, _ := cluster.FailureTolerance(service)
 		return failureToleranceCheck.Pass(c.provenance, clusterTarget,
-			"%d of %d database nodes work: %d more can be lost", len(service.Able), len(service.Members), spare)
+			"%d of %d database nodes are working, so PostgreSQL can lose %s", len(service.Able), len(service.Members), formatCount(spare, "more node"))
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
 		return c.Unknown(failureToleranceCheck,
-			"%s may be a leader as well: it is unknown how many nodes can be lost", formatNodes(leaders.Unseen)).
+			"redundancy is unknown because %s may also be a leader", formatNodes(leaders.Unseen)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	case survivesOneLoss == cluster.Unknown:
 		finding := c.Unknown(failureToleranceCheck,
-			"only %s is known to work%s", formatNames(service.Able), c.missingStatusSuffix()).
+			"redundancy is unknown because only %s could be confirmed as working%s", formatNames(service.Able), c.missingStatusSuffix()).
 			Got("%s", evidence)
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members)
 	case service.Needs > 1:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"writes will wait for ever if any of %s is lost as well: synchronous_mode_strict is on",
+			"synchronous_mode_strict is on, so all writes will hang if one of these nodes fails: %s",
 			formatNames(service.Able))
 	default:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"PostgreSQL will stop if %s is lost as well", formatNames(service.Able))
+			"PostgreSQL will stop if %s fails, because no replica can take over", formatNames(service.Able))
 	}
 
 	failure = failure.
 		Got("%s", evidence).
-		Want("at least two that lead or can take over").
+		Want("a leader and at least one replica that can take over").
 		CausedBy(failoverPausedCheck.Ref(clusterTarget), replicasCheck.Ref(clusterTarget))
 	for _, node := range cluster.NodeNames(c.Members) {
 		failure = failure.CausedBy(memberListAgreementCheck.Ref(node), leaderLockCheck.Ref(node), replicasCheck.Ref(node))
@@ -284,7 +284,7 @@ func (c clusterState) describeFailoverReadiness(
 	service checks.Cluster, readiness map[string]failoverReadiness,
 ) checks.TextLines {
 	lines := checks.TextLines{
-		checks.Textf("%d of %d database nodes lead or can take over", len(service.Able), len(service.Members)),
+		checks.Textf("nodes that are the leader or can take over: %d of %d", len(service.Able), len(service.Members)),
 	}
 	for _, node := range cluster.NodeNames(c.Members) {
 		if reason := readiness[node].reason; reason.String() != "" {

@@ -51,7 +51,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 		if c.isReplicaStarting(node) {
 			return versionCheck.Skip(member, node, "PostgreSQL on %s is not running yet", node)
 		}
-		return versionCheck.Unknown(member, node, "%s does not report its version of PostgreSQL", node).
+		return versionCheck.Unknown(member, node, "%s did not report its PostgreSQL version", node).
 			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), leaderCheck.Ref(clusterTarget))
 	}
 
@@ -67,7 +67,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 	}
 	if finding.Status == checks.Pass && version < newestOfSameMajor {
 		finding = versionCheck.Warn(provenance, node,
-			"%s runs PostgreSQL %s, another node runs %s", node, formatVersion(version), formatVersion(newestOfSameMajor)).
+			"%s runs PostgreSQL %s, but another node runs %s", node, formatVersion(version), formatVersion(newestOfSameMajor)).
 			Got("%s", formatVersion(version)).
 			Want("%s", formatVersion(newestOfSameMajor)).
 			WithRemedy(upgradePostgresRemedy(member))
@@ -79,10 +79,10 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 	reference := c.leaderOrMajorityStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
 	if majorDiffers && !isTooOldForRelease(reference, c.scope.Vantage(node).Release) {
-		remedy := checks.Fixf("Give the replicas the leader's major version. Start with the directories that Patroni uses.").
+		remedy := checks.Fixf("Install the leader's major version on the replicas. First check which directories Patroni uses.").
 			RunOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
 		return versionCheck.Fail(provenance, node,
-			"%s runs PostgreSQL %s, another node runs %s: different major versions cannot replicate",
+			"%s runs PostgreSQL %s and another node runs %s, but different major versions cannot replicate",
 			node, formatVersion(version), formatVersion(reference)).
 			Got("%s", formatVersion(version)).
 			Want("the same major version on every node").
@@ -108,7 +108,7 @@ func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, 
 
 	node := member.Node()
 	got, want := checks.TruncateErrorDetail(status.Patroni.Version), checks.TruncateErrorDetail(newest)
-	warning := versionCheck.Warn(member, node, "%s runs Patroni %s, another node runs %s", node, got, want).
+	warning := versionCheck.Warn(member, node, "%s runs Patroni %s, but another node runs %s", node, got, want).
 		Got("%s", got).
 		Want("%s", want).
 		WithRemedy(upgradePatroniRemedy(member))
@@ -143,8 +143,8 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 		return versionCheck.Warn(basis, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, got).
 			Got("%s", got).
 			Want("%s", supported).
-			WithRemedy(checks.Fixf("Ask Zextras whether this version may stay. Going back to PostgreSQL %s needs a dump "+
-				"and a restore, because it cannot read the files of a newer version.", supported))
+			WithRemedy(checks.Fixf("Ask Zextras whether you can keep this version. A downgrade to PostgreSQL %s requires a dump and restore, because "+
+				"it cannot read the files of a newer version.", supported))
 	}
 	return versionCheck.Pass(basis, node, "%s runs PostgreSQL %s", node, got)
 }

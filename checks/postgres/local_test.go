@@ -101,7 +101,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			unread: "",
 			want: []string{
 				"unknown HAProxy forwards only to svc1.example.com, which could not be confirmed as the leader",
-				"pass 2 directory servers",
+				"pass 2 LDAP servers",
 				"pass",
 			},
 		},
@@ -117,49 +117,49 @@ func TestJudgeHAProxy(t *testing.T) {
 			old:    "",
 			new:    "",
 			unread: "",
-			want:   []string{"fail nothing listens on port 5432", "fail nothing", "fail nothing"},
+			want:   []string{"fail not listening on port 5432", "fail not listening", "fail not listening"},
 		},
 		"pgpool": {
 			ports:  map[int]string{5432: "pgpool", 389: "haproxy", 7000: "haproxy"},
 			old:    "",
 			new:    "",
 			unread: "",
-			want:   []string{"fail port 5432 of mbox1.example.com is taken by pgpool", "pass", "pass"},
+			want:   []string{"fail port 5432 on mbox1.example.com is used by pgpool", "pass", "pass"},
 		},
 		"no statistics": {
 			ports:  all,
 			old:    "",
 			new:    "",
 			unread: "no",
-			want:   []string{"unknown", "unknown", "unknown the statistics cannot be read"},
+			want:   []string{"unknown", "unknown", "unknown statistics cannot be read"},
 		},
 		"no leader": {
 			ports:  all,
 			old:    "svc1.example.com,0,UP",
 			new:    "svc1.example.com,0,DOWN",
 			unread: "",
-			want:   []string{"fail HAProxy has no leader to forward to", "pass", "pass"},
+			want:   []string{"fail marked every database node as down", "pass", "pass"},
 		},
 		"writes to both": {
 			ports:  all,
 			old:    "0,DOWN,1,L7STS",
 			new:    "0,UP,1,L7OK",
 			unread: "",
-			want:   []string{"fail sends writes to svc1.example.com, svc2.example.com", "pass", "pass"},
+			want:   []string{"fail more than one node: svc1.example.com, svc2.example.com", "pass", "pass"},
 		},
 		"not asked": {
 			ports:  all,
 			old:    "svc1.example.com,0,UP",
 			new:    "svc1.example.com,0,no check",
 			unread: "",
-			want:   []string{"fail does not ask Patroni", "pass", "pass"},
+			want:   []string{"fail no Patroni health check", "pass", "pass"},
 		},
 		"a node unknown": {
 			ports:  all,
 			old:    "one,svc2",
 			new:    "one,old",
 			unread: "",
-			want:   []string{"warn does not know every database node", "pass", "pass"},
+			want:   []string{"warn does not include every database node", "pass", "pass"},
 		},
 		"about to fail": {
 			ports:  all,
@@ -173,21 +173,21 @@ func TestJudgeHAProxy(t *testing.T) {
 			old:    "region_one,svc",
 			new:    "region_one,pg",
 			unread: "",
-			want:   []string{"fail knows no database node", "pass", "pass"},
+			want:   []string{"fail has no database node", "pass", "pass"},
 		},
 		"a directory down": {
 			ports:  all,
 			old:    "ldap-2,0,UP",
 			new:    "ldap-2,0,DOWN",
 			unread: "",
-			want:   []string{"unknown", "fail HAProxy considers svc2.example.com down", "pass"},
+			want:   []string{"unknown", "fail HAProxy has marked svc2.example.com as down", "pass"},
 		},
 		"a directory missed": {
 			ports:  all,
 			old:    "ldap-2",
 			new:    "other",
 			unread: "",
-			want:   []string{"unknown", "warn does not know every directory server", "pass"},
+			want:   []string{"unknown", "warn does not include every LDAP server", "pass"},
 		},
 		"missed, other down": {
 			ports:  all,
@@ -196,7 +196,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			unread: "",
 			want: []string{
 				"unknown",
-				"fail HAProxy considers svc1.example.com down, and does not know svc2.example.com",
+				"fail HAProxy has marked svc1.example.com as down, and its configuration does not include svc2.example.com",
 				"pass",
 			},
 		},
@@ -277,7 +277,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 
 	const unseen = "unknown could not check: the run was interrupted"
 	require.Equal(t, map[string]string{
-		node + ":5432": "fail nothing listens on port 5432 of " + node, // The listeners were read before the interrupt.
+		node + ":5432": "fail HAProxy is not listening on port 5432 on " + node, // The listeners were read before the interrupt.
 		node + ":389":  unseen,
 		node + ":7000": unseen,
 	}, outcomes)
@@ -373,7 +373,7 @@ func TestService(t *testing.T) {
 		"Patroni at boot": {
 			units:   change("UnitFileState=enabled", "UnitFileState=disabled"),
 			want:    checks.Fail,
-			message: "does not start at boot",
+			message: "will not start at boot",
 		},
 		"Patroni stopped": {
 			units:   change("ActiveState=active", "ActiveState=failed"),

@@ -138,7 +138,7 @@ func parseHAProxyStats(text []byte) ([]haproxyServer, error) {
 	rows, err := reader.ReadAll()
 	hasColumn := func(name string) bool { return slices.Contains(rows[0], name) }
 	if err != nil || len(rows) == 0 || !xslices.All([]string{"pxname", "svname", "status"}, hasColumn) {
-		return nil, errors.New("they are not in HAProxy's format")
+		return nil, errors.New("the response is not in HAProxy's CSV format")
 	}
 	header := rows[0]
 

@@ -129,11 +129,11 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 		return sqlSessionData{}, checks.ErrNoAddress
 	}
 	if target.Ask.Unconfirmed && !target.Ask.Unverified {
-		return sqlSessionData{}, errors.New("the login was not sent: no file on this node names the server; add it to /etc/hosts")
+		return sqlSessionData{}, errors.New("the login was not sent because no local file lists the server; add it to /etc/hosts")
 	}
 	password, err := host.Secret(target.Ask.Password)
 	if err != nil {
-		return sqlSessionData{}, fmt.Errorf("password: %w", err)
+		return sqlSessionData{}, fmt.Errorf("cannot read the password: %w", err)
 	}
 
 	var data, localRefusal sqlSessionData
@@ -179,7 +179,7 @@ func logInAsPostgres(ctx context.Context, host checks.Host, target checks.Target
 	case data.Refusal.isAuthFailure():
 		return sqlSessionData{SocketError: data.Refusal.Message}, nil
 	case data.Contact.State != "":
-		return sqlSessionData{SocketError: "it " + data.Contact.String()}, nil
+		return sqlSessionData{SocketError: "the server " + data.Contact.String()}, nil
 	case err != nil:
 		return sqlSessionData{SocketError: checks.TruncateErrorDetail(innermostError(err).Error())}, nil
 	}
@@ -227,7 +227,7 @@ func loopbackTransport(host checks.Host) loginTransport {
 	host.Owner = func(conn net.Conn) (string, error) {
 		owner, err := ownerOf(conn)
 		if owner == "root" {
-			return "", errors.New("a process of root may be a proxy")
+			return "", errors.New("the listening process runs as root and may be a proxy")
 		}
 		return owner, err
 	}
@@ -332,7 +332,7 @@ func (t loginTransport) newConfig(
 	config, err := pgconn.ParseConfig(
 		"host=localhost user=x password=x dbname=x sslmode=disable connect_timeout=0 target_session_attrs=any")
 	if err != nil {
-		return nil, errors.New("the PG… variables of the environment cannot be used")
+		return nil, errors.New("one of the PG* environment variables is invalid")
 	}
 
 	config.User = user

@@ -211,7 +211,7 @@ func TestObserveBadly(t *testing.T) {
 		"300,000 members": {
 			responses: withResponse("/cluster", `{"members": [`+strings.Repeat(`{},`, 300_000)+`{}]}`),
 			status:    "",
-			cluster:   "/cluster: the response holds more than 200000 values",
+			cluster:   "/cluster: the response contains more than 200000 values",
 			history:   "",
 		},
 		"no JSON": {

@@ -8,7 +8,7 @@
 // state is judged separately. Start reading at judgePostgres in judge.go.
 //
 // Patroni elects the leader through a lock in a distributed configuration store (DCS), which in Carbonio is Consul.
-// Messages call the DCS "the store". The playbook is Carbonio's HA setup for Ansible.
+// Messages call it Consul. The playbook is Carbonio's HA setup for Ansible.
 package postgres
 
 import (
@@ -76,7 +76,9 @@ var (
 )
 
 var loginSetting = checks.LoginSetting("logins.postgres",
-	"The PostgreSQL user to log in as, and where the password is: a file or an environment variable. This login reads the version, the role of each server and the owners of the databases. Without it, root on a database node reads that node's server through its socket, as the user postgres.",
+	"The PostgreSQL user, and the file or environment variable that holds its password. The login is used only to "+
+		"read each server's status. Without this setting, root on a database node connects to the local server through "+
+		"its socket, as the user postgres.",
 	"{user: carbonio_adm, password: {file: /root/carbonio-inventory_postgrespassword}}",
 	platform.SourceManualTroubleshooting.WithDetail("databases"))
 
@@ -84,9 +86,9 @@ var loginSetting = checks.LoginSetting("logins.postgres",
 // is needed because Carbonio's PostgreSQL has no certificate.
 var unverifiedLoginNodesSetting = &checks.Setting[[]string]{
 	Key: "logins.postgres_unverified",
-	Doc: "The database nodes that may be logged in to over the network although their certificate cannot be " +
-		"verified, or without TLS. To all others the login is sent only over TLS with a certificate that is " +
-		"valid for the node's name, or to a process of the user postgres on the node that runs the check.",
+	Doc: "The database nodes that may receive the PostgreSQL login without TLS or with an unverified certificate. Other " +
+		"nodes receive it only over TLS with a certificate that is valid for their name. A local server also receives it " +
+		"if it runs as the user postgres.",
 	Sample:  "[svc1.example.com, svc2.example.com]",
 	Sources: []platform.Source{platform.SourcePolicy},
 }
@@ -95,8 +97,8 @@ var replicaLagSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_lag",
 	Default: 16,
 	Unit:    "MiB",
-	Doc: "How far a replica that makes progress may be behind before there is a warning; what Patroni's own " +
-		"maximum_lag_on_failover excludes from a failover always is one.",
+	Doc: "How far an active replica may lag before a warning is reported. A replica that exceeds Patroni's " +
+		"maximum_lag_on_failover always causes a warning.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 1<<20),
 }
@@ -104,8 +106,8 @@ var replicaLagSetting = &checks.Setting[int]{
 var connectionUsageSetting = &checks.Setting[int]{
 	Key:     "policy.postgres_connections",
 	Default: 80,
-	Unit:    "per cent",
-	Doc:     "The share of PostgreSQL's connections that may be in use before there is a warning.",
+	Unit:    "percent",
+	Doc:     "A warning is reported if more than this percentage of PostgreSQL's connections is in use.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 100),
 }
@@ -192,11 +194,11 @@ var (
 
 var serverCheck = &checks.Check{
 	ID:    checks.PostgresServerID,
-	Title: "PostgreSQL runs on this database node, and accepts connections",
-	Why: "Files, Tasks, Chats and the Advanced modules keep their data in PostgreSQL. If the only server is down, they " +
-		"all fail, and every service of the mesh whose name ends in -db is critical.",
+	Title: "PostgreSQL is running on this database node and accepts connections",
+	Why: "Files, Tasks, Chats and the Advanced modules all fail when the only PostgreSQL server is down. Every Consul " +
+		"service whose name ends in -db then becomes critical.",
 	Manual: "pg_isready -h 127.0.0.1   # on RHEL, it is in /usr/pgsql-16/bin",
-	Remedy: checks.Fixf("Look at the units that start PostgreSQL, and at its port.").
+	Remedy: checks.Fixf("Check the PostgreSQL and Patroni units, and which process is listening on the database port.").
 		RunHere("systemctl list-units --all 'postgresql*' 'patroni*'\nss -lntp 'sport = :%d'", postgresPort).
 		Repeatable(),
 	Sources: []platform.Source{
@@ -209,11 +211,10 @@ var serverCheck = &checks.Check{
 }
 
 var memberListAgreementCheck = &checks.Check{
-	ID:    checks.PostgresAgreementID,
-	Title: "Every database node responds, and all report the same cluster",
-	Why: "A node that Patroni has lost, or that belongs to another cluster, is not a replica: it cannot take " +
-		"over when the leader fails.",
-	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare with every other database node",
+	ID:     checks.PostgresAgreementID,
+	Title:  "All database nodes respond and report the same cluster",
+	Why:    "A node that is not a working member of the Patroni cluster cannot take over when the leader fails.",
+	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
 	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
 		Run("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
 	Sources: []platform.Source{
@@ -227,11 +228,11 @@ var memberListAgreementCheck = &checks.Check{
 
 var leaderLockCheck = &checks.Check{
 	ID:    "postgres.unlocked",
-	Title: "Every member can reach the store of the leader lock, and one of them holds the lock",
-	Why: "Patroni keeps the lock in the mesh. A leader that cannot renew it becomes read-only after 30 seconds, " +
-		"and no other node takes over: Carbonio loses its databases although PostgreSQL itself is healthy.",
+	Title: "Every Patroni member can reach Consul, and one member holds the leader lock",
+	Why: "Without the leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
+		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
-	Remedy: checks.Fixf("Check that the node's mesh agent works, and that Patroni's token for it is still valid.").
+	Remedy: checks.Fixf("Check that the node's Consul agent works and that Patroni's Consul token is still valid.").
 		Run("consul members\njournalctl -u service-discover -n 50\ngrep -A4 ^consul: %s", patroniConfigPath),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"),
@@ -245,10 +246,10 @@ var leaderLockCheck = &checks.Check{
 var leaderCheck = &checks.Check{
 	ID:    checks.PostgresLeaderID,
 	Title: "Exactly one database node is the leader",
-	Why: "Without a leader nothing can be written, and HAProxy refuses every connection. With two, each accepts " +
-		"writes that the other never sees.",
+	Why: "Carbonio cannot use its databases without a working leader, and with two leaders the data diverges. The check " +
+		"also fails if the leader is known to refuse writes or new connections.",
 	Manual: manualPatronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
-	Remedy: checks.Fixf("Find out on every database node why it does not take the leader lock.").
+	Remedy: checks.Fixf("On each database node, find out why Patroni does not acquire the leader lock.").
 		Run("%s\n%s", listMembersCommand, showJournalCommand),
 	Sources:    []platform.Source{platform.SourceManualRedundantStatus, platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
@@ -258,17 +259,18 @@ var leaderCheck = &checks.Check{
 
 var replayLagMetric = &checks.Metric{
 	Name: "postgres_lag_bytes",
-	Doc:  "How much WAL of the leader the replica has not replayed.",
+	Doc:  "The amount of WAL that the replica has not replayed yet.",
 }
 
 var replicasCheck = &checks.Check{
 	ID:    checks.PostgresReplicasID,
-	Title: "Every other database node streams from the leader and keeps up",
-	Why: "A replica that does not stream holds old data. Patroni refuses to promote a replica that is more than " +
-		"1 MiB behind, and one that still has to replay what it received takes that long to take over.",
+	Title: "Every replica streams from the leader and keeps up with it",
+	Why: "A replica that is disconnected or behind cannot take over when the leader fails. Patroni does not promote a " +
+		"replica that is more than 1 MiB behind. A replica must also replay all the WAL that it has received before it " +
+		"takes over.",
 	Manual: manualPatronictl + "list\n" + manualPsql +
 		"-c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
-	Remedy: checks.Fixf("Read Patroni's log on the replica, and check that its disk has room.").
+	Remedy: checks.Fixf("Read Patroni's log on the replica, and check that its disk has free space.").
 		Run("%s\n%s", showJournalCommand, showWALDiskCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: maximum_lag_on_failover 1048576"),
@@ -284,10 +286,10 @@ var replicasCheck = &checks.Check{
 var failoverPausedCheck = &checks.Check{
 	ID:    "postgres.paused",
 	Title: "Automatic failover is not paused",
-	Why: "While Patroni is paused it only watches: when the leader fails, no other node takes over until " +
-		"someone intervenes.",
+	Why: "While Patroni is paused, no replica takes over if the leader fails. The databases then stay down until an " +
+		"administrator intervenes.",
 	Manual: manualPatronictl + "list   # reports Maintenance mode: on",
-	Remedy: checks.Fixf("Resume automatic failover on a database node, unless maintenance is still going on.").
+	Remedy: checks.Fixf("On a database node, resume automatic failover unless maintenance is still in progress.").
 		Run("%s", patronictl("resume --wait")),
 	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
 	Phases:     healthPhaseOnly,
@@ -298,11 +300,11 @@ var failoverPausedCheck = &checks.Check{
 var timelineCheck = &checks.Check{
 	ID:    "postgres.timeline",
 	Title: "The leader is on the newest timeline and has not changed recently",
-	Why: "Each failover starts a new timeline. A leader on an older one lacks the writes of the newer; two " +
-		"nodes that each began the same one hold different rows although they replicate; unplanned failovers " +
-		"are the first sign of a failing node, disk or network.",
+	Why: "A leader on an old or duplicate timeline is missing data, and unplanned failovers are an early sign of a failing " +
+		"node. Each failover starts a new timeline. If two nodes started the same timeline, they hold different rows even " +
+		"though replication works.",
 	Manual: manualPatronictl + "history\ncurl -s http://svc1.example.com:8008/history",
-	Remedy: checks.Fixf("Find out on every database node why the leader changed.").
+	Remedy: checks.Fixf("On each database node, check the log to see why the leader changed.").
 		Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'"),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
@@ -312,9 +314,10 @@ var timelineCheck = &checks.Check{
 
 var configurationCheck = &checks.Check{
 	ID:    "postgres.configuration",
-	Title: "Patroni's settings are those that the playbook gives it",
-	Why: "A shorter ttl or retry_timeout turns a moment without the mesh into a failover, a longer one delays " +
-		"it; with a larger maximum_lag_on_failover a failover may lose more writes.",
+	Title: "Patroni's settings match those of Carbonio's installer",
+	Why: "Changed settings can cause unnecessary failovers, slow failovers or lost writes. With a shorter ttl or " +
+		"retry_timeout, a brief Consul outage triggers a failover. Longer values delay a failover. A larger " +
+		"maximum_lag_on_failover allows a failover to lose more writes.",
 	Manual: "curl -s http://svc1.example.com:8008/config",
 	Remedy: checks.Fixf(
 		"On a database node, set ttl to 30, loop_wait and retry_timeout to 10, and maximum_lag_on_failover to 1048576.").
@@ -330,9 +333,9 @@ var configurationCheck = &checks.Check{
 
 var pendingRestartCheck = &checks.Check{
 	ID:    "postgres.pending",
-	Title: "No restart of PostgreSQL is pending, and nothing is scheduled",
-	Why: "A scheduled restart or switchover interrupts every connection. A setting that waits for a restart " +
-		"takes effect at the next failover, when nobody expects it.",
+	Title: "No PostgreSQL restart or switchover is pending or scheduled",
+	Why: "A restart or switchover interrupts all database connections. A changed setting that needs a restart may take " +
+		"effect unexpectedly at the next failover.",
 	Manual: manualPatronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
 	Remedy: checks.Fixf("List the pending and scheduled restarts on a database node.").Run("%s", listMembersCommand),
 	Sources: []platform.Source{
@@ -346,9 +349,9 @@ var pendingRestartCheck = &checks.Check{
 
 var connectionsCheck = &checks.Check{
 	ID:    "postgres.connections",
-	Title: "PostgreSQL on every database node accepts logins, and has connections to spare",
-	Why: "When all connections are taken, every further login is refused, although Patroni and HAProxy still " +
-		"report a healthy leader: they keep theirs.",
+	Title: "PostgreSQL accepts logins and has free connections on every database node",
+	Why: "When all connections are in use, Carbonio's services cannot log in to their databases. Patroni keeps its own " +
+		"connection open, so Patroni and HAProxy still report a healthy leader.",
 	Manual: manualPsql + "-c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
 	Remedy: checks.Fixf("Find out which clients hold the connections.").
 		Run("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
@@ -434,11 +437,11 @@ var archiveCheck = &checks.Check{
 
 var replicationSlotsCheck = &checks.Check{
 	ID:    "postgres.slots",
-	Title: "No replication slot keeps WAL that nobody fetches",
-	Why: "A slot keeps the WAL that its replica has not received yet. One that nobody uses any more fills the " +
-		"disk, and PostgreSQL stops.",
+	Title: "No unused replication slot retains too much WAL",
+	Why: "An unused replication slot retains WAL until the disk is full and PostgreSQL stops. If a slot has lost WAL, its " +
+		"replica can no longer catch up.",
 	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
-	Remedy: checks.Fixf("Find the unused slot. Bring its replica back, or drop the slot if no replica needs it any more.").
+	Remedy: checks.Fixf("Find the unused slot, and either restore its replica or drop the slot if it is no longer needed.").
 		Run("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
@@ -454,11 +457,11 @@ var replicationSlotsCheck = &checks.Check{
 var patroniUnitCheck = &checks.Check{
 	ID:    "postgres.service",
 	Title: "PostgreSQL is started by Patroni, not by systemd",
-	Why: "A PostgreSQL that systemd starts at boot runs outside the cluster: Patroni cannot start its own, or " +
-		"writes are accepted that are not replicated.",
+	Why: "If systemd starts PostgreSQL outside the cluster, Patroni cannot manage it and writes may not be replicated. " +
+		"Patroni itself must be running and enabled at boot.",
 	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
 		"systemctl is-active postgresql@16-main.service patroni.service",
-	Remedy: checks.Fixf("Start only Patroni at boot, and not PostgreSQL's own unit.").
+	Remedy: checks.Fixf("Enable Patroni at boot, and disable the PostgreSQL unit.").
 		RunHere("systemctl disable %s", serverUnit).
 		Do(fix.EnableUnit{Unit: patroniUnit}),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_patroni")},
@@ -469,12 +472,13 @@ var patroniUnitCheck = &checks.Check{
 
 var haproxyCheck = &checks.Check{
 	ID:    "postgres.haproxy",
-	Title: "HAProxy on this node listens and forwards to the right servers",
-	Why: "Carbonio's services reach PostgreSQL and the directory through HAProxy on their own node. It must " +
-		"know all servers of both, and send writes only to the leader.",
+	Title: "HAProxy on this node is listening and forwards to the right servers",
+	Why: "Carbonio's services reach PostgreSQL and LDAP through the local HAProxy, so they fail if it is down or " +
+		"misconfigured. Its configuration must list all database and LDAP servers, and only the leader may receive " +
+		"writes.",
 	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
 		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
-	Remedy: checks.Fixf("Validate HAProxy's configuration, and find out in its log why a health check fails.").
+	Remedy: checks.Fixf("Validate HAProxy's configuration, and check its log for failed health checks.").
 		RunHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath).
 		Repeatable(),
 	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg")},
@@ -485,11 +489,11 @@ var haproxyCheck = &checks.Check{
 
 var databaseOwnersCheck = &checks.Check{
 	ID:    "postgres.databases",
-	Title: "Every database is owned by the user of the same name",
-	Why: "A service logs in as the user of its database and alters its tables during an upgrade, which " +
-		"otherwise fails with: permission denied for database.",
+	Title: "Every Carbonio database is owned by the user of the same name",
+	Why: "An upgrade fails with \"permission denied for database\" if a service's user does not own its database. Each " +
+		"service changes its own tables during an upgrade.",
 	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy:     checks.Fixf("On the leader, give the database to the user of the same name (ALTER DATABASE … OWNER TO …)."),
+	Remedy:     checks.Fixf("On the leader, make the user of the same name the owner of the database."),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -499,12 +503,11 @@ var databaseOwnersCheck = &checks.Check{
 
 var collationCheck = &checks.Check{
 	ID:    "postgres.collation",
-	Title: "The indexes of every database were built with the collation that the system has now",
-	Why: "A newer operating system may sort text differently. An index that was built before then misses rows, " +
-		"and a unique one lets duplicates in, while PostgreSQL only logs \"has a collation version mismatch\".",
-	Manual: manualPsql + "-c '" + collationMismatchQuery + "'",
-	Remedy: checks.Fixf("On the leader, in a maintenance window, run REINDEX DATABASE for each of these databases, " +
-		"and then ALTER DATABASE … REFRESH COLLATION VERSION."),
+	Title: "The indexes of every database match the operating system's collation version",
+	Why: "After an operating system upgrade changes the sort order, old indexes can miss rows and allow duplicates. " +
+		"PostgreSQL only logs the warning \"has a collation version mismatch\".",
+	Manual:     manualPsql + "-c '" + collationMismatchQuery + "'",
+	Remedy:     checks.Fixf("In a maintenance window, reindex each of these databases on the leader, and then refresh its collation version."),
 	Sources:    []platform.Source{platform.SourceManualUpgrade.WithDetail("known issues: collation version mismatch")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -515,9 +518,9 @@ var collationCheck = &checks.Check{
 
 var versionCheck = &checks.Check{
 	ID:    "postgres.version",
-	Title: "Every database node runs the same PostgreSQL version, and the one that the release needs",
-	Why: "Carbonio supports one major version of PostgreSQL. Nodes with different major versions cannot " +
-		"replicate; with different minor versions a failover also changes the version.",
+	Title: "All database nodes run the same, supported PostgreSQL version",
+	Why: "Carbonio supports only one major version of PostgreSQL, and different major versions cannot replicate. If the " +
+		"minor versions differ, a failover also changes the version.",
 	Manual:     manualPsql + "-c 'SHOW server_version'\nls /usr/lib/postgresql   # on Ubuntu\nls -d /usr/pgsql-*   # on RHEL",
 	Remedy:     checks.Fixf("Run the same version of PostgreSQL %d on every database node.", supportedMajorVersion),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("25.6.0"), platform.SourceManualHAConfiguration},
@@ -528,10 +531,10 @@ var versionCheck = &checks.Check{
 
 var failureToleranceCheck = &checks.Check{
 	ID:     "postgres.tolerance",
-	Title:  "PostgreSQL can lose one more database node",
-	Why:    "With only one node left, the next failure or reboot stops Carbonio.",
+	Title:  "PostgreSQL can survive the loss of one more database node",
+	Why:    "Without a replica that can take over, the next failure or reboot of the leader stops Carbonio.",
 	Manual: manualPatronictl + "list",
-	Remedy: checks.Fixf("Find out on a database node which member cannot take over, and bring it back.").
+	Remedy: checks.Fixf("On a database node, find out which replica cannot take over, and repair it.").
 		Run("%s", listMembersCommand),
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,

@@ -272,7 +272,7 @@ func TestFailsafeMode(t *testing.T) {
 func TestSwitchoverOnLoopback(t *testing.T) {
 	c := editedCase(t, "pending", `"host"`, loopbackAPIFragment)
 	findings, _ := judgePostgres(c.Scope, checks.NewObservations(c.Seen))
-	require.Contains(t, checkstest.RenderFindings(findings), "it will not take place")
+	require.Contains(t, checkstest.RenderFindings(findings), "but it will fail")
 }
 
 // The leader's own replication state decides whether writes wait, even if the DCS disagrees.

@@ -72,7 +72,7 @@ func (m clusterMember) majorVersionOrSupported() int {
 }
 
 func showJournalRemedy(node string) checks.Remedy {
-	return checks.Fixf("Look for the reason in Patroni's log.").RunOn(node, "%s", showJournalCommand).Repeatable()
+	return checks.Fixf("Check Patroni's log for the cause.").RunOn(node, "%s", showJournalCommand).Repeatable()
 }
 
 // showServerLogRemedy returns the command that shows the log of Patroni, or else of PostgreSQL itself.
@@ -80,7 +80,7 @@ func showServerLogRemedy(node string, usesPatroni bool) checks.Remedy {
 	if usesPatroni {
 		return showJournalRemedy(node)
 	}
-	return checks.Fixf("Look for the reason in PostgreSQL's log.").RunOn(node, "%s", showServerLogCommand).Repeatable()
+	return checks.Fixf("Check PostgreSQL's log for the cause.").RunOn(node, "%s", showServerLogCommand).Repeatable()
 }
 
 // startServerRemedy returns the commands that start a PostgreSQL without Patroni. They do not disturb a server that
@@ -88,7 +88,7 @@ func showServerLogRemedy(node string, usesPatroni bool) checks.Remedy {
 func startServerRemedy(node string) checks.Remedy {
 	return checks.Fixf("Start PostgreSQL.").
 		RunOn(node, "systemctl start %s", serverUnit).
-		Then(checks.Fixf("If that does not help, read its log. It must listen on 127.0.0.1, port %d.", postgresPort).
+		Then(checks.Fixf("If that does not help, read its log. PostgreSQL must listen on 127.0.0.1, port %d.", postgresPort).
 			RunOn(node, "%s", showServerLogCommand))
 }
 
@@ -101,7 +101,7 @@ func noFreeConnectionRemedy(node string) checks.Remedy {
 }
 
 func showJournalAndDiskRemedy(node string) checks.Remedy {
-	return checks.Fixf("Look for the reason in Patroni's log, and check that the disk has room.").
+	return checks.Fixf("Check Patroni's log for the cause, and make sure that the disk has free space.").
 		RunOn(node, "%s\n%s", showJournalCommand, showWALDiskCommand).
 		Repeatable()
 }
@@ -112,15 +112,15 @@ func showJournalAndDiskRemedy(node string) checks.Remedy {
 func rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 	return showJournalAndDiskRemedy(replica.Node()).Then(checks.Fixf(
 		"As a last resort, uncomment and run this command to copy the leader's data again. It first deletes the replica's "+
-			"data, so make sure that the disk has room and that the leader accepts the replica's login (pg_hba.conf).").
+			"data, so make sure that the disk has enough space and that the leader accepts the replica's login (pg_hba.conf).").
 		RunOn(replica.Node(), "# %s", patronictl("reinit %s %s", replica.clusterName(), replica.patroniName)))
 }
 
 // diagnoseReplayRemedy returns the commands that show why a replica replays WAL slowly.
 func diagnoseReplayRemedy(node string) checks.Remedy {
-	showDelays := checks.Fixf("Check whether the replay is delayed on purpose, and how long a query may hold it up.").
+	showDelays := checks.Fixf("Check whether WAL replay is delayed on purpose, and for how long a query may block it.").
 		RunOn(node, "%s", psql("-c 'SHOW recovery_min_apply_delay' -c 'SHOW max_standby_streaming_delay'"))
-	showActivity := checks.Fixf("Find the oldest query, and the event that the startup process waits for.").
+	showActivity := checks.Fixf("Find the oldest query, and see what the startup process is waiting for.").
 		RunOn(node, "%s",
 			psql("-c 'SELECT pid, backend_type, wait_event, xact_start, query FROM pg_stat_activity ORDER BY xact_start'"))
 
@@ -130,8 +130,9 @@ func diagnoseReplayRemedy(node string) checks.Remedy {
 // releaseLockRemedy returns the remedy for a member that keeps the leader lock although its PostgreSQL cannot start.
 func releaseLockRemedy(node string) checks.Remedy {
 	return showJournalAndDiskRemedy(node).Then(checks.Fixf(
-		"Patroni keeps the lock for 5 minutes (primary_start_timeout). To let a replica take over now, run " +
-			"systemctl stop patroni. Writes that the replica has not received are then lost."))
+		"Patroni keeps the lock for 5 minutes (primary_start_timeout). To let a replica take over now, uncomment and run "+
+			"this command. Writes that the replica has not received will be lost.").
+		RunOn(node, "# systemctl stop patroni"))
 }
 
 // stopMemberWritesRemedy returns the commands that stop a member from accepting writes. Stopping Patroni is not enough.
@@ -143,7 +144,7 @@ func stopMemberWritesRemedy(member clusterMember) checks.Remedy {
 	return checks.Fixf("Stop Patroni and PostgreSQL on %s, which does not hold the leader lock.", member.Node()).
 		RunOn(member.Node(), "systemctl stop --no-block patroni\n%s", stopPostgres).
 		Then(checks.Fixf(
-			"Copy %s before you start Patroni there again, because Patroni discards what only this node has written.",
+			"Back up %s before you start Patroni there again, because Patroni discards data that exists only on this node.",
 			dataDir(major)))
 }
 
@@ -160,9 +161,9 @@ func recopyForkedReplicaRemedy(replica clusterMember) checks.Remedy {
 		patroniConfigPath, replica.clusterName())
 
 	return checks.Fixf(
-		"Save the databases of %s in root's home directory, and replace them with the leader's. Rows that only this "+
-			"node has are then only in that dump. The last command deletes the wrong failover history, which the "+
-			"leader writes again. It is enough if the node has been copied again since that failover.", replica.Node()).
+		"Dump the databases on %s to root's home directory, and replace them with the leader's. Rows that existed only on "+
+			"this node then remain only in the dump. The last command deletes the incorrect failover history, which the "+
+			"leader recreates. If the node was already reinitialized after that failover, run only the last command.", replica.Node()).
 		RunOn(replica.Node(), "%s", shell.Join(" &&\n", saveDatabases, copyLeader, deleteHistory))
 }
 
@@ -176,10 +177,10 @@ func upgradePatroniRemedy(member clusterMember) checks.Remedy {
 	upgrade := checks.Fixf("Upgrade Patroni.").RunOn(node, "%s", upgradePackageCommand("patroni", "patroni"))
 
 	if !member.latestStatus().hasLeaderRole() {
-		return upgrade.Then(checks.Fixf("Restart it on this replica.").RunOn(node, "systemctl restart patroni"))
+		return upgrade.Then(checks.Fixf("Restart Patroni on this replica.").RunOn(node, "systemctl restart patroni"))
 	}
 	return upgrade.Then(checks.Fixf(
-		"Restart it in a maintenance window, when a replica is in sync. The replica takes over, and all connections break.").
+		"Restart Patroni in a maintenance window, while a replica is in sync. The replica takes over, and all connections are closed.").
 		RunOn(node, "systemctl stop patroni\nsleep 15\nsystemctl start patroni"))
 }
 
@@ -190,7 +191,7 @@ func upgradePostgresRemedy(member clusterMember) checks.Remedy {
 
 	return checks.Fixf("Install the newest minor version of PostgreSQL %s.", major).
 		RunOn(node, "%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server")).
-		Then(checks.Fixf("Restart PostgreSQL in a maintenance window, because all connections to this node break.").
+		Then(checks.Fixf("Restart PostgreSQL in a maintenance window, because this closes all connections to the node.").
 			RunOn(node, "%s", patronictl("restart %s %s", member.clusterName(), member.patroniName)))
 }
 
@@ -213,6 +214,6 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 			node, cluster.HAProxyConfigPath, anchor.Name, leader.findListedMember(target).Host)
 	}
 
-	return remedy.Then(checks.Fixf("Reload HAProxy if the file is valid.").
+	return remedy.Then(checks.Fixf("Validate the configuration and reload HAProxy.").
 		RunHere("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
 }

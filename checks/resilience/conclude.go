@@ -91,7 +91,7 @@ func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenanc
 			conclusions[i].Evidence = finding.Evidence
 		default:
 			conclusions[i] = failureToleranceCheck.Unknown(provenance, finding.Target,
-				"it is unknown what stops if %s fails, because not all nodes are known", finding.Target).
+				"the impact of losing %s is unknown because not all nodes are known", finding.Target).
 				CausedBy(failureToleranceCheck.Ref(platformTarget))
 		}
 	}
@@ -100,7 +100,7 @@ func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenanc
 
 func unknownWithoutAllNodes(provenance checks.Provenance) checks.Finding {
 	return failureToleranceCheck.Unknown(provenance, platformTarget,
-		"not all nodes are known, so a cluster may be missing; an inventory (-i) names them")
+		"not all nodes are known without an inventory (-i), so a cluster may have been missed")
 }
 
 // soleProbingNode returns the node that observed all the clusters, or "" if several nodes did.
@@ -160,7 +160,7 @@ func (p platformState) judgeRunningServices() checks.Finding {
 		finding = p.reportStoppedServices()
 	case len(unchecked) > 0:
 		finding = failureToleranceCheck.Unknown(p.provenance, platformTarget,
-			"could not tell whether a cluster has stopped: not every member was checked")
+			"it is unknown whether a cluster has stopped, because some members could not be checked")
 		finding = p.addCausesOfUncheckedMembers(finding, p.reportedClusters)
 	default:
 		finding = failureToleranceCheck.Pass(p.provenance, platformTarget, "none of the checked clusters has stopped")
@@ -204,7 +204,7 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 // because another service that it needs has stopped. No module reports that case, so this finding is then marked as an
 // outage.
 func (p platformState) reportStoppedServices() checks.Finding {
-	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "stopped: %s", p.alreadyStopped)
+	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "these services have stopped: %s", p.alreadyStopped)
 
 	moduleWarned := false
 	for _, service := range p.reportedClusters {
@@ -243,14 +243,14 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	certain := p.services.withUncheckedMembersWorking().impactOfLosing(node).excluding(p.alreadyStopped)
 	byDesign := p.services.withAllMembersWorking().impactOfLosing(node)
 
-	var too, asWhenHealthy string
+	var also, asWhenHealthy string
 	if len(p.services.describeFailedNodes()) > 0 {
-		too = " too"
+		also = " also"
 		asWhenHealthy = ", as on a healthy platform"
 	}
 
 	if !certain.excluding(byDesign).isEmpty() {
-		finding := failureToleranceCheck.Warn(p.provenance, node, "if %s fails%s, it takes down %s", node, too, certain).
+		finding := failureToleranceCheck.Warn(p.provenance, node, "if %s%s fails, these services will stop: %s", node, also, certain).
 			Got("stops %s", certain).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
 		return p.addRepairRemedy(finding, node)
@@ -258,7 +258,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 
 	if partlyChecked := p.services.partlyCheckedServicesOn(node); len(partlyChecked) > 0 {
 		finding := failureToleranceCheck.Unknown(p.provenance, node,
-			"could not tell what stops if %s fails: not every member of %s was checked",
+			"the impact of losing %s is unknown because some members of %s could not be checked",
 			node, strings.Join(partlyChecked, ", ")).
 			WithEvidence("not seen", "%s", strings.Join(p.services.describeUncheckedNodes(), "\n")).
 			CausedBy(failureToleranceCheck.Ref(platformTarget))
@@ -270,11 +270,11 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 
 	if certain.isEmpty() {
 		return failureToleranceCheck.Pass(p.provenance, node,
-			"if %s fails%s, none of the checked clusters will stop", node, too).
+			"if %s%s fails, none of the checked clusters will stop", node, also).
 			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
 	}
 	return failureToleranceCheck.Pass(p.provenance, node,
-		"if %s fails%s, it takes down only what is not redundant by design%s: %s", node, too, asWhenHealthy, certain).
+		"if %s%s fails, only services that are not redundant by design will stop%s: %s", node, also, asWhenHealthy, certain).
 		WithEvidence("by design", "%s", certain)
 }
 
@@ -286,10 +286,10 @@ func (p platformState) addRepairRemedy(finding checks.Finding, node string) chec
 		return finding
 	}
 
-	remedy := checks.Fixf("Repair what is broken on %s before anything else is done there.", node)
+	remedy := checks.Fixf("Repair the failed services on %s before you do any other work on that node.", node)
 	others := xslices.Filter(failed, func(description string) bool { return !strings.HasPrefix(description, node+" (") })
 	if len(others) > 0 {
-		remedy = checks.Fixf("Bring back %s before anything is done on %s.", others, node)
+		remedy = checks.Fixf("Restore %s before you do any maintenance on %s.", others, node)
 	}
 
 	return finding.

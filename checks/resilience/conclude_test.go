@@ -89,7 +89,7 @@ func TestRemedyForTheFailedNodeItself(t *testing.T) {
 	clusters[4].Able = []string{svc2}
 
 	remedy := findingOn(t, toleranceFindings(checks.Scope{}, nil, clusters), svc1).Remedy.String()
-	require.Contains(t, remedy, "Repair what is broken on "+svc1+" before anything else is done there.")
+	require.Contains(t, remedy, "Repair the failed services on "+svc1+" before")
 	require.True(t, strings.HasSuffix(remedy, "\ncarbonio-check directory"), remedy)
 }
 
@@ -123,6 +123,6 @@ func TestOneUncheckedDependencyMakesTheToleranceUnknown(t *testing.T) {
 		{Service: "healthy", Members: node, Able: node, Needs: 1},
 	}
 
-	require.Equal(t, "app: unknown, because it stops with unchecked, healthy",
+	require.Equal(t, "app: unknown, because it depends on unchecked, healthy",
 		services.describeTolerances()[0].String())
 }

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -16,13 +17,13 @@ import (
 func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Finding {
 	if !topology.IsMembershipKnown() {
 		return restartOrderCheck.Skip(p.provenance, platformTarget,
-			"the inventory (-i) is needed to tell which nodes share a component")
+			"an inventory (-i) is needed to determine which nodes share a component")
 	}
 	if len(p.services.describeUncheckedNodes()) > 0 {
-		return restartOrderCheck.Skip(p.provenance, platformTarget, "not every cluster could be checked")
+		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be given because some clusters could not be checked")
 	}
 	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
-		return restartOrderCheck.Skip(p.provenance, platformTarget, "first bring back %s", strings.Join(failed, ", "))
+		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be given until these nodes are repaired: %s", strings.Join(failed, ", "))
 	}
 
 	// A discovery does not learn which nodes run Files, for example. Two nodes that restart together could be the only
@@ -41,10 +42,11 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 	}
 
 	finding := restartOrderCheck.Pass(p.provenance, platformTarget,
-		"%d rounds; before each, carbonio-check must find the platform healthy", len(rounds)).
+		"the nodes can be restarted in %s; check that the platform is healthy before each round",
+		checks.Amount(english.Count(len(rounds), "round"))).
 		Got("%s", strings.Join(lines, "\n"))
 	if len(unknownComponents) > 0 {
-		return finding.WithEvidence("not considered", "%s; these may stop too, and only an inventory (-i) names their nodes",
+		return finding.WithEvidence("not considered", "%s; these may also stop, but their nodes are unknown without an inventory (-i)",
 			strings.Join(unknownComponents, ", "))
 	}
 	return finding

@@ -25,16 +25,15 @@ var severalServers = []checks.Scenario{checks.MultiServer, checks.HA}
 
 var failureToleranceCheck = &checks.Check{
 	ID:    "resilience.tolerance",
-	Title: "The loss of one more node stops nothing that a healthy platform survives",
-	Why: "The clusters share their nodes and depend on each other: PostgreSQL finds its leader through the " +
-		"mesh, and each node is a member of several. Each may still work today, and the loss of one more node " +
-		"may take all of them down together.",
-	Manual: "carbonio-check kafka postgres directory mesh     # and add up, node by node",
-	Remedy: checks.Fixf("Bring back the cluster members that are down or behind, before this node is restarted or switched off.").
+	Title: "The platform can survive the loss of one more node as well as a healthy platform can",
+	Why: "The clusters share nodes and depend on each other, so losing one more node can stop several services at once. " +
+		"For example, PostgreSQL needs Consul to elect its leader. Each cluster may still be working now.",
+	Manual: "carbonio-check kafka postgres directory mesh     # then combine the results for each node",
+	Remedy: checks.Fixf("Repair the cluster members that are down or behind before you restart or shut down this node.").
 		Run("carbonio-check kafka postgres directory mesh"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
-		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml.j2: the mesh decides who leads; server.properties.j2: min.isr 2 of 2 replicas"),
+		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml.j2: Consul holds the leader lock; server.properties.j2: min.isr 2 of 2 replicas"),
 	},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,
@@ -44,11 +43,11 @@ var failureToleranceCheck = &checks.Check{
 // other checks observe. It therefore also works from a single node, and from recorded observations.
 var restartOrderCheck = &checks.Check{
 	ID:    checks.ResilienceOrderID,
-	Title: "It is known which nodes can be restarted together, and in which order",
-	Why: "For a kernel update each node has to restart. One after the other takes a night; two that should not " +
-		"be down together take a service with them.",
+	Title: "A safe restart order is known for all nodes",
+	Why: "Restarting the wrong nodes together stops a service, and restarting them one at a time can take all night. This " +
+		"check lists groups of nodes that can restart together, for example after a kernel update.",
 	Manual:    "carbonio-check resilience     # after each restart, before the next",
-	Remedy:    checks.Fixf("First bring back the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),
+	Remedy:    checks.Fixf("First restore the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),
 	Sources:   []platform.Source{platform.SourceManualScenarioHA},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,

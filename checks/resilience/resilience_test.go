@@ -126,18 +126,18 @@ func TestDependenciesStopTransitively(t *testing.T) {
 
 func TestMargins(t *testing.T) {
 	assert.Equal(t, []string{
-		"Kafka can lose 1 more",
-		"Kafka transactions can lose no more, and stops with Kafka",
-		"PostgreSQL can lose 1 more",
-		"PostgreSQL failover can lose 1 more, and stops with mesh",
-		"directory can lose 1 more",
-		"mesh can lose 1 more",
+		"Kafka: can lose 1 more node",
+		"Kafka transactions: no redundancy (depends on Kafka)",
+		"PostgreSQL: can lose 1 more node",
+		"PostgreSQL failover: can lose 1 more node (depends on mesh)",
+		"directory: can lose 1 more node",
+		"mesh: can lose 1 more node",
 	}, strings.Split(mergeClusters(referenceClusters()).describeTolerances().String(), "\n"))
 
 	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances().String(),
-		"PostgreSQL failover can lose no more, and stops with mesh")
+		"PostgreSQL failover: no redundancy (depends on mesh)")
 	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances().String(),
-		"PostgreSQL failover has stopped, and stops with mesh")
+		"PostgreSQL failover: stopped (depends on mesh)")
 }
 
 // clustersWithUnobserved returns the reference clusters, with all members of one service in an unknown state.
@@ -191,7 +191,7 @@ func TestOrder(t *testing.T) {
 
 	require.Equal(t, checks.Skip, orderFinding(referenceClusters(svc3)).Status)
 	require.Contains(t, orderFinding(referenceClusters(svc3)).Message.String(),
-		"first bring back svc3.example.com (Kafka")
+		"are repaired: svc3.example.com (Kafka")
 	require.Equal(t, checks.Skip, orderFinding(clustersWithUnobserved("mesh")).Status,
 		"resilience.tolerance says what was not seen")
 

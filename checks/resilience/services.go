@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -203,21 +204,21 @@ func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks
 		return checks.Textf("%s: %d of %d members could not be checked", name, len(service.Unseen), len(service.Members))
 	}
 	if uncertain {
-		return checks.Textf("%s: unknown, because it stops with %s", name, dependencies)
+		return checks.Textf("%s: unknown, because it depends on %s", name, dependencies)
 	}
 
 	var line checks.Text
 	switch {
 	case spare < 0:
-		line = checks.Textf("%s has stopped", name)
+		line = checks.Textf("%s: stopped", name)
 	case spare == 0:
-		line = checks.Textf("%s can lose no more", name)
+		line = checks.Textf("%s: no redundancy", name)
 	default:
-		line = checks.Textf("%s can lose %d more", name, spare)
+		line = checks.Textf("%s: can lose %s", name, checks.Amount(english.Count(spare, "more node")))
 	}
 
 	if len(service.Rests) > 0 {
-		return checks.Textf("%s, and stops with %s", line, dependencies)
+		return checks.Textf("%s (depends on %s)", line, dependencies)
 	}
 	return line
 }

@@ -109,7 +109,7 @@ func (a adminClient) runCommand(ctx context.Context, command string, result any)
 		return err
 	}
 	if response.Status != http.StatusOK {
-		return fmt.Errorf("the AdminServer responds with %d %s", response.Status, http.StatusText(response.Status))
+		return fmt.Errorf("the AdminServer responded with %d %s", response.Status, http.StatusText(response.Status))
 	}
 	return response.DecodeJSON(result)
 }

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -58,7 +59,7 @@ func skipOnKRaftReleases(scope checks.Scope) []checks.Finding {
 		}
 		for _, check := range allChecks {
 			findings = append(findings, check.Skip(checks.Unobserved(vantage.Node), "",
-				"Carbonio %s has no ZooKeeper: since 25.9 Kafka runs with KRaft", vantage.Release))
+				"Carbonio %s does not use ZooKeeper, because Kafka uses KRaft in 25.9 and later", vantage.Release))
 		}
 	}
 	return findings
@@ -70,7 +71,7 @@ func (e ensembleState) unknownWithoutInventory(check *checks.Check) checks.Findi
 
 // unknownWithoutLeader returns the finding for a check that needs data from the leader when there is no single leader.
 func (e ensembleState) unknownWithoutLeader(check *checks.Check) checks.Finding {
-	finding := check.Unknown(e, ensembleTarget, "there is no single leader to ask")
+	finding := check.Unknown(e, ensembleTarget, "this check needs data from the ZooKeeper leader, but no single leader was found")
 	return cluster.CausedByMembers(finding, serverModeCheck, e.Members).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }
 
@@ -87,15 +88,15 @@ func (e ensembleState) judgeServerMode(member ensembleMember) checks.Finding {
 		return e.judgeLeaderlessServer(member)
 	case member.Mode == modeStandalone && len(e.Members) > 1:
 		return serverModeCheck.Fail(member, node,
-			"ZooKeeper on %s runs standalone, although there are %d others", node, len(e.Members)-1).
+			"ZooKeeper on %s runs in standalone mode, but it should be one of %d servers in an ensemble", node, len(e.Members)).
 			Got(modeStandalone).
 			Want("leader or follower").
 			WithRemedy(showMembershipRemedy(member))
 	case member.Mode != "":
-		return serverModeCheck.Pass(member, node, "%s runs in %s mode", node, member.Mode)
+		return serverModeCheck.Pass(member, node, "ZooKeeper on %s runs in %s mode", node, member.Mode)
 	case member.Withheld:
 		return serverModeCheck.Unknown(member, node,
-			"ZooKeeper on %s is running, but its whitelist (4lw.commands.whitelist) does not allow srvr", node)
+			"ZooKeeper on %s is running, but 4lw.commands.whitelist does not allow the srvr command", node)
 	}
 	return serverModeCheck.UnknownFromProbe(member, node)
 }
@@ -105,7 +106,7 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 	node := member.Node()
 	if member.isWorking() == cluster.Unknown {
 		return serverModeCheck.Unknown(member, node,
-			"ZooKeeper on %s %s; its port is meant for the node itself: run carbonio-check there as well",
+			"ZooKeeper on %s %s; the port may be open only locally, so run carbonio-check on that node too",
 			node, member.Contact).
 			CausedBy(checks.PingRef(node))
 	}
@@ -115,6 +116,9 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 		WithRemedy(unreachableServerRemedy(member)).
 		CausedBy(checks.PingRef(node), dataDiskRef(node))
 }
+
+// formatCount returns a number with its noun, such as "1 server" or "2 servers".
+func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
 
 // dataDiskRef returns a reference to the failure of a full or dead disk that holds ZooKeeper's data on the node.
 func dataDiskRef(node string) checks.FindingRef {
@@ -126,7 +130,7 @@ func dataDiskRef(node string) checks.FindingRef {
 func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Finding {
 	node := member.Node()
 	finding := serverModeCheck.Fail(member, node,
-		"ZooKeeper on %s is running but serves no requests: it has no leader", node).
+		"ZooKeeper on %s is running but is not serving requests because it has no leader", node).
 		Got("not currently serving requests").
 		Want("leader or follower").
 		WithRemedy(showElectionRemedy(member)).
@@ -145,21 +149,21 @@ func (e ensembleState) judgeLeader() checks.Finding {
 
 	switch {
 	case len(e.leaders) > 1:
-		return serverModeCheck.Fail(e, ensembleTarget, "%d servers claim to be the leader", len(e.leaders)).
+		return serverModeCheck.Fail(e, ensembleTarget, "%d ZooKeeper servers claim to be the leader", len(e.leaders)).
 			Got("%s", leaderNames).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(e.leaders...))
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(serverModeCheck)
 	case e.isSingleServer():
-		return serverModeCheck.Pass(e, ensembleTarget, "a single server needs no leader")
+		return serverModeCheck.Pass(e, ensembleTarget, "there is only one ZooKeeper server, so no leader is needed")
 	case e.hasOneLeader():
 		// The check passes even if some servers were not checked.
 		// A leader needs a majority, so there cannot be a second one.
-		return serverModeCheck.Pass(e, ensembleTarget, "%s is the leader", leaderNames)
+		return serverModeCheck.Pass(e, ensembleTarget, "%s is the ZooKeeper leader", leaderNames)
 	case len(e.working.Unseen) > 0:
 		finding := serverModeCheck.Unknown(e, ensembleTarget,
-			"no leader was seen, and %d of %d servers could not be checked", len(e.working.Unseen), len(e.Members))
+			"no leader was found, but %d of %s could not be checked", len(e.working.Unseen), formatCount(len(e.Members), "server"))
 		return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 	}
 
@@ -167,13 +171,13 @@ func (e ensembleState) judgeLeader() checks.Finding {
 	// the inventory, or they lost it a moment ago.
 	if followers := e.working.Yes; len(followers) > 0 {
 		finding := serverModeCheck.Fail(e, ensembleTarget,
-			"no server of the inventory is the leader, and %d follow one", len(followers)).
+			"no ZooKeeper server in the inventory is the leader, although the ensemble has %s", formatCount(len(followers), "follower")).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(followers...))
 		return cluster.CausedByMembers(finding, serverModeCheck, e.working.No)
 	}
 
-	finding := serverModeCheck.Fail(e, ensembleTarget, "no server is the leader").
+	finding := serverModeCheck.Fail(e, ensembleTarget, "ZooKeeper has no leader").
 		Want("one leader").
 		WithRemedy(showElectionRemedy(e.Members...)).
 		AsOutage()
@@ -183,7 +187,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 // judgeTransactionLag compares each server's last transaction with the leader's.
 func (e ensembleState) judgeTransactionLag() checks.Finding {
 	if e.isSingleServer() {
-		return transactionLagCheck.Skip(e, ensembleTarget, "there is only one server: nothing to compare")
+		return transactionLagCheck.Skip(e, ensembleTarget, "there is only one server, so there is nothing to compare")
 	}
 	if !e.hasOneLeader() {
 		return e.unknownWithoutLeader(transactionLagCheck)
@@ -191,7 +195,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 	leader := e.leaders[0]
 	if !leader.HasZxid {
 		return transactionLagCheck.Unknown(e, ensembleTarget,
-			"%s does not report its last transaction (zxid)", leader.Node())
+			"%s did not report its last transaction (zxid)", leader.Node())
 	}
 
 	reportsZxid := cluster.Poll(e.Members, func(m ensembleMember) cluster.Tristate {
@@ -217,7 +221,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 		readLogs := cluster.RunOnMembers(checks.Fixf("Read ZooKeeper's log."), diverged, showJournalCommand(zookeeperUnit))
 		return transactionLagCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
 			Got("%s", zxidList).
-			Want("within %d changes of %s (policy)", maxFollowerLag, leader.Node()).
+			Want("at most %d transactions behind %s", maxFollowerLag, leader.Node()).
 			WithRemedy(showMembershipRemedy(diverged...).Then(readLogs.Repeatable()))
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(transactionLagCheck)
@@ -226,12 +230,12 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 		return cluster.CausedByMembers(finding, serverModeCheck, slices.Concat(e.working.No, e.working.Unseen))
 	case len(reportsZxid.Unseen) > 0:
 		finding := transactionLagCheck.Unknown(e, ensembleTarget,
-			"%d of %d servers agree; the last transaction (zxid) of %s is unknown",
+			"%d of %d servers are in sync, but the last transaction (zxid) of %s is unknown",
 			len(zxids), len(e.Members), strings.Join(cluster.NodeNames(reportsZxid.Unseen), ", ")).
 			Got("%s", zxidList)
 		return cluster.CausedByMembers(finding, serverModeCheck, reportsZxid.Unseen)
 	}
-	return transactionLagCheck.Pass(e, ensembleTarget, "%d of %d servers agree", len(zxids), len(e.Members)).
+	return transactionLagCheck.Pass(e, ensembleTarget, "%d of %d ZooKeeper servers are in sync", len(zxids), len(e.Members)).
 		Got("%s", zxidList)
 }
 
@@ -243,9 +247,9 @@ func describeZxidDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	case member.zxidEpoch() > leader.zxidEpoch():
 		return checks.Textf("%s is ahead of its leader", member.Node()), true
 	case member.zxidEpoch() < leader.zxidEpoch() && leader.zxidCounter() > maxFollowerLag:
-		return checks.Textf("%s is at least %d changes behind", member.Node(), leader.zxidCounter()), true
+		return checks.Textf("%s is at least %d transactions behind the leader", member.Node(), leader.zxidCounter()), true
 	case member.zxidEpoch() == leader.zxidEpoch() && member.zxidCounter()+maxFollowerLag < leader.zxidCounter():
-		return checks.Textf("%s is %d changes behind", member.Node(), leader.zxidCounter()-member.zxidCounter()), true
+		return checks.Textf("%s is %d transactions behind the leader", member.Node(), leader.zxidCounter()-member.zxidCounter()), true
 	}
 	return checks.Text{}, false
 }
@@ -257,7 +261,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	}
 	idByNode := e.scope.Topology.BrokerIDs()
 	if len(idByNode) == 0 {
-		return registeredBrokersCheck.Skip(e, ensembleTarget, "the inventory names no broker_id")
+		return registeredBrokersCheck.Skip(e, ensembleTarget, "the inventory does not set broker_id for any node")
 	}
 
 	leaders := e.leaders
@@ -270,7 +274,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	leader := leaders[0]
 	if leader.BrokersError != "" {
 		return registeredBrokersCheck.Unknown(e, ensembleTarget,
-			"the AdminServer of %s does not list the brokers (port %s): %s",
+			"the ZooKeeper AdminServer on %s (port %s) did not return the broker list: %s",
 			leader.Node(), strconv.Itoa(adminServerPort), leader.BrokersError)
 	}
 	registered := cmp.Or(strings.Join(leader.Brokers, ", "), "none")
@@ -280,9 +284,9 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	})
 	if len(missingNodes) > 0 {
 		finding := registeredBrokersCheck.Fail(e, ensembleTarget,
-			"not registered: %s", strings.Join(missingNodes, ", ")).
-			Got("brokers %s", registered).
-			Want("%d brokers", len(idByNode)).
+			"these Kafka brokers are not registered with ZooKeeper: %s", strings.Join(missingNodes, ", ")).
+			Got("registered broker IDs: %s", registered).
+			Want("%s", formatCount(len(idByNode), "broker")).
 			WithRemedy(startUnitRemedy(kafkaUnit, missingNodes...))
 		for _, node := range missingNodes {
 			// A Kafka broker registers through the ZooKeeper server on its own node. A missing broker may therefore
@@ -294,16 +298,16 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 
 	if extraIDs := cluster.Difference(leader.Brokers, slices.Collect(maps.Values(idByNode))); len(extraIDs) > 0 {
 		return registeredBrokersCheck.Warn(e, ensembleTarget,
-			"registered, but not in the inventory: %s", strings.Join(extraIDs, ", ")).
-			Got("brokers %s", registered).
-			WithRemedy(checks.Fixf("Add them to [kafka] in the inventory, or stop them."))
+			"these broker IDs are registered with ZooKeeper but are not in the inventory: %s", strings.Join(extraIDs, ", ")).
+			Got("registered broker IDs: %s", registered).
+			WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
 	}
 	if e.scope.Topology.Inventory == nil {
 		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered").
-			Got("brokers %s", registered)
+			Got("registered broker IDs: %s", registered)
 	}
-	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker of the inventory is registered").
-		Got("brokers %s", registered)
+	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker in the inventory is registered").
+		Got("registered broker IDs: %s", registered)
 }
 
 // judgeFailureTolerance checks that the ensemble can lose at least one more server.
@@ -312,32 +316,32 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(failureToleranceCheck)
 	case len(summary.Unseen) > 0:
-		finding := failureToleranceCheck.Unknown(e, ensembleTarget, "not every server could be checked")
+		finding := failureToleranceCheck.Unknown(e, ensembleTarget, "redundancy is unknown because some servers could not be checked")
 		return cluster.CausedByMembers(finding, serverModeCheck, e.working.Unseen)
 	case len(e.Members) == 1:
-		return failureToleranceCheck.Skip(e, ensembleTarget, "there is only one server: none can be lost")
+		return failureToleranceCheck.Skip(e, ensembleTarget, "there is only one server, so there is no redundancy")
 	}
 
 	spare, _ := cluster.FailureTolerance(summary)
 	if spare > 0 && e.hasOneLeader() {
 		return failureToleranceCheck.Pass(e, ensembleTarget,
-			"ZooKeeper can lose any %d more of its %d servers", spare, len(summary.Members))
+			"ZooKeeper can lose %d more of its %d servers", spare, len(summary.Members))
 	}
 
 	var finding checks.Finding
 	switch {
 	case spare < 0:
-		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has lost its majority").AsOutage()
+		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has stopped because it has lost its quorum").AsOutage()
 	case spare == 0:
-		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server is lost")
+		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server fails")
 	default:
 		finding = failureToleranceCheck.Fail(e, ensembleTarget,
-			"ZooKeeper does not have exactly one leader among the servers of the inventory")
+			"the ZooKeeper servers in the inventory do not have exactly one leader")
 	}
 
-	remedy := checks.Fixf("Bring back the servers that are down, and restart no other server before that.")
+	remedy := checks.Fixf("Restore the servers that are down before you restart any other server.")
 	finding = finding.
-		Got("%d of %d servers work", len(summary.Able), len(summary.Members)).
+		Got("%d of %d servers working", len(summary.Able), len(summary.Members)).
 		Want("more than %d", summary.Needs).
 		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(zookeeperUnit)).Repeatable())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.working.No).CausedBy(serverModeCheck.Ref(ensembleTarget))

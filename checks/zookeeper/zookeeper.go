@@ -47,11 +47,11 @@ var (
 
 var serverModeCheck = &checks.Check{
 	ID:    "zookeeper.mode",
-	Title: "One ZooKeeper server leads, and all others follow",
-	Why: "Kafka elects its controller through ZooKeeper. A server that is down or standalone is missing from " +
-		"the majority; without a majority Kafka cannot replace a broker that fails.",
+	Title: "One ZooKeeper server is the leader, and all others are followers",
+	Why: "Kafka cannot recover from a broker failure unless a majority of ZooKeeper servers is working. A server that is " +
+		"down or in standalone mode does not count toward the majority.",
 	Manual: "echo srvr | nc svc1.example.com 2181\n/opt/zookeeper/bin/zkServer.sh status",
-	Remedy: checks.Fixf("Look at ZooKeeper's state and log on that node.").Run("%s", showStatusCommand(zookeeperUnit)),
+	Remedy: checks.Fixf("Check ZooKeeper's status and log on that node.").Run("%s", showStatusCommand(zookeeperUnit)),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"),
@@ -62,25 +62,25 @@ var serverModeCheck = &checks.Check{
 }
 
 var transactionLagCheck = &checks.Check{
-	ID:    "zookeeper.agreement",
-	Title: "All ZooKeeper servers have the same history",
-	Why: "A follower that is far behind, or ahead of its leader, holds different data from the rest: it gives " +
-		"wrong answers and cannot take over.",
+	ID:     "zookeeper.agreement",
+	Title:  "All ZooKeeper servers are in sync with the leader",
+	Why:    "A follower that is far behind or ahead of its leader returns wrong data to Kafka and cannot take over.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
-	Remedy: checks.Fixf("Read the log of the server that differs. A restart makes it fetch the leader's data.").
+	Remedy: checks.Fixf("Read the log of the server that is out of sync. After a restart, it fetches the leader's data.").
 		Run("%s", showJournalCommand(zookeeperUnit)),
-	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the distance")},
+	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the maximum lag")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbeList,
 }
 
 var registeredBrokersCheck = &checks.Check{
-	ID:         "zookeeper.brokers",
-	Title:      "Every Kafka broker is registered with ZooKeeper",
-	Why:        "A broker that is not registered is not part of the cluster, even if its port is open.",
+	ID:    "zookeeper.brokers",
+	Title: "Every Kafka broker is registered with ZooKeeper",
+	Why: "A broker that is not registered is not part of the Kafka cluster and replicates nothing, even if its port is " +
+		"open.",
 	Manual:     "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",
-	Remedy:     checks.Fixf("Look at the state and the log of the missing broker.").Run("%s", showStatusCommand(kafkaUnit)),
+	Remedy:     checks.Fixf("Check the status and log of the missing broker.").Run("%s", showStatusCommand(kafkaUnit)),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -88,11 +88,12 @@ var registeredBrokersCheck = &checks.Check{
 }
 
 var failureToleranceCheck = &checks.Check{
-	ID:     "zookeeper.tolerance",
-	Title:  "ZooKeeper can lose one more server",
-	Why:    "ZooKeeper works while a majority of its servers works. With none to spare, the next reboot stops it.",
+	ID:    "zookeeper.tolerance",
+	Title: "ZooKeeper can survive the loss of one more server",
+	Why: "Without redundancy, the next failure or reboot stops ZooKeeper, which Kafka depends on. ZooKeeper needs a " +
+		"majority of its servers to work.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",
-	Remedy: checks.Fixf("Find the servers that are down, and restart no other server before they are back.").
+	Remedy: checks.Fixf("Find the servers that are down, and do not restart any other server until they are running again.").
 		Run("systemctl status %s", zookeeperUnit),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,

@@ -171,7 +171,7 @@ func TestObserve(t *testing.T) {
 		"leader without an AdminServer": {
 			port: replyToSrvr(leaderReply),
 			want: `{"mode": "leader", "zxid": 8589934753, "has_zxid": true,
-			"no_brokers": "the AdminServer responds with 302 Found"}`,
+			"no_brokers": "the AdminServer responded with 302 Found"}`,
 		},
 		"endless document": {
 			port:  replyToSrvr(leaderReply),
