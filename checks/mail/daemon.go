@@ -26,6 +26,7 @@ type mailDaemon struct {
 }
 
 var (
+	postfixDaemon   = mailDaemon{name: "Postfix", unit: "carbonio-postfix", script: "zmmtactl"}
 	clamdDaemon     = mailDaemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"}
 	freshclamDaemon = mailDaemon{name: "freshclam", unit: "carbonio-freshclam", script: "zmfreshclamctl"}
 )
@@ -54,18 +55,21 @@ func (d mailDaemon) restartRemedy(system checks.OS) checks.Remedy {
 	return advice.RunHere("systemctl restart %s", d.unit)
 }
 
+// dialFunc opens a connection, like [checks.Network.Dial].
+type dialFunc func(ctx context.Context, protocol, address string) (net.Conn, error)
+
 // handshakeFunc performs the first exchange of a protocol on an open connection, and returns the outcome.
 type handshakeFunc func(context.Context, net.Conn) (peer.Contact, error)
 
 // dialAndHandshake connects to a daemon and returns the outcome of the handshake.
 // A missing Unix socket counts as a refused connection.
 func dialAndHandshake(
-	ctx context.Context, network checks.Network, protocol, address string, handshake handshakeFunc,
+	ctx context.Context, dial dialFunc, protocol, address string, handshake handshakeFunc,
 ) (peer.Contact, error) {
 	ctx, cancel := context.WithTimeout(ctx, daemonReplyTimeout)
 	defer cancel()
 
-	conn, err := network.Dial(ctx, protocol, address)
+	conn, err := dial(ctx, protocol, address)
 	if errors.Is(err, fs.ErrNotExist) {
 		return peer.Contact{State: peer.Refused}, nil
 	}

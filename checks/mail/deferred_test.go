@@ -12,7 +12,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/platform"
 )
 
 // A queue below the size limits is judged by the reasons for which its messages are deferred.
@@ -24,9 +23,7 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 		"connect to c.example.net[2001:db8::3]:25: Network is unreachable",
 	}
 
-	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	scope := checkstest.Scope(checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore),
-		checkstest.Node("mbox2.example.com", ""))
+	now := time.Now()
 
 	tests := map[string]struct {
 		reasons []string
@@ -77,7 +74,7 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 			output[postqueuePath+" -j"] += postqueueLine(deferredQueueName, int(now.Add(-test.age).Unix()), reason)
 		}
 
-		data, err := observeQueue(t.Context(), checks.Host{
+		finding := findingOnMTA(t, queueCheck, checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{
 				"opt/zextras/common/conf/main.cf": "relayhost = " + test.relay,
 			}),
@@ -86,11 +83,8 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 				conn, _ := net.Pipe()
 				return conn, test.dialErr
 			}},
-		}, checks.Target[checks.NoParams]{})
-		require.NoError(t, err, name)
-
-		got, _ := data.assessDeferredQueue(scope, checks.Origin{At: now})
-		require.Equal(t, test.want, got, name)
+		})
+		require.Equal(t, test.want, finding.Status, name)
 	}
 }
 

@@ -18,14 +18,30 @@ import (
 	"carbonio-check/checks/checkstest"
 	recorded "carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // statusesOnMTA runs the first probe of a check on an MTA, and returns the status of each finding.
-func statusesOnMTA(t *testing.T, check *checks.Check, host checks.Host) (statuses []checks.Status) {
+func statusesOnMTA(t *testing.T, check *checks.Check, host checks.Host) []checks.Status {
+	t.Helper()
+	return xslices.Map(findingsOnMTA(t, check, host), func(finding checks.Finding) checks.Status { return finding.Status })
+}
+
+// findingOnMTA is like findingsOnMTA for a check that has one finding.
+func findingOnMTA(t *testing.T, check *checks.Check, host checks.Host) checks.Finding {
+	t.Helper()
+	findings := findingsOnMTA(t, check, host)
+	require.Len(t, findings, 1)
+	return findings[0]
+}
+
+// findingsOnMTA runs the first probe of a check on an MTA, and returns the findings.
+func findingsOnMTA(t *testing.T, check *checks.Check, host checks.Host) []checks.Finding {
 	t.Helper()
 
-	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA))
+	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA),
+		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore))
 	plan, err := check.Probes[0].Plan(scope, host)
 	require.NoError(t, err)
 
@@ -42,11 +58,7 @@ func statusesOnMTA(t *testing.T, check *checks.Check, host checks.Host) (statuse
 	}
 
 	findings, _ := judge(scope, checks.NewObservations([]checks.Observation{observation}))
-	for _, finding := range findings {
-		statuses = append(statuses, finding.Status)
-	}
-
-	return statuses
+	return findings
 }
 
 func TestMaildrop(t *testing.T) {

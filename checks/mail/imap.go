@@ -54,7 +54,7 @@ func (e imapRefusedError) Error() string { return "the IMAP server answers: " + 
 func openIMAPSession(ctx context.Context, host checks.Host, account testMailAccount) (*imapSession, error) {
 	password, err := host.Secret(account.Password)
 	if err != nil {
-		return nil, fmt.Errorf("the password of %s: %w", account.User, err)
+		return nil, fmt.Errorf("could not read the password of %s: %w", account.User, err)
 	}
 
 	tcpConn, err := host.Network.Dial(ctx, "tcp", account.serverAddress())
@@ -97,7 +97,7 @@ func (s *imapSession) login(user, password string) error {
 	// The error is ignored, because the next read fails too if the deadline cannot be set.
 	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
 	if greeting, err := s.reader.ReadLine(); err != nil || !strings.HasPrefix(greeting, "* OK") {
-		return errors.Join(errors.New("it does not greet as an IMAP server"), err)
+		return errors.Join(errors.New("the server sent no IMAP greeting"), err)
 	}
 
 	if _, err := s.runCommand("LOGIN " + quoteIMAPString(user) + " " + quoteIMAPString(password)); err != nil {
@@ -115,7 +115,7 @@ func (s *imapSession) login(user, password string) error {
 
 		match := uidNextPattern.FindStringSubmatch(response)
 		if match == nil {
-			return errors.New("the IMAP server does not tell UIDNEXT")
+			return errors.New("the IMAP server did not report UIDNEXT")
 		}
 		s.firstNewUID[folder] = match[1]
 

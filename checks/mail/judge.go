@@ -6,13 +6,20 @@ import "carbonio-check/checks"
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	for result := range queueProbe.Results(observations) {
-		finding := judgeQueue(scope, result)
-		if data, ok := result.Data(); ok {
-			finding = finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
-		}
-		findings = append(findings, finding)
+		findings = append(findings, judgeQueue(scope, result))
 	}
 
+	refusalCauses := findRefusalCauses(observations)
+	for result := range acceptanceProbe.Results(observations) {
+		findings = append(findings, judgeAcceptance(result, refusalCauses(result.Target.Name)))
+	}
+	for result := range trafficProbe.Results(observations) {
+		findings = append(findings, judgeTraffic(scope, result, refusalCauses(result.Target.Name)))
+	}
+
+	for result := range policyServicesProbe.Results(observations) {
+		findings = append(findings, judgePolicyServices(scope, result)...)
+	}
 	for result := range ldapLookupProbe.Results(observations) {
 		findings = append(findings, judgeLDAPLookup(scope, result))
 	}

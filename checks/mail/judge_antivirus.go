@@ -20,15 +20,15 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.UnknownFromProbe(result, mta)
 	case clamd.Running:
 		return antivirusCheck.Warn(result, mta,
-			"clamd runs, but does not listen yet: after a start it loads its signatures for up to a minute").
-			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd still does not listen.").
+			"clamd is running but not listening yet, because loading its signatures takes up to a minute").
+			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd is still not listening.").
 				RunHere(clamdLogCommand).
 				Repeatable())
 	case clamd.Disabled:
 		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
 	case clamd.EnabledErr != checks.ProbeError{}:
 		return antivirusCheck.Unknown(result, mta,
-			"nothing listens on port %s, and the virus scanner may or may not be enabled on this node: %s",
+			"port %s is closed, and it is unknown whether the virus scanner is enabled on this node: %s",
 			strconv.Itoa(clamdPort), clamd.EnabledErr)
 	case clamd.State != peer.Open:
 		return antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
@@ -47,12 +47,12 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 
 	// A restart is enough, because freshclam downloads new signatures when it starts.
 	updateRemedy := freshclamDaemon.restartRemedy(scope.Vantage(mta).OS).
-		Then(checks.Fixf("Check in its log that it has downloaded new signatures.").
+		Then(checks.Fixf("Check its log to confirm that it has downloaded new signatures.").
 			RunHere("tail /opt/zextras/log/freshclam.log"))
 	if clamd.Signatures.IsZero() {
 		return antivirusCheck.Fail(result, mta, "the virus scanner has no daily signatures").
 			Got("%s", clamd.Version).
-			Want("the date of its signatures after the version").
+			Want("a version followed by the date of the signatures").
 			WithRemedy(updateRemedy)
 	}
 
@@ -66,8 +66,8 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	if age > time.Duration(signatureAgeFailSetting.Value(scope)) {
 		newFinding = antivirusCheck.Fail
 	}
-	return newFinding(result, mta, "the signatures of the virus scanner are %d days old", int(age/day)).
+	return newFinding(result, mta, "the virus signatures are %s old", countOf(int(age/day), "day")).
 		Got("%s", date).
-		Want("new ones every day").
+		Want("new signatures every day").
 		WithRemedy(updateRemedy)
 }

@@ -25,26 +25,31 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 
 	if rejecting := data.listsRejectingEveryone(); len(rejecting) > 0 {
 		return blocklistsCheck.Fail(result, mta,
-			"%s refuses all mail from outside: through its resolver, every sender is listed by %s",
+			"%s refuses all mail from outside because %s reports every sender as listed",
 			mta, joinBlocklistZones(rejecting)).
 			Got("%s", formatBlocklistReplies(rejecting)).
-			Want("no answer for a sender that is not listed").
+			Want("no DNS record for a sender that is not listed").
 			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy))
+	}
+
+	listing := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.OwnListed) > 0 })
+	if len(listing) > 0 {
+		return warnOfOwnListing(result, mta, listing)
 	}
 
 	failed := xslices.Filter(data.Lists, func(list blocklist) bool { return list.QueryErr != checks.ProbeError{} })
 	if len(failed) > 0 {
 		return blocklistsCheck.Unknown(result, mta,
-			"%s could not be asked: %s", joinBlocklistZones(failed), failed[0].QueryErr).
+			"could not query %s: %s", joinBlocklistZones(failed), failed[0].QueryErr).
 			CausedBy(checks.ResolversRef(mta))
 	}
 
 	broken := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.Answers) > 0 })
 	if len(broken) > 0 {
 		return blocklistsCheck.Warn(result, mta,
-			"%s gets the same answer for every sender from %s, which stops no spam", mta, joinBlocklistZones(broken)).
+			"%s gets the same reply from %s for every sender, so this blocklist stops no spam", mta, joinBlocklistZones(broken)).
 			Got("%s", formatBlocklistReplies(broken)).
-			Want("no answer for a sender that is not listed")
+			Want("no DNS record for a sender that is not listed")
 	}
 
 	if len(data.Lists) == 0 {
@@ -135,6 +140,6 @@ func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 		return fix.AsZextras("carbonio prov mcf -zimbraMtaRestriction %s", list.Restriction+" "+list.Entry)
 	})
 
-	return checks.Fixf("Stop using the list on all MTAs, until it answers properly.").
+	return checks.Fixf("Disable this blocklist on all MTAs until it works again.").
 		RunOn(node, "%s", shell.Lines(commands...))
 }

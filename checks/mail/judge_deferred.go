@@ -1,16 +1,17 @@
 package mail
 
+// This file judges the deferred queue by the age and the next hop of its messages.
+
 import (
-	"net"
-	"net/netip"
-	"regexp"
-	"strconv"
+	"cmp"
+	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
 const (
@@ -18,52 +19,81 @@ const (
 	// Each of the most frequent reasons for deferring mail must then affect at least this many messages.
 	// Mail to a mistyped domain is unlikely to reach this number.
 	minMessagesForPort25Block = 10
-	// stalledDeliveryAge is how long mail may stay deferred before delivery counts as stalled.
-	// It is long enough for a service to restart and for Postfix to retry afterwards.
-	stalledDeliveryAge = time.Hour
+	// minDomainsForGeneralFault is the number of recipient domains from which a failure is not blamed on the domains.
+	minDomainsForGeneralFault = 3
+	// maxListedProviders limits how many throttling providers a finding names.
+	maxListedProviders = 3
 )
 
-// assessDeferredQueue returns the status of the deferred queue and, unless it passes, a description of the problem.
-func (q queueData) assessDeferredQueue(scope checks.Scope, origin checks.Origin) (checks.Status, checks.Text) {
+// deferredMailRemedy does not flush the queue. While the cause remains, a flush only adds load, and makes a provider
+// that throttles the MTA do so for longer.
+var deferredMailRemedy = checks.Fixf("Fix the cause of the deferrals, which the log shows. Postfix then retries automatically.").
+	RunHere("grep status=deferred %s | tail", mailLogPath)
+
+// findDeferralProblems returns the problems of the deferred queue.
+func (q queueJudge) findDeferralProblems() []queueProblem {
+	problems := slices.Concat(q.findOutgoingOutage(), q.findStalledHops(), q.findThrottlingProviders())
+
 	count := q.deferredCount()
-	if q.isPort25Blocked() {
-		return checks.Fail, checks.Textf(
-			"no mail leaves for the Internet: %d messages are deferred, and port 25 of other mail servers cannot be reached",
-			count)
-	}
-	if reason, stalled := q.findStalledDeferralReason(scope, origin.At); stalled {
-		return checks.Fail, checks.Textf(
-			"mail has not been delivered for more than an hour: %d messages wait because: %s",
-			reason.Messages, reason.Text)
-	}
-
-	summary := q.summarizeDeferred()
-	if !origin.Proof().IsComplete() {
-		summary = checks.Textf("at least %s", summary)
-	}
-
+	hasFailure := slices.ContainsFunc(problems, func(problem queueProblem) bool { return problem.status == checks.Fail })
 	switch {
-	case count > deferredFailSetting.Value(scope):
-		return checks.Fail, summary
-	case count > deferredWarnSetting.Value(scope):
-		return checks.Warn, summary
+	case count > deferredFailSetting.Value(q.scope) && !hasFailure:
+		return append(problems, q.describeLongQueue(checks.Fail, deferredFailSetting))
+	case count > deferredWarnSetting.Value(q.scope) && len(problems) == 0:
+		return append(problems, q.describeLongQueue(checks.Warn, deferredWarnSetting))
 	}
-	return checks.Pass, checks.Text{}
+	return problems
 }
 
-// summarizeDeferred returns a sentence with the number of deferred messages and the most frequent reason.
-func (q queueData) summarizeDeferred() checks.Text {
-	summary := checks.Textf("%d messages are deferred", q.deferredCount())
-	if len(q.Reasons) == 0 {
-		return summary
+func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Setting[int]) queueProblem {
+	problem := queueProblem{
+		status: status,
+		text: checks.Textf("the queue has %s, more than the limit of %d",
+			q.formatCount(q.deferredCount(), "deferred message"), limit.Value(q.scope)),
+		remedy: deferredMailRemedy,
+	}
+	if len(q.Reasons) > 0 {
+		problem.text = checks.Textf("%s, and the most frequent reason is: %s", problem.text, checks.Amount(q.Reasons[0].Text))
 	}
 
-	top := q.Reasons[0]
-	share := checks.Amount(strconv.Itoa(top.Messages))
-	if top.Messages == q.deferredCount() {
-		share = "all"
+	for _, group := range q.progress.Groups {
+		problem.causes = append(problem.causes, q.connectionCauses(group)...)
 	}
-	return checks.Textf("%s, %s with the reason: %s", summary, share, top.Text)
+	return problem
+}
+
+// formatCount returns a number of deferred messages with its noun, marked as a lower bound if it is one.
+func (q queueJudge) formatCount(n int, noun string) checks.Amount {
+	if q.isPartial {
+		return "at least " + countOf(n, noun)
+	}
+	return countOf(n, noun)
+}
+
+// findOutgoingOutage returns a failure if no mail can leave for the Internet.
+func (q queueJudge) findOutgoingOutage() []queueProblem {
+	waiting := q.formatCount(q.deferredCount(), "deferred message")
+
+	switch {
+	case q.isPort25Blocked():
+		return []queueProblem{{
+			status: checks.Fail,
+			text: checks.Textf(
+				"no mail leaves for the Internet because port 25 of other mail servers is unreachable (%s)", waiting),
+			remedy: checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
+				"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically."),
+			causes: []checks.FindingRef{checks.OutboundSMTPRef()},
+		}}
+	case q.isResolverBroken():
+		return []queueProblem{{
+			status: checks.Fail,
+			text:   checks.Textf("no mail leaves for the Internet because outside names do not resolve (%s)", waiting),
+			remedy: checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
+				RunHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger),
+			causes: []checks.FindingRef{checks.ResolversRef(q.mta), checks.DefaultRouteRef(q.mta)},
+		}}
+	}
+	return nil
 }
 
 // hasOnlyPort25Failures reports whether the MTA has no relay host, and each of the most frequent deferral reasons
@@ -71,8 +101,8 @@ func (q queueData) summarizeDeferred() checks.Text {
 func (q queueData) hasOnlyPort25Failures() bool {
 	return q.Relay == "" && len(q.Reasons) == maxReportedDeferralReasons &&
 		xslices.All(q.Reasons, func(reason deferralReason) bool {
-			hop := reason.unreachableHop()
-			return hop.port == smtpPort && hop.address.IsGlobalUnicast() && !hop.address.IsPrivate()
+			failure := parseDeliveryFailure(reason.Text)
+			return failure.Step == stepConnect && failure.Hop.Port == smtpPort && xnetip.IsPublic(failure.Hop.Address)
 		})
 }
 
@@ -92,82 +122,236 @@ func (q queueData) isPort25Blocked() bool {
 	return q.Provider.State != peer.Open
 }
 
-// findStalledDeferralReason returns a reason why Postfix has been deferring mail for over an hour.
-// Only a fault of the platform itself counts: in a node, a filter, the relay host or a Postfix service.
-// Such a fault affects all mail that takes the same route.
-func (q queueData) findStalledDeferralReason(scope checks.Scope, now time.Time) (deferralReason, bool) {
-	for _, reason := range q.Reasons {
-		hop := reason.unreachableHop()
-
-		// A failed connection to a loopback address or to a platform node is a fault of the platform.
-		// Port 25 is an exception, because a foreign domain can point its MX record at such an address.
-		isInternalHop := hop.port != smtpPort && (hop.address.IsLoopback() || hop.nodeName(scope) != "")
-		isRelayFault := hop.isRelayHost(q.Relay) || strings.HasPrefix(reason.Text, "SASL authentication failed")
-		isPostfixFault := reason.Text == "mail transport unavailable"
-
-		isLasting := !reason.Oldest.IsZero() && now.Sub(reason.Oldest) > stalledDeliveryAge
-		if isLasting && (isInternalHop || isRelayFault || isPostfixFault) {
-			return reason, true
-		}
+// isResolverBroken reports whether mail waits because no outside name resolves.
+// Some domains always have broken DNS, so the test lookup of a large provider decides.
+// An old observation has no such lookup. There, all known reasons of a long queue must be failed lookups.
+func (q queueJudge) isResolverBroken() bool {
+	lookups := xslices.Filter(q.progress.Groups, func(group deferralGroup) bool {
+		return group.Step == stepLookup && q.roleOf(group) == roleOutside
+	})
+	if len(lookups) < minDomainsForGeneralFault {
+		return false
 	}
-	return deferralReason{}, false
+	if q.Progress != nil {
+		return q.ResolverFails
+	}
+	return q.deferredCount() >= minMessagesWithoutDetails && q.isOverdue(lookups[0].All)
 }
 
-// deferralCauses returns the findings that would explain why the MTA defers mail.
-func (q queueData) deferralCauses(scope checks.Scope, mta string) []checks.FindingRef {
-	if q.isPort25Blocked() {
-		return []checks.FindingRef{checks.OutboundSMTPRef()}
+// A hopRole says what a next hop is to the platform. Its value is the name that messages use.
+type hopRole string
+
+const (
+	roleOutside   hopRole = ""
+	rolePostfix   hopRole = "a Postfix delivery service"
+	roleMailstore hopRole = "the mailstore"
+	roleFilter    hopRole = "the mail filter"
+	roleRelay     hopRole = "the relay host"
+	roleInternal  hopRole = "the internal server"
+)
+
+// submissionPorts are the ports on which the servers of other organizations take mail.
+var submissionPorts = []int{smtpPort, 465, 587}
+
+// roleOf returns the role of the server that has deferred a group of messages.
+func (q queueJudge) roleOf(group deferralGroup) hopRole {
+	hop := group.Hop
+	node := findNode(q.scope, hop)
+	isUnknownLocalPort := hop.Port == 0 && hop.Address.IsLoopback() && node.Name != hop.Name
+
+	switch {
+	case group.Step == stepTransport:
+		return rolePostfix
+	case hop.Port == lmtpPort:
+		return roleMailstore
+	case isUnknownLocalPort:
+		return roleFilter
+	case hop.Port == 0 && node.Has(platform.ComponentMailstore):
+		return roleMailstore
+	case hop.isRelayHost(q.Relay), strings.HasPrefix(group.Example, "SASL authentication failed"):
+		return roleRelay
+	case hop.Port == smtpPort:
+		// Any domain can point its MX record at a loopback address, a private address or one of our nodes.
+		return roleOutside
+	case hop.Address.IsLoopback():
+		return roleFilter
+	case node.Name != "", hop.Address.IsPrivate() && hop.Port != 0 && !slices.Contains(submissionPorts, hop.Port):
+		return roleInternal
+	}
+	return roleOutside
+}
+
+// findNode returns the platform node with the hop's name or address, or the zero value if there is none.
+func findNode(scope checks.Scope, hop nextHop) platform.Node {
+	for _, node := range scope.Topology.Nodes {
+		if strings.EqualFold(node.Name, hop.Name) || hop.Address.IsValid() && node.Address == hop.Address {
+			return node
+		}
+	}
+	return platform.Node{}
+}
+
+// blamesOwnHop reports whether a group shows a problem of one of the platform's own hops, and not of a single mailbox
+// or of a few domains behind the relay host.
+func (q queueJudge) blamesOwnHop(group deferralGroup) bool {
+	role := q.roleOf(group)
+	if role == roleOutside || group.isAboutMailbox() {
+		return false
+	}
+	if role != roleRelay || group.affectsWholeHop() {
+		return true
 	}
 
-	var causes []checks.FindingRef
-	for _, reason := range q.Reasons {
-		hop := reason.unreachableHop()
-		if node := hop.nodeName(scope); node != "" {
-			causes = append(causes, checks.PortRef(node, hop.port, "tcp"), checks.PingRef(node))
-		} else if hop.address.IsLoopback() {
-			filterAddress := net.JoinHostPort(hop.name, strconv.Itoa(hop.port))
-			causes = append(causes, filtersCheck.Ref(checks.ServiceTarget(filterAddress, mta)))
+	isStorageError := group.Step == stepMessage && group.Reply.hasSubject(subjectMailSystem)
+	return isStorageError || group.Domains >= minDomainsForGeneralFault
+}
+
+// mergeGroups joins the groups that have the same key. The first group with a key gives the hop and the example.
+func mergeGroups(groups []deferralGroup, keyOf func(deferralGroup) string) []deferralGroup {
+	var merged []deferralGroup
+	for _, group := range groups {
+		i := slices.IndexFunc(merged, func(other deferralGroup) bool { return keyOf(other) == keyOf(group) })
+		if i < 0 {
+			merged = append(merged, group)
+			continue
 		}
+
+		merged[i].All = merged[i].All.plus(group.All)
+		merged[i].SinceDelivery = merged[i].SinceDelivery.plus(group.SinceDelivery)
+	}
+	return merged
+}
+
+// findStalledHops returns a problem for each of the platform's own hops for which old mail is waiting.
+func (q queueJudge) findStalledHops() []queueProblem {
+	groups := xslices.Filter(q.progress.Groups, func(group deferralGroup) bool {
+		// Released messages still carry the reason for which they were deferred before they were put on hold.
+		hasStaleReason := q.wasJustReleased() && !group.LastDeferral.After(q.progress.Released)
+		return q.blamesOwnHop(group) && !hasStaleReason
+	})
+
+	var problems []queueProblem
+	for _, hop := range mergeGroups(groups, func(group deferralGroup) string { return group.Hop.endpoint() }) {
+		hopGroups := xslices.Filter(groups, func(group deferralGroup) bool { return group.Hop.endpoint() == hop.Hop.endpoint() })
+		name := strings.TrimSpace(string(q.roleOf(hop)) + " " + hop.Hop.endpoint())
+		waiting := q.describeWaiting(hop)
+
+		switch {
+		case q.isHopStalled(hop, hopGroups):
+			problems = append(problems, queueProblem{
+				status: checks.Fail,
+				text: checks.Textf("%s accepts no mail, and %s: %s",
+					name, waiting, checks.Amount(hop.Example)),
+				remedy: deferredMailRemedy,
+				causes: q.stallCauses(hop),
+			})
+		case q.isOverdue(hop.All) && q.hasMany(hop.All) && hop.LastDeferral.After(hop.LastDelivery):
+			problems = append(problems, queueProblem{
+				status: checks.Warn,
+				text: checks.Textf("%s has deferred all mail since its last delivery, and %s: %s",
+					name, waiting, checks.Amount(hop.Example)),
+				remedy: deferredMailRemedy,
+			})
+		}
+	}
+	return problems
+}
+
+// isHopStalled reports whether old mail waits for a hop that has delivered nothing since that mail arrived.
+// If the log cannot tell, a fault of the whole hop or a large number of messages must show it.
+func (q queueJudge) isHopStalled(hop deferralGroup, groups []deferralGroup) bool {
+	stalled := hop.SinceDelivery
+	if !q.isOverdue(stalled) {
+		return false
+	}
+
+	hasLastingFault := slices.ContainsFunc(groups, func(group deferralGroup) bool {
+		return group.affectsWholeHop() && q.isOverdue(group.SinceDelivery)
+	})
+	return q.logCovers(stalled) || hasLastingFault || q.hasMany(stalled)
+}
+
+func (q queueJudge) hasMany(tally messageTally) bool {
+	return q.estimatedCount(tally) >= stalledMessagesSetting.Value(q.scope)
+}
+
+// describeWaiting returns how many messages of a group have waited, and for how long.
+func (q queueJudge) describeWaiting(group deferralGroup) checks.Text {
+	q.isPartial = q.isPartial || q.estimatedCount(group.All) > group.All.Messages
+	return q.formatWaiting(q.formatCount(group.All.Messages, "message"), group.All)
+}
+
+// stallCauses returns the findings that would explain why one of the platform's own hops accepts no mail.
+func (q queueJudge) stallCauses(group deferralGroup) []checks.FindingRef {
+	causes := q.connectionCauses(group)
+	if group.Step == stepLookup {
+		causes = append(causes, checks.ResolversRef(q.mta))
+	}
+
+	switch q.roleOf(group) {
+	case roleMailstore:
+		if node := findNode(q.scope, group.Hop).Name; node != "" {
+			causes = append(causes,
+				checks.DataDiskRef(checks.MailboxData, node),
+				checks.DataDiskRef(checks.MariaDBData, node),
+				checks.UnitRef("carbonio-appserver", node),
+				checks.UnitRef("carbonio-appserver-db", node))
+		}
+	case roleRelay:
+		causes = append(causes, checks.DefaultRouteRef(q.mta))
+	case roleFilter, rolePostfix:
+		causes = append(causes, checks.DataDiskRef(checks.MailQueueData, q.mta))
+	case roleInternal, roleOutside:
 	}
 	return causes
 }
 
-// nextHop is a server to which Postfix tried to deliver a message.
-type nextHop struct {
-	name    string
-	address netip.Addr
-	port    int
-}
-
-// connectFailurePattern matches a reason such as "connect to mbox1.example.com[10.0.0.7]:7025: Connection refused".
-var connectFailurePattern = regexp.MustCompile(`^connect to ([^\[\s]+)\[([^\]\s]+)\]:(\d+): `)
-
-// unreachableHop returns the server that Postfix could not connect to, or the zero value for any other reason.
-func (r deferralReason) unreachableHop() nextHop {
-	match := connectFailurePattern.FindStringSubmatch(r.Text)
-	if match == nil {
-		return nextHop{}
+// connectionCauses returns the findings that would explain why Postfix cannot connect to a node or a filter.
+func (q queueJudge) connectionCauses(group deferralGroup) []checks.FindingRef {
+	hop := group.Hop
+	if group.Step != stepConnect {
+		return nil
 	}
-
-	address, _ := netip.ParseAddr(match[2]) // A malformed address is left as the zero value.
-	port, _ := strconv.Atoi(match[3])       // The error is ignored, because the pattern captures only digits.
-	return nextHop{name: match[1], address: address, port: port}
+	if node := findNode(q.scope, hop).Name; node != "" {
+		return []checks.FindingRef{checks.PortRef(node, hop.Port, "tcp"), checks.PingRef(node)}
+	}
+	if hop.Address.IsLoopback() {
+		return []checks.FindingRef{filtersCheck.Ref(checks.ServiceTarget(hop.endpoint(), q.mta))}
+	}
+	return nil
 }
 
-// nodeName returns the platform node with the hop's name or address, or "" if the hop is outside the platform.
-func (h nextHop) nodeName(scope checks.Scope) string {
-	for _, node := range scope.Topology.Nodes {
-		if strings.EqualFold(node.Name, h.name) || h.address.IsValid() && node.Address == h.address {
-			return node.Name
+// findThrottlingProviders returns a warning if other organizations keep deferring much mail with the same status code.
+func (q queueJudge) findThrottlingProviders() []queueProblem {
+	groups := mergeGroups(xslices.Filter(q.progress.Groups, q.mayBeThrottling), func(group deferralGroup) string {
+		return group.Hop.provider() + " " + group.Reply.String()
+	})
+	groups = xslices.Filter(groups, func(group deferralGroup) bool {
+		return q.isOverdue(group.All) && q.estimatedCount(group.All) >= throttledMessagesSetting.Value(q.scope)
+	})
+	slices.SortStableFunc(groups, func(a, b deferralGroup) int { return cmp.Compare(b.All.Messages, a.All.Messages) })
+
+	return xslices.Map(groups[:min(len(groups), maxListedProviders)], func(group deferralGroup) queueProblem {
+		return queueProblem{
+			status: checks.Warn,
+			text: checks.Textf("the mail servers of %s defer mail with status %s, and %s",
+				group.Hop.provider(), group.Reply, q.describeWaiting(group)),
+			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+
+				"Do not flush the queue, because that prolongs throttling.").
+				RunHere("grep status=deferred %s | tail", mailLogPath),
 		}
-	}
-	return ""
+	})
 }
 
-// isRelayHost reports whether the hop is the server in a relayhost value such as "[relay.example.net]:587".
-func (h nextHop) isRelayHost(relayHost string) bool {
-	if name, _, err := net.SplitHostPort(relayHost); err == nil {
-		relayHost = name
+// mayBeThrottling reports whether a group was deferred by another organization's server because of who sent it.
+func (q queueJudge) mayBeThrottling(group deferralGroup) bool {
+	if group.Reply.Code == 0 || group.isAboutMailbox() || isGreylisting(group.Example) {
+		return false
 	}
-	return relayHost != "" && strings.EqualFold(h.name, strings.Trim(relayHost, "[]"))
+
+	if q.roleOf(group) == roleRelay {
+		// A relay that delivers other mail only has a problem with one domain.
+		return !q.blamesOwnHop(group) && group.Reply.hasSubject(subjectPolicy) && group.LastDelivery.IsZero()
+	}
+	return q.roleOf(group) == roleOutside
 }

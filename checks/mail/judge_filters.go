@@ -14,7 +14,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 	}
 	if len(filters) == 0 {
 		return []checks.Finding{
-			filtersCheck.Skip(result, node, "Postfix passes mail through no filter that has a TCP port"),
+			filtersCheck.Skip(result, node, "Postfix uses no mail filter on a TCP port"),
 		}
 	}
 
@@ -43,18 +43,18 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	case filter.ProbeErr != checks.ProbeError{}:
 		return filtersCheck.CouldNotCheck(basis, target, "%s", filter.ProbeErr)
 	case filter.State == peer.Open:
-		return filtersCheck.Pass(basis, target, "%s answers on %s", daemon.name, filter.Address)
+		return filtersCheck.Pass(basis, target, "%s responds on %s", daemon.name, filter.Address)
 	case filter.Starting:
 		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.name)
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:
 		// This is only a warning, because a busy amavis sends no greeting until one of its worker processes is free.
 		return filtersCheck.Warn(basis, target,
-			"%s does not greet on %s: all its processes are busy, or it hangs", daemon.name, filter.Address)
+			"%s sends no greeting on %s, so it is either fully busy or hanging", daemon.name, filter.Address)
 	}
 
 	finding := filtersCheck.Fail(basis, target,
 		"Postfix passes mail through %s on %s, which %s", daemon.name, filter.Address, filter.Contact).
-		Want("an answer")
+		Want("a response")
 	if filter.State == peer.WrongProtocol {
 		return finding
 	}

@@ -21,48 +21,48 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 		return mailFlowCheck.UnknownFromProbe(result, mta)
 	case delivery.OpenErr != checks.ProbeError{}:
 		return mailFlowCheck.Unknown(result, mta,
-			"nothing was sent, because the test mailbox could not be opened: %s", delivery.OpenErr)
+			"no test message was sent because the test mailbox could not be opened: %s", delivery.OpenErr)
 
 	case delivery.Refusal != "":
-		return mailFlowCheck.Fail(result, mta, "%s refuses a message to the test mailbox", mta).
+		return mailFlowCheck.Fail(result, mta, "%s refused a message for the test mailbox", mta).
 			Got("%s", delivery.Refusal).
 			Want("250 Ok")
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
 		remedy := checks.Fixf(`Delete the message with the subject "%s" from the test mailbox.`, testMessageSubject)
 		return mailFlowCheck.Warn(result, mta,
-			"a message through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
+			"a test message through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID).
 			WithRemedy(remedy)
 	case result.ProbeError() != checks.ProbeError{}:
 		return mailFlowCheck.UnknownFromProbe(result, mta).WithEvidence("message", "%s", messageID)
 	case delivery.ID == "":
-		return mailFlowCheck.Fail(result, mta, "%s accepts no mail: it %s", mta, delivery.Contact).
+		return mailFlowCheck.Fail(result, mta, "the test message was not sent because %s %s", mta, delivery.Contact).
 			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
 
 	case cleanupFailed:
 		return mailFlowCheck.Unknown(result, mta,
-			"could not check whether a message through %s arrived: %s", mta, delivery.CleanupErr).
+			"could not check whether a test message through %s arrived: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID)
 	case delivery.ArrivedAfter == 0:
-		return mailFlowCheck.Fail(result, mta, "a message through %s to %s did not arrive within %s",
+		return mailFlowCheck.Fail(result, mta, "a test message through %s to %s did not arrive within %s",
 			mta, result.Target.Ask.User, delivery.Waited.Round(time.Second)).
 			WithEvidence("message", "%s", messageID).
-			Want("it arrives within seconds").
+			Want("delivery within seconds").
 			CausedBy(queueCheck.Ref(mta)).
 			WithRemedy(traceMessageRemedy(mta, delivery.ID))
 	case delivery.Folder != inboxFolder:
-		remedy := checks.Fixf("Look up which tests made amavis take the message for spam.").
+		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
 			RunOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,
-			"a message through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
+			"a test message through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy.Repeatable())
 	}
-	return mailFlowCheck.Pass(result, mta, "a message through %s arrived after %s, and was removed", mta, transitTime)
+	return mailFlowCheck.Pass(result, mta, "a test message through %s arrived after %s, and was removed", mta, transitTime)
 }
 
 // traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.
 func traceMessageRemedy(mta, messageID string) checks.Remedy {
-	return checks.Fixf("Find the message in the log. Further lines with its queue ID show where it went.").
+	return checks.Fixf("Find the message in the log. The other lines with its queue ID show where it went.").
 		RunOn(mta, "grep -F -A 10 %s %s", messageID, mailLogPath).
 		Repeatable()
 }

@@ -2,13 +2,44 @@ package mail
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
+
+const (
+	// releaseGracePeriod is the time that Postfix gets to work off messages that were released from hold or requeued.
+	// It covers three runs through the deferred queue.
+	releaseGracePeriod = 15 * time.Minute
+	// minMessagesWithoutDetails is the number of old messages from which a fault is inferred if the data lacks the
+	// details that would rule out a harmless cause.
+	minMessagesWithoutDetails = 100
+)
+
+// queueProblem is one of the problems that the finding on an MTA's queues lists.
+type queueProblem struct {
+	status checks.Status
+	text   checks.Text
+	remedy checks.Remedy
+	causes []checks.FindingRef
+}
+
+// queueJudge finds the problems in the queues of one MTA.
+type queueJudge struct {
+	queueData
+	scope checks.Scope
+	mta   string
+	now   time.Time
+	// progress is the observed progress, or an estimate if the observation is too old to have one.
+	progress queueProgress
+	// isPartial is set if the counts of deferred messages are lower bounds.
+	isPartial bool
+}
 
 // judgeQueue returns one finding that lists every problem with the queues of an MTA.
 func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks.Finding {
@@ -17,88 +48,236 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks
 	if !ok {
 		return queueCheck.UnknownFromProbe(result, mta)
 	}
-
-	var problems checks.TextLines
-	var remedy checks.Remedy
-	addProblem := func(problem checks.Text, problemRemedy checks.Remedy) {
-		problems = append(problems, problem)
-		remedy = remedy.Then(problemRemedy)
+	if data.isSpoolBroken() {
+		return judgeBrokenSpool(result, mta, data)
 	}
 
-	deferredStatus, deferredProblem := data.assessDeferredQueue(scope, result.Origin)
-	if deferredStatus != checks.Pass {
-		addProblem(deferredProblem, data.deferredMailRemedy())
+	finding := judgeQueueContents(scope, result, data)
+	return finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
+}
+
+func judgeBrokenSpool(basis checks.Basis, mta string, data queueData) checks.Finding {
+	remedy := checks.Fixf("Give the queue directories and their files back to the user postfix. "+
+		"These commands show the current owners and the errors.").
+		RunOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, mailLogPath).
+		Repeatable()
+
+	if data.ListingCrashed {
+		return queueCheck.Fail(basis, mta, "Postfix cannot read its own queue").
+			Got("postqueue: malformed showq server response").
+			WithRemedy(remedy).
+			CausedBy(checks.DataDiskRef(checks.MailQueueData, mta))
 	}
-	if wait, overdue := data.Queues[incomingQueueName].longestWait(scope, result.At); overdue {
-		addProblem(checks.Textf("new messages have waited for %s, and Postfix has not tried to deliver them", wait),
-			checks.Fixf("Read the log of Postfix's queue manager.").RunHere("grep postfix/qmgr %s | tail", mailLogPath))
-	}
-	if wait, overdue := data.Queues[maildropQueueName].longestWait(scope, result.At); overdue {
-		problem := checks.Textf(
-			"messages of this node's own programs have waited in maildrop for %s: Postfix does not pick them up", wait)
-		addProblem(problem, checks.Fixf("Read the log of Postfix's pickup service.").
-			RunHere("grep -E 'postfix/(pickup|cleanup)' %s | tail", mailLogPath))
-	}
-	if held := data.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(scope) {
-		addProblem(checks.Textf("on hold: %d, which Postfix does not deliver until they are released", held), heldMailRemedy)
-	}
-	if data.Corrupt > 0 {
-		addProblem(checks.Textf("corrupt: %d, which Postfix cannot read and will never deliver", data.Corrupt),
-			checks.Fixf("Inspect the corrupt files, and move them out of the queue.").RunHere("ls -l %s/corrupt", spoolDir))
+	return queueCheck.Fail(basis, mta,
+		"Postfix cannot write to its queue because these directories have the wrong owner or mode: %s",
+		strings.Join(data.UnwritableDirs, ", ")).
+		Want("directories in %s that the user postfix can read and write", spoolDir).
+		WithRemedy(remedy)
+}
+
+func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData], data queueData) checks.Finding {
+	mta := result.Target.Name
+	queue := queueJudge{queueData: data, scope: scope, mta: mta, now: result.At, isPartial: !result.Proof().IsComplete()}
+	if data.Progress != nil {
+		queue.progress = *data.Progress
+	} else {
+		queue.progress = data.estimateProgress()
 	}
 
+	problems := slices.Concat(queue.findDeferralProblems(), queue.findUntriedMail(), queue.findSetAsideMail())
 	if len(problems) == 0 {
 		if data.CorruptErr != (checks.ProbeError{}) {
 			return queueCheck.Unknown(result, mta, "could not check for corrupt messages: %s", data.CorruptErr)
 		}
-		return queueCheck.Pass(result, mta, "%d messages are deferred, and none is stuck", data.deferredCount())
+		return queueCheck.Pass(result, mta, "the queue has %s and shows no stalled delivery",
+			countOf(data.deferredCount(), "deferred message"))
 	}
 
 	newFinding := queueCheck.Warn
-	if deferredStatus == checks.Fail {
-		newFinding = queueCheck.Fail
+	var texts checks.TextLines
+	var remedy checks.Remedy
+	var causes []checks.FindingRef
+	for _, problem := range problems {
+		if problem.status == checks.Fail {
+			newFinding = queueCheck.Fail
+		}
+		if !strings.Contains(remedy.String(), problem.remedy.String()) {
+			remedy = remedy.Then(problem.remedy)
+		}
+		texts = append(texts, problem.text)
+		causes = append(causes, problem.causes...)
 	}
-	finding := newFinding(result, mta, "%s", checks.JoinTexts(problems, "; ")).
+
+	finding := newFinding(result, mta, "%s", checks.JoinTexts(texts, "; ")).
 		Got("%s", data.formatQueues()).
 		WithRemedy(remedy.OnNode(mta).Repeatable()).
-		CausedBy(data.deferralCauses(scope, mta)...)
+		CausedBy(causes...)
 	if len(data.HeldSenders) > 0 {
-		finding = finding.WithEvidence("held from", "%s", data.formatHeldSenders())
+		finding = finding.WithEvidence("held from", "%s", formatSenders(data.HeldSenders...))
+	}
+	if queue.hasDominantSender() {
+		finding = finding.WithEvidence("sender", "%s", formatSenders(data.DominantSender))
 	}
 	return finding
+}
+
+// untriedQueues describes the queues in which mail waits for its first delivery attempt.
+var untriedQueues = []struct {
+	name   string
+	reason string
+	remedy checks.Remedy
+}{
+	{
+		name:   maildropQueueName,
+		reason: "Postfix is not picking up mail from local programs",
+		remedy: checks.Fixf("Read the log of the Postfix pickup service.").
+			RunHere("grep -E 'postfix/(pickup|cleanup)' %s | tail", mailLogPath),
+	},
+	{
+		name:   incomingQueueName,
+		reason: "Postfix is not starting new deliveries",
+		remedy: checks.Fixf("Read the log of the Postfix queue manager.").RunHere("grep postfix/qmgr %s | tail", mailLogPath),
+	},
+	{
+		name:   activeQueueName,
+		reason: "the mail filter or another next hop is too slow or hangs",
+		remedy: checks.Fixf("Find the slow server in the log, which shows the next hop and the delay of each delivery.").
+			RunHere("grep -E 'amavis|status=' %s | tail", mailLogPath),
+	},
+}
+
+// findUntriedMail returns a problem for each queue in which mail has waited too long for its first delivery attempt.
+// The next hop of such mail is not known yet, so it is a failure only if nothing at all has been delivered.
+func (q queueJudge) findUntriedMail() []queueProblem {
+	if q.wasJustReleased() {
+		return nil
+	}
+
+	var problems []queueProblem
+	for _, queue := range untriedQueues {
+		waiting := q.progress.Untried[queue.name]
+		isStalled := q.isUntriedMailStalled(waiting)
+
+		isLate := q.isOlderThan(waiting.All, incomingAgeWarnSetting)
+		if queue.name == activeQueueName {
+			// A few old messages are normal here. They may be retries that the log does not reach back to.
+			isLate = q.isOverdue(waiting.All) && waiting.All.Messages >= q.minUntriedMessages()
+		}
+		if !isLate && !isStalled {
+			continue
+		}
+
+		problem := queueProblem{
+			status: checks.Warn,
+			text: checks.Textf("%s in the %s queue because %s",
+				q.formatWaiting(countOf(waiting.All.Messages, "message"), waiting.All), queue.name, queue.reason),
+			remedy: queue.remedy,
+		}
+		if isStalled {
+			problem.status = checks.Fail
+			problem.causes = []checks.FindingRef{checks.DataDiskRef(checks.MailQueueData, q.mta), postfixUnitRef(q.mta)}
+		}
+		problems = append(problems, problem)
+	}
+	return problems
+}
+
+func (q queueJudge) isUntriedMailStalled(waiting waitingMail) bool {
+	stalled := waiting.SinceDelivery
+	return q.isOverdue(stalled) && (q.logCovers(stalled) || stalled.Messages >= q.minUntriedMessages())
+}
+
+// minUntriedMessages returns how many old messages in the active queue are too many.
+// The limit is higher without a log, because retries of deferred mail can then not be recognized.
+func (q queueJudge) minUntriedMessages() int {
+	if q.progress.Log.Path == "" {
+		return max(stalledMessagesSetting.Value(q.scope), minMessagesWithoutDetails)
+	}
+	return stalledMessagesSetting.Value(q.scope)
 }
 
 // heldMailRemedy neither releases nor deletes anything. Putting mail on hold is the usual first step after an account
 // was hijacked, so the messages may be spam, or a mix of spam and wanted mail.
 var heldMailRemedy = checks.Fixf("Find out who put the messages on hold, and why, before you release or delete any. "+
-	"They may be spam from a hijacked account. This command lists them with their senders.").
+	"They may be spam. This command lists them with their senders.").
 	RunHere("%s | grep -F '!'", fix.AsZextras(postqueuePath+" -p"))
 
-// deferredMailRemedy does not flush the queue. While the cause remains, a flush only adds load, and makes a provider
-// that throttles the MTA do so for longer.
-func (q queueData) deferredMailRemedy() checks.Remedy {
-	if q.isPort25Blocked() {
-		return checks.Fixf("Have outgoing port 25 opened in the firewall and by the provider, " +
-			"or send through a relay (zimbraMtaRelayHost). Postfix then retries by itself.")
+// findSetAsideMail returns the warnings about held and corrupt messages, and about one sender who fills the queue.
+func (q queueJudge) findSetAsideMail() []queueProblem {
+	var problems []queueProblem
+	addWarning := func(remedy checks.Remedy, text checks.Text) {
+		problems = append(problems, queueProblem{status: checks.Warn, text: text, remedy: remedy})
 	}
-	return checks.Fixf("Remove the cause of the deferrals, which the log shows. Postfix then retries by itself.").
-		RunHere("grep status=deferred %s | tail", mailLogPath)
+
+	if held := q.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(q.scope) {
+		addWarning(heldMailRemedy,
+			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", countOf(held, "message")))
+	}
+	if q.hasDominantSender() {
+		addWarning(checks.Fixf("Check whether the sender meant to send this mail. If not, lock the account and change its password."),
+			checks.Textf("one local sender has sent %d of the %d deferred or held messages",
+				q.DominantSender.Messages, q.deferredOrHeldCount()))
+	}
+	if q.Corrupt > 0 {
+		addWarning(checks.Fixf("Inspect the corrupt files, and move them out of the queue.").RunHere("ls -l %s/corrupt", spoolDir),
+			checks.Textf("the queue has %s, which Postfix cannot read or deliver", countOf(q.Corrupt, "corrupt message")))
+	}
+	return problems
 }
 
-// formatHeldSenders returns a line for each sender with many held messages. The lines may change between runs.
-func (q queueData) formatHeldSenders() checks.Amount {
-	lines := xslices.Map(q.HeldSenders, func(sender heldSender) string {
+func (q queueJudge) hasDominantSender() bool {
+	return q.DominantSender.Messages > 0 && q.deferredOrHeldCount() >= dominantSenderSetting.Value(q.scope)
+}
+
+func (q queueJudge) wasJustReleased() bool {
+	return q.now.Sub(q.progress.Released) < releaseGracePeriod
+}
+
+// isOverdue reports whether the oldest message has waited longer than policy.mail_stalled allows.
+func (q queueJudge) isOverdue(tally messageTally) bool {
+	return q.isOlderThan(tally, stalledAgeSetting)
+}
+
+func (q queueJudge) isOlderThan(tally messageTally, limit *ageSetting) bool {
+	return !tally.Oldest.IsZero() && q.now.Sub(tally.Oldest) > time.Duration(limit.Value(q.scope))
+}
+
+// logCovers reports whether the log reaches back to the arrival of the oldest message.
+func (q queueJudge) logCovers(tally messageTally) bool {
+	// Arrival times are rounded down to seconds, and the first line of the log may be about that very message.
+	return q.progress.Log.Path != "" && q.progress.Log.Start.Sub(tally.Oldest) < time.Minute
+}
+
+// formatWaiting returns a phrase such as "120 messages have waited for up to 6 hours".
+func (q queueJudge) formatWaiting(count checks.Amount, tally messageTally) checks.Text {
+	verb := checks.Amount("have waited for up to")
+	if tally.Messages == 1 {
+		verb = "has waited for"
+	}
+	return checks.Textf("%s %s %s", count, verb, q.formatWait(tally))
+}
+
+// formatWait returns how long the oldest message has waited, such as "16 minutes" or "3 hours".
+func (q queueJudge) formatWait(tally messageTally) checks.Amount {
+	wait := q.now.Sub(tally.Oldest)
+	switch {
+	case wait < 2*time.Hour:
+		return countOf(int(wait/time.Minute), "minute")
+	case wait < 2*day:
+		return countOf(int(wait/time.Hour), "hour")
+	}
+	return countOf(int(wait/day), "day")
+}
+
+// countOf returns a number with its noun, as an amount that may change between runs.
+func countOf(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+
+// formatSenders returns a line for each sender with its number of messages. The lines may change between runs.
+func formatSenders(senders ...senderCount) checks.Amount {
+	lines := xslices.Map(senders, func(sender senderCount) string {
 		return fmt.Sprintf("%d× %s", sender.Messages, sender.Address)
 	})
 	return checks.Amount(strings.Join(lines, "\n"))
-}
-
-// longestWait returns how long the oldest message has waited, and whether that exceeds the setting
-// policy.mail_incoming.
-func (t messageTally) longestWait(scope checks.Scope, now time.Time) (formatted checks.Amount, overdue bool) {
-	wait := now.Sub(t.Oldest).Round(time.Minute)
-	overdue = t.Messages > 0 && wait > time.Duration(incomingAgeWarnSetting.Value(scope))
-	return checks.Amount(strings.TrimSuffix(wait.String(), "0s")), overdue
 }
 
 // formatQueues returns a line for each queue that holds messages, and a line for each deferral reason.
@@ -107,12 +286,13 @@ func (q queueData) formatQueues() checks.TextLines {
 	for _, name := range []string{maildropQueueName, incomingQueueName, activeQueueName, deferredQueueName, holdQueueName} {
 		if tally := q.Queues[name]; tally.Messages > 0 {
 			oldest := checks.Amount(tally.Oldest.Format("2006-01-02 15:04"))
-			lines = append(lines, checks.Textf("%s: %d, the oldest of %s UTC", name, tally.Messages, oldest))
+			lines = append(lines, checks.Textf("%s: %s, oldest from %s UTC", name, countOf(tally.Messages, "message"), oldest))
 		}
 	}
 
+	// A reason may contain an ID that differs for each message, so it counts as an amount.
 	for _, reason := range q.Reasons {
-		lines = append(lines, checks.Textf("%d× %s", reason.Messages, reason.Text))
+		lines = append(lines, checks.Textf("%d× %s", reason.Messages, checks.Amount(reason.Text)))
 	}
 	return lines
 }

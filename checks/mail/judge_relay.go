@@ -51,25 +51,25 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 
 	mynetworks := strings.Join(data.Networks, " ")
 	if invalid := xslices.Filter(data.Networks, hasHostBits); len(invalid) > 0 {
-		advice := checks.Fixf("Replace %s in mynetworks by single addresses, or by the network's own address "+
-			"if all of its machines may relay mail.", invalid)
+		advice := checks.Fixf("Replace %s in mynetworks with single addresses. Use the network address instead "+
+			"only if every machine in that network may relay mail.", invalid)
 		return openRelayCheck.Fail(result, mta,
-			"%s defers all mail from outside, because Postfix rejects a network with host bits in mynetworks: %s",
+			"%s defers all mail from outside because mynetworks has an entry with host bits set: %s",
 			mta, strings.Join(invalid, ", ")).
 			Got("%s", mynetworks).
-			Want("networks whose host bits are 0").
+			Want("network addresses whose host bits are zero").
 			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice))
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
 		return openRelayCheck.Skip(result, mta,
-			"only a machine that is not in mynetworks can tell whether %s is an open relay", mta).
+			"the open relay test for %s must run on a machine outside mynetworks", mta).
 			Got("%s", mynetworks)
 	}
 
 	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add any other machine that must relay mail.")
-	return openRelayCheck.Fail(result, mta, "%s is an open relay: its mynetworks includes outside addresses", mta).
+	return openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
 		Got("%s", mynetworks).
-		Want("the platform's own networks only").
+		Want("only the platform's own networks").
 		WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks))
 }
 
@@ -152,22 +152,23 @@ func judgeOpenRelayAttempt(
 			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
 
 	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
-		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions, whose value this command shows.").
+		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").
 			RunOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
 		return openRelayCheck.Fail(result, mta,
-			"%s is an open relay: it accepts a message from %s to another domain", mta, attempt.Source).
+			"%s is an open relay because it accepts mail for other domains from %s", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
 			WithRemedy(remedy.Repeatable())
 	case attempt.Accepted:
 		return openRelayCheck.Skip(result, mta,
-			"%s relays for this node, as it does for all in its mynetworks: only a machine outside can tell whether it is an open relay",
+			"%s relays mail for this node, so the open relay test must run on a machine outside mynetworks",
 			mta)
 	case strings.Contains(attempt.Refusal, "Relay access denied"):
 		return openRelayCheck.Pass(result, mta,
-			"%s does not relay for %s, which is not in its mynetworks", mta, attempt.Source)
+			"%s does not relay mail for %s, which is not in its mynetworks", mta, attempt.Source)
 	case slices.ContainsFunc(mynetworks.Networks, hasHostBits):
-		return openRelayCheck.Skip(result, mta, "%s cannot be tested while its mynetworks is invalid", mta)
+		return openRelayCheck.Skip(result, mta, "%s cannot be tested while its mynetworks setting is invalid", mta)
 	}
-	return openRelayCheck.Unknown(result, mta, "%s refuses for another reason: %s", mta, attempt.Refusal)
+	return openRelayCheck.Unknown(result, mta, "%s refused the relay test for an unrelated reason: %s", mta, attempt.Refusal).
+		CausedBy(acceptanceCheck.Ref(mta))
 }

@@ -3,14 +3,12 @@ package mail
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
 
 const (
-	postmapPath = "/opt/zextras/common/sbin/postmap"
 	// domainLookupTable is the LDAP table in which Postfix looks up every recipient's domain. Testing this one table is
 	// enough, because Carbonio's zmmtainit writes the same servers and login into every LDAP table.
 	domainLookupTable = "ldap:/opt/zextras/conf/ldap-vmd.cf"
@@ -26,19 +24,9 @@ type ldapLookupData struct {
 // observeLDAPLookup runs postmap and returns whether its LDAP query failed. The mail log is no substitute, because it
 // shows only past lookups, and only if mail came in.
 func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutParams) (ldapLookupData, error) {
-	_, err := host.Zextras(ctx, postmapPath, "-q", nonexistentDomain, domainLookupTable)
-	exit, exited := errors.AsType[*checks.ExitError](err)
-	if !exited || exit.Code != 1 {
-		return ldapLookupData{}, err
-	}
-
-	// postmap exits with 1 both for "not found" and for an error, so only its stderr tells them apart.
-	if strings.Contains(exit.Stderr, ": query error") {
+	_, err := queryTable(ctx, host, nonexistentDomain, domainLookupTable)
+	if errors.Is(err, errQueryFailed) {
 		return ldapLookupData{QueryFailed: true}, nil
-	}
-	onlyWarnings := strings.Contains(exit.Stderr, "postmap: ") && !strings.Contains(exit.Stderr, "fatal: ")
-	if exit.Stderr == "" || onlyWarnings {
-		return ldapLookupData{}, nil
 	}
 	return ldapLookupData{}, err
 }
@@ -61,12 +49,12 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 	}
 	if data.QueryFailed {
 		return ldapLookupsCheck.Fail(result, mta,
-			"Postfix on %s cannot query the directory, and accepts no mail without it", mta).
+			"Postfix on %s cannot query LDAP, so it accepts no mail", mta).
 			Got("%s: query error", domainLookupTable).
-			Want("an answer").
+			Want("a successful query").
 			CausedBy(checks.DirectoryPasswordsRef(mta)).
 			CausedBy(ldapCauses...).
 			AsOutage()
 	}
-	return ldapLookupsCheck.Pass(result, mta, "the directory answers the queries of Postfix")
+	return ldapLookupsCheck.Pass(result, mta, "Postfix can query LDAP")
 }

@@ -1,6 +1,7 @@
 // Package mail checks whether mail flows through Postfix.
 //
-// Each MTA probes itself: its queues, its LDAP lookups, its filters, its virus scanner and its DNS blocklists.
+// Each MTA probes itself: whether it accepts mail, its queues, its log, its LDAP lookups, its filters and policy
+// services, its virus scanner and its DNS blocklists.
 // MTAs and mailstores also probe their Unix sockets, and every node tries to relay through the other MTAs.
 // With --mail-flow, an MTA sends a test message through each MTA and removes it again over IMAP.
 //
@@ -14,6 +15,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -23,15 +26,20 @@ var Module = &checks.Module{
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
 		deferredWarnSetting, deferredFailSetting, incomingAgeWarnSetting, heldWarnSetting,
+		stalledAgeSetting, stalledMessagesSetting, throttledMessagesSetting, dominantSenderSetting,
+		refusedClientsSetting, bouncedRecipientsSetting,
 		signatureAgeWarnSetting, signatureAgeFailSetting, testMailboxSetting, mailFlowSetting,
 	},
 	Judge: judge,
 }
 
 var allChecks = []*checks.Check{
+	acceptanceCheck,
 	queueCheck,
+	trafficCheck,
 	ldapLookupsCheck,
 	filtersCheck,
+	policyServicesCheck,
 	unixSocketsCheck,
 	antivirusCheck,
 	openRelayCheck,
@@ -39,9 +47,10 @@ var allChecks = []*checks.Check{
 	mailFlowCheck,
 }
 
-// These are the ports of Postfix, LDAP and ClamAV, and the paths of Carbonio's Postfix.
+// These are the ports of Postfix, the mailstore, LDAP and ClamAV, and the paths of Carbonio's Postfix.
 const (
 	smtpPort      = 25
+	lmtpPort      = 7025
 	ldapPort      = 389
 	clamdPort     = 3310
 	clamdAddress  = "127.0.0.1:3310"
@@ -51,24 +60,34 @@ const (
 )
 
 var (
-	deferredWarnSetting = newMessageCountSetting("policy.mail_deferred_warn", 500,
-		"deferred messages the queue of an MTA may hold before there is a warning. Some always wait for servers that are away.")
-	deferredFailSetting = newMessageCountSetting("policy.mail_deferred_fail", 5000,
-		"deferred messages the queue of an MTA may hold before the check fails.")
-	heldWarnSetting = newMessageCountSetting("policy.mail_held", 0,
-		"messages may be on hold on an MTA before there is a warning.")
+	deferredWarnSetting = newCountSetting("policy.mail_deferred_warn", 500, 0, "messages",
+		"Warn if an MTA has more deferred messages than this. A few are normal, because some remote servers are always down.")
+	deferredFailSetting = newCountSetting("policy.mail_deferred_fail", 5000, 0, "messages",
+		"Fail if an MTA has more deferred messages than this.")
+	heldWarnSetting = newCountSetting("policy.mail_held", 0, 0, "messages",
+		"Warn if an MTA has more messages on hold than this.")
+	stalledMessagesSetting = newCountSetting("policy.mail_stalled_messages", 10, 1, "messages",
+		"The number of waiting messages that shows a stalled mailstore, filter or relay host if the mail log is inconclusive.")
+	throttledMessagesSetting = newCountSetting("policy.mail_throttled", 20, 1, "messages",
+		"Warn if one provider keeps deferring at least this many messages with the same status code.")
+	dominantSenderSetting = newCountSetting("policy.mail_one_sender", 500, minMessagesForDominantSender, "messages",
+		"Warn if at least this many messages are deferred or on hold, and one local sender has sent most of them.")
+	refusedClientsSetting = newCountSetting("policy.mail_refused_clients", 5, 1, "clients",
+		"Fail if at least this many outside clients got a 4.3.x reply in the last hour, and none was accepted.")
+	bouncedRecipientsSetting = newCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
+		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
+			"The same count gives a warning for outgoing mail.")
 )
 
-// newMessageCountSetting returns a setting that limits a number of messages.
-// The last argument completes the setting's help text, which begins with "How many ".
-func newMessageCountSetting(key string, limit int, doc string) *checks.Setting[int] {
+// newCountSetting returns a setting that limits a number of things, such as "messages".
+func newCountSetting(key string, limit, lowest int, things, doc string) *checks.Setting[int] {
 	return &checks.Setting[int]{
 		Key:     key,
 		Default: limit,
-		Unit:    "a number of messages",
-		Doc:     "How many " + doc,
+		Unit:    "a number of " + things,
+		Doc:     doc,
 		Sources: []platform.Source{platform.SourcePolicy},
-		Within:  checks.Between(0, 10_000_000),
+		Within:  checks.Between(lowest, 10_000_000),
 	}
 }
 
@@ -78,19 +97,23 @@ var (
 	incomingAgeWarnSetting = newAgeSetting("policy.mail_incoming", 15*time.Minute,
 		"How long a new message may wait before Postfix first tries to deliver it.",
 		platform.SourcePolicy)
+	stalledAgeSetting = newAgeSetting("policy.mail_stalled", time.Hour,
+		"How long mail may wait for a mailstore, filter or relay host that delivers nothing. "+
+			"The default allows for a restart and the next retry.",
+		platform.SourcePolicy)
 	signatureAgeWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
-		"How old the signatures of the virus scanner may be before there is a warning. New ones are published every day, with few exceptions.",
+		"Warn if the virus signatures are older than this. New signatures are published almost every day.",
 		platform.SourcePolicy)
 	signatureAgeFailSetting = newAgeSetting("policy.signatures_fail", 7*day,
-		"How old the signatures of the virus scanner may be before the check fails.",
+		"Fail if the virus signatures are older than this.",
 		platform.SourceClamAVDocs.WithDetail("a database older than 7 days is outdated"))
 )
 
+type ageSetting = checks.Setting[platform.Duration]
+
 // newAgeSetting returns a setting that limits an age. Its value must be between one minute and one year.
-func newAgeSetting(
-	key string, limit time.Duration, doc string, source platform.Source,
-) *checks.Setting[platform.Duration] {
-	return &checks.Setting[platform.Duration]{
+func newAgeSetting(key string, limit time.Duration, doc string, source platform.Source) *ageSetting {
+	return &ageSetting{
 		Key:     key,
 		Default: platform.Duration(limit),
 		Unit:    "a duration, such as 48h",
@@ -102,8 +125,8 @@ func newAgeSetting(
 
 var testMailboxSetting = &checks.Setting[testMailAccount]{
 	Key: "mailbox",
-	Doc: "A mailbox for the test messages of --mail-flow, on any mailstore, and the IMAP server that opens it " +
-		"over TLS. Nothing in it is touched but those messages, which are removed.",
+	Doc: "The mailbox that receives the test messages of --mail-flow, and its IMAP server, which must use TLS. " +
+		"The test messages are removed again. Other messages are not changed.",
 	Sample: `server: mail.example.com        # port 993, or server: name:port
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}`,
@@ -113,8 +136,8 @@ password: {file: /root/mailbox.password}`,
 
 var mailFlowSetting = &checks.Setting[bool]{
 	Flag: "mail-flow",
-	Doc: "On an MTA, send a small message through each MTA to the test mailbox (mailbox in the configuration), " +
-		"see that it arrives, and delete it again.",
+	Doc: "On an MTA, send a test message through each MTA to the mailbox set in the configuration, " +
+		"check that it arrives, and delete it.",
 }
 
 var (
@@ -129,7 +152,33 @@ var (
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: localMTATargets(""),
 		Observe: observeQueue,
-		Certain: func(data queueData) bool { return !data.hasOnlyPort25Failures() },
+		Certain: func(data queueData) bool { return !data.hasOnlyPort25Failures() && !data.ResolverFails },
+	}
+	acceptanceProbe = &checks.LocalProbe[acceptanceData]{
+		Kind:    "accepts",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: acceptanceTargets,
+		Observe: observeAcceptance,
+		Certain: func(data acceptanceData) bool { return data.Command == "" || data.Refusal != "" },
+	}
+	trafficProbe = &checks.LocalProbe[trafficData]{
+		Kind:    "traffic",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: localMTATargets(""),
+		Observe: observeTraffic,
+		Certain: checks.AlwaysConclusive[trafficData],
+	}
+	policyServicesProbe = &checks.LocalProbe[[]policyService]{
+		Kind:    "policy",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: localMTATargets(""),
+		Observe: observePolicyServices,
+		Certain: func(services []policyService) bool {
+			return xslices.All(services, func(service policyService) bool { return service.State == peer.Open })
+		},
 	}
 	mynetworksProbe = &checks.LocalProbe[mynetworksData]{
 		Kind:    "postfix",
@@ -169,7 +218,7 @@ var (
 	}
 	unixSocketProbe = &checks.LocalProbe[unixSocketData]{
 		Kind:    "socket",
-		Root:    "the configurations and sockets of ClamAV and MariaDB are opened",
+		Root:    "the configuration files and sockets of ClamAV and MariaDB are opened",
 		Timeout: 3 * daemonReplyTimeout,
 		Targets: unixSocketTargets,
 		Observe: observeUnixSocket,
@@ -193,18 +242,74 @@ var (
 
 var deferredMessagesMetric = &checks.Metric{
 	Name: "mail_deferred_messages",
-	Doc:  "The messages that the MTA has deferred.",
+	Doc:  "The number of deferred messages in the MTA queue.",
+}
+
+var acceptanceCheck = &checks.Check{
+	ID:    "mail.accepts",
+	Title: "The MTA accepts mail from its own node",
+	Why: "While Postfix refuses mail, no messages arrive, although the service is running. " +
+		"The MTA connects to port 25 of its own address and offers a sender and a recipient, but sends no message. " +
+		"It uses the address in the local setting smtp_destination if Postfix knows it, and otherwise the postmaster. " +
+		"Outside senders pass through more restrictions, which mail.policy and mail.traffic cover.",
+	Manual: "# on the MTA, with its own address and an existing account\n" +
+		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<ann@example.com>, RCPT TO:<ann@example.com>, QUIT",
+	Remedy: checks.Fixf("Fix the error that Postfix has logged.").
+		RunHere("grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", mailLogPath).
+		Repeatable(),
+	Sources:    []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourcePolicy},
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
+	Probes:     []checks.AnyProbe{acceptanceProbe},
+}
+
+var trafficCheck = &checks.Check{
+	ID:    "mail.traffic",
+	Title: "The mail log shows that mail gets through",
+	Why: "Users get no mail while Postfix refuses outside senders or a mailstore bounces every message. " +
+		"Neither problem leaves anything in the queue, so the check reads this host's Postfix log of the last hour. " +
+		"It also warns if other servers reject all outgoing mail. It is skipped if there is no log or no traffic.",
+	Manual: "grep -E 'reject: .* 4\\.3\\.|status=bounced' " + mailLogPath + " | tail",
+	Remedy: checks.Fixf("Read the refusals and bounces in the mail log.").
+		RunHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath).
+		Repeatable(),
+	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
+	Probes:     []checks.AnyProbe{trafficProbe},
+}
+
+var policyServicesCheck = &checks.Check{
+	ID:    "mail.policy",
+	Title: "The Postfix policy services respond",
+	Why: "While a policy service such as cbpolicyd is down, Postfix refuses mail with a temporary error. " +
+		"Often only outside senders are affected, because local clients are accepted before the service is queried. " +
+		"Each service that the restrictions in main.cf name gets a request without a sender or a recipient.",
+	Manual: fix.AsZextras("%s -n", carbonio.PostconfPath).String() + " | grep check_policy_service\n" +
+		"nc -zv localhost 10031     # cbpolicyd",
+	Remedy: checks.Fixf("Restart the policy service, or remove it from the Postfix restrictions that this command shows.").
+		RunHere("%s | grep check_policy_service", fix.AsZextras("%s -n", carbonio.PostconfPath)).
+		Repeatable(),
+	Sources: []platform.Source{
+		platform.SourcePostfixDocs.WithDetail("SMTPD_POLICY_README.html"),
+		platform.SourceCoreRepo.WithDetail("smtpd_recipient_restrictions.cf"),
+	},
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
+	Probes:     []checks.AnyProbe{policyServicesProbe},
 }
 
 var queueCheck = &checks.Check{
 	ID:    "mail.queue",
-	Title: "No mail is stuck in the queues of the MTA",
-	Why: "Users believe that what they sent has arrived. Postfix tries again for five days, and only then tells " +
-		"the sender that it gave up; what is on hold or corrupt it never tries. However few messages wait, it " +
-		"is a failure when port 25 of other servers cannot be reached, or when a mailstore, a filter or the " +
-		"relay has taken none for an hour.",
+	Title: "No mail is stuck in the MTA queue",
+	Why: "Mail in the queue has not reached its recipients, and the senders do not know that. " +
+		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
+		"The check fails if a mailstore, a filter or the relay host has accepted nothing for an hour while mail waits for it, " +
+		"if no mail can leave for the Internet, or if Postfix cannot use its queue directories. " +
+		"Throttling by a provider, held mail and one sender who fills the queue are warnings. " +
+		"Full or locked mailboxes are not counted as stalled delivery.",
 	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
-	Remedy: checks.Fixf("List the waiting messages, with the reason why each one waits.").
+	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
 		RunHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")).
 		Repeatable(),
 	Sources: []platform.Source{
@@ -220,14 +325,15 @@ var queueCheck = &checks.Check{
 
 var ldapLookupsCheck = &checks.Check{
 	ID:    "mail.lookups",
-	Title: "Postfix can query the directory",
-	Why: "Postfix looks up every recipient there. When it cannot, it still runs and greets, and its queue is " +
-		"empty: each sender is told \"451 Temporary lookup failure\", and gives up after some days.",
+	Title: "Postfix can query LDAP",
+	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
+		"It still runs and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
+		"after a few days.",
 	Manual: fix.AsZextras(ldapLookupCommand).String() + "     # prints nothing",
-	Remedy: checks.Fixf("Repeat the query, to see whether the password, the certificate or the network is at fault.").
+	Remedy: checks.Fixf("Run the query yourself to see whether the password, the certificate or the network is the cause.").
 		RunHere("%s", fix.AsZextras(ldapLookupCommand)).
 		Repeatable().
-		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix, which then rewrites its tables.")),
+		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix so that its lookup tables are regenerated.")),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
 		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
@@ -239,9 +345,9 @@ var ldapLookupsCheck = &checks.Check{
 
 var filtersCheck = &checks.Check{
 	ID:    "mail.filters",
-	Title: "The filters that Postfix passes mail through answer",
-	Why: "While amavis, OpenDKIM or a milter does not answer, mail waits in the queue or is turned away. Each " +
-		"may be switched off, so those are asked that the configuration of Postfix names with a TCP port.",
+	Title: "The mail filters respond",
+	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
+		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested.",
 	Manual: fix.AsZextras("%s -n; %[1]s -P", carbonio.PostconfPath).String() +
 		" | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy: checks.Fixf("Find out which program listens on the filter's port, and read the filter's log.").
@@ -258,12 +364,12 @@ var filtersCheck = &checks.Check{
 
 var unixSocketsCheck = &checks.Check{
 	ID:    "mail.sockets",
-	Title: "The virus scanner and the database of the mailboxes answer on their Unix sockets",
-	Why: "Programs of the same node connect there, such as Carbonio's tools for MariaDB. The file may be " +
-		"removed while the server runs, and stays when it is killed: only an answer shows that it works.",
+	Title: "ClamAV and MariaDB respond on their Unix sockets",
+	Why: "Local programs, such as Carbonio's database tools, connect through these sockets and fail without them. " +
+		"A socket file can be deleted while the server runs, or remain after it is killed, so the check connects to it.",
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
-	Remedy: checks.Fixf("Compare the sockets that listen with their files.").
+	Remedy: checks.Fixf("Compare the listening sockets with the socket files.").
 		RunHere("ss -lxp | grep /run/carbonio\nls -l /run/carbonio").
 		Repeatable(),
 	Sources: []platform.Source{
@@ -279,8 +385,8 @@ var unixSocketsCheck = &checks.Check{
 var antivirusCheck = &checks.Check{
 	ID:    "mail.antivirus",
 	Title: "The virus scanner responds, and its signatures are current",
-	Why: "Without a scanner that responds, mail with attachments waits or is delivered unscanned. With old " +
-		"signatures the scanner finds yesterday's viruses only, and everything looks healthy.",
+	Why: "Without a working scanner and current signatures, mail is delayed or viruses reach the users. " +
+		"A scanner with old signatures looks healthy, but misses new viruses.",
 	Manual: "echo PING | nc 127.0.0.1 3310\necho VERSION | nc 127.0.0.1 3310\ntail /opt/zextras/log/freshclam.log",
 	Remedy: checks.Fixf("Read the virus scanner's log.").RunHere(clamdLogCommand).Repeatable(),
 	Sources: []platform.Source{
@@ -296,9 +402,10 @@ var antivirusCheck = &checks.Check{
 var openRelayCheck = &checks.Check{
 	ID:    "mail.relay",
 	Title: "No MTA is an open relay",
-	Why: "An open relay is found within hours. It sends spam in the name of the platform, whose addresses are " +
-		"then blocked everywhere. An invalid entry in mynetworks has the opposite effect: no mail comes in.",
-	Manual: "# on a machine whose address is not in mynetworks: the answer to RCPT must be \"Relay access denied\"\n" +
+	Why: "A wrong relay setting either lets spammers send mail through your server or keeps all outside mail out. " +
+		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
+		"An invalid entry in mynetworks makes Postfix defer all mail from outside.",
+	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks may relay mail.").
 		Run("%s\n%s",
@@ -313,16 +420,17 @@ var openRelayCheck = &checks.Check{
 }
 
 var useLocalDNSResolverRemedy = checks.Fixf(
-	"Give the MTA a resolver that forwards to no public one, such as unbound or BIND, or subscribe to the list. " +
-		"Remove a list that has closed down.")
+	"Give the MTA its own recursive resolver, such as Unbound or BIND, or subscribe to the blocklist. " +
+		"Remove any blocklist that has shut down.")
 
 var blocklistsCheck = &checks.Check{
 	ID:    "mail.blocklists",
-	Title: "No blocklist of the MTA lists every sender",
-	Why: "Asked through a public resolver, Spamhaus answers 127.255.255.254 for every sender, and a list that " +
-		"has closed down may answer anything. Postfix takes that for a listing, and refuses all mail from " +
-		"outside, while every service runs.",
-	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # for each list: no answer",
+	Title: "The MTA's DNS blocklists work correctly",
+	Why: "A broken blocklist can make Postfix refuse all outside mail, and other servers reject mail from a listed address. " +
+		"Spamhaus returns 127.255.255.254 for every sender if it is queried through a public resolver, and a list that " +
+		"has shut down may return anything. Postfix treats such a reply as a listing. The same lists are queried for the " +
+		"MTA's own public IPv4 address, unless it uses a relay host. Behind NAT, that is the address of its HELO name.",
+	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # should print nothing for each list",
 	Remedy: useLocalDNSResolverRemedy,
 	Sources: []platform.Source{
 		platform.SourceRFC5782.WithDetail("§5"),
@@ -335,15 +443,15 @@ var blocklistsCheck = &checks.Check{
 
 var mailFlowCheck = &checks.Check{
 	ID:    "mail.flow",
-	Title: "A message through each MTA arrives in the test mailbox",
-	Why: "Every service may run, and mail not arrive: it waits for a filter, a mailstore refuses it, or it ends " +
-		"as spam. Only a message that arrives proves the whole way.",
+	Title: "A test message through each MTA arrives in the test mailbox",
+	Why: "If the test message does not arrive, your users' mail probably does not arrive either. " +
+		"Even with all services running, mail can wait for a filter, be refused by a mailstore or be classified as spam.",
 	Manual: "printf 'Subject: test\n" +
 		"\n" +
 		"test\n" +
 		"' | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
-	Remedy: checks.Fixf("On the MTA, look up where the test message went, and what the reply was.").
+	Remedy: checks.Fixf("On the MTA, find the test message in the log to see where it went and what the reply was.").
 		Run("grep 'status=' %s | grep carbonio-check | tail", mailLogPath),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
 	Phases:     healthPhaseList,

@@ -130,24 +130,25 @@ func TestObserveQueue(t *testing.T) {
 			require.ErrorContains(t, err, test.wantErr, name)
 		}
 
+		got.Progress = nil // The tests of stalled delivery cover it.
 		require.Equal(t, test.want, got, name)
 	}
 }
 
-// A frequent reason is found even if there are more than maxTrackedDeferralReasons different reasons.
+// A frequent reason is found even if there are more than maxTrackedValues different reasons.
 func TestSlowReasonsAreBounded(t *testing.T) {
 	var text strings.Builder
-	for i := range 4 * maxTrackedDeferralReasons {
+	for i := range 4 * maxTrackedValues {
 		text.WriteString(postqueueLine(deferredQueueName, 1000, fmt.Sprintf("lost connection %d", i)))
 		if i%2 == 0 {
 			text.WriteString(postqueueLine(deferredQueueName, 1000, "mail transport unavailable"))
 		}
 	}
 
-	data, err := parseQueueListing(text.String())
+	data, err := parseQueueListing(text.String(), deliveryHistory{})
 	require.NoError(t, err)
-	require.Equal(t, 6*maxTrackedDeferralReasons, data.Queues[deferredQueueName].Messages)
-	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedDeferralReasons, time.Unix(1000, 0).UTC()},
+	require.Equal(t, 6*maxTrackedValues, data.Queues[deferredQueueName].Messages)
+	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedValues, time.Unix(1000, 0).UTC()},
 		data.Reasons[0])
 }
 
@@ -159,7 +160,7 @@ func BenchmarkCountQueue(b *testing.B) {
 
 	b.ReportAllocs()
 	for b.Loop() {
-		data, err := parseQueueListing(text)
+		data, err := parseQueueListing(text, deliveryHistory{})
 		require.NoError(b, err)
 		require.Equal(b, 200_000, data.Queues[deferredQueueName].Messages)
 	}
@@ -358,7 +359,7 @@ func FuzzCountQueue(f *testing.F) {
 	f.Add(`{"queue_name":"hold","arrival_time":-9223372036854775808}`)
 
 	f.Fuzz(func(t *testing.T, text string) {
-		data, _ := parseQueueListing(text)
+		data, _ := parseQueueListing(text, deliveryHistory{})
 		require.LessOrEqual(t, len(data.Reasons), maxReportedDeferralReasons)
 		require.LessOrEqual(t, len(data.Queues), 11)
 	})

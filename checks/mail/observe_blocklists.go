@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -20,7 +19,7 @@ import (
 const (
 	maxBlocklists         = 64
 	blocklistQueryTimeout = 10 * time.Second
-	// minBlocklistKeyLength helps to recognise a secret subscription key, such as Spamhaus issues.
+	// minBlocklistKeyLength helps to recognize a secret subscription key, such as Spamhaus issues.
 	// If the first label of a blocklist's DNS zone has at least this many characters, the label is treated as a key.
 	minBlocklistKeyLength = 24
 )
@@ -50,6 +49,8 @@ type blocklist struct {
 	// Answers are the blocklist's DNS replies about a sender that is known to be clean. A working list returns none.
 	Answers  []netip.Addr      `json:"answers,omitempty"`
 	QueryErr checks.ProbeError `json:"unasked,omitzero"`
+	// OwnListed holds those of the MTA's own addresses that a working list has listed.
+	OwnListed []netip.Addr `json:"own_listed,omitempty"`
 }
 
 // parseEntry returns the parts of "zone=filter*weight". See postscreen_dnsbl_sites in postconf(5).
@@ -74,7 +75,12 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 	data := parseBlocklists(parameters)
 	if len(data.Lists) > maxBlocklists {
 		data.Lists = data.Lists[:maxBlocklists]
-		err = errors.New("there are more blocklists than were asked")
+		err = errors.New("Postfix uses too many blocklists to query them all")
+	}
+
+	var sendingAddresses []netip.Addr
+	if slices.ContainsFunc(data.Lists, blocklist.blocksAddresses) {
+		sendingAddresses = findSendingAddresses(ctx, host)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, blocklistQueryTimeout)
@@ -85,6 +91,9 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 		list := &data.Lists[i]
 		queries.Go(func() {
 			list.Answers, list.QueryErr = list.queryCleanSenders(ctx, host.Network)
+			if list.blocksAddresses() && len(list.Answers) == 0 {
+				list.OwnListed = list.findListed(ctx, host.Network, sendingAddresses)
+			}
 			list.redactSubscriptionKey()
 		})
 	}
@@ -138,7 +147,7 @@ func (b blocklist) queryCleanSenders(ctx context.Context, network checks.Network
 	var replies []netip.Addr
 	for _, sender := range senders {
 		addresses, err := network.Lookup(ctx, sender+"."+zone+".")
-		if dnsErr, ok := errors.AsType[*net.DNSError](err); ok && dnsErr.IsNotFound {
+		if isNameNotFound(err) {
 			return nil, checks.ProbeError{}
 		}
 		if err != nil {

@@ -102,7 +102,7 @@ var (
 func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilter, error) {
 	overrides := masterCfOverridePattern.FindAllStringSubmatch(masterConfig, -1)
 	if len(overrides) == 0 && strings.TrimSpace(masterConfig) != "" {
-		return nil, errors.New("postconf printed no parameters of master.cf")
+		return nil, errors.New("postconf printed no master.cf parameters")
 	}
 
 	pending := slices.Concat(
@@ -158,7 +158,7 @@ func (f *mailFilter) testConnection(ctx context.Context, host checks.Host) {
 		handshake = milterHandshake
 	}
 
-	contact, err := dialAndHandshake(ctx, host.Network, "tcp", f.Address, handshake)
+	contact, err := dialAndHandshake(ctx, host.Network.Dial, "tcp", f.Address, handshake)
 	f.Contact = contact
 	f.ProbeErr = checks.ClassifyError(err)
 	f.Starting = contact.State != peer.Open && f.daemon().isStarting(ctx, host)

@@ -40,7 +40,7 @@ func (a testMailAccount) validate() error {
 		return nil
 	}
 	if a.serverName() == "" || !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
-		return errors.New("want the name of the IMAP server as server, and an e-mail address as user")
+		return errors.New("server must be the name of the IMAP server, and user must be an email address")
 	}
 	if err := a.Password.Validate(); err != nil {
 		return fmt.Errorf("password: %w", err)

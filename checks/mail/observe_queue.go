@@ -3,13 +3,11 @@ package mail
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
-	"regexp"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
 )
 
 // These are the names that Postfix gives its queues.
@@ -29,30 +28,28 @@ const (
 )
 
 const (
-	// maxReportedDeferralReasons is how many of the most frequent deferral reasons an observation keeps.
-	maxReportedDeferralReasons = 3
-	// maxTrackedDeferralReasons is how many different deferral reasons are held in memory while counting.
-	maxTrackedDeferralReasons = 5000
-	// maxReportedHeldSenders and maxTrackedHeldSenders are the same limits for the senders of held messages.
-	maxReportedHeldSenders = 3
-	maxTrackedHeldSenders  = 5000
-
-	maxDeferralReasonBytes = 300
-	maxQueueNames          = 10
-	maxCorruptMessages     = 1000
+	maxCorruptMessages = 1000
+	// minMessagesForDominantSender is the smallest queue for which an observation keeps the address of the main sender.
+	minMessagesForDominantSender = 50
 
 	// mailProviderDialTimeout limits the test connection to a large mail provider. It allows for two lost SYN packets.
 	mailProviderDialTimeout = 5 * time.Second
+	// mailProviderLookupTimeout limits the test lookup of that provider. It allows for one dead name server.
+	mailProviderLookupTimeout = 12 * time.Second
 )
 
-// queueData summarizes the Postfix queues of an MTA. It holds counts, and no individual messages.
+// queueData summarizes the Postfix queues of an MTA. It holds counts, and no individual messages or recipients.
 type queueData struct {
 	// Queues is keyed by the name of a Postfix queue, such as "deferred".
 	Queues map[string]messageTally `json:"waiting"`
 	// Reasons lists why messages are deferred, with the most frequent reason first.
 	Reasons []deferralReason `json:"reasons,omitempty"`
+	// Progress is nil if the queues are empty, and in the observations of 0.3.0 and earlier.
+	Progress *queueProgress `json:"progress,omitempty"`
 	// HeldSenders lists who sent the most messages in the hold queue, with the most frequent sender first.
-	HeldSenders []heldSender `json:"held_senders,omitempty"`
+	HeldSenders []senderCount `json:"held_senders,omitempty"`
+	// DominantSender is the address in one of the platform's domains that sent most of the deferred and held messages.
+	DominantSender senderCount `json:"dominant_sender,omitzero"`
 	// Corrupt is the number of files in the corrupt queue, which postqueue does not list.
 	Corrupt    int               `json:"corrupt,omitempty"`
 	CorruptErr checks.ProbeError `json:"unread,omitzero"`
@@ -61,9 +58,59 @@ type queueData struct {
 	// Provider is the outcome of a test connection to a large mail provider. The connection is made only if the
 	// deferral reasons suggest that port 25 is blocked.
 	Provider peer.Contact `json:"provider,omitzero"`
+	// ResolverFails is set if mail is deferred for failed name lookups, and the name of that provider fails too.
+	ResolverFails bool `json:"resolver_fails,omitempty"`
+
+	// UnwritableDirs lists the queue directories that Postfix cannot write to. The queues are then not listed.
+	UnwritableDirs []string `json:"unwritable,omitempty"`
+	// ListingCrashed is set if Postfix's showq ended in the middle of the listing, as it does if it cannot read a queue.
+	ListingCrashed bool `json:"listing_crashed,omitempty"`
 }
 
 func (q queueData) deferredCount() int { return q.Queues[deferredQueueName].Messages }
+
+func (q queueData) deferredOrHeldCount() int {
+	return q.deferredCount() + q.Queues[holdQueueName].Messages
+}
+
+func (q queueData) isSpoolBroken() bool { return len(q.UnwritableDirs) > 0 || q.ListingCrashed }
+
+// queueProgress relates the waiting messages to their next hops, and to the deliveries in the mail log.
+type queueProgress struct {
+	// Untried counts, for maildrop, incoming and active, the messages that the log does not show as deferred before.
+	Untried map[string]waitingMail `json:"untried,omitempty"`
+	Groups  []deferralGroup        `json:"groups,omitempty"`
+	Log     logCoverage            `json:"log,omitzero"`
+	// Released is when messages were last released from hold, or requeued.
+	Released time.Time `json:"released,omitzero"`
+}
+
+// deferralGroup counts the messages that one server has deferred at the same step and with the same code.
+type deferralGroup struct {
+	deliveryFailure
+	hopActivity
+	waitingMail
+	// Domains is the number of different recipient domains, up to maxCountedDomains.
+	Domains int `json:"domains"`
+	// Example is the reason of one of the messages.
+	Example string `json:"example"`
+}
+
+// waitingMail counts messages that wait for the same thing.
+type waitingMail struct {
+	All messageTally `json:"all"`
+	// SinceDelivery counts those that arrived after the last delivery in the log, or all if the log shows none.
+	SinceDelivery messageTally `json:"since_delivery,omitzero"`
+}
+
+// withMessage returns the counts with one more message.
+func (w waitingMail) withMessage(arrival, lastDelivery time.Time) waitingMail {
+	w.All = w.All.withMessage(arrival)
+	if arrival.After(lastDelivery) {
+		w.SinceDelivery = w.SinceDelivery.withMessage(arrival)
+	}
+	return w
+}
 
 // messageTally is a number of queued messages, and the arrival time of the oldest.
 type messageTally struct {
@@ -73,9 +120,14 @@ type messageTally struct {
 
 // withMessage returns the tally with one more message, which arrived at the given time.
 func (t messageTally) withMessage(arrival time.Time) messageTally {
-	t.Messages++
-	if t.Oldest.IsZero() || arrival.Before(t.Oldest) {
-		t.Oldest = arrival
+	return t.plus(messageTally{Messages: 1, Oldest: arrival})
+}
+
+// plus returns the tally of the messages in both tallies.
+func (t messageTally) plus(other messageTally) messageTally {
+	t.Messages += other.Messages
+	if t.Oldest.IsZero() || !other.Oldest.IsZero() && other.Oldest.Before(t.Oldest) {
+		t.Oldest = other.Oldest
 	}
 	return t
 }
@@ -87,21 +139,37 @@ type deferralReason struct {
 	Oldest   time.Time `json:"oldest,omitzero"`
 }
 
-// heldSender is an envelope sender, with the number of its messages that are on hold.
-type heldSender struct {
+// senderCount is an envelope sender, with a number of its messages.
+type senderCount struct {
 	Address  string `json:"address"`
 	Messages int    `json:"messages"`
 }
 
 // observeQueue returns a summary of the local Postfix queues.
 func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) (queueData, error) {
+	// The directories come first. An unreadable one crashes showq, which Postfix then does not restart for a minute.
+	if dirs := findUnwritableQueueDirs(ctx, host); len(dirs) > 0 {
+		return queueData{UnwritableDirs: dirs}, nil
+	}
+
 	listing, commandErr := host.Zextras(ctx, postqueuePath, "-j")
+	if commandErr != nil && strings.Contains(commandErr.Error(), "malformed showq server response") {
+		return queueData{ListingCrashed: true}, nil
+	}
 	if listing == "" && commandErr != nil {
 		return queueData{}, commandErr
 	}
 
-	data, parseErr := parseQueueListing(listing)
+	var history deliveryHistory
+	if listing != "" {
+		history = readDeliveryHistory(ctx, host)
+	}
+	data, parseErr := parseQueueListing(listing, history)
 	data.Corrupt, data.CorruptErr = countCorruptMessages(host)
+
+	if sender := data.DominantSender.Address; sender != "" && !isInHostedDomain(ctx, host, sender) {
+		data.DominantSender = senderCount{}
+	}
 
 	// Record the relay host if mail is deferred.
 	// An error from reading main.cf is ignored, because postqueue has just read the same file.
@@ -111,10 +179,34 @@ func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 	if data.hasOnlyPort25Failures() {
 		data.Provider = dialMailProvider(ctx, host.Network)
 	}
+	if data.hasLookupFailures() {
+		data.ResolverFails = failsToResolveMailProvider(ctx, host.Network)
+	}
 
 	// Prefer the command's error to the parser's, because a failed command leaves a truncated line that cannot be
 	// parsed.
 	return data, cmp.Or(commandErr, parseErr)
+}
+
+// hasLookupFailures reports whether any mail is deferred because a name could not be resolved.
+func (q queueData) hasLookupFailures() bool {
+	return q.Progress != nil &&
+		slices.ContainsFunc(q.Progress.Groups, func(group deferralGroup) bool { return group.Step == stepLookup })
+}
+
+// failsToResolveMailProvider reports whether the resolver gives an error or no answer for a large provider's name.
+func failsToResolveMailProvider(ctx context.Context, network checks.Network) bool {
+	lookupCtx, cancel := context.WithTimeout(ctx, mailProviderLookupTimeout)
+	defer cancel()
+
+	_, err := network.Lookup(lookupCtx, platform.PublicMailExchanger+".")
+	return err != nil && !isNameNotFound(err) && !checks.IsResourceExhausted(err) && ctx.Err() == nil
+}
+
+// isNameNotFound reports whether err is a name server's answer that the name does not exist.
+func isNameNotFound(err error) bool {
+	dnsErr, ok := errors.AsType[*net.DNSError](err)
+	return ok && dnsErr.IsNotFound
 }
 
 // dialMailProvider connects to port 25 of a large provider and sends nothing. It returns the zero value if the
@@ -135,93 +227,9 @@ func dialMailProvider(ctx context.Context, network checks.Network) peer.Contact 
 	return contact
 }
 
-// parseQueueListing returns the counts in the output of "postqueue -j", which has one JSON object on each line.
-// At a line that it cannot parse, it returns the counts so far together with an error.
-func parseQueueListing(listing string) (queueData, error) {
-	data := queueData{Queues: map[string]messageTally{}}
-	reasons := map[string]messageTally{}
-	heldBySender := map[string]int{}
-
-	for line := range strings.Lines(listing) {
-		var message struct {
-			Queue      string `json:"queue_name"`
-			Arrival    int64  `json:"arrival_time"`
-			Sender     string `json:"sender"`
-			Recipients []struct {
-				Reason string `json:"delay_reason"`
-			} `json:"recipients"`
-		}
-		err := json.Unmarshal([]byte(line), &message)
-		if err != nil || message.Queue == "" || len(data.Queues) > maxQueueNames {
-			data.Reasons = mostFrequentReasons(reasons)
-			data.HeldSenders = mostFrequentSenders(heldBySender)
-			return data, fmt.Errorf("postqueue printed a line that cannot be read: %s",
-				checks.TruncateErrorDetail(strings.TrimSpace(line)))
-		}
-
-		arrival := time.Unix(message.Arrival, 0).UTC()
-		data.Queues[message.Queue] = data.Queues[message.Queue].withMessage(arrival)
-		if message.Queue == deferredQueueName && len(message.Recipients) > 0 && message.Recipients[0].Reason != "" {
-			reason := normalizeDeferralReason(message.Recipients[0].Reason)
-			reasons[reason] = reasons[reason].withMessage(arrival)
-		}
-		if message.Queue == holdQueueName && message.Sender != "" {
-			heldBySender[checks.TruncateErrorDetail(message.Sender)]++
-		}
-
-		// To bound memory, drop the deferral reasons and senders that occurred only once.
-		// Any frequent one has occurred at least twice by now.
-		if len(heldBySender) > maxTrackedHeldSenders {
-			maps.DeleteFunc(heldBySender, func(_ string, messages int) bool { return messages == 1 })
-		}
-		if len(reasons) > maxTrackedDeferralReasons {
-			maps.DeleteFunc(reasons, func(_ string, tally messageTally) bool { return tally.Messages == 1 })
-		}
-	}
-
-	data.Reasons = mostFrequentReasons(reasons)
-	data.HeldSenders = mostFrequentSenders(heldBySender)
-	return data, nil
-}
-
-// mostFrequentSenders returns up to maxReportedHeldSenders senders, by descending count and then alphabetically.
-func mostFrequentSenders(messagesBySender map[string]int) []heldSender {
-	var senders []heldSender
-	for _, address := range slices.Sorted(maps.Keys(messagesBySender)) {
-		senders = append(senders, heldSender{Address: address, Messages: messagesBySender[address]})
-	}
-
-	slices.SortStableFunc(senders, func(a, b heldSender) int { return b.Messages - a.Messages })
-	return senders[:min(len(senders), maxReportedHeldSenders)]
-}
-
-var emailAddressPattern = regexp.MustCompile(`[^\s<>()]+@[^\s<>()]+`)
-
-// normalizeDeferralReason returns a reason without the parts that differ between messages: e-mail addresses, and
-// the prefix that Postfix adds when it reuses an earlier failure instead of trying again.
-func normalizeDeferralReason(reason string) string {
-	reason = strings.TrimPrefix(reason, "delivery temporarily suspended: ")
-	if strings.Contains(reason, "@") {
-		reason = emailAddressPattern.ReplaceAllString(reason, "…")
-	}
-	return strings.ToValidUTF8(reason[:min(len(reason), maxDeferralReasonBytes)], "")
-}
-
-// mostFrequentReasons returns up to maxReportedDeferralReasons reasons, by descending count and then alphabetically.
-func mostFrequentReasons(tallies map[string]messageTally) []deferralReason {
-	var reasons []deferralReason
-	for _, text := range slices.Sorted(maps.Keys(tallies)) {
-		tally := tallies[text]
-		reasons = append(reasons, deferralReason{Text: text, Messages: tally.Messages, Oldest: tally.Oldest})
-	}
-
-	slices.SortStableFunc(reasons, func(a, b deferralReason) int { return b.Messages - a.Messages })
-	return reasons[:min(len(reasons), maxReportedDeferralReasons)]
-}
-
 // countCorruptMessages returns the number of queue files that Postfix set aside because it cannot read them.
 func countCorruptMessages(host checks.Host) (int, checks.ProbeError) {
-	file, err := host.Files.Open(strings.TrimPrefix(spoolDir, "/") + "/corrupt")
+	file, err := host.Files.Open(queueDirPath("corrupt"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, checks.ProbeError{}
 	}
@@ -232,7 +240,7 @@ func countCorruptMessages(host checks.Host) (int, checks.ProbeError) {
 
 	dir, ok := file.(fs.ReadDirFile)
 	if !ok {
-		return 0, checks.ClassifyError(fmt.Errorf("%s/corrupt is not a folder", spoolDir))
+		return 0, checks.ClassifyError(fmt.Errorf("%s/corrupt is not a directory", spoolDir))
 	}
 
 	entries, err := dir.ReadDir(maxCorruptMessages)

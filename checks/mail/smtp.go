@@ -24,7 +24,7 @@ type readLimitedConn struct {
 
 func (c *readLimitedConn) Read(buffer []byte) (int, error) {
 	if c.remaining == 0 {
-		return 0, textproto.ProtocolError("endless replies")
+		return 0, textproto.ProtocolError("the replies are too long")
 	}
 
 	n, err := c.Conn.Read(buffer[:min(len(buffer), c.remaining)])

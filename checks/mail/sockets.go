@@ -90,7 +90,7 @@ func observeUnixSocket(ctx context.Context, host checks.Host, target targetWitho
 	}
 
 	data := unixSocketData{Path: match[1]}
-	data.Contact, err = dialAndHandshake(ctx, host.Network, "unix", data.Path, server.handshake)
+	data.Contact, err = dialAndHandshake(ctx, host.Network.Dial, "unix", data.Path, server.handshake)
 	if err != nil {
 		return unixSocketData{}, err
 	}
@@ -100,7 +100,7 @@ func observeUnixSocket(ctx context.Context, host checks.Host, target targetWitho
 
 	data.Starting = server.isStarting(ctx, host)
 	if server.component == platform.ComponentMTA {
-		tcpContact, err := dialAndHandshake(ctx, host.Network, "tcp", clamdAddress, clamdHandshake)
+		tcpContact, err := dialAndHandshake(ctx, host.Network.Dial, "tcp", clamdAddress, clamdHandshake)
 		if err != nil {
 			return unixSocketData{}, err
 		}
@@ -152,16 +152,16 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 	case !ok:
 		finding = unixSocketsCheck.UnknownFromProbe(result, target)
 	case data.Path == "":
-		finding = unixSocketsCheck.Skip(result, target, "no socket of %s is configured", server.name)
+		finding = unixSocketsCheck.Skip(result, target, "%s has no Unix socket configured", server.name)
 	case data.State == peer.Open:
-		finding = unixSocketsCheck.Pass(result, target, "%s answers on %s", server.name, data.Path)
+		finding = unixSocketsCheck.Pass(result, target, "%s responds on %s", server.name, data.Path)
 	case data.PortAlsoDown:
 		finding = unixSocketsCheck.Skip(result, target,
-			"%s does not answer on its port either: see mail.antivirus", server.name)
+			"%s does not respond on its TCP port either, which mail.antivirus checks", server.name)
 	case data.Starting:
 		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.name)
 	case data.State == peer.Refused:
-		finding = unixSocketsCheck.Fail(result, target, "%s does not listen on %s", server.name, data.Path).
+		finding = unixSocketsCheck.Fail(result, target, "%s is not listening on %s", server.name, data.Path).
 			WithRemedy(server.restartRemedy(scope.Vantage(node).OS))
 	default:
 		finding = unixSocketsCheck.Fail(result, target, "%s on %s %s", server.name, data.Path, data.Contact)

@@ -21,6 +21,11 @@ func localMTATargets(address string) func(checks.Scope, checks.Host) ([]targetWi
 	}
 }
 
+// acceptanceTargets returns the local node with its SMTP address, if it is an MTA.
+func acceptanceTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
+	return localMTATargets(scope.Node(scope.Self().Node).AddressWithPort(smtpPort))(scope, host)
+}
+
 // openRelayTargets returns every MTA except the local node, because an MTA always relays for itself.
 func openRelayTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
 	var targets []targetWithoutParams
@@ -42,7 +47,7 @@ func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testMai
 
 	account := testMailboxSetting.Value(scope)
 	if account == (testMailAccount{}) {
-		return nil, errors.New("the configuration names no mailbox for test messages: set mailbox")
+		return nil, errors.New("--mail-flow needs the setting \"mailbox\" in the configuration file")
 	}
 
 	var targets []checks.Target[testMailAccount]

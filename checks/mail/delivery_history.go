@@ -1,0 +1,115 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// deliveryHistory is what the mail log shows about recent deliveries. The zero value means that there is no log.
+type deliveryHistory struct {
+	coverage logCoverage
+	// activity has an entry for each hop as "name:port", and one for each name with all its ports.
+	activity map[string]hopActivity
+	// hopByDeferredID holds the server that last deferred each message.
+	hopByDeferredID      map[string]nextHop
+	lastDeliveryAnywhere time.Time
+	// lastRelease is when the administrator last released or requeued messages, which keep their old arrival time.
+	lastRelease time.Time
+}
+
+// hopActivity says when a server last accepted and last deferred a message. A time is zero if the log does not show it.
+type hopActivity struct {
+	LastDelivery time.Time `json:"last_delivery,omitzero"`
+	LastDeferral time.Time `json:"last_deferral,omitzero"`
+
+	deferringPort int // deferringPort is the port on which the server last deferred a message.
+}
+
+// readDeliveryHistory returns the recent deliveries of the local MTA. A log that cannot be read counts as missing,
+// because the queue can be judged without it.
+func readDeliveryHistory(ctx context.Context, host checks.Host) deliveryHistory {
+	history := deliveryHistory{activity: map[string]hopActivity{}, hopByDeferredID: map[string]nextHop{}}
+	history.coverage, _ = readMailLog(ctx, host, time.Now(), history.add)
+
+	if history.coverage.Path == "" {
+		history.lastRelease = lastChangeOfHoldQueue(host)
+	}
+	return history
+}
+
+// lastChangeOfHoldQueue returns when a message last entered or left the hold queue, or zero if none ever has.
+// Without a log, that is the only sign of a release.
+func lastChangeOfHoldQueue(host checks.Host) time.Time {
+	hold, err := fs.Stat(host.Files, queueDirPath(holdQueueName))
+	if err != nil {
+		return time.Time{}
+	}
+
+	// Postfix creates all directories at once, and never uses "saved", which therefore shows when that was.
+	saved, err := fs.Stat(host.Files, queueDirPath("saved"))
+	if err == nil && hold.ModTime().Sub(saved.ModTime()) < time.Second {
+		return time.Time{}
+	}
+	return hold.ModTime().UTC()
+}
+
+func (h *deliveryHistory) add(line logLine) {
+	at := line.at.UTC()
+	if line.service == "postsuper" {
+		if strings.HasPrefix(line.text, "Released from hold") || strings.HasPrefix(line.text, "Requeued") {
+			h.lastRelease = at
+		}
+		return
+	}
+
+	attempt, ok := line.deliveryAttempt()
+	if !ok || attempt.status == statusBounced {
+		return
+	}
+
+	hop := attempt.hop
+	if attempt.status == statusSent {
+		h.lastDeliveryAnywhere = at
+	} else {
+		if hop.Name == "" {
+			hop = parseDeliveryFailure(attempt.reason).Hop
+		}
+		h.hopByDeferredID[line.queueID] = hop
+	}
+	if hop.Name == "" {
+		return
+	}
+
+	for _, key := range []string{hop.endpoint(), hop.Name} {
+		activity := h.activity[key]
+		if attempt.status == statusSent {
+			activity.LastDelivery = at
+		} else {
+			activity.LastDeferral = at
+			activity.deferringPort = cmp.Or(hop.Port, activity.deferringPort)
+		}
+		h.activity[key] = activity
+	}
+}
+
+// withLoggedHop returns the failure with the details of its hop that only the log shows. The port tells apart the
+// services on one host, of which one may work while another does not.
+func (h *deliveryHistory) withLoggedHop(failure deliveryFailure, queueID string) deliveryFailure {
+	if failure.Hop.Port != 0 || failure.Step == stepLookup || failure.Step == stepTransport {
+		return failure
+	}
+
+	logged := h.hopByDeferredID[queueID]
+	if logged.Port != 0 && (failure.Hop.Name == "" || failure.Hop.Name == logged.Name) {
+		failure.Hop = logged
+	} else {
+		// The line about a suspended delivery has no port, but the lines about other messages do.
+		failure.Hop.Port = h.activity[failure.Hop.Name].deferringPort
+	}
+	return failure
+}

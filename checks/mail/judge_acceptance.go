@@ -1,0 +1,97 @@
+package mail
+
+import (
+	"net/netip"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// judgeAcceptance returns a finding on whether an MTA accepts mail from its own address.
+// The causes are the other mail findings that would explain a refusal.
+func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.FindingRef) checks.Finding {
+	mta := result.Target.Name
+	data, ok := result.Data()
+	endpoint := netip.AddrPortFrom(data.Address, smtpPort)
+
+	var finding checks.Finding
+	switch {
+	case !ok || result.ProbeError() != checks.ProbeError{}:
+		return acceptanceCheck.UnknownFromProbe(result, mta)
+	case data.ProxyProtocol:
+		return acceptanceCheck.Skip(result, mta, "port 25 expects the PROXY protocol, so it cannot be tested directly")
+	case !data.Address.IsValid():
+		return acceptanceCheck.Skip(result, mta, "the node has only loopback addresses")
+	case data.Starting:
+		return acceptanceCheck.Unknown(result, mta, "Postfix is still starting")
+	case data.Command == "":
+		return acceptanceCheck.Pass(result, mta, "Postfix accepts mail from this node on %s", endpoint)
+
+	case data.Refusal != "" && !isServerFault(data.Refusal):
+		return acceptanceCheck.Skip(result, mta,
+			"the test is inconclusive because a Postfix restriction applies to this node: %s", data.Refusal)
+	case data.Refusal != "":
+		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s: %s", endpoint, data.Refusal).
+			Got("%s in reply to %s", data.Refusal, data.Command).
+			Want("250 Ok").
+			AsOutage()
+	case data.Command == commandConnect:
+		finding = acceptanceCheck.Fail(result, mta, "the MTA on %s %s", endpoint, data.Contact).
+			Want("an SMTP greeting").
+			CausedBy(checks.LocalPortRef(mta, smtpPort), checks.PortRef(mta, smtpPort, "tcp"))
+	case data.State == peer.AcceptsButSilent:
+		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because it does not reply to %s within %s",
+			endpoint, data.Command, countOf(int(acceptanceTimeout.Seconds()), "second")).
+			Want("250 Ok").
+			AsOutage()
+	default:
+		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because the session breaks off at %s",
+			endpoint, data.Command).
+			Want("250 Ok")
+	}
+	return finding.CausedBy(postfixUnitRef(mta)).CausedBy(causes...)
+}
+
+// isServerFault reports whether an SMTP reply means that the server cannot take mail from anybody.
+// Refusals by policy, rate limits, greylisting and a full mailbox do not. Neither does the "450 4.3.2" with which
+// postscreen sends a new client away once.
+func isServerFault(reply string) bool {
+	code := parseReplyCode(reply)
+	if code.hasSubject(subjectPolicy) || code.hasSubject(subjectMailbox) || isGreylisting(reply) {
+		return false
+	}
+	return code.Code == replyServiceUnavailable || code.Code == replyInsufficientStorage ||
+		code.Code == replyLocalError && code.hasSubject(subjectMailSystem)
+}
+
+// findRefusalCauses returns, for each MTA, the findings that would explain why it turns mail away.
+func findRefusalCauses(observations checks.Observations) func(mta string) []checks.FindingRef {
+	causesByMTA := map[string][]checks.FindingRef{}
+
+	// These checks also fail for problems that do not keep mail out, so they count only for the right problem.
+	for result := range queueProbe.Results(observations) {
+		if data, _ := result.Data(); data.isSpoolBroken() {
+			causesByMTA[result.Target.Name] = append(causesByMTA[result.Target.Name], queueCheck.Ref(result.Target.Name))
+		}
+	}
+	for result := range mynetworksProbe.Results(observations) {
+		if data, _ := result.Data(); slices.ContainsFunc(data.Networks, hasHostBits) {
+			causesByMTA[result.Target.Name] = append(causesByMTA[result.Target.Name], openRelayCheck.Ref(result.Target.Name))
+		}
+	}
+	for result := range policyServicesProbe.Results(observations) {
+		mta := result.Target.Name
+		services, _ := result.Data()
+		for _, service := range services {
+			causesByMTA[mta] = append(causesByMTA[mta], policyServicesCheck.Ref(checks.ServiceTarget(service.Endpoint, mta)))
+		}
+	}
+
+	return func(mta string) []checks.FindingRef {
+		return append(slices.Clone(causesByMTA[mta]), ldapLookupsCheck.Ref(mta), checks.DataDiskRef(checks.MailQueueData, mta))
+	}
+}
+
+// postfixUnitRef returns a reference to the finding that Postfix runs on a node.
+func postfixUnitRef(node string) checks.FindingRef { return checks.UnitRef(postfixDaemon.unit, node) }

@@ -1,0 +1,76 @@
+package mail
+
+import (
+	"context"
+	"io/fs"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/xslices"
+)
+
+// defaultMailOwner is the user that Postfix's daemons run as, unless the parameter mail_owner names another.
+const defaultMailOwner = "postfix"
+
+// writtenQueueDirs are the directories of the spool in which Postfix creates or removes files to move mail.
+var writtenQueueDirs = []string{
+	maildropQueueName, incomingQueueName, activeQueueName, deferredQueueName, holdQueueName, "defer", "bounce",
+}
+
+// queueDirPath returns the path of a directory of the spool, in the form that checks.Host.Files needs.
+func queueDirPath(name string) string { return strings.TrimPrefix(spoolDir, "/") + "/" + name }
+
+// findUnwritableQueueDirs returns the queue directories whose owner and mode keep Postfix out.
+// It returns nil if that cannot be determined.
+func findUnwritableQueueDirs(ctx context.Context, host checks.Host) []string {
+	if len(findQueueDirsClosedTo(host, defaultMailOwner)) == 0 {
+		return nil
+	}
+
+	parameters, err := carbonio.PostfixParameters(ctx, host, "mail_owner")
+	if err != nil {
+		return nil
+	}
+	return findQueueDirsClosedTo(host, parameters["mail_owner"])
+}
+
+// findQueueDirsClosedTo returns the queue directories that a local user certainly cannot read and write.
+func findQueueDirsClosedTo(host checks.Host, user string) []string {
+	passwd, _ := host.ReadFile("/etc/passwd") // Without the file, the user is not found.
+	uid, found := findUID(passwd, user)
+	if !found {
+		return nil
+	}
+
+	return xslices.Filter(writtenQueueDirs, func(name string) bool {
+		info, err := fs.Stat(host.Files, queueDirPath(name))
+		if err != nil {
+			return false
+		}
+		stat, ok := info.Sys().(*syscall.Stat_t)
+		if !ok {
+			return false
+		}
+
+		grantsAll := func(bits fs.FileMode) bool { return info.Mode()&bits == bits }
+		if stat.Uid == uid {
+			return !grantsAll(0o700)
+		}
+		// The bits of the group may stand for an access control list that admits the user.
+		return !grantsAll(0o070) && !grantsAll(0o007)
+	})
+}
+
+// findUID returns a user's ID from the content of /etc/passwd.
+func findUID(passwd, user string) (uid uint32, found bool) {
+	for line := range strings.Lines(passwd) {
+		if fields := strings.Split(line, ":"); len(fields) > 2 && fields[0] == user {
+			number, err := strconv.ParseUint(fields[2], 10, 32)
+			return uint32(number), err == nil
+		}
+	}
+	return 0, false
+}

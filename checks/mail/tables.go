@@ -1,0 +1,70 @@
+package mail
+
+// This file queries Postfix's lookup tables.
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+)
+
+const postmapPath = "/opt/zextras/common/sbin/postmap"
+
+// errQueryFailed means that postmap opened a table, but the server behind it did not answer the query.
+var errQueryFailed = errors.New("the query of a Postfix table failed")
+
+// queryTable reports whether a table, such as "ldap:/opt/zextras/conf/ldap-vmd.cf", has the key.
+func queryTable(ctx context.Context, host checks.Host, key, table string) (found bool, err error) {
+	// Only Postfix's own daemons may use its proxy service.
+	_, err = host.Zextras(ctx, postmapPath, "-q", key, strings.TrimPrefix(table, "proxy:"))
+	exit, exited := errors.AsType[*checks.ExitError](err)
+	if !exited || exit.Code != 1 {
+		return err == nil, err
+	}
+
+	// postmap exits with 1 both for "not found" and for an error, so only its stderr tells them apart.
+	if strings.Contains(exit.Stderr, ": query error") {
+		return false, errQueryFailed
+	}
+	onlyWarnings := strings.Contains(exit.Stderr, "postmap: ") && !strings.Contains(exit.Stderr, "fatal: ")
+	if exit.Stderr == "" || onlyWarnings {
+		return false, nil
+	}
+	return false, err
+}
+
+// queryParameters reports whether the key is listed in one of the Postfix parameters, or in a table that they name.
+// It stops at the first query that fails, and passes over tables that postmap cannot open.
+func queryParameters(ctx context.Context, host checks.Host, key string, names ...string) (found bool, err error) {
+	parameters, err := carbonio.PostfixParameters(ctx, host, names...)
+	if err != nil {
+		return false, err
+	}
+
+	for _, name := range names {
+		for _, entry := range splitPostfixList(parameters[name]) {
+			found = strings.EqualFold(entry, key)
+			if strings.Contains(entry, ":") {
+				found, err = queryTable(ctx, host, key, entry)
+			}
+
+			if errors.Is(err, errQueryFailed) {
+				return false, err
+			}
+			if found {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// isInHostedDomain reports whether Postfix is known to receive the mail for the domain of an address.
+func isInHostedDomain(ctx context.Context, host checks.Host, address string) bool {
+	domain := address[strings.LastIndexByte(address, '@')+1:]
+	found, _ := queryParameters(ctx, host, domain, "virtual_mailbox_domains", "virtual_alias_domains", "mydestination")
+	return found
+}
