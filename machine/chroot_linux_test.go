@@ -135,7 +135,7 @@ func TestForeignRootTellsNothingOfThisMachine(t *testing.T) {
 	_, err = host.Machine.Clock()
 	collect(err)
 	for i, err := range errs {
-		require.EqualError(t, err, "not run: --root reads another system", "answer %d", i)
+		require.EqualError(t, err, "not available with --root, which only reads files", "answer %d", i)
 	}
 
 	require.Empty(t, host.Machine.Architecture())

@@ -22,7 +22,7 @@ func dialUnixAsUser(ctx context.Context, username, socketPath string) (net.Conn,
 	}
 	uid, err := strconv.Atoi(account.Uid)
 	if err != nil {
-		return nil, fmt.Errorf("the user %s has the ID %s", username, account.Uid)
+		return nil, fmt.Errorf("the user %s has the invalid ID %s", username, account.Uid)
 	}
 
 	started := time.Now()

@@ -76,7 +76,7 @@ func countCPUs(stat string) (int, error) {
 	}
 
 	if count == 0 {
-		return 0, errors.New("/proc/stat lists no CPU")
+		return 0, errors.New("/proc/stat does not list any CPU")
 	}
 	return count, nil
 }
@@ -91,7 +91,7 @@ func (localMachine) Memory(ctx context.Context) (uint64, error) {
 	// If gopsutil cannot read /proc/meminfo, it returns zero without an error. Reading the file reveals the cause.
 	if memory.Total == 0 {
 		_, err = os.ReadFile("/proc/meminfo")
-		return 0, cmp.Or(err, errors.New("/proc/meminfo names no memory"))
+		return 0, cmp.Or(err, errors.New("/proc/meminfo does not report the total memory"))
 	}
 	return memory.Total, nil
 }
@@ -107,7 +107,7 @@ func (m localMachine) Usage(ctx context.Context, path string) (checks.Usage, err
 	select {
 	case m.statfsSlots <- struct{}{}:
 	case <-ctx.Done():
-		return checks.Usage{}, fmt.Errorf("statfs %s: %d others hang: %w", path, maxHangingStatfsCalls, ctx.Err())
+		return checks.Usage{}, fmt.Errorf("statfs %s was not tried because %d other file systems do not respond: %w", path, maxHangingStatfsCalls, ctx.Err())
 	}
 
 	type statfsResult struct {
@@ -123,7 +123,7 @@ func (m localMachine) Usage(ctx context.Context, path string) (checks.Usage, err
 
 	select {
 	case <-ctx.Done():
-		return checks.Usage{}, fmt.Errorf("statfs %s does not return (a dead mount?): %w", path, ctx.Err())
+		return checks.Usage{}, fmt.Errorf("the file system of %s does not respond: %w", path, ctx.Err())
 	case result := <-results:
 		if result.err != nil {
 			return checks.Usage{}, fmt.Errorf("statfs %s: %w", path, result.err)

@@ -128,7 +128,7 @@ func TestUsageWaitsForNoDeadMount(t *testing.T) {
 	cancel()
 	_, err := m.Usage(ctx, "/")
 	require.ErrorIs(t, err, context.Canceled)
-	require.ErrorContains(t, err, "8 others hang")
+	require.ErrorContains(t, err, "8 other file systems do not respond")
 }
 
 func TestCountCPUs(t *testing.T) {

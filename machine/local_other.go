@@ -15,5 +15,5 @@ const Supported = false
 // Local returns an error, because only Linux machines can be probed.
 func Local(string, time.Duration) (checks.Host, error) {
 	return checks.Host{}, errors.New(
-		"only Linux machines can be looked at; inventory -i, judge, diff, list and explain work here")
+		"only Linux machines can be checked; on this system, use inventory -i, judge, diff, list or explain")
 }

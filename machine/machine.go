@@ -25,7 +25,7 @@ import (
 
 // errOfflineSystem is returned for every command and kernel fact of a system that is only mounted, as with --root.
 // The facts of the running machine would not describe that system.
-var errOfflineSystem = errors.New("not run: --root reads another system")
+var errOfflineSystem = errors.New("not available with --root, which only reads files")
 
 // FilesOnlyHost returns a host that can read the files below root, but has no commands, kernel facts or network.
 func FilesOnlyHost(root string) (checks.Host, error) {

@@ -73,7 +73,7 @@ func tcpListenerUID(address string) (string, error) {
 			return uid, nil
 		}
 	}
-	return "", fmt.Errorf("/proc/net/tcp has nobody who listens on %s", address)
+	return "", fmt.Errorf("no process is listening on %s according to /proc/net/tcp", address)
 }
 
 // findListenerUID returns the ID of the user who listens on target, or "" if there is none.

@@ -55,7 +55,7 @@ func lookupPluginUser(username string) (*user.User, error) {
 
 	account, err := user.Lookup(username)
 	if errors.Is(err, user.UnknownUserError(username)) {
-		return nil, fmt.Errorf("there is no user %s in /etc/passwd", username)
+		return nil, fmt.Errorf("the user %s does not exist in /etc/passwd", username)
 	}
 	return account, err
 }
@@ -107,7 +107,7 @@ func findPlugin(name string, searchPath []string) (string, error) {
 // The kernel's errors mislead here: a missing interpreter, for example, is reported as "no such file".
 func explainPluginError(programPath string, account *user.User, err error) error {
 	if exitErr, ok := errors.AsType[*exec.ExitError](err); ok {
-		return fmt.Errorf("%s was ended by a signal: %s", programPath, exitErr.Sys().(syscall.WaitStatus).Signal())
+		return fmt.Errorf("%s was terminated by a signal: %s", programPath, exitErr.Sys().(syscall.WaitStatus).Signal())
 	}
 
 	switch {

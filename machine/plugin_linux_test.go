@@ -44,8 +44,8 @@ func TestPluginRuns(t *testing.T) {
 
 func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 	for _, tt := range [][2]string{
-		{"chmod g+w bin/check", "/bin/check is writable by group or others: chmod go-w /"},
-		{"mv bin/check 'a;b'; chmod g+w a?b; ln -s $PWD/a?b bin/check", "it needs chmod go-w"},
+		{"chmod g+w bin/check", "/bin/check is writable by group or others; run chmod go-w /"},
+		{"mv bin/check 'a;b'; chmod g+w a?b; ln -s $PWD/a?b bin/check", "remove that permission with chmod go-w"},
 		{"chmod o+w,+t bin/check", "/bin/check is writable"},
 		{"chmod o+w bin", "/bin is writable"},
 		{"chmod o+w .", " is writable"},
@@ -61,7 +61,7 @@ func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 		{"chmod a-x bin/check", "/bin/check is not executable for "},
 		{"sed -i 1d bin/check", "nor a script with a #! line"},
 		{`sed -i 's/$/\r/' bin/check`, "a Windows line ending"},
-		{"sed -i 's/echo ran/kill $$/' bin/check", "was ended by a signal: terminated"},
+		{"sed -i 's/echo ran/kill $$/' bin/check", "was terminated by a signal: terminated"},
 	} {
 		plugin := installPlugin(t, tt[0])
 		output, err := newPluginCommand("")(t.Context(), plugin)
@@ -79,7 +79,7 @@ func TestPluginIsMissing(t *testing.T) {
 	}
 
 	_, err := newPluginCommand("no-such-user")(t.Context(), "true")
-	assert.EqualError(t, err, "true was not run: there is no user no-such-user in /etc/passwd")
+	assert.EqualError(t, err, "true was not run: the user no-such-user does not exist in /etc/passwd")
 }
 
 func TestPluginOfAnotherUser(t *testing.T) {

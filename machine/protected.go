@@ -78,18 +78,18 @@ func writableByOthersError(name string) error {
 	case strings.HasPrefix(name+"/", carbonioDir+"/"):
 		return fmt.Errorf("%s is writable by group or others; %s", name, adviceToCopyFile())
 	case !shell.IsPlain(name):
-		return fmt.Errorf("%q is writable by group or others: it needs chmod go-w", name)
+		return fmt.Errorf("%q is writable by group or others; remove that permission with chmod go-w", name)
 	}
-	return fmt.Errorf("%s is writable by group or others: chmod go-w %[1]s", name)
+	return fmt.Errorf("%s is writable by group or others; run chmod go-w %[1]s", name)
 }
 
 // adviceToCopyFile returns the advice to use a copy of an untrusted file, for a file whose owner and permissions must
 // stay as they are.
 func adviceToCopyFile() string {
 	if os.Getuid() == 0 {
-		return "use a copy that belongs to root, in a directory of root"
+		return "use a copy that is owned by root, in a directory owned by root"
 	}
-	return "use a copy that belongs to you, in a directory of your own"
+	return "use a copy that you own, in a directory that you own"
 }
 
 // visitPathElements calls visit for each directory and link on the way to file, and for the file itself.

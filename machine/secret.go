@@ -47,7 +47,7 @@ func readSecretFile(path string, verify func(opened fs.FileInfo) error) (string,
 		return "", err
 	}
 	if info.Mode().Perm()&0o007 != 0 {
-		return "", fmt.Errorf("%s is accessible to every user of this machine: chmod o= %s", path, path)
+		return "", fmt.Errorf("%s is accessible to every user of this machine; run chmod o= %s", path, path)
 	}
 
 	content, err := text.ReadLimited(path, file, maxSecretFileBytes)

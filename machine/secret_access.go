@@ -57,7 +57,7 @@ func ReadSecretFor(ref platform.SecretRef, ownerUID string) (string, error) {
 	// link on the path since then.
 	return readSecretFile(ref.File, func(opened fs.FileInfo) error {
 		if !os.SameFile(opened, verified) || OwnerUID(opened) != OwnerUID(verified) {
-			return fmt.Errorf("%s was replaced while it was read", ref.File)
+			return fmt.Errorf("%s was replaced while it was being read", ref.File)
 		}
 		return nil
 	})

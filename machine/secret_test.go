@@ -39,7 +39,7 @@ func TestSecret(t *testing.T) {
 		"copied":         {ref: platform.SecretRef{File: file("copied", "hunter2\u200b\n", 0o600)}, want: "hunter2"},
 		"UTF-32":         {ref: platform.SecretRef{File: file("wider", "\xff\xfe\x00\x00h\x00\x00\x00", 0o600)}, fails: "has the encoding UTF-32"},
 		"group may read": {ref: platform.SecretRef{File: file("group", "hunter2", 0o640)}, want: "hunter2"},
-		"all may read":   {ref: platform.SecretRef{File: file("world", "hunter2\n", 0o644)}, fails: "is accessible to every user of this machine: chmod o= "},
+		"all may read":   {ref: platform.SecretRef{File: file("world", "hunter2\n", 0o644)}, fails: "is accessible to every user of this machine; run chmod o= "},
 		"all may write":  {ref: platform.SecretRef{File: file("writable", "hunter2\n", 0o602)}, fails: "is accessible to every user"},
 		"empty line":     {ref: platform.SecretRef{File: file("empty", "\nhunter2\n", 0o600)}, fails: "is empty"},
 		"too large":      {ref: platform.SecretRef{File: file("large", strings.Repeat("hunter2", 1000), 0o600)}, fails: "larger than 4096 bytes"},

@@ -33,7 +33,7 @@ func ReadOS(host checks.Host) (checks.OS, error) {
 
 	os := parseOSRelease(content)
 	if os.ID == "" {
-		return os, errors.New("/etc/os-release does not say which distribution this is")
+		return os, errors.New("/etc/os-release does not identify the distribution")
 	}
 	return os, nil
 }
@@ -92,7 +92,7 @@ func InstalledComponents(ctx context.Context, host checks.Host) ([]platform.Comp
 
 	installed, err := packages.InstalledNames(ctx, host)
 	if err != nil {
-		return nil, fmt.Errorf("the installed Carbonio packages: %w", err)
+		return nil, fmt.Errorf("cannot list the installed Carbonio packages: %w", err)
 	}
 	return componentsFromPackages(installed), nil
 }

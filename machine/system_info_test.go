@@ -23,7 +23,7 @@ func TestReadOS(t *testing.T) {
 	_, err := ReadOS(checks.Host{Files: checkstest.FakeFiles(nil)})
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	_, err = ReadOS(checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/os-release": "NAME=x\n=\n\"\nID="})})
-	require.ErrorContains(t, err, "does not say which distribution")
+	require.ErrorContains(t, err, "does not identify the distribution")
 }
 
 func TestReadOSOfThisMachine(t *testing.T) {

@@ -58,7 +58,7 @@ func newZextrasCommand() checks.Command {
 		if err != nil {
 			return "", fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 		}
-		credential, err := credentialForUser(zextras, "carbonio commands run")
+		credential, err := credentialForUser(zextras, "Carbonio's commands run")
 		if err != nil {
 			return "", err
 		}
@@ -67,7 +67,7 @@ func newZextrasCommand() checks.Command {
 		case slots <- struct{}{}:
 			defer func() { <-slots }()
 		case <-ctx.Done():
-			return "", fmt.Errorf("%s waited for other commands of Carbonio: %w", name, ctx.Err())
+			return "", fmt.Errorf("%s timed out waiting for other Carbonio commands: %w", name, ctx.Err())
 		}
 
 		environment := runEnvironment{
@@ -89,11 +89,11 @@ func credentialForUser(account *user.User, purpose string) (*syscall.Credential,
 	gid, gidErr := strconv.ParseUint(account.Gid, 10, 32)
 	switch {
 	case uidErr != nil || gidErr != nil:
-		return nil, fmt.Errorf("the user %s has the IDs %s and %s", account.Username, account.Uid, account.Gid)
+		return nil, fmt.Errorf("the user %s has an invalid user ID (%s) or group ID (%s)", account.Username, account.Uid, account.Gid)
 	case os.Getuid() == int(uid):
 		return nil, nil
 	case os.Getuid() != 0:
-		return nil, fmt.Errorf("%s as %s: run carbonio-check as root (%w)", purpose, account.Username, fs.ErrPermission)
+		return nil, fmt.Errorf("%s as %s, so carbonio-check must run as root (%w)", purpose, account.Username, fs.ErrPermission)
 	}
 
 	groupIDs, err := account.GroupIds()

@@ -31,7 +31,7 @@ func TestBecome(t *testing.T) {
 	require.Nil(t, credential, "the user is itself")
 
 	_, err = credentialForUser(&user.User{Uid: "S-1-5", Gid: "0"}, "it runs")
-	require.ErrorContains(t, err, "has the IDs S-1-5")
+	require.ErrorContains(t, err, "invalid user ID (S-1-5)")
 }
 
 func TestZextrasWithoutCarbonio(t *testing.T) {

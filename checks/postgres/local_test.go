@@ -329,7 +329,7 @@ func TestObserveUnits(t *testing.T) {
 	_, err = observeUnits(t.Context(),
 		checks.Host{Run: func(context.Context, string, ...string) (string, error) { return "", nil }},
 		parameterlessTarget{})
-	require.EqualError(t, err, "systemctl show lists no unit")
+	require.EqualError(t, err, "systemctl show returned no units")
 }
 
 // parseUnits returns the units in the output of systemctl show.

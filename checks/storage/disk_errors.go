@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 )
 
 // diskErrorsData holds the disk problems that the kernel has recorded.
@@ -59,7 +60,7 @@ func observeDiskErrors(_ context.Context, host checks.Host) (diskErrorsData, err
 		return diskErrorsData{}, err
 	}
 	if len(countFiles) == 0 && slices.ContainsFunc(mounts, func(m activeMount) bool { return m.Type == "ext4" }) {
-		return diskErrorsData{}, errors.New("/sys does not show the file systems that are mounted")
+		return diskErrorsData{}, errors.New("/sys does not list the mounted file systems")
 	}
 
 	data := diskErrorsData{Examined: len(countFiles)}
@@ -135,10 +136,10 @@ func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []fi
 		return findings
 	case data.Examined == 0:
 		return []checks.Finding{
-			diskErrorsCheck.Skip(result, node, "there is neither ext4 nor an array: nothing else records errors"),
+			diskErrorsCheck.Skip(result, node, "the node has no ext4 file system or RAID array, so the kernel keeps no error counts"),
 		}
 	}
-	return []checks.Finding{diskErrorsCheck.Pass(result, node, "no errors are recorded, and no array lacks a disk")}
+	return []checks.Finding{diskErrorsCheck.Pass(result, node, "the kernel has recorded no file system errors, and no RAID array is missing a disk")}
 }
 
 // judgeDeadFilesystem returns a failure, and true, if one of a node's file systems cannot be read, or holds a data store
@@ -180,28 +181,28 @@ func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemRe
 func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {
 	var lastError checks.Text
 	if !filesystem.LastAt.IsZero() {
-		lastError = checks.Textf(", the last on %s", checks.Amount(filesystem.LastAt.Format(time.DateOnly)))
+		lastError = checks.Textf(", most recently on %s", checks.Amount(filesystem.LastAt.Format(time.DateOnly)))
 	}
 
 	target := cmp.Or(filesystem.Point, filesystem.Source)
-	return diskErrorsCheck.Warn(basis, target, "the kernel has found errors on the file system of %s", target).
-		Got("errors: %d%s", filesystem.Count, lastError).
+	return diskErrorsCheck.Warn(basis, target, "the kernel has recorded file system errors on %s", target).
+		Got("%s%s", checks.Amount(english.Count(filesystem.Count, "error")), lastError).
 		WithRemedy(filesystem.repairRemedy())
 }
 
 func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding {
 	name := array.Name
 	if array.Rebuilding {
-		return diskErrorsCheck.Warn(basis, name, "the array %s is being rebuilt: until then it cannot lose another disk", name).
+		return diskErrorsCheck.Warn(basis, name, "the RAID array %s is being rebuilt, so its redundancy is reduced", name).
 			WithRemedy(checks.Fixf("Wait until the array is rebuilt.").RunHere("cat /proc/mdstat").Repeatable())
 	}
 
 	// Format the number of missing disks as a string. When findings of two runs are compared, numeric arguments of a
 	// message are ignored. With a string, the loss of another disk counts as a change.
 	missing := strconv.Itoa(array.Missing)
-	remedy := checks.Fixf("Find the failed disk, replace it, and add the new one with mdadm --add.").
+	remedy := checks.Fixf("Find the failed disk, replace it, and add the new disk to the array with mdadm.").
 		RunHere("mdadm --detail /dev/%s", name).Repeatable()
-	return diskErrorsCheck.Fail(basis, name, "the array %s lacks %s of its %d disks", name, missing, array.Disks).
+	return diskErrorsCheck.Fail(basis, name, "the RAID array %s is missing %s of its %d disks", name, missing, array.Disks).
 		WithRemedy(remedy)
 }
 
@@ -211,11 +212,12 @@ const kernelErrorsCommand = "dmesg --ctime --level=emerg,alert,crit,err"
 // repairRemedy returns the remedy for a file system with errors. A check of the file system also clears its error count.
 // That check is only advice, because it needs downtime and may discard damaged files.
 func (e ext4Errors) repairRemedy() checks.Remedy {
-	remedy := checks.Fixf("Find out from the kernel's log whether the disk is failing.").RunHere(kernelErrorsCommand).Repeatable()
+	remedy := checks.Fixf("Check the kernel log for signs of a failing disk.").RunHere(kernelErrorsCommand).Repeatable()
 	if e.Point == "/" {
-		return remedy.Then(checks.Fixf("After a backup, reboot the node. The boot checks the file system, and may discard damaged files."))
+		return remedy.Then(checks.Fixf("Make a backup, then reboot the node. The file system is checked during the boot, " +
+			"which may discard damaged files."))
 	}
 
-	return remedy.Then(checks.Fixf("After a backup, stop what uses the file system, unmount it, and run e2fsck -f %s. "+
-		"The repair may discard damaged files.", e.Source))
+	return remedy.Then(checks.Fixf("Make a backup, stop the services that use the file system, unmount it, and check %s "+
+		"with e2fsck. The repair may discard damaged files.", e.Source))
 }

@@ -30,7 +30,7 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 		return l.judgeUnitFault(volume)
 
 	case l.InContainer && !isConfigured:
-		return check.Skip(l, point, "in a container, the host decides whether %s is mounted again after a reboot", point)
+		return check.Skip(l, point, "this node is a container, so its host decides whether %s is mounted after a reboot", point)
 
 	case boot.Flaw != text.EncodingProblem{}:
 		return l.judgeFstabEncodingFlaw(volume)
@@ -40,7 +40,7 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 
 	case boot.DiskMissing:
 		return check.Fail(l, point,
-			"%s mounts %s from %s, which does not exist: the next boot will wait for it until it times out",
+			"%s mounts %s from %s, but that device does not exist, so the next boot will time out waiting for it",
 			boot.configFilePath(), point, entry.Spec).
 			Got("%s", entry.Spec).
 			Want("%s", volume.preferredFstabSource()).
@@ -53,25 +53,25 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 		return l.compareWithBootEntry(volume)
 
 	case boot.Enabled:
-		return check.Pass(l, point, "%s is a separate mount (%s), mounted at boot by %s", point, source, boot.Unit)
+		return check.Pass(l, point, "%s is a separate mount (%s) and is mounted at boot by %s", point, source, boot.Unit)
 
 	case volume.Mount.Type == "zfs":
-		return check.Pass(l, point, "%s is a separate mount (%s), mounted at boot by ZFS", point, source)
+		return check.Pass(l, point, "%s is a separate mount (%s) and is mounted at boot by ZFS", point, source)
 
 	case boot.ReadErr != checks.ProbeError{}:
 		return check.Unknown(l, point,
-			"%s is a separate mount; could not check whether it is mounted at boot: %s", point, boot.ReadErr)
+			"could not check whether %s is mounted at boot: %s", point, boot.ReadErr)
 
 	case volume.isBindMount() && boot.BindSource == "":
 		remedy := checks.Fixf("Add the bind mount to /etc/fstab. This command shows its source directory in brackets.").
 			RunHere("findmnt -o SOURCE %s", point).Repeatable()
-		return check.Fail(l, point, "%s is a bind mount now, but not after a reboot: it is not in /etc/fstab", point).
+		return check.Fail(l, point, "the bind mount %s is not in /etc/fstab, so it will be missing after a reboot", point).
 			Got("%s", volume.Mount).
 			Want("DIRECTORY %s none bind 0 0", point).
 			WithRemedy(remedy)
 	}
 
-	return check.Fail(l, point, "%s is mounted now, but not after a reboot: it is not in /etc/fstab", point).
+	return check.Fail(l, point, "%s is not in /etc/fstab, so it will not be mounted after a reboot", point).
 		Got("%s", volume.Mount).
 		Want("%s", volume.fstabLine()).
 		WithRemedy(volume.addToFstabRemedy())
@@ -86,12 +86,12 @@ func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 	switch boot.Fault {
 	case unitFaultWrongMountPoint:
 		return check.Fail(l, point,
-			"%s is for another directory than its name says: systemd does not mount %s", boot.Unit, point).
+			"the mount point in %s does not match the unit's name, so systemd will not mount %s", boot.Unit, point).
 			Want("Where=%s", point).
 			WithRemedy(volume.changeSettingRemedy(pointSetting, point, byPlaybook))
 
 	case unitFaultNoDevice:
-		return check.Fail(l, point, "%s does not say what to mount: systemd does not mount %s", boot.Unit, point).
+		return check.Fail(l, point, "%s does not specify a device, so systemd will not mount %s", boot.Unit, point).
 			Want("What=%s", volume.preferredFstabSource()).
 			WithRemedy(volume.changeSettingRemedy(deviceSetting, volume.preferredFstabSource(), byHand))
 	}
@@ -101,9 +101,9 @@ func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 	if boot.Fstab == nil {
 		remedy = remedy.Then(volume.addToFstabRemedy())
 	}
-	return check.Fail(l, point, "%s is masked: %s is not mounted at boot, whatever /etc/fstab says", unit, point).
+	return check.Fail(l, point, "%s is masked, so %s will not be mounted at boot", unit, point).
 		Got("%s", boot.Unit).
-		Want("no such mask").
+		Want("an unmasked unit").
 		WithRemedy(remedy)
 }
 
@@ -112,7 +112,7 @@ func (l mountLayout) judgeUnitFault(volume mountedVolume) checks.Finding {
 func (l mountLayout) judgeFstabEncodingFlaw(volume mountedVolume) checks.Finding {
 	point, flaw := volume.Mount.Point, volume.Boot.Flaw
 	repair := fix.RepairEncoding{Path: fstabPath, Problem: flaw, Key: point}
-	remedy := changeConfig(checks.Fixf("Repair the characters in /etc/fstab."), repair, byPlaybook)
+	remedy := changeConfig(checks.Fixf("Replace the invalid characters in /etc/fstab."), repair, byPlaybook)
 	return volume.responsibleCheck().Fail(l, point, "%s", flaw.DescribeMisreading(fstabPath, "the next boot")).WithRemedy(remedy)
 }
 
@@ -121,10 +121,10 @@ func (l mountLayout) judgeInvalidDevice(volume mountedVolume) checks.Finding {
 	point, spec := volume.Mount.Point, volume.Boot.effectiveEntry().Spec
 
 	finding := volume.responsibleCheck().Fail(l, point,
-		"%s mounts %s from %s, which is not a device: the next boot cannot mount it",
+		"%s mounts %s from %s, which is not a device, so the mount will fail at the next boot",
 		volume.Boot.configFilePath(), point, spec)
 	if strings.HasPrefix(spec, ";") {
-		finding = finding.WithEvidence("note", "only # begins a comment there")
+		finding = finding.WithEvidence("note", "a comment must start with #, not with a semicolon")
 	}
 	return finding.Got("%s", spec).Want("%s", volume.preferredFstabSource()).WithRemedy(volume.correctDeviceRemedy())
 }
@@ -139,27 +139,27 @@ func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding 
 	switch {
 	case boot.AutofsMap != "":
 		enableAutofs := checks.Fixf("Start autofs at boot.").Automate(fix.EnableUnit{Unit: "autofs"})
-		return check.Fail(l, point, "%s is mounted by autofs (%s), which is not started at boot", point, boot.AutofsMap).
+		return check.Fail(l, point, "%s is mounted by autofs (%s), but autofs does not start at boot", point, boot.AutofsMap).
 			WithRemedy(enableAutofs)
 
 	case boot.Unit != "":
-		return check.Fail(l, point, "%s is not enabled: %s is not mounted at boot", boot.Unit, point).
+		return check.Fail(l, point, "%s is not enabled, so %s will not be mounted at boot", boot.Unit, point).
 			WithRemedy(enableMount)
 
 	case boot.Fstab.isAutomount():
 		automountUnit := pathToUnitName(point, ".automount")
-		return check.Fail(l, point, "%s is masked: nothing mounts %s after a reboot", automountUnit, point).
+		return check.Fail(l, point, "%s is masked, so %s will not be mounted after a reboot", automountUnit, point).
 			WithRemedy(unmaskRemedy(point, ".automount"))
 
 	case boot.Fstab.isNoAuto():
-		return check.Fail(l, point, "/etc/fstab has noauto for %s: it is not mounted at boot", point).
+		return check.Fail(l, point, "%s has the option noauto in /etc/fstab, so it will not be mounted at boot", point).
 			Got("%s", strings.Join(boot.Fstab.Options, ",")).
-			Want("no noauto").
+			Want("auto").
 			WithRemedy(volume.replaceOptionsRemedy(map[string]string{"noauto": "auto"}, byPlaybook))
 	}
 
 	return check.Fail(l, point,
-		"/etc/fstab starts %s with %s, which no boot reaches", point, strings.Join(boot.Fstab.unitsThatStartMount(), ", ")).
+		"/etc/fstab mounts %s only together with %s, which does not start at boot", point, strings.Join(boot.Fstab.unitsThatStartMount(), ", ")).
 		Got("%s", strings.Join(boot.Fstab.Options, ",")).
 		WithRemedy(enableMount)
 }
@@ -179,13 +179,13 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 
 	case boot.BootDevice != "" && boot.CurrentDevice != "" && boot.BootDevice != boot.CurrentDevice:
 		return check.Fail(l, point,
-			"the next boot mounts %s on %s (%s), not %s, which is mounted now", entry.Spec, point, file, mount.Source).
+			"the next boot will mount %s on %s (set in %s), but %s is mounted there now", entry.Spec, point, file, mount.Source).
 			Got("%s: %s", entry.Spec, boot.BootDevice).
 			Want("%s", volume.preferredFstabSource()).
 			WithRemedy(volume.changeSettingRemedy(deviceSetting, volume.preferredFstabSource(), byHand))
 
 	case !entry.acceptsFilesystemType(mount.Type):
-		return check.Fail(l, point, "the next boot mounts %s as %s (%s), but it is %s", point, entry.Type, file, mount.Type).
+		return check.Fail(l, point, "the next boot will mount %s as %s (set in %s), but its file system is %s", point, entry.Type, file, mount.Type).
 			Got("%s", entry.Type).
 			Want("%s", mount.Type).
 			WithRemedy(volume.changeSettingRemedy(typeSetting, mount.Type, byPlaybook))
@@ -193,17 +193,17 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 	case wrongSubvolume != "":
 		remedy := volume.replaceOptionsRemedy(map[string]string{wrongSubvolume: "subvol=" + mount.Root}, byHand)
 		return check.Fail(l, point,
-			"the next boot mounts another subvolume on %s (%s) than %s, which is mounted now", point, file, mount.Root).
+			"the next boot will mount a different subvolume on %s (set in %s), instead of the current %s", point, file, mount.Root).
 			Got("%s", wrongSubvolume).
 			Want("subvol=%s", mount.Root).
 			WithRemedy(remedy)
 
 	case boot.Automount && !boot.Enabled, boot.AutofsMap != "":
 		return check.Pass(l, point,
-			"%s is a separate mount (%s), mounted on the first access by %s", point, mount.Source, file)
+			"%s is a separate mount (%s) and is mounted on first access, as set in %s", point, mount.Source, file)
 
 	case boot.Unit != "":
-		return check.Pass(l, point, "%s is a separate mount (%s), mounted at boot by %s", point, mount.Source, boot.Unit)
+		return check.Pass(l, point, "%s is a separate mount (%s) and is mounted at boot by %s", point, mount.Source, boot.Unit)
 	}
-	return check.Pass(l, point, "%s is a separate mount (%s), listed in /etc/fstab", point, mount.Source)
+	return check.Pass(l, point, "%s is a separate mount (%s) and is listed in /etc/fstab", point, mount.Source)
 }

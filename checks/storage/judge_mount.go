@@ -75,18 +75,18 @@ func (l mountLayout) zextrasVolume() mountedVolume {
 // unsuitableFilesystems maps the file system types that cannot hold Carbonio to the reason. Carbonio sets owners,
 // permissions and file capabilities, creates links, and has file names that differ only in case.
 var unsuitableFilesystems = map[string]string{
-	"vfat":     "keeps no owners, permissions or links",
-	"msdos":    "keeps no owners, permissions or links",
-	"exfat":    "keeps no owners, permissions or links",
-	"fuseblk":  "keeps no owners or file capabilities",
-	"ntfs":     "keeps no owners or file capabilities",
-	"ntfs3":    "keeps no owners or file capabilities",
-	"hfs":      "does not distinguish upper and lower case",
-	"hfsplus":  "does not distinguish upper and lower case",
-	"iso9660":  "cannot be written",
-	"udf":      "keeps no file capabilities",
-	"squashfs": "cannot be written",
-	"erofs":    "cannot be written",
+	"vfat":     "does not support owners, permissions or links",
+	"msdos":    "does not support owners, permissions or links",
+	"exfat":    "does not support owners, permissions or links",
+	"fuseblk":  "does not support owners or file capabilities",
+	"ntfs":     "does not support owners or file capabilities",
+	"ntfs3":    "does not support owners or file capabilities",
+	"hfs":      "is not case-sensitive",
+	"hfsplus":  "is not case-sensitive",
+	"iso9660":  "is read-only",
+	"udf":      "does not support file capabilities",
+	"squashfs": "is read-only",
+	"erofs":    "is read-only",
 }
 
 // judgeOptMount returns the finding on whether /opt is a suitable separate mount that comes back after a reboot.
@@ -101,30 +101,30 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 
 	case unsuitableFilesystems[mount.Type] != "":
 		finding = optMountCheck.Fail(l, optDir,
-			"/opt is on %s, which %s: it cannot hold Carbonio", mount.Type, unsuitableFilesystems[mount.Type]).
+			"Carbonio cannot be installed in /opt because its file system, %s, %s", mount.Type, unsuitableFilesystems[mount.Type]).
 			WithRemedy(replaceFilesystemRemedy(optDir))
 
 	case mount.isInMemory():
-		finding = optMountCheck.Fail(l, optDir, "/opt is in memory (%s): it is empty after a reboot", mount.Type)
+		finding = optMountCheck.Fail(l, optDir, "/opt is stored in memory (%s), so it will be empty after a reboot", mount.Type)
 
 	case mount.Type == "autofs":
 		finding = optMountCheck.Warn(l, optDir,
-			"/opt is an automount point with nothing mounted yet: could not check its file system").
-			WithRemedy(checks.Fixf("Access /opt, so that it is mounted, and check again.").RunHere("ls /opt").Repeatable())
+			"the automount point /opt is not mounted yet, so its file system could not be checked").
+			WithRemedy(checks.Fixf("Access /opt to mount it, then run the check again.").RunHere("ls /opt").Repeatable())
 
 	case afterBoot.Status == checks.Fail:
 		return afterBoot
 
 	case mount.isRemote():
 		finding = optMountCheck.Warn(l, optDir,
-			"/opt is on %s (%s): indexes and databases need a local disk", mount.Source, mount.Type)
+			"/opt is mounted from %s (%s), but indexes and databases need a local disk", mount.Source, mount.Type)
 
 	case mount.Type == "overlay":
-		finding = optMountCheck.Warn(l, optDir, "/opt is an overlay: what is written ends up in another file system")
+		finding = optMountCheck.Warn(l, optDir, "/opt is an overlay mount, so its data is stored on another file system")
 
 	case l.isOptOnRootDevice():
 		finding = optMountCheck.Warn(l, optDir,
-			"/opt is part of the system's own file system (%s): mail can fill the system", mount.Source)
+			"/opt is on the root file system (%s), so mail can fill the system disk", mount.Source)
 
 	default:
 		return afterBoot
@@ -149,11 +149,11 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 
 	switch {
 	case isSymlink && l.isOptOnRootDevice():
-		return notSeparate(l, optDir, "/opt is a symbolic link to %s, on the system's own file system", l.OptPath)
+		return notSeparate(l, optDir, "/opt is a symbolic link to %s, which is on the root file system", l.OptPath)
 
 	case isSymlink:
 		return optMountCheck.Warn(l, optDir,
-			"/opt is a symbolic link to %s, on the file system of %s: mount that on /opt itself", l.OptPath, parent.Point)
+			"/opt is a symbolic link to %s (on %s) instead of a mount point", l.OptPath, parent.Point)
 
 	case boot.Fault == unitFaultMasked && boot.Fstab != nil:
 		finding := l.judgeUnitFault(intended)
@@ -164,13 +164,13 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 
 	case boot.effectiveEntry() != nil && boot.isMountedAfterBoot() && !boot.DiskMissing:
 		return optMountCheck.Fail(l, optDir,
-			"/opt is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden",
+			"/opt is not mounted, but %s will mount it at the next boot and hide the files that are there now",
 			boot.configFilePath()).
 			WithRemedy(mountIfEmptyRemedy(optDir))
 
 	case l.isOptOnRootDevice() && l.ZextrasMount.Device != l.RootMount.Device:
 		return optMountCheck.Warn(l, optDir,
-			"only /opt/zextras is a separate mount (%s): /opt is part of %s", l.ZextrasMount.Source, parent.Point)
+			"/opt/zextras is a separate mount (%s), but /opt is part of %s", l.ZextrasMount.Source, parent.Point)
 	}
 
 	remedy := l.createOptVolumeRemedy()
@@ -179,7 +179,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 		notSeparate = optMountCheck.Fail
 		remedy = attachDiskRemedy(optDir, boot)
 	}
-	return notSeparate(l, optDir, "/opt is not a separate mount: it is part of %s (%s)", parent.Point, parent.Source).
+	return notSeparate(l, optDir, "/opt is part of %s (%s) instead of a separate mount", parent.Point, parent.Source).
 		WithRemedy(remedy)
 }
 
@@ -193,7 +193,7 @@ func (l mountLayout) judgeDataDisks() []checks.Finding {
 	switch {
 	case l.FstabErr != checks.ProbeError{}:
 		findings = append(findings, dataDisksCheck.Unknown(l, l.Vantage,
-			"could not check whether more should be mounted below /opt or /var: %s", l.FstabErr))
+			"could not check for missing mounts below /opt or /var: %s", l.FstabErr))
 	case len(findings) == 0:
 		findings = append(findings, dataDisksCheck.Pass(l, l.Vantage, "no disk is mounted below /opt or /var"))
 	}
@@ -206,16 +206,16 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 	entry := boot.effectiveEntry()
 	if entry == nil {
 		return dataDisksCheck.Unknown(l, point,
-			"nothing is mounted on %s; could not check whether something should be: %s", point, boot.ReadErr)
+			"could not check whether a disk should be mounted on %s: %s", point, boot.ReadErr)
 	}
 
 	file := boot.configFilePath()
 	finding := dataDisksCheck.Fail(l, point,
-		"%s is not mounted, but the next boot mounts it (%s): what is stored there now will be hidden", point, file).
+		"%s is not mounted, but %s will mount it at the next boot and hide the files that are there now", point, file).
 		WithRemedy(mountIfEmptyRemedy(point))
 	if boot.DiskMissing {
 		finding = dataDisksCheck.Fail(l, point,
-			"%s is not mounted: %s mounts it from %s, which does not exist", point, file, entry.Spec).
+			"%s is not mounted because %s refers to %s, which does not exist", point, file, entry.Spec).
 			WithRemedy(attachDiskRemedy(point, boot))
 	}
 	return finding.Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)

@@ -31,7 +31,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 
 	case unsuitableFilesystems[mount.Type] != "":
 		finding := optMountOptionsCheck.Fail(l, dir,
-			"%s is on %s, which %s: it cannot hold Carbonio", dir, mount.Type, unsuitableFilesystems[mount.Type]).
+			"Carbonio cannot be installed in %s because its file system, %s, %s", dir, mount.Type, unsuitableFilesystems[mount.Type]).
 			Got("%s", mount).
 			Want("ext4 or xfs").
 			WithRemedy(replaceFilesystemRemedy(mount.Point))
@@ -42,7 +42,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
 		return optMountOptionsCheck.Fail(l, dir,
-			"the next boot mounts %s %s (%s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
+			"the next boot will mount %s with %s (set in %s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
 			WithRemedy(configured.askIfShared(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
@@ -59,12 +59,12 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 		}
 	}
 
-	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted %s", dir, strings.Join(restrictedNow, ", ")).
+	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted with %s, so Carbonio cannot work", dir, strings.Join(restrictedNow, ", ")).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
 		WithRemedy(volume.askIfShared(lift))
 	if restrictedNow[0] == "ro" && strings.HasPrefix(mount.Type, "ext") {
-		finding = finding.WithEvidence("note", "the kernel makes a file system read-only after an error: see dmesg")
+		finding = finding.WithEvidence("note", "the kernel may have made the file system read-only after a disk error")
 	}
 	return finding
 }
@@ -81,8 +81,8 @@ func (v mountedVolume) askIfShared(lift checks.Remedy) checks.Remedy {
 	for i := range steps {
 		steps[i].Automation = nil
 	}
-	return checks.Fixf("If your security policy allows lifting the restrictions for all of %s, do the following. "+
-		"Otherwise give /opt a file system of its own.", point).Then(steps)
+	return checks.Fixf("If your security policy allows you to lift the restrictions for all of %s, follow the next "+
+		"steps. Otherwise, move /opt to a separate file system.", point).Then(steps)
 }
 
 // oppositeMountOptions maps each mount option that restricts a mount to the option that lifts the restriction.
@@ -106,10 +106,10 @@ func joinPermissiveOptions(restrictions []string) string {
 func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []string) checks.Remedy {
 	point := volume.Mount.Point
 	if slices.Contains(now, "ro") && !slices.Contains(atBoot, "ro") {
-		return checks.Fixf("Look for disk errors, after which the kernel makes a file system read-only.").
+		return checks.Fixf("Check the kernel log for disk errors, which can make a file system read-only.").
 			RunHere(kernelErrorsCommand).Repeatable().
-			Then(checks.Fixf("If there are any, check the file system first, because writing could damage it further. "+
-				`Otherwise run "%s".`, remount{Point: point, Restrictions: now}.Command()))
+			Then(checks.Fixf("If there are errors, repair the file system first, because writing could damage it further. "+
+				"Otherwise, remount %s with %s.", point, joinPermissiveOptions(now)))
 	}
 
 	// A remount fails while the entry in fstab is wrong, and a failed task would end the node's play.
@@ -117,7 +117,7 @@ func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []
 	remedy := checks.Fixf("Remount %s with %s.", point, joinPermissiveOptions(now)).Automate(action)
 	isEntryWrong := volume.Boot.effectiveEntry() != nil && l.judgeMountAfterReboot(volume).Status == checks.Fail
 	if isEntryWrong {
-		remedy = checks.Fixf("Remount %s once its entry in %s is correct.", point, volume.Boot.configFilePath()).Do(action)
+		remedy = checks.Fixf("After you have corrected the entry in %s, remount %s.", volume.Boot.configFilePath(), point).Do(action)
 	}
 
 	if len(atBoot) == 0 {

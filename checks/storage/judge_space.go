@@ -74,6 +74,7 @@ func judgeFreeSpace(
 		minFreePercent: spaceFreeSetting.Value(scope),
 		isExhausted:    usage.Free < limit || len(starved) > 0,
 		starvedStores:  starved,
+		free:           formatBytes(usage.Free),
 		summary:        checks.Textf("%s of %s free", formatBytes(usage.Free), formatBytes(usage.Total)),
 		listLargest:    shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", result.Target.Name),
 	})
@@ -101,6 +102,7 @@ func judgeFreeInodes(
 		minFreePercent: inodesFreeSetting.Value(scope),
 		isExhausted:    usage.InodesFree == 0,
 		starvedStores:  stores,
+		free:           "none",
 		summary:        checks.Textf("%d of %d inodes free", usage.InodesFree, usage.Inodes),
 		listLargest:    shell.Commandf("du -x --inodes --max-depth=3 %s | sort -n | tail -20", result.Target.Name),
 	})
@@ -113,6 +115,7 @@ type spaceOrInodeUsage struct {
 	freePercent    float64
 	minFreePercent float64
 	isExhausted    bool
+	free           checks.Amount
 	summary        checks.Text
 	// starvedStores are the data stores that cannot write if the resource is exhausted.
 	starvedStores []checks.DataStore
@@ -128,10 +131,11 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	var finding checks.Finding
 	switch {
 	case resource.isExhausted:
-		finding = resource.check.Fail(result, point, "%s is out of %s, with %s", point, resource.name, summary).
+		finding = resource.check.Fail(result, point, "%s is out of %s, with %s free", point, resource.name, resource.free).
 			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
 	case resource.freePercent < resource.minFreePercent:
-		finding = resource.check.Warn(result, point, "%s is low on %s, with %s", point, resource.name, summary)
+		finding = resource.check.Warn(result, point, "%s has only %.1f %% of its %s free, but the minimum is %g %%",
+			point, resource.freePercent, resource.name, resource.minFreePercent)
 	default:
 		return resource.check.Pass(result, point, "%s has %s", point, summary)
 	}
@@ -191,7 +195,7 @@ func (l mountLayout) judgeTotalSize(
 ) checks.Finding {
 	requiredGB, calculation := sumRequirements(requirements)
 	if requiredGB == 0 {
-		return diskSizeCheck.Skip(l, target, "policy.profiles has no size for the components of this node")
+		return diskSizeCheck.Skip(l, target, "policy.profiles sets no disk size for this node's components")
 	}
 
 	var (
@@ -220,7 +224,7 @@ func (l mountLayout) judgeTotalSize(
 	basis := checks.Combine(measured...)
 	switch {
 	case float64(totalBytes) >= requiredGB*bytesPerGB*minUsableDiskFraction:
-		return diskSizeCheck.Pass(basis, target, "%s, where %g GB are required", formatBytes(totalBytes), requiredGB)
+		return diskSizeCheck.Pass(basis, target, "the disk size is %s, and %g GB is required", formatBytes(totalBytes), requiredGB)
 	case len(filesystems) == 0:
 		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
 	case len(unmeasuredNames) > 0:
@@ -229,7 +233,7 @@ func (l mountLayout) judgeTotalSize(
 	}
 
 	return diskSizeCheck.Warn(basis, target,
-		"%s: %s, where %g GB are required", strings.Join(measuredNames, ", "), formatBytes(totalBytes), requiredGB).
+		"the disk size of %s is %s, but %g GB is required", strings.Join(measuredNames, ", "), formatBytes(totalBytes), requiredGB).
 		Got("%s%s", formatBytes(totalBytes), mostGrowable.spareSpaceNote()).
 		Want("%g GB (%.0f GiB)", requiredGB, requiredGB*bytesPerGB/bytesPerGiB).
 		WithEvidence("sum", "%s", calculation).

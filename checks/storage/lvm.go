@@ -60,7 +60,7 @@ func (d filesystemData) spareSpaceNote() checks.Text {
 	if d.SpareBytes == 0 {
 		return checks.Text{}
 	}
-	return checks.Textf("; its volume group has %s left", formatBytes(d.SpareBytes))
+	return checks.Textf("; the volume group has %s unallocated", formatBytes(d.SpareBytes))
 }
 
 // growRemedy returns a remedy that extends the file system into its volume group's spare space, or nil.
@@ -68,8 +68,8 @@ func (d filesystemData) growRemedy() checks.Remedy {
 	if !shell.IsPlain(d.LogicalVolume) {
 		return nil
 	}
-	return checks.Fixf("If the spare space of the volume group is not meant for other volumes or for snapshots, "+
-		"extend the file system into all of it. This is hard to undo.").
+	return checks.Fixf("If you do not need the volume group's free space for other volumes or snapshots, add all of it "+
+		"to this file system. This is hard to undo.").
 		RunHere("lvextend --resizefs --extents +100%%FREE /dev/mapper/%s", d.LogicalVolume)
 }
 
@@ -98,8 +98,8 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 		fix.ReloadSystemd{}.Command(),
 		shell.Commandf("mount /opt"),
 	)
-	return checks.Fixf("If the %s that %s has left is not meant for other volumes or for snapshots, "+
-		"create a volume for /opt from all of it. This does nothing unless /opt is empty.",
+	return checks.Fixf("If you do not need the free %s in %s for other volumes or snapshots, use it to create a volume "+
+		"for /opt. The commands do nothing unless /opt is empty.",
 		formatBytes(l.rootFilesystem.SpareBytes), group).
 		RunHere("%s", commands)
 }

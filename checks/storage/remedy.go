@@ -71,7 +71,7 @@ func (v mountedVolume) addToFstabRemedy() checks.Remedy {
 	// Only the fstab line for /opt may be added automatically, by a playbook.
 	// Any other disk may be attached only temporarily, and its line would then delay the boot.
 	canAutomate := v.Mount.Point == optDir && v.hasStableFstabSource()
-	remedy := checks.Fixf("If this disk is to stay attached, add %s to /etc/fstab. The boot then waits for it.", v.Mount.Point)
+	remedy := checks.Fixf("If this disk will stay attached, add %s to /etc/fstab. The node will then wait for the disk at boot.", v.Mount.Point)
 	remedy = changeConfig(remedy, addFstabEntry{Point: v.Mount.Point, Line: v.fstabLine()}, canAutomate)
 
 	return remedy.Then(checks.Fixf("Then verify the file.").RunHere("findmnt --verify").Repeatable())
@@ -152,13 +152,13 @@ func (v mountedVolume) replaceOptionsRemedy(replacements map[string]string, canA
 
 // unmaskRemedy returns a remedy that unmasks the unit of a mount point. The suffix is ".mount" or ".automount".
 func unmaskRemedy(point, suffix string) checks.Remedy {
-	return checks.Fixf("If the reason for masking no longer applies, unmask the unit that mounts %s.", point).
+	return checks.Fixf("If the unit that mounts %s no longer needs to be masked, unmask it.", point).
 		RunHere("systemctl unmask %s", quotedUnitName(point, suffix))
 }
 
 // mountIfEmptyRemedy returns a remedy that mounts a configured file system, unless that would hide files.
 func mountIfEmptyRemedy(point string) checks.Remedy {
-	return checks.Fixf("Move what is in %s out of the way, and mount it. The second command does nothing until it is empty.", point).
+	return checks.Fixf("Move the files in %s elsewhere, then mount it. The second command does nothing until the directory is empty.", point).
 		RunHere("ls -A %s", point).
 		RunHere("%s && mount %s", isEmptyCommand(point), point)
 }
@@ -175,8 +175,8 @@ func isEmptyCommand(dir string) shell.Command { return shell.Commandf(`test -z "
 // replaceFilesystemRemedy returns the remedy for a file system whose type cannot hold Carbonio.
 // It has no command that formats, because that would erase the disk.
 func replaceFilesystemRemedy(point string) checks.Remedy {
-	return checks.Fixf("Format the disk of %s with ext4 or XFS, and correct its line in /etc/fstab. "+
-		"Formatting erases the disk, so first copy what it holds.", point).
+	return checks.Fixf("Format the disk for %s with ext4 or XFS, and correct its line in /etc/fstab. Formatting erases "+
+		"the disk, so copy its files first.", point).
 		RunHere("ls -A %s", point).Repeatable()
 }
 

@@ -85,8 +85,8 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 	return &checks.Setting[float64]{
 		Key:     key,
 		Default: 10,
-		Doc:     "The minimum share of its " + resource + " that a file system must have free.",
-		Unit:    "per cent",
+		Doc:     "The minimum share of " + resource + " that must be free on each file system.",
+		Unit:    "percent",
 		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Clamped(0.0, 100),
 	}
@@ -94,7 +94,7 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 
 var plannedUsersSetting = &checks.Setting[int]{
 	Key:     "policy.users",
-	Doc:     "How many users a mailstore must have room for; 0 leaves mail out of the calculation.",
+	Doc:     "The number of users that a mailstore needs disk space for. With 0, mail is not included in the required disk size.",
 	Unit:    "users",
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("the sizing example")},
 	Within:  checks.Clamped(0, 1_000_000_000),
@@ -103,7 +103,7 @@ var plannedUsersSetting = &checks.Setting[int]{
 var userQuotaSetting = &checks.Setting[float64]{
 	Key:     "policy.quota_gb",
 	Default: 5,
-	Doc:     "How much mail each user may keep.",
+	Doc:     "The mailbox quota of each user, which is used to calculate the required disk size.",
 	Unit:    "GB of 10^9 bytes",
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("the sizing example: 150 users of 5 GB")},
 	Within:  checks.Clamped(0.0, 1e6),
@@ -124,16 +124,16 @@ var (
 
 var optMountCheck = &checks.Check{
 	ID:    "storage.opt-mount",
-	Title: "/opt of a mailstore is a separate mount, now and after a reboot",
-	Why: "Mail is stored below /opt. On the system's disk it can fill the system; if the mount is missing after " +
-		"a reboot, or is of another disk, the node starts without its mail. The manual demands a separate /opt only " +
-		"for HA, so elsewhere one disk is a warning.",
+	Title: "On a mailstore, /opt is a separate mount, now and after a reboot",
+	Why: "Mail is stored in /opt, so it can fill a shared system disk, and it is unavailable if the mount is missing " +
+		"after a reboot. Carbonio's documentation requires a separate /opt only for HA. In other scenarios, a shared " +
+		"disk is a warning.",
 	Manual: "df -h /opt\n" +
 		"findmnt -T /opt\n" +
 		"grep /opt /etc/fstab\n" +
 		"systemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
-	Remedy: checks.Fixf("Give /opt a local disk with ext4 or XFS, and list it in /etc/fstab by its UUID. " +
-		"Move what is in /opt to that disk before you mount it.").
+	Remedy: checks.Fixf("Put /opt on a local disk with ext4 or XFS, and add the disk to /etc/fstab by its UUID. Move " +
+		"the files in /opt to that disk before you mount it.").
 		RunHere("lsblk -f").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("primary storage mounted on /opt"),
@@ -146,10 +146,10 @@ var optMountCheck = &checks.Check{
 
 var dataDisksCheck = &checks.Check{
 	ID:    "storage.disks",
-	Title: "The disks below /opt and /var are mounted, and come back after a reboot as they are now",
-	Why: "Message stores, the data of Kafka, ZooKeeper and PostgreSQL, and logs may have disks of their own. " +
-		"One that is missing, now or after a reboot, leaves its service without its data, or with an empty " +
-		"directory that it fills anew: what it writes there is hidden as soon as the disk is back.",
+	Title: "The disks below /opt and /var are mounted, now and after a reboot",
+	Why: "If a data disk is not mounted, its service fails or starts with an empty directory. Anything that the " +
+		"service writes there is hidden when the disk is mounted again. Mail volumes, Kafka, ZooKeeper, PostgreSQL " +
+		"and logs often have separate disks.",
 	Manual: "findmnt -lo TARGET,SOURCE,FSTYPE,OPTIONS --real\nfindmnt --verify\ncat /etc/fstab",
 	Remedy: checks.Fixf("List each disk in /etc/fstab by its UUID, and verify the file.").
 		RunHere("lsblk -f\nfindmnt --verify").Repeatable(),
@@ -163,9 +163,9 @@ var dataDisksCheck = &checks.Check{
 var optMountOptionsCheck = &checks.Check{
 	ID:    "storage.opt-options",
 	Title: "/opt is mounted read-write, with exec and suid, now and after a reboot",
-	Why: "Every program of Carbonio runs from /opt/zextras: noexec stops all of them, nosuid disables the file " +
-		"capabilities that let nginx and slapd open ports below 1024, and nothing can be installed on a " +
-		"read-only /opt.",
+	Why: "Carbonio's programs run from /opt/zextras, so they cannot be installed or started if /opt is mounted with " +
+		"restrictions. The option ro prevents the installation, and noexec stops every program. The option nosuid " +
+		"prevents nginx and slapd from opening ports below 1024.",
 	Manual: "findmnt -n -o OPTIONS -T /opt",
 	Remedy: checks.Fixf("Remove the options ro, noexec, nosuid and user from the mount's configuration, and remount it.").
 		RunHere("findmnt -T /opt").Repeatable(),
@@ -179,11 +179,10 @@ var optMountOptionsCheck = &checks.Check{
 
 var tmpExecutableCheck = &checks.Check{
 	ID:    "storage.tmp",
-	Title: "The playbook can run its script in /tmp",
-	Why: "The playbooks that install and upgrade Carbonio copy apply-pending-setups.sh to /tmp of each node, " +
-		"and run it there. With noexec, as hardening guides ask for, they stop with \"Permission denied\" after " +
-		"all packages are installed. A single server without an inventory may be installed without the playbooks, " +
-		"and gets a warning.",
+	Title: "Carbonio's installer can run its script in /tmp",
+	Why: "If /tmp is mounted with noexec, an installation or upgrade stops with \"Permission denied\" after installing " +
+		"the packages. Carbonio's installer copies apply-pending-setups.sh to /tmp on each node and runs it there. A " +
+		"single server without an inventory gets only a warning, because it can be installed without Ansible.",
 	Manual: "findmnt -n -o OPTIONS -T /tmp",
 	Remedy: remountExecRemedy(tmpDir),
 	Sources: []platform.Source{
@@ -196,29 +195,30 @@ var tmpExecutableCheck = &checks.Check{
 
 var diskErrorsCheck = &checks.Check{
 	ID:    "storage.errors",
-	Title: "The kernel has found no errors on file systems, and no array lacks a disk",
-	Why: "A disk that fails shows it weeks before: the kernel records what it finds wrong on a file system, and " +
-		"goes on, until the day on which it makes it read-only. An array goes on with one disk less in the same " +
-		"way, and without a word. XFS shuts down at its first error, but stays in the mount table as writable.",
+	Title: "The file systems work and have no errors, and no RAID array is missing a disk",
+	Why: "A failing disk stops the services that store data on it, and can lose mail. The check fails if a file system " +
+		"hangs, returns an I/O error, or holds a service's data and is read-only. It also reports the errors that " +
+		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
-	Remedy:  checks.Fixf("Find the failing disk in the kernel's log.").RunHere(kernelErrorsCommand).Repeatable(),
+	Remedy:  checks.Fixf("Look for a failing disk in the kernel log.").RunHere(kernelErrorsCommand).Repeatable(),
 	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
 	Probes:  []checks.AnyProbe{diskErrorsProbe, filesystemProbe},
 }
 
 var (
-	freeRatioMetric = &checks.Metric{Name: "storage_free_ratio", Doc: "The free share of the file system."}
-	freeBytesMetric = &checks.Metric{Name: "storage_free_bytes", Doc: "The free space of the file system."}
+	freeRatioMetric = &checks.Metric{Name: "storage_free_ratio", Doc: "The share of the file system that is free."}
+	freeBytesMetric = &checks.Metric{Name: "storage_free_bytes", Doc: "The free space on the file system."}
 )
 
 var freeSpaceCheck = &checks.Check{
 	ID:    checks.StorageSpaceID,
 	Title: "The file systems have free space",
-	Why: "A full file system stops mail delivery, databases and the mesh at once; zmcontrol itself warns below " +
-		"100 MB. With /boot full the next kernel stays half installed, and every later installation of a " +
-		"package fails.",
+	Why: "A full file system stops mail delivery, the databases and Consul. The check covers the system directories, " +
+		"the mounts below /opt, and every disk that holds a service's data. It fails below 100 MB, or below 10 % on a " +
+		"file system smaller than 1 GB. If /boot is full, kernel updates fail and block all later package " +
+		"installations.",
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
-	Remedy: checks.Fixf("Find out what fills the file system, or enlarge it.").RunHere("df -h").Repeatable(),
+	Remedy: checks.Fixf("Delete files that you no longer need, or enlarge the file system.").RunHere("df -h").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("space_free"),
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol, zimbra_disk_threshold (100 MB)"),
@@ -229,23 +229,23 @@ var freeSpaceCheck = &checks.Check{
 
 var freeInodesCheck = &checks.Check{
 	ID:      "storage.inodes",
-	Title:   "The file systems have inodes left",
-	Why:     "Every message is a file: without inodes nothing can be delivered, however much space df shows.",
+	Title:   "The file systems have free inodes",
+	Why:     "Each message is stored as a file, so no mail can be delivered without free inodes, even if there is free space.",
 	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
-	Remedy:  checks.Fixf("Find out what uses the inodes, or enlarge the file system.").RunHere("df -i").Repeatable(),
+	Remedy:  checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").RunHere("df -i").Repeatable(),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 }
 
 var diskSizeCheck = &checks.Check{
 	ID:    "storage.size",
-	Title: "The disks are as large as the components and users of the node need",
-	Why: "Mail storage is users × quota, on top of what the system needs. The manual's example: 150 users × 5 " +
-		"GB = 750 GB, plus 30 GB for the system, is 780 GB. Sizes are in GB of 10^9 bytes; 5 % less still " +
-		"passes, because a file system keeps some space to itself. Ubuntu's installer gives the system half of " +
-		"the disk, and never more than 100 GiB: the rest is left in the volume group.",
+	Title: "The disks are large enough for the node's components and users",
+	Why: "A disk that is too small fills up, which stops mail delivery. The required size is the number of users times " +
+		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +
+		"780 GB. Sizes are in GB of 10^9 bytes, and up to 5 % less still passes. Ubuntu's installer uses half of the " +
+		"disk, at most 100 GiB, and leaves the rest free in the volume group.",
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
-	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to what was agreed with Zextras.").
+	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to the values agreed with Zextras.").
 		RunHere("lsblk").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("profiles, users, quota_gb"),

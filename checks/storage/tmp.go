@@ -25,7 +25,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 		return tmpExecutableCheck.UnknownFromProbe(result, tmpDir)
 	}
 	if !data.NoExec {
-		return tmpExecutableCheck.Pass(result, tmpDir, "programs in /tmp may be run")
+		return tmpExecutableCheck.Pass(result, tmpDir, "programs can run from /tmp")
 	}
 
 	verdict := tmpExecutableCheck.Fail
@@ -33,7 +33,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 		verdict = tmpExecutableCheck.Warn
 	}
 	return verdict(result, tmpDir,
-		"/tmp is mounted noexec: the playbook cannot run its script for pending-setups there").
+		"/tmp is mounted with noexec, so Carbonio's installer cannot run its setup script there").
 		Got("noexec on %s", data.Point).
 		Want("exec").
 		WithRemedy(remountExecRemedy(data.Point))
@@ -41,7 +41,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 
 // remountExecRemedy returns a remedy that is no task of the playbook, because only a person hardens /tmp.
 func remountExecRemedy(point string) checks.Remedy {
-	return checks.Fixf("If your security policy allows it, allow programs on %s until the next boot, "+
-		"and run Carbonio's playbook before then.", point).
+	return checks.Fixf("If your security policy allows it, let programs run from %s until the next reboot, and run "+
+		"Carbonio's installer before then.", point).
 		Do(remount{Point: point, Restrictions: []string{"noexec"}})
 }

@@ -45,9 +45,9 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 	case len(groups) < 2 && len(unknown) > 0:
 		names := strings.Join(nodeNames(unknown), ", ")
 		return []checks.Finding{c.check.Unknown(basis, allNodesTargetName,
-			"could not check the %s of %s", c.property, names)}
+			"could not determine the %s of %s", c.property, names)}
 	case len(groups) == 1:
-		return []checks.Finding{c.check.Pass(basis, allNodesTargetName, "all observed nodes run %s", groups[0].value)}
+		return []checks.Finding{c.check.Pass(basis, allNodesTargetName, "all checked nodes run %s", groups[0].value)}
 	}
 
 	evidence := xslices.Map(groups, func(g nodesWithValue) string { return g.value + ": " + g.joinNames() })
@@ -55,10 +55,10 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 		return fmt.Sprintf("%s (%s)", g.joinNames(), g.value)
 	})
 
-	finding := c.mismatch(basis, allNodesTargetName, "not all nodes run %s: %s", groups[0].value,
+	finding := c.mismatch(basis, allNodesTargetName, "some nodes do not run %s: %s", groups[0].value,
 		strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(evidence, "\n")).
-		Want("one %s on every node", c.property)
+		Want("the same %s on every node", c.property)
 	return []checks.Finding{finding}
 }
 

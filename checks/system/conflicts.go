@@ -15,13 +15,12 @@ import (
 
 var conflictingSoftwareCheck = &checks.Check{
 	ID:    "system.conflicts",
-	Title: "No software is installed that conflicts with Carbonio",
-	Why: "Carbonio brings its own mail, web and database servers and needs the node for itself; other software " +
-		"takes its ports, at the latest after a reboot.",
+	Title: "No installed software conflicts with Carbonio",
+	Why:   "Other mail, web or database servers take the ports that Carbonio's services need, now or after the next reboot.",
 	Manual: "systemctl list-units --type=service,socket --state=running\n" +
 		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'     # on Ubuntu\n" +
 		"rpm -qa | grep -E 'postfix|exim|httpd|nginx|cockpit|pgpool'        # on RHEL",
-	Remedy: checks.Fixf("If nothing needs the program any more, remove its packages, or stop and disable its service."),
+	Remedy: checks.Fixf("If you no longer need the program, remove its packages, or stop and disable its service."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("only Carbonio on a node"),
 		platform.SourceBootstrapScript,
@@ -144,7 +143,7 @@ func judgeConflictingSoftware(input judgeInput) []checks.Finding {
 			findings = append(findings, judgeNodeConflicts(basis, node, software)...)
 		default:
 			findings = append(findings,
-				conflictingSoftwareCheck.Unknown(packageResult, packageResult.Vantage, "the processes were not checked"))
+				conflictingSoftwareCheck.Unknown(packageResult, packageResult.Vantage, "the running processes were not checked"))
 		}
 	}
 	return findings
@@ -169,13 +168,13 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software n
 		}
 
 		var evidence []string
-		finding := conflictingSoftwareCheck.Warn(basis, program.name, "%s is installed", program.name)
+		finding := conflictingSoftwareCheck.Warn(basis, program.name, "%s is installed and may conflict with Carbonio", program.name)
 		if len(packageNames) > 0 {
 			evidence = append(evidence, "packages "+strings.Join(packageNames, ", "))
 		}
 		if len(processNames) > 0 {
 			evidence = append(evidence, "processes "+strings.Join(processNames, ", "))
-			finding = conflictingSoftwareCheck.Fail(basis, program.name, "%s is running on this node", program.name)
+			finding = conflictingSoftwareCheck.Fail(basis, program.name, "%s is running and conflicts with Carbonio", program.name)
 		}
 
 		findings = append(findings, finding.
@@ -199,8 +198,8 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software n
 func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
 	if names := xslices.Filter(software.packages, p.ownsPackage); len(names) > 0 {
 		remove := shell.PerOS(shell.Commandf("apt-get remove %s", names), shell.Commandf("dnf remove %s", names))
-		return checks.Fixf("If nothing needs %s any more, remove it, which ends all that it serves; otherwise move its work "+
-			"to another machine first. Read what else would be removed before you agree.", p.name).
+		return checks.Fixf("If you no longer need %s, remove it, which stops its services. Otherwise, move it to another "+
+			"machine first. Review the list of packages before you confirm.", p.name).
 			RunHere("%s", remove)
 	}
 
@@ -209,6 +208,6 @@ func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
 	}
 
 	processes := strings.Join(xslices.Filter(software.processes, p.ownsProcess), ",")
-	return checks.Fixf("Find the service or container that runs %s. If nothing needs it any more, stop and disable it.", p.name).
+	return checks.Fixf("Find the service or container that runs %s. If you no longer need it, stop and disable it.", p.name).
 		RunHere("ps -o unit,pid,args -C %s", processes).Repeatable()
 }

@@ -14,12 +14,11 @@ import (
 
 var hostnameCheck = &checks.Check{
 	ID:    "system.hostname",
-	Title: "The hostname is the node's fully qualified name",
-	Why: "Carbonio names the server after it in the directory, the mesh, the certificates and Kafka; the 26.6 " +
-		"playbook stops at FQDN MISMATCH.",
+	Title: "The hostname is the node's fully qualified domain name",
+	Why: "Carbonio uses the hostname in LDAP, Consul, Kafka and its certificates, so a wrong name breaks the " +
+		"installation. From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\".",
 	Manual: "uname -n; hostname -f",
-	Remedy: checks.Fixf("Give the node its full name with hostnamectl set-hostname NAME.DOMAIN, and the line " +
-		"ADDRESS NAME.DOMAIN NAME in /etc/hosts."),
+	Remedy: checks.Fixf("Set the hostname to the node's fully qualified name, and add that name and the node's address to /etc/hosts."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks"),
@@ -141,23 +140,23 @@ func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 	case !strings.Contains(data.Kernel, "."):
 		return hostnameCheck.Fail(result, node, "the hostname %s is not fully qualified", data.Kernel).
 			Got("uname -n: %s", data.Kernel).
-			Want("a name with its domain").
+			Want("a hostname that includes the domain").
 			WithRemedy(setHostname)
 
 	case !platform.IsValidFQDN(data.Kernel):
-		return hostnameCheck.Fail(result, node, "the hostname %s is not a valid name", data.Kernel).
+		return hostnameCheck.Fail(result, node, "the hostname %s is not a valid domain name", data.Kernel).
 			Got("uname -n: %s", data.Kernel).
-			Want("labels of letters, digits and inner hyphens").
+			Want("only letters, digits, dots and hyphens, with no hyphen at the start or end of a label").
 			WithRemedy(setHostname)
 
 	case !strings.EqualFold(data.Kernel, node):
-		return hostnameCheck.Fail(result, node, "the hostname is %s, but the node is called %s", data.Kernel, node).
+		return hostnameCheck.Fail(result, node, "the hostname is %s, but the node's name is %s", data.Kernel, node).
 			Got("uname -n: %s", data.Kernel).
 			Want("%s", node).
 			WithRemedy(setHostname)
 
 	case data.LookupError != "":
-		return hostnameCheck.Fail(result, node, "hostname -f finds no name").
+		return hostnameCheck.Fail(result, node, "hostname -f cannot resolve the node's name").
 			Got("%s", data.LookupError).
 			Want("%s", node).
 			WithRemedy(editHosts).
@@ -168,17 +167,17 @@ func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 			"the hostname is %s, but hostname -f could not be run: %s", data.Kernel, result.ProbeError())
 
 	case !strings.EqualFold(strings.TrimSuffix(data.FQDN, "."), node):
-		return hostnameCheck.Fail(result, node, "hostname -f prints %q, but the node is called %s", data.FQDN, node).
+		return hostnameCheck.Fail(result, node, "hostname -f returns %q, but the node's name is %s", data.FQDN, node).
 			Got("hostname -f: %s", data.FQDN).
 			Want("%s", node).
 			WithRemedy(editHosts).
 			CausedBy(checks.HostsSelfRef(node))
 
 	case needsExactName && data.FQDN != lowerName:
-		remedy := checks.Fixf("Write the name in lower case, without a dot at its end, in /etc/hosts and in the inventory.").
-			Then(checks.Fixf("Then set it as the host name.").Do(fix.SetHostname{Name: lowerName}))
+		remedy := checks.Fixf("In /etc/hosts and the inventory, write the name in lowercase and without a trailing dot.").
+			Then(checks.Fixf("Then set it as the hostname.").Do(fix.SetHostname{Name: lowerName}))
 		return hostnameCheck.Fail(result, node,
-			"hostname -f prints %q, and the installer stops unless it is exactly %s", data.FQDN, lowerName).
+			"hostname -f returns %q, but Carbonio's installer requires exactly %s", data.FQDN, lowerName).
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks")).
 			WithRemedy(remedy)
 	}
@@ -193,14 +192,14 @@ func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.
 	case data.Static == nil || strings.EqualFold(*data.Static, node):
 		return hostnameCheck.Pass(result, node, "the hostname is %s", data.Kernel)
 	case *data.Static == "":
-		return hostnameCheck.Warn(result, node, "the hostname is %s, but none is set for the next boot", data.Kernel).
+		return hostnameCheck.Warn(result, node, "the hostname is %s, but it is not saved in /etc/hostname and may change after a reboot", data.Kernel).
 			Got("no name in /etc/hostname").
 			Want("%s", node).
 			WithRemedy(setHostname)
 	}
 
 	return hostnameCheck.Fail(result, node,
-		"the hostname is %s, but will be %s after the next boot", data.Kernel, *data.Static).
+		"the hostname is %s, but it will be %s after a reboot", data.Kernel, *data.Static).
 		Got("/etc/hostname: %s", *data.Static).
 		Want("%s", node).
 		WithRemedy(setHostname)
@@ -212,11 +211,11 @@ func etcHostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
 	node := result.Vantage
 	address := result.scope.Identity(node).Address
 	if !address.IsValid() || !platform.IsValidFQDN(node) {
-		return checks.Fixf("Start /etc/hosts with a line of the address at which the other nodes reach this node, its full " +
-			"name and its short name. This command shows the addresses.").RunHere("ip -br -4 address").Repeatable()
+		return checks.Fixf("Add a line at the top of /etc/hosts with this node's address, full name and short name. Use " +
+			"the address that the other nodes connect to. This command lists the addresses.").RunHere("ip -br -4 address").Repeatable()
 	}
 
 	// The short name is left out, because it may belong to another machine too.
-	return checks.Fixf("Make the node's address and full name the first line of /etc/hosts.").
+	return checks.Fixf("Add the node's address and full name as the first line of /etc/hosts.").
 		RunHere(`[ "$(hostname -f)" = %s ] || sed -i --follow-symlinks '1i %s %[1]s' /etc/hosts`, node, address)
 }

@@ -17,16 +17,16 @@ import (
 
 var installationCheck = &checks.Check{
 	ID:    checks.SystemInstallationID,
-	Title: "The installation of Carbonio on the node was completed, and all mailstores have the same edition",
-	Why: "An installation that stopped half-way leaves services that do not start, or start with an empty " +
-		"configuration: what else is wrong on the node is a consequence. Packages come first, then " +
-		"carbonio-bootstrap, then pending-setups.",
+	Title: "The Carbonio installation is complete, and all mailstores have the same edition",
+	Why: "After an incomplete installation, services do not start, or they start with an empty configuration. Other " +
+		"problems on the node are usually a consequence. An installation has three steps: the packages, " +
+		"carbonio-bootstrap and pending-setups.",
 	Manual: "dpkg --audit     # on Ubuntu\n" +
 		"dnf check        # on RHEL\n" +
 		"cat /opt/zextras/.version\n" +
 		"grep CONFIGURED /opt/zextras/.install_history | tail -1     # END: carbonio-bootstrap was completed\n" +
 		"ls /etc/zextras/pending-setups.d",
-	Remedy: checks.Fixf("Complete the installation: first the packages, then carbonio-bootstrap, then pending-setups."),
+	Remedy: checks.Fixf("Complete the installation. Install the packages, then run carbonio-bootstrap and pending-setups."),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("setup.pl, getInstallStatus"),
 		platform.SourceCoreRepo.WithDetail("postinst"),
@@ -137,7 +137,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 	bootstrap := checks.Fixf("Configure the node, and then run the pending setups.").
 		RunHere("carbonio-bootstrap && pending-setups -a")
 	stoppedHalfWay := func(reason string, remedy checks.Remedy) checks.Finding {
-		return installationCheck.Fail(result, node, "the installation on %s stopped half-way: %s", node, reason).
+		return installationCheck.Fail(result, node, "the installation on %s is incomplete because %s", node, reason).
 			WithRemedy(remedy)
 	}
 
@@ -145,7 +145,7 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 	case len(data.LockHolders) > 0:
 		holder := data.LockHolders[0]
 		return installationCheck.Unknown(result, node,
-			"packages are being installed on %s right now, by process %d (%s)", node, holder.PID, holder.Name)
+			"packages are currently being installed on %s by process %d (%s)", node, holder.PID, holder.Name)
 
 	case len(data.Unfinished) > 0:
 		states := xslices.Map(data.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
@@ -154,24 +154,24 @@ func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 			Want("installed")
 
 	case needsBootstrap && !data.HasCore:
-		return stoppedHalfWay("carbonio-core is not installed, which its components need",
-			checks.Fixf("Install the packages of this node's components, or run the installation playbook again."))
+		return stoppedHalfWay("carbonio-core is not installed",
+			checks.Fixf("Install the packages for this node's components, or run Carbonio's installer again."))
 
 	case data.HasCore && !data.HasVersionFile:
 		reinstall := checks.Fixf("Reinstall carbonio-core.").RunHere("%s", shell.PerOS(
 			shell.Commandf("apt-get install --reinstall carbonio-core"),
 			shell.Commandf("dnf reinstall carbonio-core"),
 		))
-		return stoppedHalfWay("/opt/zextras/.version is missing, which comes with carbonio-core", reinstall)
+		return stoppedHalfWay("the file /opt/zextras/.version from carbonio-core is missing", reinstall)
 
 	case needsBootstrap && data.Stage == "" && !data.HasServerName:
 		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrap)
 
 	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:
-		return stoppedHalfWay("carbonio-bootstrap did not get beyond "+checks.TruncateErrorDetail(data.Stage),
+		return stoppedHalfWay("carbonio-bootstrap stopped after the step "+checks.TruncateErrorDetail(data.Stage),
 			bootstrap)
 	}
-	return installationCheck.Pass(result, node, "the installation on %s was completed", node)
+	return installationCheck.Pass(result, node, "the installation on %s is complete", node)
 }
 
 // compareCarbonioEditions returns the finding on whether all mailstores have the same edition.
@@ -199,18 +199,18 @@ func compareCarbonioEditions(input judgeInput) []checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
 	if len(withoutAdvanced) == 0 || len(withoutAdvanced) == len(results) {
 		return []checks.Finding{
-			installationCheck.Pass(basis, target, "all mailstores that were checked have the same edition"),
+			installationCheck.Pass(basis, target, "all checked mailstores have the same edition"),
 		}
 	}
 
 	install := shell.PerOS(shell.Commandf("apt-get install carbonio-advanced"), shell.Commandf("dnf install carbonio-advanced"))
-	remedy := checks.Fixf("Install carbonio-advanced on the mailstores that lack it, at a time when they may be restarted.")
+	remedy := checks.Fixf("Install carbonio-advanced on the mailstores where it is missing. Choose a time when they can be restarted.")
 	for _, node := range withoutAdvanced {
 		remedy = remedy.RunOn(node, "%s", install)
 	}
 
 	finding := installationCheck.Fail(basis, target,
-		"carbonio-advanced is missing on %s, and installed on the other mailstores", strings.Join(withoutAdvanced, ", ")).
+		"carbonio-advanced is missing on %s but installed on the other mailstores", strings.Join(withoutAdvanced, ", ")).
 		WithRemedy(remedy).
 		CausedBy(xslices.Map(withoutAdvanced, installationCheck.Ref)...)
 	return []checks.Finding{finding}

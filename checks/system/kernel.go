@@ -12,12 +12,12 @@ import (
 
 var sysctlConsistencyCheck = &checks.Check{
 	ID:    "system.kernel",
-	Title: "Nodes with the same components run the same kernel, with the same settings",
-	Why: "One of them takes over when another fails. A limit that was raised on one alone, or a kernel that was " +
-		"updated and never started, shows on the day when everything runs on the other.",
+	Title: "Nodes with the same components have the same kernel version and settings",
+	Why: "A node with a different kernel or lower limits may not cope with the load when it takes over from a failed " +
+		"node. Typical causes are a limit that was raised on only one node, and a kernel update without a reboot.",
 	Manual: "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
-	Remedy: checks.Fixf("Make the files in /etc/sysctl.d the same on these nodes, and load them with sysctl --system. " +
-		"A new kernel needs a reboot, one node at a time."),
+	Remedy: checks.Fixf("Use the same files in /etc/sysctl.d on these nodes, and reload them. To start a new kernel, " +
+		"reboot one node at a time."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Probes:  []checks.AnyProbe{sysctlProbe},
 }
@@ -97,7 +97,7 @@ func judgeSysctlConsistency(input judgeInput) []checks.Finding {
 func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	if len(results) == 1 {
 		return sysctlConsistencyCheck.Skip(results[0], results[0].Vantage,
-			"no other node with its components was checked")
+			"no other node with the same components was checked")
 	}
 
 	var nodes []checks.Vantage
@@ -123,12 +123,12 @@ func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
 	target := strings.Join(nodeNames(nodes), ", ")
 	if len(differing) == 0 {
-		return sysctlConsistencyCheck.Pass(basis, target, "%s run the same kernel, with the same settings", target)
+		return sysctlConsistencyCheck.Pass(basis, target, "%s have the same kernel version and settings", target)
 	}
 
 	slices.Sort(differing)
 	return sysctlConsistencyCheck.Warn(basis, target,
-		"the kernels of %s differ: %s", target, strings.Join(differing, ", ")).
+		"%s have different kernel settings: %s", target, strings.Join(differing, ", ")).
 		Got("%s", strings.Join(evidence, "\n")).
-		Want("the same on all of them")
+		Want("the same values on all of these nodes")
 }

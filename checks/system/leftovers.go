@@ -15,12 +15,13 @@ import (
 
 var installLeftoversCheck = &checks.Check{
 	ID:    "system.leftovers",
-	Title: "No configuration of an earlier installation is left",
-	Why: "Purging the packages leaves their data. The playbook then takes the node for one that is set up, and " +
-		"leaves it with the old passwords and keys, or stops at \"setup of service-discover already performed\".",
+	Title: "No configuration remains from an earlier installation",
+	Why: "If old configuration files remain, Carbonio's installer keeps the old passwords and keys, or stops with an " +
+		"error. Purging the packages does not remove these files. The typical error is \"setup of service-discover " +
+		"already performed\".",
 	Manual: "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
-	Remedy: checks.Fixf("Move /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover out of the way, " +
-		"or reinstall the operating system."),
+	Remedy: checks.Fixf("Rename /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover, or reinstall " +
+		"the operating system."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"),
 		platform.SourceServiceDiscoverRepo.WithDetail("setup"),
@@ -34,9 +35,9 @@ var leftoversProbe = checks.NewLocalProbe("leftovers", observeLeftovers)
 // setupMarkerFiles are the files that make the installer treat a step as done, each with its effect on a new
 // installation.
 var setupMarkerFiles = []struct{ path, effect string }{
-	{"/opt/zextras/conf/localconfig.xml", "the playbook skips carbonio-bootstrap"},
-	{"/etc/zextras/service-discover/cluster-credentials.tar.gpg", "the playbook skips the setup of the mesh"},
-	{"/etc/zextras/service-discover/main.json", "service-discover refuses its setup as already performed"},
+	{"/opt/zextras/conf/localconfig.xml", "the installer will skip carbonio-bootstrap"},
+	{"/etc/zextras/service-discover/cluster-credentials.tar.gpg", "the installer will skip the Consul setup"},
+	{"/etc/zextras/service-discover/main.json", "service-discover will refuse to repeat its setup"},
 }
 
 // carbonioDataDirs are the directories that remain after Carbonio's packages are purged.
@@ -80,7 +81,7 @@ func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, err
 // Leftover data directories alone do no harm.
 func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 	if result.data.Installed {
-		return installLeftoversCheck.Skip(result, result.Vantage, "packages of Carbonio are installed")
+		return installLeftoversCheck.Skip(result, result.Vantage, "Carbonio packages are already installed")
 	}
 	exists := func(path string) bool { return slices.Contains(result.data.Paths, path) }
 
@@ -91,18 +92,18 @@ func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 		}
 	}
 	if len(evidence) == 0 {
-		return installLeftoversCheck.Pass(result, result.Vantage, "no configuration of an earlier installation is left")
+		return installLeftoversCheck.Pass(result, result.Vantage, "no configuration remains from an earlier installation")
 	}
 
 	moves := xslices.Map(xslices.Filter(carbonioDataDirs, exists), func(dir string) shell.Command {
 		return unlessInstalled("mv -T --backup=numbered %s %s", dir, dir+".old")
 	})
-	remedy := checks.Fixf("If nothing needs the data of the earlier installation, and Carbonio is not installed by now, "+
-		"rename the old directories. The new installation then starts empty. First unmount any disk in them.").
+	remedy := checks.Fixf("If you no longer need the old data and have not installed Carbonio since this check, rename "+
+		"the old directories. Unmount any disks in them first. The new installation will start with no data.").
 		RunHere("%s", shell.Lines(moves...))
 
 	return installLeftoversCheck.Fail(result, result.Vantage,
-		"an earlier installation of Carbonio has left its configuration").
+		"configuration files remain from an earlier Carbonio installation").
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("none of these files").
 		WithRemedy(remedy)

@@ -15,12 +15,12 @@ import (
 
 var localeCheck = &checks.Check{
 	ID:    "system.locale",
-	Title: "The system locale is en_US.UTF-8, and it is generated",
-	Why: "Another locale changes the collation of PostgreSQL and the command output that Carbonio's scripts " +
-		"look for. From 26.12 on the installer also refuses another LANGUAGE, and another locale in its own " +
-		"login, to which ssh forwards that of the control node.",
+	Title: "The system locale is en_US.UTF-8, and that locale is installed",
+	Why: "Another locale changes PostgreSQL's sort order and the command output that Carbonio's scripts depend on. " +
+		"From release 26.12, Carbonio's installer also rejects other values of LANGUAGE, and other locales in its SSH " +
+		"session. SSH forwards the locale of the control node.",
 	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",
-	Remedy: checks.Fixf("If no other program depends on the present system locale, set it to en_US.UTF-8.").RunHere("localectl set-locale LANG=en_US.UTF-8"),
+	Remedy: checks.Fixf("If no other program depends on the current system locale, set it to en_US.UTF-8.").RunHere("localectl set-locale LANG=en_US.UTF-8"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("locale"),
 		platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale, from 26.12"),
@@ -139,7 +139,7 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 
 	systemFiles := data.systemLocaleFiles(result.node.OS)
 	if len(systemFiles) == 0 {
-		return fail("no locale is set for the system").Got("neither %s nor %s", ubuntuLocalePath, rhelLocalePath)
+		return fail("no system locale is set").Got("neither %s nor %s exists", ubuntuLocalePath, rhelLocalePath)
 	}
 
 	for i, file := range systemFiles {
@@ -150,10 +150,10 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 
 		lang := file.Vars["LANG"]
 		if lang == "" {
-			return fail("no locale is set for the system%s", when).Got("no LANG in %s", file.Path)
+			return fail("no system locale is set%s", when).Got("no LANG in %s", file.Path)
 		}
 		if !isUSEnglishUTF8(lang) {
-			return fail("the system locale is not en_US.UTF-8%s", when).Got("LANG=%s in %s", lang, file.Path)
+			return fail("the system locale is %s instead of en_US.UTF-8%s", lang, when).Got("LANG=%s in %s", lang, file.Path)
 		}
 	}
 
@@ -161,7 +161,7 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 	for _, file := range loginFiles {
 		for _, key := range slices.Sorted(maps.Keys(file.Vars)) {
 			if value := file.Vars[key]; strings.HasPrefix(key, "LC_") && isNonUSLocale(key, value) {
-				return fail("%s overrides the system locale", key).Got("%s=%s in %s", key, value, file.Path)
+				return fail("%s overrides the system locale with %s", key, value).Got("%s=%s in %s", key, value, file.Path)
 			}
 		}
 	}
@@ -170,7 +170,7 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 	case !result.Proof().IsComplete():
 		return localeCheck.UnknownFromProbe(result, result.Vantage)
 	case !slices.ContainsFunc(data.Generated, isUSEnglishUTF8):
-		return fail("en_US.UTF-8 is set but not generated").Got("locale -a does not list en_US.utf8")
+		return fail("the locale en_US.UTF-8 is selected but has not been generated").Got("locale -a does not list en_US.utf8")
 	}
 	return judgeLoginLocale(result, loginFiles)
 }

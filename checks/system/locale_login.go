@@ -54,7 +54,7 @@ func isNonUSLocale(key, value string) bool {
 // is right. A wrong login locale is only a warning, because the 26.9 installer continues despite it. The installer's
 // changelog announces that 26.12 will refuse it.
 func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.Finding {
-	const refused = ", which the installer refuses from 26.12 on"
+	const refused = ", which Carbonio's installer rejects from release 26.12"
 	source := platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale")
 
 	pass := localeCheck.Pass(result, result.Vantage, "the system locale is en_US.UTF-8")
@@ -64,9 +64,9 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 
 	for _, file := range files {
 		if key := firstNonUSLocaleVariable(file.Vars); key != "" {
-			return localeCheck.Warn(result, result.Vantage, "%s names another language"+refused, key).
+			return localeCheck.Warn(result, result.Vantage, "%s is set to a language other than US English"+refused, key).
 				Got("%s=%s in %s", key, file.Vars[key], file.Path).
-				Want("no %s, or one of en_US", key).
+				Want("%s unset or set to en_US", key).
 				WithRemedy(disableOverridesRemedy(files)).
 				WithSources(source)
 		}
@@ -77,10 +77,10 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 		return pass
 	}
 
-	remedy := checks.Fixf("Reset the locale on the machine that you log in from, because ssh forwards it. " +
-		"Then log in again, or run the playbook from that shell.").
+	remedy := checks.Fixf("Reset the locale on the machine that you log in from, because SSH forwards it. Then log in " +
+		"again, or run Carbonio's installer from that shell.").
 		Run(`unset LANGUAGE "${!LC_@}"` + "\nexport LANG=en_US.UTF-8")
-	return localeCheck.Warn(result, result.Vantage, "this SSH login has another locale than the system"+refused).
+	return localeCheck.Warn(result, result.Vantage, "this SSH session uses a locale other than en_US.UTF-8"+refused).
 		Got("%s=%s", key, result.data.Login[key]).
 		Want("en_US.UTF-8").
 		WithSources(source).

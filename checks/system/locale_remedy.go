@@ -56,8 +56,8 @@ func disableOverridesRemedy(files []localeFile) checks.Remedy {
 
 		if len(overrides) > 0 {
 			action := commentOutVariables{Path: file.realPath(), Observed: overrides}
-			sentence := checks.Fixf("If no other program depends on them, comment out the other locales in %s, because "+
-				"from 26.12 on the installer refuses every locale but en_US.UTF-8.", file.Path)
+			sentence := checks.Fixf("If no other program depends on them, comment out the other locales in %s. From release "+
+				"26.12, Carbonio's installer accepts only en_US.UTF-8.", file.Path)
 			remedy = remedy.Then(sentence.Automate(action))
 		}
 	}

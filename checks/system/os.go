@@ -13,12 +13,12 @@ import (
 
 var osCheck = &checks.Check{
 	ID:    checks.SystemOSID,
-	Title: "The operating system is supported, and the same on every node",
-	Why: "Packages exist only for the supported distributions. The playbooks distinguish nodes by component, " +
-		"not by operating system, and expect the same one everywhere.",
+	Title: "All nodes run the same supported operating system",
+	Why: "Carbonio's packages exist only for the supported distributions. Carbonio's installer expects the same " +
+		"operating system on every node.",
 	Manual: "cat /etc/os-release",
-	Remedy: checks.Fixf("Reinstall the node with a supported system: Ubuntu Server 22.04 or 24.04, RHEL 8, " +
-		"or from Carbonio 25.6 on RHEL 9."),
+	Remedy: checks.Fixf("Reinstall the node with Ubuntu Server 22.04 or 24.04, RHEL 8, or RHEL 9. RHEL 9 requires " +
+		"Carbonio 25.6 or later."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,
 		platform.SourceReleaseNotes.WithDetail("25.6.0"),
@@ -29,8 +29,8 @@ var osCheck = &checks.Check{
 
 var archCheck = &checks.Check{
 	ID:     "system.arch",
-	Title:  "The machine is x86_64",
-	Why:    "The package repository holds amd64 packages only.",
+	Title:  "The CPU architecture is x86_64",
+	Why:    "Carbonio's packages are available only for x86_64 (amd64).",
 	Manual: "uname -m",
 	Remedy: checks.Fixf("Move the node to an x86_64 machine."),
 	Sources: []platform.Source{
@@ -41,12 +41,13 @@ var archCheck = &checks.Check{
 }
 
 var minimizedUbuntuCheck = &checks.Check{
-	ID:     "system.minimized",
-	Title:  "Ubuntu Server is not minimized",
-	Why:    "A minimized Ubuntu lacks commands that the packages' scripts call; the 26.6 playbook refuses it.",
+	ID:    "system.minimized",
+	Title: "Ubuntu Server is not minimized",
+	Why: "A minimized Ubuntu is missing commands that Carbonio's packages need during installation. From release " +
+		"26.6, Carbonio's installer rejects it.",
 	Manual: "ls /etc/update-motd.d/60-unminimize",
-	Remedy: checks.Fixf("If the node may be upgraded now, restore the full Ubuntu Server, which upgrades and adds packages. " +
-		"If the command is missing, install the package unminimize.").
+	Remedy: checks.Fixf("If the node can be updated now, restore the full Ubuntu Server. This upgrades and adds " +
+		"packages. If the command is missing, install the package unminimize.").
 		RunHere("unminimize"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,
@@ -101,7 +102,7 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 	case os.ID == "rhel" && majorVersion(os) == "9":
 		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL 9 only as a beta", release)
 	case os.ID == "rocky" && hasSupportedRHELVersion:
-		finding = osCheck.Warn(result, node, "%s is not listed as supported, though the playbooks handle it", name)
+		finding = osCheck.Warn(result, node, "%s is not officially supported, although Carbonio's installer works on it", name)
 	case isRHEL(os) && hasSupportedRHELVersion:
 		finding = judgeOtherRHELRebuild(result, name)
 	default:
@@ -115,7 +116,7 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 // The installation playbook takes such a system for RHEL, and enables Red Hat's repositories with subscription-manager.
 func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Finding {
 	if isCarbonioInstalled(result.node) {
-		return osCheck.Warn(result, result.Vantage, "%s is not listed as supported", name).
+		return osCheck.Warn(result, result.Vantage, "%s is not officially supported", name).
 			WithRemedy(checks.Fixf("Ask Zextras whether it supports this system, or move the node to a supported one."))
 	}
 
@@ -124,9 +125,9 @@ func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Findin
 		verdict = osCheck.Fail
 	}
 	return verdict(result, result.Vantage,
-		"%s is not listed as supported, and the installation playbook stops on it because it calls subscription-manager", name).
+		"%s is not officially supported, and Carbonio's installer fails on it when it runs subscription-manager", name).
 		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
-		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, or install Carbonio without the playbook."))
+		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, or install Carbonio manually."))
 }
 
 // compareOperatingSystems returns the finding on whether all nodes run the same operating system.
@@ -134,7 +135,7 @@ func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Findin
 func compareOperatingSystems(input judgeInput) []checks.Finding {
 	comparison := nodeComparison{
 		check:    osCheck,
-		property: "system",
+		property: "operating system",
 		mismatch: osCheck.Warn,
 		value: func(node checks.Vantage) string {
 			version := chooseByDistribution(node.OS, node.OS.Version, majorVersion(node.OS))
@@ -148,12 +149,12 @@ func judgeArchitecture(result nodeResult[osData]) checks.Finding {
 	architecture := result.data.Architecture
 	switch architecture {
 	case "":
-		return archCheck.Unknown(result, result.Vantage, "could not check the architecture")
+		return archCheck.Unknown(result, result.Vantage, "could not determine the CPU architecture")
 	case "amd64":
-		return archCheck.Pass(result, result.Vantage, "the machine is x86_64")
+		return archCheck.Pass(result, result.Vantage, "the CPU architecture is x86_64")
 	}
 
-	return archCheck.Fail(result, result.Vantage, "Carbonio has no packages for %s", architecture).
+	return archCheck.Fail(result, result.Vantage, "the CPU architecture is %s, but Carbonio requires x86_64", architecture).
 		Got("%s", architecture).
 		Want("amd64")
 }
@@ -163,7 +164,7 @@ func judgeMinimizedUbuntu(result nodeResult[osData]) checks.Finding {
 	case result.data.MinimizedErr.Code != "":
 		return minimizedUbuntuCheck.CouldNotCheck(result, result.Vantage, "%s", result.data.MinimizedErr)
 	case result.data.Minimized:
-		return minimizedUbuntuCheck.Fail(result, result.Vantage, "this is a minimized Ubuntu").
+		return minimizedUbuntuCheck.Fail(result, result.Vantage, "this Ubuntu installation is minimized, which Carbonio does not support").
 			Got("/etc/update-motd.d/60-unminimize exists").
 			Want("Ubuntu Server")
 	}

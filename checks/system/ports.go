@@ -14,11 +14,11 @@ import (
 
 var occupiedPortsCheck = &checks.Check{
 	ID:    "system.ports",
-	Title: "Every port that the node's components need is free",
-	Why: "A service whose port is in use does not start. Under Ansible, carbonio-bootstrap prints the conflict " +
-		"and continues.",
+	Title: "The ports that the node's components need are free",
+	Why: "A service cannot start if another program uses its port. With Ansible, carbonio-bootstrap prints the " +
+		"conflict but continues the installation.",
 	Manual: "ss -Hlntup",
-	Remedy: checks.Fixf("Find the process that has the port. If nothing needs it any more, stop and disable its service.").
+	Remedy: checks.Fixf("Find the process that uses the port. If you no longer need it, stop and disable its service.").
 		RunHere("ss -lntup").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript.WithDetail("checkPortConflicts"),
@@ -46,7 +46,7 @@ func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
 	for _, port := range findOccupiedPorts(required, result.data) {
 		holder := port.listeners[0].describeProcess()
 		findings = append(findings, occupiedPortsCheck.Fail(result, port.label,
-			"%s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
+			"port %s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
 			Got("%s", port.formatAddresses()).
 			Want("free").
 			WithRemedy(port.listeners[0].stopRemedy()).
@@ -57,7 +57,7 @@ func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
 	// list, Pass returns a finding with the status "unknown", because some ports could not be checked.
 	if len(findings) == 0 || !result.Proof().IsComplete() {
 		findings = append(findings,
-			occupiedPortsCheck.Pass(result, result.Vantage, "every port that the node's components need is free"))
+			occupiedPortsCheck.Pass(result, result.Vantage, "all ports that the node's components need are free"))
 	}
 	return findings
 }
@@ -138,11 +138,11 @@ func (p occupiedPort) conflictingProgramRefs() []checks.FindingRef {
 func (l listenerData) describeProcess() checks.Text {
 	switch {
 	case l.PID == 0:
-		return checks.Textf("a process that only root can see")
+		return checks.Textf("a process that only root can identify")
 	case l.Process == systemdProcessName:
-		return checks.Textf("systemd, for a socket unit")
+		return checks.Textf("a systemd socket unit")
 	}
-	return checks.Textf("%s (pid %d)", cmp.Or(l.Process, "a process"), l.PID)
+	return checks.Textf("%s (PID %d)", cmp.Or(l.Process, "a process"), l.PID)
 }
 
 // formatAddresses returns the distinct addresses on which the port is in use, separated by commas.

@@ -117,38 +117,38 @@ func (l listenerData) stopRemedy() checks.Remedy {
 
 	switch {
 	case l.Process == "docker-proxy":
-		return checks.Fixf("If nothing needs the container that publishes port %d any more, stop it. "+
-			"Disabling Docker's unit would stop all containers.", l.Port).
+		return checks.Fixf("If you no longer need the container that publishes port %d, stop it. Do not disable Docker "+
+			"itself, because that stops all containers.", l.Port).
 			RunHere("docker ps --filter publish=%d/%s", l.Port, l.Protocol).Repeatable()
 
 	case l.Unit == "" && l.Process == systemdProcessName:
-		return checks.Fixf("Find the socket unit that listens on port %d. If nothing needs it any more, stop and disable it.", l.Port).
+		return checks.Fixf("Find the socket unit that listens on port %d. If you no longer need it, stop and disable it.", l.Port).
 			RunHere("systemctl list-sockets").Repeatable()
 
 	case l.Unit == "":
-		return checks.Fixf("Find the service that listens on port %d. If nothing needs it any more, stop and disable it.", l.Port).
+		return checks.Fixf("Find the service that listens on port %d. If you no longer need it, stop and disable it.", l.Port).
 			RunHere("ss -lntup 'sport = :%d'", l.Port).Repeatable()
 
 	case packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service")):
 		return checks.Fixf("Check this node with --phase health, because %s is part of Carbonio.", l.Unit)
 
 	case isEssential:
-		return checks.Fixf("Move %s off port %d. Stopping it could cut off the node.", l.Unit, l.Port)
+		return checks.Fixf("Configure %s to use a port other than %d. Stopping it could make the node unreachable.", l.Unit, l.Port)
 
 	case strings.HasSuffix(l.Unit, ".scope"):
-		return checks.Fixf("If nothing needs %s any more, end it. It runs in a login session or a container.", l.Process).
+		return checks.Fixf("If you no longer need %s, stop it. It runs in a login session or a container.", l.Process).
 			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
 
 	case len(others) > 0:
-		return checks.Fixf("If nothing needs %s any more, stop it; otherwise move it off port %d. "+
+		return checks.Fixf("If you no longer need %s, stop it. Otherwise, configure it to use a port other than %d. "+
 			"Disabling its unit would also stop %s.", l.Process, l.Port, others).
 			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
 	}
 
 	template, _, _ := strings.Cut(l.Unit, "@")
 	unit := cmp.Or(parentUnitsByTemplate[template], l.Unit)
-	return checks.Fixf("If nothing needs %s any more, stop and disable it; otherwise move it off port %d, "+
-		"or choose another machine for Carbonio.", unit, l.Port).
+	return checks.Fixf("If you no longer need %s, stop and disable it. Otherwise, configure it to use a port other than "+
+		"%d, or install Carbonio on another machine.", unit, l.Port).
 		Do(fix.DisableUnit{Unit: unit})
 }
 

@@ -13,10 +13,10 @@ import (
 // already holds each node's release. The check uses the operating system probe only as proof that a node was examined.
 var carbonioReleaseCheck = &checks.Check{
 	ID:    "system.release",
-	Title: "All nodes run the same Carbonio release, and carbonio-check knows it",
-	Why: "The services of a platform are released and tested together: nodes of different releases may not " +
-		"understand each other. This version of carbonio-check does not know the ports, services and " +
-		"requirements of a newer release.",
+	Title: "All nodes run the same Carbonio release, and carbonio-check supports it",
+	Why: "Nodes with different Carbonio releases may not work together, because the services are tested only as one " +
+		"release. For a release that is newer than carbonio-check, the expected ports, services and requirements may " +
+		"be out of date.",
 	Manual: "cat /opt/zextras/.version     # on every node",
 	Remedy: upgradeAdvice,
 	Sources: []platform.Source{
@@ -39,10 +39,10 @@ func judgeCarbonioRelease(result nodeResult[osData]) []checks.Finding {
 	switch {
 	case node.LacksVersionFile():
 		finding = carbonioReleaseCheck.Skip(result, result.Vantage,
-			"there is no /opt/zextras/.version on this node, so it is judged as Carbonio %s", node.Release)
+			"/opt/zextras/.version does not exist on this node, so Carbonio %s is assumed", node.Release)
 	case !node.HasKnownRelease():
 		finding = carbonioReleaseCheck.Unknown(result, result.Vantage,
-			"the installed release could not be read, so the node is judged as Carbonio %s: %s",
+			"the installed release could not be read, so Carbonio %s is assumed: %s",
 			node.Release, node.ReleaseFrom)
 	default:
 		finding = carbonioReleaseCheck.Pass(result, result.Vantage,
@@ -72,7 +72,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 	}
 
 	finding := check.Warn(checks.Inferred(""), "Carbonio "+newest.String(),
-		"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows",
+		"Carbonio %s is newer than this version of carbonio-check, so it is checked as release %s",
 		newest, platform.Newest).
 		WithRemedy(checks.Fixf("Install a newer carbonio-check on the machine that writes the report."))
 	return []checks.Finding{finding}
@@ -122,7 +122,7 @@ func carbonioReleaseName(node checks.Vantage) string {
 }
 
 // upgradeAdvice has no command that upgrades, because an upgrade needs backups and the manual steps of its release.
-var upgradeAdvice = checks.Fixf("Upgrade the nodes that are behind, after a backup and in the order of the release notes.")
+var upgradeAdvice = checks.Fixf("Make a backup, then upgrade the outdated nodes in the order given in the release notes.")
 
 // upgradeCarbonioRemedy returns upgradeAdvice, with the command that lists the pending upgrades of each node.
 func upgradeCarbonioRemedy(nodes []checks.Vantage) checks.Remedy {

@@ -15,10 +15,11 @@ import (
 var rhelRepositoriesCheck = &checks.Check{
 	ID:    "system.rhel-repositories",
 	Title: "BaseOS, AppStream, CodeReady and EPEL are enabled",
-	Why: "Carbonio's packages depend on packages of all four. On RHEL itself the playbook enables them with " +
-		"subscription-manager, and stops if that fails, as it does on a cloud's image without a subscription.",
+	Why: "Carbonio cannot be installed or upgraded unless all four repositories provide its dependencies. On RHEL, " +
+		"Carbonio's installer enables them with subscription-manager. It stops if that fails, for example on a cloud " +
+		"image without a subscription.",
 	Manual: "dnf repolist --enabled",
-	Remedy: checks.Fixf("Enable BaseOS, AppStream, CodeReady and EPEL. This lists the repositories that are switched off.").
+	Remedy: checks.Fixf("Enable BaseOS, AppStream, CodeReady and EPEL. This command lists the disabled repositories.").
 		RunHere("dnf repolist --disabled"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("RHEL 8 and 9"),
@@ -152,9 +153,10 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 
 	if len(missing) == 0 && input.stopsAtSubscription(result.node) {
 		return rhelRepositoriesCheck.Warn(result, result.Vantage,
-			"the repositories are enabled, but the node has no subscription, so the playbook stops when it calls subscription-manager").
-			WithRemedy(checks.Fixf("If a cloud or a mirror serves all repositories of this node, turn off those of the subscription. " +
-				"Otherwise register the node.").
+			"the repositories are enabled, but the node has no subscription, so Carbonio's installer will fail when it "+
+				"runs subscription-manager").
+			WithRemedy(checks.Fixf("If a cloud provider or a mirror serves all of this node's repositories, turn off the " +
+				"subscription's repositories. Otherwise, register the node.").
 				RunHere("subscription-manager config --rhsm.manage_repos=0"))
 	}
 
@@ -167,11 +169,11 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 	if result.node.Phase == checks.Health && result.scope.Upgrade.IsZero() {
 		report = rhelRepositoriesCheck.Warn
 	}
-	return report(result, result.Vantage, "not enabled: %s", strings.Join(missing, ", ")).
+	return report(result, result.Vantage, "required repositories are not enabled: %s", strings.Join(missing, ", ")).
 		Got("%s", strings.Join(result.data, "\n")).
 		Want("BaseOS, AppStream, CodeReady, EPEL").
-		WithRemedy(checks.Fixf("If no mirror of yours provides the same packages, enable %s. "+
-			"If an ID is not known, dnf repolist --disabled shows the right one.", missing).
+		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If an ID is rejected, look "+
+			"it up in dnf's list of disabled repositories.", missing).
 			RunHere("%s", shell.Lines(commands...)))
 }
 

@@ -11,13 +11,12 @@ import (
 )
 
 var selinuxCheck = &checks.Check{
-	ID:    "system.selinux",
-	Title: "SELinux is permissive or disabled",
-	Why: "Carbonio has no SELinux policy: when SELinux is enforcing, it denies Carbonio's services their " +
-		"sockets and their files below /opt/zextras.",
+	ID:     "system.selinux",
+	Title:  "SELinux is permissive or disabled",
+	Why:    "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
 	Manual: "getenforce; grep ^SELINUX= /etc/selinux/config",
-	Remedy: checks.Fixf("If your security policy allows it, make SELinux permissive, now and after a reboot. " +
-		"It then confines no program on this node.").
+	Remedy: checks.Fixf("If your security policy allows it, set SELinux to permissive, now and after a reboot. SELinux " +
+		"will then no longer restrict any program on this node.").
 		RunHere("setenforce 0\n" + setPermissiveCommand),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
@@ -83,7 +82,7 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 
 	switch {
 	case data.Current == "enforcing":
-		return selinuxCheck.Fail(result, result.Vantage, "SELinux is enforcing").
+		return selinuxCheck.Fail(result, result.Vantage, "SELinux is in enforcing mode, which Carbonio does not support").
 			Got("getenforce: Enforcing").
 			Want("permissive or disabled")
 
@@ -91,12 +90,12 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 		return selinuxCheck.Warn(result, result.Vantage, "SELinux will be enforcing after the next reboot").
 			Got("SELINUX=enforcing in /etc/selinux/config").
 			Want("SELINUX=permissive or disabled").
-			WithRemedy(checks.Fixf("If your security policy allows it, keep SELinux permissive after a reboot too. " +
-				"It then confines no program on this node.").
+			WithRemedy(checks.Fixf("If your security policy allows it, keep SELinux permissive after a reboot. SELinux will " +
+				"then not restrict any program on this node.").
 				RunHere(setPermissiveCommand))
 
 	case data.Current == "" && result.Proof().IsComplete():
-		return selinuxCheck.Unknown(result, result.Vantage, "getenforce prints no mode")
+		return selinuxCheck.Unknown(result, result.Vantage, "getenforce did not report the SELinux mode")
 	}
 	return selinuxCheck.Pass(result, result.Vantage, "SELinux is %s", data.Current)
 }

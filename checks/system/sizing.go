@@ -4,26 +4,28 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/platform"
 )
 
 var cpuCheck = &checks.Check{
 	ID:      "system.cpu",
-	Title:   "The node has the CPUs that its components need",
-	Why:     "With fewer, the services of a node start so slowly that their first setup times out.",
+	Title:   "The node has enough CPUs for its components",
+	Why:     "With too few CPUs, services start so slowly that their initial setup can time out.",
 	Manual:  "nproc",
-	Remedy:  checks.Fixf("Give the machine more CPUs, or set policy.profiles to what was agreed with Zextras."),
+	Remedy:  checks.Fixf("Add CPUs to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{cpuProbe},
 }
 
 var memoryCheck = &checks.Check{
 	ID:    "system.memory",
-	Title: "The node has the memory that its components need",
-	Why: "The Java heap, MariaDB and PostgreSQL each take a share, and some twenty services use the rest. The " +
-		"kernel keeps a part: 16 GB show as 15.6 GiB or less, so up to 10 % less still passes.",
+	Title: "The node has enough memory for its components",
+	Why: "With too little memory, services run slowly or are killed by the kernel. Up to 10 % less than the required " +
+		"size still passes, because the kernel reserves some memory. For example, a machine with 16 GB reports 15.6 " +
+		"GiB or less.",
 	Manual:  "free -h",
-	Remedy:  checks.Fixf("Give the machine more memory, or set policy.profiles to what was agreed with Zextras."),
+	Remedy:  checks.Fixf("Add memory to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{memoryProbe},
 }
@@ -66,19 +68,20 @@ func sizingProfile(scope checks.Scope, node string) platform.Profile {
 func judgeCPU(result nodeResult[int]) checks.Finding {
 	node, cpus := result.Vantage, result.data
 	profile := sizingProfile(result.scope, node)
+	cpuCount := checks.Amount(english.Count(cpus, "CPU"))
 
 	switch {
 	case profile.CPUs == 0:
-		return cpuCheck.Skip(result, node, "policy.profiles has no size for the components of this node")
+		return cpuCheck.Skip(result, node, "policy.profiles sets no CPU count for this node's components")
 
 	case cpus < profile.CPUs:
-		advice := checks.Fixf("Give %s %d CPUs, or set policy.profiles to what was agreed with Zextras.", node, profile.CPUs)
-		return cpuCheck.Warn(result, node, "the node has fewer CPUs than its components need").
+		advice := checks.Fixf("Increase %s to %d CPUs, or set policy.profiles to the sizes agreed with Zextras.", node, profile.CPUs)
+		return cpuCheck.Warn(result, node, "the node has %s, but its components need %d", cpuCount, profile.CPUs).
 			Got("%d", cpus).
 			Want("%d (%s)", profile.CPUs, profile.Name).
 			WithRemedy(advice)
 	}
-	return cpuCheck.Pass(result, node, "the node has %d CPUs", cpus)
+	return cpuCheck.Pass(result, node, "the node has %s", cpuCount)
 }
 
 func judgeMemory(result nodeResult[uint64]) checks.Finding {
@@ -88,21 +91,21 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 
 	switch {
 	case result.scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
-		advice := checks.Fixf("Give %s %g GB of memory.", node, max(profile.MemoryGB, minCarbonioFilesMemoryGB))
+		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(profile.MemoryGB, minCarbonioFilesMemoryGB))
 		return memoryCheck.Fail(result, node,
-			"Files needs 4 GB to start, and its node at least %d GB", minCarbonioFilesMemoryGB).
+			"the node has %s of memory, but Carbonio Files needs at least %d GB", memory, minCarbonioFilesMemoryGB).
 			Got("%s", memory).
 			Want("at least %d GB", minCarbonioFilesMemoryGB).
 			WithSources(platform.SourceManualRequirements).
 			WithRemedy(advice)
 
 	case profile.MemoryGB == 0:
-		return memoryCheck.Skip(result, node, "policy.profiles has no size for the components of this node")
+		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for this node's components")
 
 	case isBelowNominalMemory(memoryBytes, profile.MemoryGB):
 		advice := checks.Fixf(
-			"Give %s %g GB of memory, or set policy.profiles to what was agreed with Zextras.", node, profile.MemoryGB)
-		return memoryCheck.Warn(result, node, "the node has less memory than its components need").
+			"Increase the memory of %s to %g GB, or set policy.profiles to the sizes agreed with Zextras.", node, profile.MemoryGB)
+		return memoryCheck.Warn(result, node, "the node has %s of memory, but its components need %g GB", memory, profile.MemoryGB).
 			Got("%s", memory).
 			Want("%g GB (%s)", profile.MemoryGB, profile.Name).
 			WithRemedy(advice)

@@ -112,9 +112,9 @@ type checkOSRestriction struct {
 
 // osRestrictionsByCheck lists the checks that are skipped on some operating systems.
 var osRestrictionsByCheck = map[*checks.Check]checkOSRestriction{
-	minimizedUbuntuCheck:  {isUbuntu, "only Ubuntu comes minimized"},
-	selinuxCheck:          {isRHEL, "SELinux is checked on RHEL only"},
-	rhelRepositoriesCheck: {isRHEL, "only RHEL has these repositories"},
+	minimizedUbuntuCheck:  {isUbuntu, "this check applies only to Ubuntu"},
+	selinuxCheck:          {isRHEL, "this check applies only to RHEL"},
+	rhelRepositoriesCheck: {isRHEL, "this check applies only to RHEL"},
 }
 
 // These are the values of Check.Phases for checks that run only before, or only after, Carbonio is installed.

@@ -16,12 +16,11 @@ import (
 
 var umaskCheck = &checks.Check{
 	ID:    "system.umask",
-	Title: "Root's umask lets other users read what the playbook writes",
-	Why: "The playbooks write files without a mode, among them Patroni's configuration and the key of the " +
-		"repository. With a umask of 027, as hardening guides ask for, only root can read them, and Patroni " +
-		"runs as postgres.",
+	Title: "Root's umask lets services read the files that Carbonio's installer creates",
+	Why: "With a strict umask such as 027, services cannot read some of the files that Carbonio's installer creates. " +
+		"These include Patroni's configuration and the repository key.",
 	Manual: "ssh root@svc1.example.com umask     # 0022",
-	Remedy: checks.Fixf("Find where root's umask is set, and make it 022 until Carbonio is installed.").
+	Remedy: checks.Fixf("Find where root's umask is set, and change it to 022 until Carbonio is installed.").
 		RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_patroni"),
@@ -146,7 +145,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	switch {
 	case data.BashrcDenied && !data.deniesAccessToOthers():
 		return umaskCheck.Skip(result, node,
-			"the system's umask is right; only root can tell whether its .bashrc sets another")
+			"the system umask is correct, but checking root's .bashrc requires root")
 	case data.File == "":
 		return umaskCheck.Pass(result, node, "neither PAM nor the shell's startup files change root's umask")
 	case !data.deniesAccessToOthers():
@@ -154,16 +153,16 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	}
 
 	finding := umaskCheck.Warn(result, node,
-		"root's umask is %s: services cannot read the files that the playbook writes without a mode", octal)
+		"root's umask is %s instead of 022, so services cannot read some files that Carbonio's installer creates", octal)
 	runsPatroni := result.scope.Node(node).Has(platform.ComponentDatabase) &&
 		len(result.scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
 	if runsPatroni && !data.BashrcDenied {
 		finding = umaskCheck.Fail(result, node,
-			"root's umask is %s: Patroni cannot read the configuration that the playbook writes", octal)
+			"root's umask is %s instead of 022, so Patroni cannot read the configuration that Carbonio's installer creates", octal)
 	}
 
-	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log in again. "+
-		"Until then, everybody can read the files that the affected users create.").
+	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log "+
+		"in again. During that time, new files of the affected users are readable by everyone.").
 		RunHere(`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
 	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(remedy)
 }

@@ -18,11 +18,10 @@ import (
 // prevents these restarts.
 var autoUpdatesCheck = &checks.Check{
 	ID:    "system.updates",
-	Title: "No node upgrades Carbonio, or restarts it, by itself",
-	Why: "A platform is upgraded node after node, in an order, after backups. Automatic updates do it at night, " +
-		"on all nodes at once, and leave out what the release notes ask for; and nodes that restart themselves " +
-		"do so at the same hour, which no cluster survives. Ubuntu 24.04 also restarts every service that uses " +
-		"a library that was updated: after one for OpenSSL, the databases and mailstores of all nodes.",
+	Title: "Automatic updates do not upgrade or restart Carbonio",
+	Why: "Automatic updates can upgrade or restart all nodes at the same time, which takes the whole platform down. " +
+		"They also skip the backups and the manual steps in the release notes. Ubuntu 24.04 restarts every service " +
+		"that uses an updated library, so an OpenSSL update restarts the databases and mailstores.",
 	Manual: "apt-config dump | grep -E 'Unattended-Upgrade::(Allowed|Origins|Automatic-Reboot|Package-Blacklist)'\n" +
 		"grep -r '^.nrconf{restart}' /etc/needrestart     # on Ubuntu 24.04, without it: automatically\n" +
 		"systemctl is-enabled apt-daily-upgrade.timer     # on Ubuntu\n" +
@@ -101,7 +100,7 @@ func requirePackageDatabase(host checks.Host) error {
 			return err
 		}
 	}
-	return errors.New("neither dpkg nor rpm is there")
+	return errors.New("neither dpkg nor rpm is installed")
 }
 
 // These remedies keep automatic updates on, but exclude Carbonio or turn off the restarts.
@@ -120,7 +119,7 @@ var (
 		shell.Commandf(`sed -i 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
 	)).Repeatable()
 
-	disableRestartsRemedy = checks.Fixf("Keep needrestart from restarting Carbonio's services.").RunHere(
+	disableRestartsRemedy = checks.Fixf("Prevent needrestart from restarting Carbonio's services.").RunHere(
 		`echo '$nrconf{override_rc}{qr(^(carbonio|service-discover|patroni|postgresql|kafka|zookeeper))} = 0;' > /etc/needrestart/conf.d/carbonio.conf`,
 	).Repeatable()
 )
@@ -132,7 +131,7 @@ func judgeAutoUpdates(result nodeResult[autoUpdateData]) []checks.Finding {
 
 	if data.UpgradeSetting != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "upgrade of "+node,
-			"%s upgrades Carbonio by itself, as soon as there is a newer release", node).
+			"%s will upgrade Carbonio automatically when a new release is available", node).
 			Got("%s", data.UpgradeSetting).
 			WithRemedy(excludeCarbonioRemedy))
 	}
@@ -153,7 +152,7 @@ func judgeAutoUpdates(result nodeResult[autoUpdateData]) []checks.Finding {
 
 	if len(findings) == 0 {
 		return []checks.Finding{autoUpdatesCheck.Pass(result, node,
-			"nothing upgrades Carbonio or restarts the node by itself")}
+			"automatic updates do not upgrade Carbonio or restart the node")}
 	}
 	return findings
 }

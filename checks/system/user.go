@@ -11,13 +11,12 @@ import (
 // userCheck declares the check that the user zextras does not exist yet.
 // The reports, the command "explain" and the reference pages show its texts.
 var userCheck = &checks.Check{
-	ID:    "system.user",
-	Title: "No user zextras exists before the installation",
-	Why: "The packages create the user with its home, shell and limits; one that already exists keeps its own, " +
-		"and the services do not start.",
+	ID:     "system.user",
+	Title:  "The user zextras does not exist before the installation",
+	Why:    "If the user zextras already exists, it keeps its old home directory, shell and limits, and Carbonio's services do not start.",
 	Manual: "grep ^zextras: /etc/passwd",
-	Remedy: checks.Fixf("If no person, service or cron job uses the account zextras, and Carbonio is still not installed, "+
-		"rename the user and its group. Otherwise move them to another account first.").
+	Remedy: checks.Fixf("If no person, service or cron job uses the account zextras and Carbonio is still not "+
+		"installed, rename the user and its group. If the account is in use, switch to another account first.").
 		RunHere("%s", unlessInstalled("usermod --login zextras-old zextras")).
 		RunHere("%s", unlessInstalled("groupmod --new-name zextras-old zextras")),
 	Sources: []platform.Source{platform.SourceManualRequirements},
@@ -63,10 +62,10 @@ func observeUser(_ context.Context, host checks.Host) (passwdEntry, error) {
 func judgeUser(result nodeResult[passwdEntry]) checks.Finding {
 	user := result.data
 	if user.Name == "" {
-		return userCheck.Pass(result, result.Vantage, "no user zextras exists")
+		return userCheck.Pass(result, result.Vantage, "the user zextras does not exist yet")
 	}
 
-	return userCheck.Fail(result, result.Vantage, "the user zextras already exists").
+	return userCheck.Fail(result, result.Vantage, "the user zextras already exists, but Carbonio's packages must create it").
 		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
 		Want("no such user in /etc/passwd")
 }

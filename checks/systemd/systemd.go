@@ -52,7 +52,7 @@ func queryProperties(ctx context.Context, host checks.Host, properties string, n
 
 	units := parsePropertyBlocks(output)
 	if err == nil && len(units) == 0 {
-		err = errors.New("systemctl show lists no unit")
+		err = errors.New("systemctl show returned no units")
 	}
 	return units, err
 }

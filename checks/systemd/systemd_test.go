@@ -38,7 +38,7 @@ func TestShow(t *testing.T) {
 
 	host.Run = func(context.Context, string, ...string) (string, error) { return "\n\nx\n", nil }
 	_, err = Show(t.Context(), host, "x")
-	require.EqualError(t, err, "systemctl show lists no unit")
+	require.EqualError(t, err, "systemctl show returned no units")
 }
 
 const detailsOutput = `Type=notify
