@@ -9,7 +9,7 @@ import (
 // after the installation, because packages and cloud-init keep writing to /etc/hosts.
 var allChecks = []*checks.Check{
 	syntaxCheck, localhostCheck, ownHostnameCheck, nodeEntriesCheck, duplicatesCheck, ipv6Check,
-	crossNodeAgreementCheck, lookupOrderCheck, rewrittenAtBootCheck,
+	crossNodeAgreementCheck, lookupOrderCheck, rewrittenAtBootCheck, permissionsCheck,
 }
 
 var syntaxCheck = &checks.Check{

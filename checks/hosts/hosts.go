@@ -1,8 +1,8 @@
 // Package hosts checks /etc/hosts, from which every node of a Carbonio platform learns the addresses of all nodes.
 //
-// Four probes run on each node. They read /etc/hosts and the node's own names and addresses (observe.go), the lookup
-// order in /etc/nsswitch.conf (nsswitch.go), and the configuration of cloud-init or Proxmox, which may rewrite
-// /etc/hosts at boot (rewriter.go, cloudinit.go).
+// Five probes run on each node. They read /etc/hosts and the node's own names and addresses (observe.go), the file's
+// mode (permissions.go), the lookup order in /etc/nsswitch.conf (nsswitch.go), and the configuration of cloud-init or
+// Proxmox, which may rewrite /etc/hosts at boot (rewriter.go, cloudinit.go).
 //
 // The judge first examines each node's file alone, then compares the files of all nodes. Start reading at judge in
 // judge.go. Most findings carry commands that correct the file. remedies.go decides which lines to change, and

@@ -61,7 +61,7 @@ func TestObserve(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"etc/hosts": text}), Machine: coreMachine()}
 
 	observations := checkstest.Observe(t, Module, coreScope(), host)
-	require.Len(t, observations, 4)
+	require.Len(t, observations, 5)
 	require.JSONEq(t,
 		`{"text":"127.0.0.1 localhost\n10.0.0.1 core.example.com core\n10.0.0.2 mbox1.example.com mbox1\n"}`,
 		string(observations[0].Data))

@@ -22,6 +22,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		fix.RedirectTasks(finding.Remedy, nsswitchPath, order.LinkTarget)
 		tally.Add(finding)
 	}
+	for result := range permissionsProbe.Results(observations) {
+		tally.Add(judgePermissions(result))
+	}
 
 	fleet := collectHostsFiles(scope, observations, tally)
 	for result := range bootRewriteProbe.Results(observations) {
@@ -119,7 +122,7 @@ func collectHostsFiles(scope checks.Scope, observations checks.Observations, tal
 func judgeUnreadableFile(result checks.LocalResult[hostsFileData]) []checks.Finding {
 	var findings []checks.Finding
 	for _, check := range allChecks {
-		if check != crossNodeAgreementCheck && check != lookupOrderCheck && check != rewrittenAtBootCheck {
+		if check != crossNodeAgreementCheck && slices.Equal(check.Probes, fileAndIdentityProbes) {
 			findings = append(findings, check.UnknownFromProbe(result, hostsPath))
 		}
 	}

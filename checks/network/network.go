@@ -22,6 +22,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/checks/packages"
 	"carbonio-check/platform"
 )
 
@@ -55,6 +56,7 @@ var (
 	}
 	outboundProbe = &checks.LocalProbe[outboundData]{
 		Kind:    "outbound",
+		Grace:   packages.DownloadCleanupTime,
 		Targets: outboundTargets,
 		Observe: observeOutbound,
 	}

@@ -74,7 +74,7 @@ func judgeServiceOrMirrors(result checks.LocalResult[outboundData], service Outb
 		return judgeMirror(result.Origin, mirror, service)
 	})
 	return append(findings,
-		outboundCheck.Skip(result, target, "this node takes Carbonio from a mirror (%s)", data.MirrorListPath))
+		outboundCheck.Skip(result, target, "this node uses a mirror instead, which is configured in %s", data.MirrorListPath))
 }
 
 // judgeMirror judges whether the node reaches a mirror that it uses in place of the replaced service.
@@ -107,6 +107,8 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	}
 
 	switch {
+	case data.State == peer.Open && data.Proxy != "":
+		return outboundCheck.Pass(origin, target, "%s (%s) is reachable through the proxy %s", target, service.Why, data.Proxy)
 	case data.State == peer.Open:
 		return outboundCheck.Pass(origin, target, "%s is reachable (%s)", target, service.Why)
 	case data.LookupTimedOut:
@@ -125,7 +127,8 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	switch {
 	case data.Proxy != "":
 		finding = outboundCheck.Warn(origin, target,
-			"%s is not reachable directly; the proxy %s has to let it through (%s)", target, data.Proxy, service.Why)
+			"%s (%s) is not reachable, either directly or through the proxy %s", target, service.Why, data.Proxy)
+		finding.Whole = checks.PackageProxyRef(origin.Vantage)
 	case service.Optional:
 		finding = outboundCheck.Warn(origin, target, "%s %s (%s)", target, problem, service.Why)
 	default:
@@ -145,12 +148,8 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 
 func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy {
 	switch {
-	case data.Proxy != "" && service.Port == 80:
-		return checks.Fixf("Set http_proxy to that proxy, and test whether it lets the connection through.").
-			RunHere("curl -sSI http://%s", service)
 	case data.Proxy != "":
-		return checks.Fixf("Set HTTPS_PROXY to that proxy, and test whether it lets the connection through.").
-			RunHere("curl -sSI https://%s", service)
+		return checks.Fixf("Make sure that the proxy works, and that it allows this node to connect to %s.", service)
 	case data.LookupError != "":
 		showResolvers := shell.PerOS(shell.Commandf("resolvectl status"), shell.Commandf("nmcli device show"))
 		return checks.Fixf("Configure name servers in %s that resolve public names too.", networkTool).

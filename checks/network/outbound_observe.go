@@ -3,13 +3,9 @@ package network
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
-	"path"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -34,12 +30,13 @@ type outboundData struct {
 	LookupError string `json:"unresolved,omitempty"`
 	// LookupTimedOut is set if no name server responded to the query for the service's name.
 	LookupTimedOut bool `json:"unanswered,omitempty"`
-	// Proxy is the HTTP proxy that the node is configured with. It is recorded only if the service is unreachable.
+	// Proxy is the HTTP proxy that the node is configured with. It is recorded only if the service was
+	// reached through the proxy, or is unreachable.
 	Proxy string `json:"proxy,omitempty"`
 
 	// RelaySetting is the Postfix setting that names a relay host, which makes outgoing port 25 unnecessary.
 	RelaySetting string `json:"relay,omitempty"`
-	// MirrorListPath is the apt or dnf file that takes Carbonio from a mirror.
+	// MirrorListPath is the apt or dnf file that configures a mirror in place of the service.
 	MirrorListPath string       `json:"list,omitempty"`
 	Mirrors        []mirrorData `json:"mirrors,omitempty"`
 }
@@ -70,6 +67,10 @@ func observeOutbound(ctx context.Context, host checks.Host, target checks.Target
 		if err != nil {
 			return outboundData{}, err
 		}
+		if len(origins) == 0 {
+			origins = findUnnamedMirror(ctx, host)
+		}
+
 		isMirror := func(origin packages.RepositoryOrigin) bool { return origin.Address != zextrasRepositoryAddress }
 		if i := slices.IndexFunc(origins, isMirror); i >= 0 {
 			data := outboundData{MirrorListPath: origins[i].File}
@@ -78,8 +79,24 @@ func observeOutbound(ctx context.Context, host checks.Host, target checks.Target
 			}
 			return data, err
 		}
+
+	default:
+		if file := packages.FindMirrorFile(host, target.Name); file != "" {
+			return outboundData{MirrorListPath: file}, nil
+		}
 	}
 	return connectToService(ctx, host, target.Name)
+}
+
+// findUnnamedMirror returns the repository that offers Carbonio under another name, as a list of at most one element.
+func findUnnamedMirror(ctx context.Context, host checks.Host) []packages.RepositoryOrigin {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+
+	if mirror, found := packages.FindUnnamedMirror(ctx, host); found {
+		return []packages.RepositoryOrigin{mirror}
+	}
+	return nil
 }
 
 // connectToMirrors connects concurrently to every repository that has a network address.
@@ -101,12 +118,23 @@ func connectToMirrors(ctx context.Context, host checks.Host, origins []packages.
 	return mirrors, group.Wait()
 }
 
-// connectToService resolves the host in hostPort and opens a TCP connection to it. It sends no data.
+// connectToService opens a TCP connection to hostPort, through the node's proxy or else directly.
 func connectToService(ctx context.Context, host checks.Host, hostPort string) (outboundData, error) {
 	name, port, err := net.SplitHostPort(hostPort)
 	if err != nil {
 		return outboundData{}, err
 	}
+
+	var proxy httpProxy
+	if port != strconv.Itoa(smtpPort) { // An HTTP proxy does not carry mail.
+		proxy = findConfiguredProxy(host)
+	}
+	proxyCtx, cancelProxy := checks.WithTimeFraction(ctx, 0.5)
+	defer cancelProxy()
+	if proxy.reaches(proxyCtx, host, hostPort) {
+		return outboundData{Contact: peer.Contact{State: peer.Open}, Proxy: proxy.String()}, nil
+	}
+
 	// Use 90% of the time for the attempt, so that a timeout can still be reported before the probe's deadline.
 	attemptCtx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
@@ -132,33 +160,8 @@ func connectToService(ctx context.Context, host checks.Host, hostPort string) (o
 		data.LookupError = err.Error()
 	}
 
-	if data.State != peer.Open && port != strconv.Itoa(smtpPort) { // An HTTP proxy does not carry mail.
-		data.Proxy = findConfiguredProxy(host)
+	if data.State != peer.Open {
+		data.Proxy = proxy.String()
 	}
 	return data, nil
-}
-
-// proxySettingPattern matches a line that sets a proxy for the environment, apt or dnf.
-// It captures the proxy's host and port without the user name and password.
-var proxySettingPattern = regexp.MustCompile(
-	`(?im)^[\t ]*(?:(?:export[\t ]+)?https?_proxy[\t ]*=|(?:Acquire::)?https?::Proxy[\t ]|proxy[\t ]*=)[\t ]*["']?(?:[a-z0-9]+://)?(?:[^"'\s;]*@)?([^"'\s;/]+)`)
-
-// findConfiguredProxy returns the first proxy in the node's configuration, as "HOST:PORT (FILE)", or "" if there is
-// none. It skips files that cannot be read.
-func findConfiguredProxy(host checks.Host) string {
-	files := []string{"etc/environment", "etc/apt/apt.conf", "etc/dnf/dnf.conf", "etc/yum.conf"}
-	aptDropIns, _ := host.Glob("etc/apt/apt.conf.d/*") // The directory is world-readable, so errors are not expected.
-
-	for _, file := range append(files, aptDropIns...) {
-		content, err := host.ReadFile(file)
-		if err != nil {
-			continue
-		}
-		for _, match := range proxySettingPattern.FindAllStringSubmatch(content, -1) {
-			if proxy := match[1]; !strings.EqualFold(proxy, "DIRECT") && proxy != "_none_" {
-				return fmt.Sprintf("%s (%s)", proxy, path.Join("/", file))
-			}
-		}
-	}
-	return ""
 }

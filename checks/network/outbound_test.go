@@ -208,7 +208,7 @@ func TestObserveOutboundDNSTimeoutWhileDialling(t *testing.T) {
 		}
 	}
 
-	data, err := connectToService(contextWithTimeout(t, time.Minute), checks.Host{Network: network},
+	data, err := connectToService(contextWithTimeout(t, time.Minute), checks.Host{Files: checkstest.FakeFiles(nil), Network: network},
 		"repo.zextras.io:443")
 	require.ErrorContains(t, err, "lookup repo.zextras.io: i/o timeout")
 	require.Zero(t, data)
@@ -221,7 +221,7 @@ func TestObserveOutboundLocalFailure(t *testing.T) {
 		return nil, os.NewSyscallError("socket", syscall.EMFILE)
 	}
 
-	host := checks.Host{Network: network, Machine: checkstest.FakeMachine{}}
+	host := checks.Host{Files: checkstest.FakeFiles(nil), Network: network, Machine: checkstest.FakeMachine{}}
 	data, err := connectToService(t.Context(), host, "repo.zextras.io:443")
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Zero(t, data)

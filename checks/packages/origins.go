@@ -59,6 +59,42 @@ var defaultPortByScheme = map[string]string{"http": "80", "https": "443"}
 // RepositoryOrigins returns the distinct servers of Carbonio's enabled repositories.
 // It does not check whether the package manager would accept the rest of each entry.
 func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
+	return findOrigins(host, func(description string) bool {
+		return carbonioRepoPattern.MatchString(description) && !postgresRepoPattern.MatchString(description)
+	})
+}
+
+// mirroredProjects lists the projects other than Carbonio whose repositories the installation needs.
+var mirroredProjects = []struct {
+	domain string
+	// entryPattern matches a file name followed by an entry for the project's repository.
+	entryPattern *regexp.Regexp
+}{
+	{"postgresql.org", postgresRepoPattern},
+	{"fedoraproject.org", regexp.MustCompile(`(?i)\bepel\b`)},
+}
+
+// FindMirrorFile returns the file that configures a mirror in place of a server of PostgreSQL or EPEL, given as
+// "host:port". It returns "" if the node has no such mirror, or also uses the project's own servers.
+func FindMirrorFile(host checks.Host, server string) string {
+	for _, project := range mirroredProjects {
+		isOfProject := func(origin RepositoryOrigin) bool { return strings.Contains(origin.Address, "."+project.domain+":") }
+		if !isOfProject(RepositoryOrigin{Address: server}) {
+			continue
+		}
+
+		// The error is ignored, because a file that cannot be read is not known to configure a mirror.
+		origins, _ := findOrigins(host, project.entryPattern.MatchString)
+		if len(origins) > 0 && !slices.ContainsFunc(origins, isOfProject) {
+			return origins[0].File
+		}
+	}
+	return ""
+}
+
+// findOrigins returns the distinct servers of the enabled repositories that isWanted accepts. That function is called
+// with the name of a file, followed by a space and the text of an entry.
+func findOrigins(host checks.Host, isWanted func(description string) bool) ([]RepositoryOrigin, error) {
 	aptFiles, aptErr := host.Glob("etc/apt/sources.list.d/*")
 	dnfFiles, dnfErr := host.Glob("etc/yum.repos.d/*")
 
@@ -69,11 +105,11 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 		}
 
 		content, err := host.ReadFile(file)
-		if errors.Is(err, fs.ErrPermission) && carbonioRepoPattern.MatchString(path.Base(file)) {
+		if errors.Is(err, fs.ErrPermission) && isWanted(path.Base(file)) {
 			return nil, err
 		}
 
-		for _, uri := range findCarbonioURIs(path.Base(file), content) {
+		for _, uri := range findURIs(path.Base(file), content, isWanted) {
 			address := hostPortOfURI(uri)
 			isListed := slices.ContainsFunc(origins, func(o RepositoryOrigin) bool { return o.Address == address })
 			if !isListed && len(origins) < maxRepositoryOrigins {
@@ -84,16 +120,14 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 	return origins, cmp.Or(aptErr, dnfErr)
 }
 
-// findCarbonioURIs returns the URIs of Carbonio's enabled repositories in a configuration file of apt or dnf. It
-// recognises a Carbonio repository by the text of the repository's definition, or by the name of the file.
-func findCarbonioURIs(fileName, content string) []string {
+// findURIs returns the URIs of the wanted, enabled repositories in a configuration file of apt or dnf.
+func findURIs(fileName, content string, isWanted func(description string) bool) []string {
 	format := repositoryFormatByExtension[path.Ext(fileName)]
 
 	var uris []string
 	for _, entry := range format.entrySeparator.Split(commentPattern.ReplaceAllString(content, ""), -1) {
-		isCarbonio := carbonioRepoPattern.MatchString(fileName+" "+entry) && !postgresRepoPattern.MatchString(entry)
 		match := format.uris.FindStringSubmatch(entry)
-		if match != nil && isCarbonio && !disabledRepositoryPattern.MatchString(entry) {
+		if match != nil && isWanted(fileName+" "+entry) && !disabledRepositoryPattern.MatchString(entry) {
 			uris = append(uris, strings.Fields(match[1])...)
 		}
 	}

@@ -67,11 +67,27 @@ func TestOrigins(t *testing.T) {
 	require.Error(t, err)
 }
 
+func TestFindMirrorFile(t *testing.T) {
+	const list, repo = "etc/apt/sources.list.d/company.list", "etc/yum.repos.d/company.repo"
+
+	tests := []struct{ file, content, server, want string }{
+		{list, "deb http://mirror.example.com/pg noble-pgdg main\n", "www.postgresql.org:443", "/" + list},
+		{list, "deb http://mirror.example.com/pg noble-pgdg main\n", "api.zextras.io:443", ""},
+		{list, "deb http://apt.postgresql.org/pub/repos/apt noble-pgdg main\n", "apt.postgresql.org:443", ""},
+		{repo, "[epel]\nbaseurl=http://mirror.example.com/9\n", "dl.fedoraproject.org:443", "/" + repo},
+		{repo, "[epel]\nmetalink=https://mirrors.fedoraproject.org/metalink\n", "dl.fedoraproject.org:443", ""},
+	}
+	for _, test := range tests {
+		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{test.file: test.content})}
+		require.Equal(t, test.want, FindMirrorFile(host, test.server), test.content)
+	}
+}
+
 func FuzzOrigins(f *testing.F) {
 	f.Add("deb [arch=amd64] https://me:secret@mirror.example.com:8443/a jammy main\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		for extension := range repositoryFormatByExtension {
-			for _, uri := range findCarbonioURIs("zextras"+extension, text) {
+			for _, uri := range findURIs("zextras"+extension, text, carbonioRepoPattern.MatchString) {
 				require.NotContains(t, hostPortOfURI(uri), "@")
 			}
 		}

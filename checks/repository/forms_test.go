@@ -226,7 +226,7 @@ func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 			checkstest.FakeFiles(withHealthyFiles(map[string]string{zextrasList: content})),
 		)
 
-		assert.NotContains(t, string(checkstest.Observe(t, Module, singleNodeScope(jammy), host)[0].Data), "~")
+		assert.NotContains(t, string(checkstest.Observe(t, configurationModule, singleNodeScope(jammy), host)[0].Data), "~")
 		assert.Contains(t, checkstest.RenderFindings(problemFindings(t, jammy, host)), "it has the encoding UTF-")
 	}
 }

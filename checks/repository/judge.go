@@ -15,10 +15,15 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var nodes []nodeSources
+	findingsByNode := map[string][]checks.Finding{}
 	for result := range sourcesProbe.Results(observations) {
 		node := newNodeSources(result, scope)
 		nodes = append(nodes, node)
-		findings = append(findings, node.judgeNode()...)
+		findingsByNode[result.Vantage] = node.judgeNode()
+		findings = append(findings, findingsByNode[result.Vantage]...)
+	}
+	for result := range downloadProbe.Results(observations) {
+		findings = append(findings, judgeDownloads(scope, result, findingsByNode[result.Vantage])...)
 	}
 
 	findings = append(findings, compareChannels(scope, nodes)...)
@@ -31,15 +36,15 @@ func (n nodeSources) judgeNode() []checks.Finding {
 	target := n.Target.Name
 
 	if _, hasData := n.Data(); !hasData {
-		return xslices.Map(catalogue, func(check *checks.Check) checks.Finding { return check.UnknownFromProbe(n, target) })
+		return xslices.Map(configurationChecks, func(check *checks.Check) checks.Finding { return check.UnknownFromProbe(n, target) })
 	}
 	if n.node.OS.ID == "" {
-		return xslices.Map(catalogue, func(check *checks.Check) checks.Finding {
+		return xslices.Map(configurationChecks, func(check *checks.Check) checks.Finding {
 			return check.Unknown(n, target, "the operating system is unknown, and therefore which files matter")
 		})
 	}
 	if !n.isUbuntuOrRHEL() {
-		return xslices.Map(catalogue, func(check *checks.Check) checks.Finding {
+		return xslices.Map(configurationChecks, func(check *checks.Check) checks.Finding {
 			return check.Skip(n, target, "Carbonio has no packages for %s", cmp.Or(n.node.OS.Pretty, n.node.OS.ID))
 		})
 	}

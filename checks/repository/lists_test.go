@@ -348,7 +348,7 @@ var (
 // problemFindings returns the host's findings that neither pass nor are skipped.
 func problemFindings(t *testing.T, os checks.OS, host checks.Host) []checks.Finding {
 	t.Helper()
-	return slices.DeleteFunc(checkstest.ObserveAndJudge(t, Module, singleNodeScope(os), host),
+	return slices.DeleteFunc(checkstest.ObserveAndJudge(t, configurationModule, singleNodeScope(os), host),
 		func(f checks.Finding) bool {
 			return f.Status == checks.Pass || f.Status == checks.Skip
 		})
@@ -561,7 +561,7 @@ func TestUnobservedNodes(t *testing.T) {
 		}
 
 		all = append(all,
-			checkstest.Observe(t, Module, singleNode, checks.Host{
+			checkstest.Observe(t, configurationModule, singleNode, checks.Host{
 				Files:   files,
 				Run:     checkstest.FakeCommands(nil),
 				Machine: checkstest.FakeMachine{},

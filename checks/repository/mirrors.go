@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
@@ -31,7 +32,7 @@ func (e repoEntry) mayBeDNFMirror() bool {
 	return e.isUnrecognised() && !systemRepoIDPattern.MatchString(e.ID)
 }
 
-// findAptMirrors records the files whose entries may be mirrors, and the one that apt knows to offer Carbonio.
+// findAptMirrors records the files whose entries may be mirrors.
 func (d *sourcesData) findAptMirrors(ctx context.Context, host checks.Host, entries []repoEntry) {
 	unrecognised := xslices.Filter(entries, repoEntry.isUnrecognised)
 
@@ -47,13 +48,6 @@ func (d *sourcesData) findAptMirrors(ctx context.Context, host checks.Host, entr
 		d.PossibleMirrors = appendUniqueCapped(d.PossibleMirrors, entry.File)
 	}
 
-	hasCarbonioEntry := slices.ContainsFunc(entries, func(entry repoEntry) bool { return entry.providesPackages() && entry.isCarbonio() })
-	if len(candidates) > 0 && !hasCarbonioEntry {
-		if offering := findEntriesThatOfferCarbonio(ctx, host, candidates); len(offering) > 0 {
-			d.CarbonioMirror = offering[0].File
-		}
-	}
-
 	marked := slices.Clone(entries)
 	markOtherVendors(marked, nil)
 	if others := xslices.Filter(marked, func(entry repoEntry) bool { return entry.isOtherVendor }); len(others) > 0 {
@@ -61,6 +55,24 @@ func (d *sourcesData) findAptMirrors(ctx context.Context, host checks.Host, entr
 			d.EntriesOfferingCarbonio = appendUniqueCapped(d.EntriesOfferingCarbonio, entry.String())
 		}
 	}
+}
+
+// findUnnamedMirror records the possible mirror that offers Carbonio, unless an entry is named after Carbonio.
+func (d *sourcesData) findUnnamedMirror(ctx context.Context, host checks.Host) {
+	hasCarbonioEntry := func(file sourceFile) bool {
+		return slices.ContainsFunc(parseSourceFile(file.Path, file.Text), func(entry repoEntry) bool {
+			return entry.providesPackages() && entry.isCarbonio()
+		})
+	}
+	if len(d.PossibleMirrors) == 0 || slices.ContainsFunc(d.Files, hasCarbonioEntry) {
+		return
+	}
+
+	ctx, cancel := checks.WithTimeFraction(ctx, managerQueryTimeFraction)
+	defer cancel()
+
+	mirror, _ := packages.FindUnnamedMirror(ctx, host)
+	d.CarbonioMirror = mirror.File
 }
 
 // findEntriesThatOfferCarbonio returns the entries whose downloaded package lists have carbonio-core.

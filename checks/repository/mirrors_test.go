@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/packages"
 )
 
 const (
@@ -38,12 +39,23 @@ func TestMirrorOfUbuntuIsNoMirrorOfAVendor(t *testing.T) {
 }
 
 func TestSourceThatOffersCarbonioIsItsRepository(t *testing.T) {
-	host := hostWithoutPackageManager(checkstest.FakeFiles(withHealthyFiles(map[string]string{companyList: companyLine})))
-	host.Run = func(_ context.Context, name string, _ ...string) (string, error) {
-		if name != "apt-cache" {
-			return "", fs.ErrNotExist
+	const (
+		base   = "http://mirror.example.com/mail/dists/jammy/"
+		stored = "var/lib/apt/lists/mirror_Packages"
+	)
+	host := hostWithoutPackageManager(checkstest.FakeFiles(withHealthyFiles(map[string]string{
+		companyList: companyLine, stored: "", "var/lib/dpkg/status": "",
+	})))
+	host.Run = func(_ context.Context, name string, args ...string) (string, error) {
+		switch {
+		case name == "apt-get" && args[0] == "update":
+			return "'" + base + "InRelease' mirror_InRelease 0\n", nil
+		case name == "apt-get":
+			return base + "|http://mirror.example.com/mail/|jammy|main|/" + companyList + ":1|" + base + "Packages|/" + stored, nil
+		case name == "rm", args[1] == packages.AptTempDirScript, args[1] == packages.WithProxyVariablesScript, args[len(args)-1] == "/"+stored:
+			return "", nil
 		}
-		return "carbonio-core | 4.5.0-1jammy | http://mirror.example.com/mail jammy/main amd64 Packages\n", nil
+		return "", fs.ErrNotExist
 	}
 
 	assert.Empty(t, checkstest.RenderFindings(problemFindings(t, jammy, host)))

@@ -40,7 +40,7 @@ type sourcesData struct {
 	Keys        []keyFile         `json:"keys,omitempty"`
 	// PossibleMirrors lists the files with a source that is not recognisably the system's, Carbonio's or PostgreSQL's.
 	PossibleMirrors []string `json:"possible_mirrors,omitempty"`
-	// CarbonioMirror is the one of those from which apt offers Carbonio. It is set only if no entry is named after Carbonio.
+	// CarbonioMirror is the one of those that offers Carbonio. It is set only if no entry is named after Carbonio.
 	CarbonioMirror string `json:"carbonio_mirror,omitempty"`
 	// EntriesOfferingCarbonio lists the locations of the unknown entries beside Zextras' own from which apt offers Carbonio.
 	EntriesOfferingCarbonio []string `json:"entries_offering_carbonio,omitempty"`
@@ -92,6 +92,7 @@ func observeSources(ctx context.Context, host checks.Host, _ checks.Target[check
 
 	data.queryPackageManagers(ctx, host, aptLists)
 	data.findAptMirrors(ctx, host, parseAptLists(aptLists))
+	data.findUnnamedMirror(ctx, host)
 	data.Keys = readKeyFiles(host, data.Files)
 	data.LacksGPG = lacksGPG(host)
 	errs = append(errs, data.readDNFSettings(host))

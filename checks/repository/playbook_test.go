@@ -33,7 +33,7 @@ func TestPlaybookURLsOfDNF(t *testing.T) {
 		scope.Vantages[0].Phase = test.phase
 		files := checkstest.FakeFiles(map[string]string{zextrasRepo: "[zextras]\nbaseurl=" + test.baseurl + "\n"})
 
-		findings := checkstest.ObserveAndJudge(t, Module, scope, hostWithoutPackageManager(files))
+		findings := checkstest.ObserveAndJudge(t, configurationModule, scope, hostWithoutPackageManager(files))
 
 		hasFailure := slices.ContainsFunc(findings, func(finding checks.Finding) bool {
 			return finding.Check == mixedChannelsCheck && finding.Status == checks.Fail

@@ -25,7 +25,7 @@ const (
 // assertNoSecret fails the test if an observation of the host contains "hunter", which is part of every test password.
 func assertNoSecret(t *testing.T, host checks.Host, input string) {
 	t.Helper()
-	observations := checkstest.Observe(t, Module, singleNodeScope(jammy), host)
+	observations := checkstest.Observe(t, configurationModule, singleNodeScope(jammy), host)
 
 	require.NotEmpty(t, observations[0].Data)
 	assert.NotContains(t, string(observations[0].Data), "hunter", "%q", input)

@@ -2,7 +2,8 @@
 // signs it, and PostgreSQL's repository (PGDG).
 //
 // One probe (observe.go) reads the source files of apt or dnf and removes their secrets (redact.go). It also queries
-// the package manager itself (query.go, config.go), without fetching or writing anything.
+// the package manager itself (query.go, config.go), without changing anything. Before an installation or upgrade, a second
+// probe (download.go) has the package manager download the release file of every repository.
 //
 // The judge parses the recorded files with the package manager's grammar (apt_list.go, apt_deb822.go, dnf.go), and
 // then lets the package manager's own answer override the result (node.go). So an entry that apt rejects is a failure,
@@ -14,7 +15,10 @@
 package repository
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
@@ -27,13 +31,21 @@ var Module = &checks.Module{
 	Local:  true,
 }
 
-var catalogue = []*checks.Check{
+var catalogue = append(slices.Clip(configurationChecks), downloadCheck)
+
+// configurationChecks are the checks that are judged from the source files alone.
+var configurationChecks = []*checks.Check{
 	sourceFileCheck, syntaxCheck, osSuiteCheck, channelCheck, signingKeyCheck, pgdgCheck, mixedChannelsCheck,
 }
 
-var sourcesProbe = &checks.LocalProbe[sourcesData]{Kind: "sources", Targets: sourcesTargets, Observe: observeSources}
+var sourcesProbe = &checks.LocalProbe[sourcesData]{
+	Kind:    "sources",
+	Grace:   packages.DownloadCleanupTime,
+	Targets: sourcesTargets,
+	Observe: observeSources,
+}
 
-var allProbes = []checks.AnyProbe{sourcesProbe}
+var sourcesProbes = []checks.AnyProbe{sourcesProbe}
 
 // sourcesTargets returns what the probe examines. That is always one item, this node's package manager configuration.
 func sourcesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
@@ -52,7 +64,7 @@ var sourceFileCheck = &checks.Check{
 		platform.SourceManualScenarioHA, repositoriesManualSection,
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
 	},
-	Probes: allProbes,
+	Probes: sourcesProbes,
 }
 
 var syntaxCheck = &checks.Check{
@@ -65,7 +77,7 @@ var syntaxCheck = &checks.Check{
 		shell.PerOS(shell.Sentencef("zextras.list"), shell.Sentencef("zextras.repo"))),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("sources.list(5), dnf.conf(5)")},
 	Needs:   []*checks.Check{sourceFileCheck},
-	Probes:  allProbes,
+	Probes:  sourcesProbes,
 }
 
 var osSuiteCheck = &checks.Check{
@@ -78,7 +90,7 @@ var osSuiteCheck = &checks.Check{
 	Remedy: checks.Fixf("Put %s in the repository's entry.",
 		shell.PerOS(shell.Sentencef("the codename of this system"), shell.Sentencef("rhel8 or rhel9, like this system,"))),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManualRequirements},
-	Probes:  allProbes,
+	Probes:  sourcesProbes,
 	Lines:   true,
 }
 
@@ -90,7 +102,7 @@ var channelCheck = &checks.Check{
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
 	Remedy:  checks.Fixf("For production, use the channel release in the repository's URL on every node."),
 	Sources: []platform.Source{repositoriesManualSection.WithDetail("the channels"), platform.SourceManualScenarioHA},
-	Probes:  allProbes,
+	Probes:  sourcesProbes,
 	Lines:   true,
 }
 
@@ -103,7 +115,7 @@ var signingKeyCheck = &checks.Check{
 	Remedy: checks.Fixf("Install the key as the manual says under Preliminaries, Repositories, and compare its fingerprint with %s.",
 		zextrasFingerprint),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("apt-key(8)")},
-	Probes:  allProbes,
+	Probes:  sourcesProbes,
 	Lines:   true,
 }
 
@@ -121,7 +133,7 @@ var pgdgCheck = &checks.Check{
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
 	},
 	Components: []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentChats},
-	Probes:     allProbes,
+	Probes:     sourcesProbes,
 }
 
 var mixedChannelsCheck = &checks.Check{
@@ -138,7 +150,7 @@ var mixedChannelsCheck = &checks.Check{
 		platform.SourceUpgradePlaybookGates,
 		platform.SourcePolicy,
 	},
-	Probes: allProbes,
+	Probes: sourcesProbes,
 }
 
 var repositoriesManualSection = platform.SourceManualPreliminaries.WithDetail("Repositories")

@@ -15,6 +15,9 @@ import (
 	"carbonio-check/platform"
 )
 
+// configurationModule is the module without the check that downloads from the repositories.
+var configurationModule = &checks.Module{Name: Module.Name, Checks: configurationChecks, Judge: judge, Local: true}
+
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
@@ -53,7 +56,7 @@ func TestObserve(t *testing.T) {
 	files["usr/share/keyrings"] = &fstest.MapFile{Mode: fs.ModeDir | 0o700}
 	files["etc/apt/sources.list.d/carbonio.list"] = &fstest.MapFile{Mode: fs.ModeNamedPipe}
 
-	observations := checkstest.Observe(t, Module, singleNodeScope(ubuntuNoble), checks.Host{
+	observations := checkstest.Observe(t, configurationModule, singleNodeScope(ubuntuNoble), checks.Host{
 		Files:   files,
 		Run:     checkstest.FakeCommands(nil),
 		Machine: checkstest.FakeMachine{User: 1000},
@@ -98,7 +101,7 @@ func TestObserveBounds(t *testing.T) {
 		files[fmt.Sprintf("etc/apt/sources.list.d/%d.list", i)] = &fstest.MapFile{Data: []byte("deb x")}
 	}
 
-	observations := checkstest.Observe(t, Module, singleNodeScope(ubuntuNoble), checks.Host{
+	observations := checkstest.Observe(t, configurationModule, singleNodeScope(ubuntuNoble), checks.Host{
 		Files:   files,
 		Run:     checkstest.FakeCommands(nil),
 		Machine: checkstest.FakeMachine{},
@@ -115,7 +118,7 @@ func TestObserveBounds(t *testing.T) {
 		Data: []byte("deb https://apt.postgresql.org/pub/repos/apt noble-pgdg main\n"),
 	}
 
-	observations = checkstest.Observe(t, Module, singleNodeScope(ubuntuNoble), checks.Host{
+	observations = checkstest.Observe(t, configurationModule, singleNodeScope(ubuntuNoble), checks.Host{
 		Files:   files,
 		Run:     checkstest.FakeCommands(nil),
 		Machine: checkstest.FakeMachine{},

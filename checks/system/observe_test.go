@@ -109,12 +109,13 @@ func TestObserve(t *testing.T) {
 				{Name: "python3", Path: "/usr/bin/python3", Version: "3.6.8"},
 				{Name: "perl", Path: "/usr/local/bin/perl"},
 				{Name: "netcat", Path: "/usr/bin/netcat", MissingLibraries: []string{"libbsd.so.0"}},
+				{Name: "setfacl"},
 			},
 		},
 		"no tools": {
 			kind: "tools",
 			host: checks.Host{},
-			want: []toolData{{Name: "python3"}, {Name: "perl"}, {Name: "netcat"}},
+			want: []toolData{{Name: "python3"}, {Name: "perl"}, {Name: "netcat"}, {Name: "setfacl"}},
 		},
 		"locale": {
 			kind: "locale",
@@ -326,7 +327,7 @@ func TestObserveParts(t *testing.T) {
 	require.NoError(t, err)
 	require.JSONEq(t,
 		`[{"name":"python3","path":"/usr/bin/python3","unseen":{"code":"error",`+
-			`"words":"/usr/bin/python3 exited with status 1: denied"}},{"name":"perl"},{"name":"netcat"}]`, got)
+			`"words":"/usr/bin/python3 exited with status 1: denied"}},{"name":"perl"},{"name":"netcat"},{"name":"setfacl"}]`, got)
 }
 
 // deniedFS is a file system that denies access to every file.

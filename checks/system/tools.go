@@ -15,10 +15,11 @@ import (
 
 var requiredToolsCheck = &checks.Check{
 	ID:    "system.tools",
-	Title: "Python 3 and Perl are installed, and Ansible can use that Python",
-	Why: "Ansible runs Python on every node, and Carbonio's own tools are Perl. ansible-core 2.17 and newer " +
-		"fail with the Python 3.6 of RHEL 8. Up to 2.20 a newer Python does not help, which control.ansible checks.",
-	Manual: "python3 --version; perl --version",
+	Title: "The programs that Carbonio and Ansible need are installed",
+	Why: "Ansible needs Python 3 on every node, and Carbonio's own tools need Perl. If Ansible does not log in as root, " +
+		"it also needs the package acl to run tasks as the users zextras and postgres. ansible-core 2.17 and newer do not " +
+		"work with Python 3.6 on RHEL 8. Up to version 2.20, a newer Python does not help; see control.ansible.",
+	Manual: "python3 --version; perl --version; setfacl --version",
 	Remedy: checks.Fixf("Install Python 3 and Perl.").
 		Do(fix.InstallPackage{Name: "python3"}).
 		Do(fix.InstallPackage{Name: "perl"}),
@@ -39,6 +40,8 @@ type toolData struct {
 	Path             string   `json:"path,omitempty"`
 	Version          string   `json:"version,omitempty"`
 	MissingLibraries []string `json:"missing,omitempty"`
+	// LoginUser is the user as whom Ansible has logged in to run this probe with sudo. It is recorded only for setfacl.
+	LoginUser string `json:"login_user,omitempty"`
 	// Err is set if the program could not be searched for or examined.
 	Err checks.ProbeError `json:"unseen,omitzero"`
 }
@@ -61,7 +64,21 @@ func observeTools(ctx context.Context, host checks.Host) ([]toolData, error) {
 		netcat.Err = optionalProbeError(err)
 	}
 
-	return []toolData{python, findTool(host, "perl"), netcat}, nil
+	setfacl := findTool(host, "setfacl")
+	setfacl.LoginUser = findAnsibleLoginUser(host)
+
+	return []toolData{python, findTool(host, "perl"), netcat, setfacl}, nil
+}
+
+// findAnsibleLoginUser returns the user as whom Ansible has logged in, if Ansible runs this program with sudo.
+// Otherwise it returns "". Ansible starts each command for sudo by printing a marker.
+func findAnsibleLoginUser(host checks.Host) string {
+	// The error is ignored, because a process can always read its own environment.
+	variables, _ := host.Environ("SUDO_")
+	if !strings.Contains(variables["SUDO_COMMAND"], "BECOME-SUCCESS-") {
+		return ""
+	}
+	return variables["SUDO_USER"]
 }
 
 // findTool searches the standard directories for a program and returns its location.
@@ -95,11 +112,51 @@ func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
 
 	var findings []checks.Finding
 	for _, tool := range result.data {
-		if tool.Name != "netcat" || needsNetcat && tool.Path != "" {
+		switch {
+		case tool.Name == "setfacl":
+			findings = append(findings, judgeACL(result, tool)...)
+		case tool.Name != "netcat" || needsNetcat && tool.Path != "":
 			findings = append(findings, judgeTool(result, tool))
 		}
 	}
 	return findings
+}
+
+// judgeACL returns a finding on the package acl if Ansible is about to log in as another user than root. Ansible then
+// needs setfacl to pass its files to the users zextras and postgres.
+func judgeACL(result nodeResult[[]toolData], setfacl toolData) []checks.Finding {
+	const target = "acl"
+
+	user := cmp.Or(setfacl.LoginUser, inventoryLoginUser(result.scope, result.Vantage))
+	isInstallerDue := result.node.Phase == checks.Preinstall || !result.scope.Upgrade.IsZero()
+
+	switch {
+	case user == "" || user == "root" || !isInstallerDue:
+		return nil
+	case setfacl.Path != "":
+		return []checks.Finding{requiredToolsCheck.Pass(result, target, "the package acl is installed")}
+	case setfacl.Err.Code != "":
+		return []checks.Finding{requiredToolsCheck.Unknown(result, target, "could not check whether acl is installed: %s", setfacl.Err)}
+	}
+
+	return []checks.Finding{requiredToolsCheck.Fail(result, target,
+		"the package acl is not installed, but Ansible needs it because it logs in as %s and not as root", user).
+		WithRemedy(checks.Fixf("Install acl.").Automate(fix.InstallPackage{Name: "acl"}))}
+}
+
+// inventoryLoginUser returns the user as whom the inventory makes Ansible log in to a node, or "" if that is not known.
+func inventoryLoginUser(scope checks.Scope, node string) string {
+	inventory := scope.Topology.Inventory
+	if inventory == nil {
+		return ""
+	}
+
+	for _, key := range []string{"ansible_ssh_user", "ansible_user"} {
+		if variable, isSet := inventory.VarByHost(key)[node]; isSet && variable.Opaque == "" {
+			return variable.Value
+		}
+	}
+	return ""
 }
 
 func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {

@@ -1,0 +1,195 @@
+package packages
+
+// This file tests whether the package manager can download from its repositories. The package manager's own download
+// code does the work, so the node's proxy, logins and trusted CAs apply. download_apt.go and download_dnf.go have the
+// details.
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/url"
+	"regexp"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// A Download is the result of downloading the release file of one repository. It holds no URL, because the login, the
+// path and the query of a URL may all be secret.
+type Download struct {
+	// Name is the suite for apt, and the repository's ID for dnf.
+	Name string `json:"name"`
+	// File is the file that configures the repository.
+	File string `json:"file,omitempty"`
+	// Server is "host:port", or the scheme and directory of a local repository, such as "file:/cdrom".
+	Server string `json:"server"`
+	// Proxy is the "host:port" of the proxy that was used, if any.
+	Proxy string `json:"proxy,omitempty"`
+	// Fault is empty if the download succeeded.
+	Fault DownloadFault `json:"fault,omitempty"`
+	// Error is the package manager's own error message, without URLs.
+	Error string `json:"error,omitempty"`
+	// IsOptional is set if the package manager may succeed despite the fault. dnf does so if the repository has the
+	// option skip_if_unavailable, or further mirrors.
+	IsOptional bool `json:"optional,omitempty"`
+}
+
+// A DownloadFault is the reason why a download failed or was not attempted.
+type DownloadFault string
+
+// The faults. If the download used a proxy, the first three concern the proxy and not the repository's server.
+const (
+	FaultUnresolved  DownloadFault = "unresolved"
+	FaultRefused     DownloadFault = "refused"
+	FaultUnreachable DownloadFault = "unreachable"
+	FaultTimeout     DownloadFault = "timeout"
+	FaultProxyLogin  DownloadFault = "proxy-login"
+	FaultCertificate DownloadFault = "certificate"
+	FaultDenied      DownloadFault = "denied"
+	FaultMissing     DownloadFault = "missing"
+	FaultWebPage     DownloadFault = "web-page"
+	FaultOther       DownloadFault = "other"
+	// FaultLocal means that this machine could not make the attempt, for example because its disk is full.
+	FaultLocal DownloadFault = "local"
+	// FaultUnsupported means that the repository needs a plugin or a download method that is not tested.
+	FaultUnsupported DownloadFault = "unsupported"
+	// FaultSecretURL means that the download was not attempted, because it would have shown a password to other users.
+	FaultSecretURL DownloadFault = "secret-url"
+)
+
+const (
+	// DownloadCleanupTime is the time that [DownloadReleaseFiles] may need after its deadline to remove its files.
+	DownloadCleanupTime = 2 * time.Second
+
+	// maxDownloads limits the repositories that are tested. A real machine has about ten.
+	maxDownloads = 64
+	// downloadTimeFraction is the part of the time after which a download counts as timed out.
+	downloadTimeFraction = 0.9
+)
+
+// DownloadReleaseFiles downloads the release file of every enabled repository concurrently, and discards it.
+// It returns no downloads if the package manager rejects its own configuration.
+func DownloadReleaseFiles(ctx context.Context, host checks.Host) ([]Download, error) {
+	if apt, isApt := ManagerOf(host).(aptManager); isApt {
+		return apt.downloadReleaseFiles(ctx)
+	}
+	return dnfManager{host}.downloadReleaseFiles(ctx)
+}
+
+// FindUnnamedMirror returns a repository that offers Carbonio's packages, whatever its name, or false if none is found.
+//
+// It reads the package lists that apt has. Before the installation it also downloads the list of each repository that
+// does not belong to the operating system or to PostgreSQL, so call it only if no repository is named after Carbonio.
+func FindUnnamedMirror(ctx context.Context, host checks.Host) (RepositoryOrigin, bool) {
+	isInstalled, _ := host.Exists("opt/zextras/.version")
+
+	if apt, isApt := ManagerOf(host).(aptManager); isApt {
+		return apt.findUnnamedMirror(ctx, !isInstalled)
+	}
+	if isInstalled {
+		return RepositoryOrigin{}, false
+	}
+	return dnfManager{host}.findUnnamedMirror(ctx)
+}
+
+// WithProxyVariablesScript is a shell script that runs its arguments with the proxy variables of /etc/environment and of
+// our own environment, which [checks.Host.Run] withholds. The shell reads them itself, because they may hold a password,
+// and other users can see arguments. The script also limits the size of a written file to 64 MiB.
+const WithProxyVariablesScript = `set -f
+for variable in $({ cat /etc/environment; echo; tr '\0' '\n' < /proc/$PPID/environ; } 2>/dev/null |
+  sed -nE 's/^ *(export +)?((https?|all|no)_proxy)=/\2=/Ip' | tr -d "\"' "); do export "$variable"; done
+ulimit -f 131072
+exec "$@" 2>&1`
+
+// runWithProxyVariables runs a program, and returns its standard output and its standard error together.
+func runWithProxyVariables(ctx context.Context, host checks.Host, command ...string) (string, error) {
+	return host.Run(ctx, "sh", append([]string{"-c", WithProxyVariablesScript, "sh"}, command...)...)
+}
+
+// faultPatterns classify the error messages of apt and of dnf's librepo and libcurl. The first match wins.
+var faultPatterns = []struct {
+	pattern *regexp.Regexp
+	fault   DownloadFault
+}{
+	{regexp.MustCompile(`No space left|[Ww]rite error|Error writing|Too many open files|Cannot allocate|Curl error \((23|27)\)`), FaultLocal},
+	{regexp.MustCompile(`(^|code:? |response |HTTP/1\.. )407\b`), FaultProxyLogin},
+	{regexp.MustCompile(`(?i)could not resolve|failure resolving|happened resolving|resolving timed out`), FaultUnresolved},
+	{regexp.MustCompile(`(?i)certificate`), FaultCertificate},
+	{regexp.MustCompile(`Connection refused`), FaultRefused},
+	{regexp.MustCompile(`(Could not|Unable to|Failed to) connect|Cannot initiate|Connection timed out after|Curl error \(7\)`), FaultUnreachable},
+	{regexp.MustCompile(`(?i)timed out|timeout|Could not wait for server`), FaultTimeout},
+	{regexp.MustCompile(`(^|code:? |response |HTTP/1\.. )40[13]\b|Permission denied`), FaultDenied},
+	// apt-helper reports a blank file name if a local directory has the file only with another compression.
+	{regexp.MustCompile(`(^|code: )(404|410)\b|File not found|blank filename|Curl error \(37\)`), FaultMissing},
+}
+
+var (
+	// quotedURLPattern matches a URL in an error message, with the word that introduces it.
+	quotedURLPattern = regexp.MustCompile(`( for)? ?\S*://\S+`)
+	// responseDetailPattern matches the parts of an error message that change from run to run: the server's address, and
+	// the headers that apt quotes after a proxy's status line.
+	responseDetailPattern = regexp.MustCompile(` ?[\[(]IP: [^\])]*[\])]|\s{2}(Server|Date|Via|Connection|(Content|Proxy|Mime|X)-[\w-]+): .*`)
+)
+
+// setError records the package manager's error message and the fault that it describes.
+func (d *Download) setError(message string) {
+	message = responseDetailPattern.ReplaceAllString(quotedURLPattern.ReplaceAllString(message, ""), "")
+	message = strings.Join(strings.Fields(message), " ")
+
+	d.Error = checks.TruncateErrorDetail(platform.Redact(message))
+	d.Fault = FaultOther
+	for _, candidate := range faultPatterns {
+		if candidate.pattern.MatchString(message) {
+			d.Fault = candidate.fault
+			return
+		}
+	}
+}
+
+// isWebPage reports whether a file starts like an HTML page, as proxies and captive portals send in place of a file.
+func isWebPage(head string) bool {
+	head = strings.ToLower(strings.TrimSpace(head))
+	return strings.HasPrefix(head, "<!doctype html") || strings.HasPrefix(head, "<html")
+}
+
+// unknownServer stands for the server of a malformed URL, in which the host cannot be told from the password.
+const unknownServer = "malformed URL"
+
+// serverOfURL returns the value of [Download.Server] for a repository's base URL.
+func serverOfURL(address string) string {
+	parsed, err := url.Parse(address)
+
+	switch {
+	case err != nil || strings.Contains(parsed.Path+parsed.RawQuery+parsed.Fragment, "@") && parsed.Host != "":
+		return unknownServer
+	case parsed.Host == "":
+		return parsed.Scheme + ":" + strings.TrimRight(parsed.Path, "/.")
+	}
+
+	port := cmp.Or(parsed.Port(), defaultPortByScheme[strings.TrimPrefix(parsed.Scheme, "mirror+")])
+	return strings.TrimSuffix(net.JoinHostPort(strings.ToLower(parsed.Hostname()), port), ":")
+}
+
+// proxyAddressPattern captures the host and port in the URL of a proxy, which may have no scheme.
+var proxyAddressPattern = regexp.MustCompile(`^(?:\w+://)?(?:.*@)?([^/]*)`)
+
+// addressOfProxy returns the host and port of a proxy without its login, or "" if the setting turns the proxy off.
+func addressOfProxy(setting string) string {
+	if strings.EqualFold(setting, "DIRECT") || setting == "_none_" || setting == "false" {
+		return ""
+	}
+	return proxyAddressPattern.FindStringSubmatch(setting)[1]
+}
+
+// isExemptFromProxy reports whether the value of the variable no_proxy covers a host.
+func isExemptFromProxy(hostname, noProxy string) bool {
+	for suffix := range strings.SplitSeq(noProxy, ",") {
+		if suffix == "*" || suffix != "" && strings.HasSuffix(hostname, suffix) {
+			return true
+		}
+	}
+	return false
+}

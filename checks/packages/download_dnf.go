@@ -1,0 +1,139 @@
+package packages
+
+import (
+	"cmp"
+	"context"
+	_ "embed"
+	"encoding/json"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/internal/xslices"
+)
+
+//go:embed download_dnf.py
+var dnfDownloadScript string
+
+// A dnfDownload is a line that dnfDownloadScript prints about a repository. It may hold secrets.
+type dnfDownload struct {
+	ID   string `json:"id"`
+	File string `json:"file"`
+	URL  string `json:"url"`
+	// State is "waiting", "done", "failed", "unsupported" or "crashed".
+	State      string `json:"state"`
+	Error      string `json:"error"`
+	IsOptional bool   `json:"optional"`
+	// Head is the start of the downloaded file.
+	Head           string            `json:"head"`
+	OffersCarbonio bool              `json:"carbonio"`
+	Proxy          string            `json:"proxy"`
+	Environment    map[string]string `json:"environment"`
+}
+
+// runDownloadScript returns the last line that dnfDownloadScript printed about each repository, sorted by ID.
+func (m dnfManager) runDownloadScript(ctx context.Context, ids ...string) ([]dnfDownload, error) {
+	// On RHEL 8, dnf's library is installed only for platform-python.
+	python := "/usr/libexec/platform-python"
+	if exists, _ := m.host.Exists(python); !exists {
+		python = "/usr/bin/python3"
+	}
+
+	// The rest of the time is for starting Python.
+	const scriptTimeFraction = 0.8
+	timeLimit := time.Minute
+	if deadline, ok := ctx.Deadline(); ok {
+		timeLimit = time.Until(deadline)
+	}
+	seconds := strconv.Itoa(max(1, int(timeLimit.Seconds()*scriptTimeFraction)))
+
+	output, err := runWithProxyVariables(ctx, m.host, append([]string{python, "-I", "-c", dnfDownloadScript, seconds}, ids...)...)
+
+	lastByID := map[string]dnfDownload{}
+	for line := range strings.Lines(output) {
+		var download dnfDownload
+		if json.Unmarshal([]byte(line), &download) == nil && download.ID != "" {
+			lastByID[download.ID] = download
+		}
+	}
+	return slices.SortedFunc(maps.Values(lastByID), func(a, b dnfDownload) int { return cmp.Compare(a.ID, b.ID) }), err
+}
+
+func (m dnfManager) downloadReleaseFiles(ctx context.Context) ([]Download, error) {
+	results, err := m.runDownloadScript(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return xslices.Map(results, dnfDownload.withoutSecrets), nil
+}
+
+func (d dnfDownload) withoutSecrets() Download {
+	download := Download{Name: d.ID, File: d.File, Server: d.server(), Proxy: d.effectiveProxy(), IsOptional: d.IsOptional}
+
+	switch {
+	case d.State == "done" && isWebPage(d.Head):
+		download.Fault = FaultWebPage
+	case d.State == "done":
+	case d.State == "unsupported" || download.Server == unknownServer:
+		download.Fault = FaultUnsupported
+	case d.State == "waiting":
+		download.Fault = FaultTimeout
+	case d.State == "failed":
+		download.setError(d.Error)
+	default:
+		download.setError(d.Error)
+		download.Fault = FaultLocal
+	}
+	return download
+}
+
+func (d dnfDownload) server() string {
+	switch {
+	case d.URL == "":
+		return unknownServer
+	case strings.HasPrefix(d.URL, "/"):
+		return serverOfURL("file:" + d.URL)
+	}
+	return serverOfURL(d.URL)
+}
+
+// effectiveProxy returns the proxy that libcurl uses for the repository, or "".
+func (d dnfDownload) effectiveProxy() string {
+	parsed, err := url.Parse(d.URL)
+	noProxy := cmp.Or(d.Environment["no_proxy"], d.Environment["NO_PROXY"])
+	if err != nil || parsed.Host == "" || isExemptFromProxy(parsed.Hostname(), noProxy) {
+		return ""
+	}
+
+	fromEnvironment := d.Environment[parsed.Scheme+"_proxy"]
+	if parsed.Scheme == "https" {
+		fromEnvironment = cmp.Or(fromEnvironment, d.Environment["HTTPS_PROXY"])
+	}
+	return addressOfProxy(cmp.Or(d.Proxy, fromEnvironment, d.Environment["all_proxy"], d.Environment["ALL_PROXY"]))
+}
+
+// findUnnamedMirror ignores all errors, because a repository that cannot be read is not known to be a mirror.
+func (m dnfManager) findUnnamedMirror(ctx context.Context) (RepositoryOrigin, bool) {
+	_, enabled, _ := readDNFConfig(m.host)
+
+	var ids []string
+	for _, section := range enabled {
+		if section.repository().Publisher() == PublisherOther {
+			ids = append(ids, section.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return RepositoryOrigin{}, false
+	}
+
+	results, _ := m.runDownloadScript(ctx, ids...)
+	for _, result := range results {
+		if result.OffersCarbonio {
+			return RepositoryOrigin{Address: hostPortOfURI(result.URL), File: result.File}, true
+		}
+	}
+	return RepositoryOrigin{}, false
+}

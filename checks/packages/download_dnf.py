@@ -1,0 +1,119 @@
+# Downloads repomd.xml of every enabled repository with dnf's library, which applies the repository's proxy, login and
+# certificates. Unlike the dnf command, the library writes no log and no cache. The only files are unnamed temporary ones.
+#
+# The first argument is the time limit in seconds. Any further arguments are IDs: only these repositories are then
+# examined, and their package lists are searched for Carbonio.
+#
+# Each repository gets a process, because the library blocks all threads. Before each download the process prints the
+# result that holds if it runs out of time, so the last line of a repository counts. download_dnf.go reads the lines.
+import bz2, gzip, json, logging, lzma, os, re, signal, sys, tempfile
+import dnf
+
+MAX_MIRRORS = 3
+MAX_INDEX_BYTES = 32 << 20
+
+
+class DownloadError(Exception):
+    pass
+
+
+def report(result):
+    os.write(1, ("\n" + json.dumps(result) + "\n").encode())
+
+
+def download(repo, url):
+    file = tempfile.TemporaryFile()
+    try:
+        repo._repo.downloadUrl(url, file.fileno())
+    except (RuntimeError, dnf.repo.libdnf.error.Error) as error:
+        raise DownloadError(str(error))
+    file.seek(0)
+    return file
+
+
+def download_text(repo, url):
+    return download(repo, url).read(1 << 20).decode(errors="replace")
+
+
+def append_path(base, path):
+    base, mark, query = base.partition("?")
+    return ("file://" if base.startswith("/") else "") + base.rstrip("/") + "/" + path + mark + query
+
+
+def list_mirrors(repo, url):
+    text = download_text(repo, url)
+    urls = re.findall(r">\s*(https?://[^<]+)/repodata/repomd\.xml\s*<", text)
+    urls = urls or re.findall(r"(?m)^\s*((?:https?|file)://\S+)", text)
+    if not urls:
+        raise DownloadError("the list of mirrors is empty")
+    return [dnf.repo.libdnf.conf.ConfigParser.substitute(url, base.conf.substitutions) for url in urls]
+
+
+def offers_carbonio(repo, base_url, repomd):
+    match = re.search(r'href="([^"]*primary\.xml(\.gz|\.xz|\.bz2)?)"', repomd)
+    if not match:
+        return False
+    file = download(repo, append_path(base_url, match.group(1)))
+    decompress = {".gz": gzip.open, ".xz": lzma.open, ".bz2": bz2.open}.get(match.group(2), lambda plain: plain)
+    return b"<name>carbonio-core</name>" in decompress(file).read(MAX_INDEX_BYTES)
+
+
+def examine(repo, result):
+    urls = list(repo.baseurl)
+    mirror_list = repo.metalink or repo.mirrorlist
+    if mirror_list:
+        result.update(url=mirror_list, optional=result["optional"] or bool(urls))
+        report(result)
+        try:
+            urls += list_mirrors(repo, mirror_list)
+        except DownloadError:
+            if not urls:
+                raise
+    if not urls:
+        return result.update(state="unsupported")
+
+    for number, url in enumerate(urls[:MAX_MIRRORS], 1):
+        result.update(url=mirror_list or url, optional=bool(repo.skip_if_unavailable) or number < len(urls))
+        # Plugins provide other schemes, and complete the requests to the update servers of cloud providers (RHUI).
+        if not re.match(r"https?://|ftp://|file:|/", url) or "rhui" in (repo.id + url).lower():
+            return result.update(state="unsupported")
+        report(result)
+        try:
+            repomd = download_text(repo, append_path(url, "repodata/repomd.xml"))
+        except DownloadError as error:
+            result.update(state="failed", error=str(error))
+            continue
+        result.update(state="done", head=repomd[:100])
+        return result.update(carbonio=bool(wanted_ids) and offers_carbonio(repo, url, repomd))
+
+
+def examine_in_child(repo):
+    signal.alarm(time_limit)
+    result = {"id": repo.id, "file": repo.repofile, "state": "waiting", "optional": bool(repo.skip_if_unavailable),
+              "proxy": repo.proxy, "environment": {k: v for k, v in os.environ.items() if k.lower().endswith("_proxy")}}
+    try:
+        examine(repo, result)
+    except DownloadError as error:
+        result.update(state="failed", error=str(error))
+    except Exception as error:
+        result.update(state="crashed", error=repr(error))
+    report(result)
+    os._exit(0)
+
+
+time_limit, wanted_ids = int(sys.argv[1]), sys.argv[2:]
+logging.disable(logging.CRITICAL)
+try:
+    base = dnf.Base()
+    base.conf.read()
+    base.conf.substitutions.update_from_etc(base.conf.installroot)
+    base.conf.substitutions["releasever"] = base.conf.substitutions.get("releasever") or ""
+    base.read_all_repos()
+except dnf.exceptions.Error:
+    sys.exit(0)
+
+children = []
+for repo in [repo for repo in base.repos.iter_enabled() if repo.id in wanted_ids or not wanted_ids][:64]:
+    children.append(os.fork() or examine_in_child(repo))
+for child in children:
+    os.waitpid(child, 0)

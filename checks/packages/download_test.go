@@ -1,0 +1,92 @@
+package packages
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+)
+
+// The messages are those of apt 2.6 and dnf 4.14, with other names and addresses.
+var faultByMessage = map[string]DownloadFault{
+	"404  File not found [IP: 10.0.0.1 407]":                                                      FaultMissing,
+	"File not found - /cdrom/dists/n/InRelease (2: No such file or directory)":                    FaultMissing,
+	"Could not connect to proxy:9 (10.0.0.1). - connect (111: Connection refused)":                FaultRefused,
+	"Cannot initiate the connection to a:80 (192.0.2.1). - connect (101: Network is unreachable)": FaultUnreachable,
+	"Temporary failure resolving 'x.example.com'":                                                 FaultUnresolved,
+	"Certificate verification failed: The certificate is NOT trusted.":                            FaultCertificate,
+	"Could not wait for server fd - select (11: Resource temporarily unavailable)":                FaultTimeout,
+	"Invalid response from proxy: HTTP/1.1 407 Proxy Authentication Required  Date: Sat":          FaultProxyLogin,
+	"Status code: 404 for http://me:secret@a/repodata/repomd.xml?key=secret (IP: 10.0.0.1)":       FaultMissing,
+	"Status code: 403 for https://a/secret/repodata/repomd.xml (IP: 10.0.0.1)":                    FaultDenied,
+}
+
+func TestErrorsAreClassifiedWithoutTheirURLs(t *testing.T) {
+	for message, want := range faultByMessage {
+		var download Download
+		download.setError(message)
+
+		assert.Equal(t, want, download.Fault, message)
+		assert.NotRegexp(t, "secret|IP:|Date:", download.Error)
+	}
+}
+
+func FuzzDownloadOutput(f *testing.F) {
+	for message := range faultByMessage {
+		f.Add(message)
+	}
+	f.Fuzz(func(t *testing.T, output string) {
+		var download Download
+		download.setError(output)
+		assert.NotEmpty(t, download.Fault)
+
+		source := aptSource{releaseURL: output}
+		source.addIndexes(output)
+		serverOfURL(output)
+		addressOfProxy(output)
+	})
+}
+
+func TestServerOfURL(t *testing.T) {
+	for address, want := range map[string]string{
+		"https://me:secret@Repo.example.com/token/": "repo.example.com:443",
+		"http://[2001:db8::1]:8080/":                "[2001:db8::1]:8080",
+		"file:/srv/debs/./":                         "file:/srv/debs",
+		"http://me/secret%40repo.example.com/":      unknownServer,
+		"http://me:se/cret@repo.example.com/":       unknownServer,
+	} {
+		assert.Equal(t, want, serverOfURL(address), address)
+	}
+}
+
+func TestProxyOfApt(t *testing.T) {
+	settings := aptSettings{
+		"acquire::http::proxy":                     "http://me:secret@proxy:3128/",
+		"acquire::http::proxy::mirror.example.com": "DIRECT",
+		"https_proxy":                              "http://other:3128",
+		"no_proxy":                                 "localhost,.internal",
+	}
+
+	for address, want := range map[string]string{
+		"https://repo.zextras.io/":   "proxy:3128",
+		"http://mirror.example.com/": "",
+		"http://mirror.internal/":    "",
+		"file:/srv/debs/":            "",
+	} {
+		assert.Equal(t, want, settings.proxyFor(address), address)
+	}
+}
+
+func TestPasswordFromProtectedFileIsNotPassedAsAnArgument(t *testing.T) {
+	const file = "etc/apt/sources.list.d/vendor.list"
+	files := checkstest.FakeFiles(map[string]string{file: ""})
+	downloader := aptDownloader{host: checks.Host{Files: files}}
+	source := aptSource{file: "/" + file, repositoryURL: "https://me:secret@a/", releaseURL: "https://me:secret@a/InRelease"}
+
+	assert.Empty(t, downloader.obstacleTo(source))
+
+	files[file].Mode = 0o600
+	assert.Equal(t, FaultSecretURL, downloader.obstacleTo(source))
+}

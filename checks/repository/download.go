@@ -1,0 +1,330 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+var downloadCheck = &checks.Check{
+	ID:    checks.RepositoryDownloadID,
+	Title: "The package manager can download from every configured repository",
+	Why: "An installation or upgrade stops if apt or dnf cannot refresh one of its repositories, even an unrelated one. " +
+		"The check downloads each repository's release file with the node's own proxy, logins and trusted CAs. " +
+		"It does not verify the file's signature.",
+	Manual: "# On Ubuntu:\napt-get update --error-on=any\n# On RHEL:\ndnf makecache --refresh",
+	Remedy: checks.Fixf("Make the repository reachable, or disable it if it is no longer needed."),
+	Sources: []platform.Source{
+		platform.SourceInstallPlaybook.WithDetail("set-repos"),
+		platform.SourceManualPreliminaries,
+	},
+	Phases: []checks.Phase{checks.Preinstall, checks.Upgrade},
+	Probes: []checks.AnyProbe{downloadProbe},
+}
+
+var downloadProbe = &checks.LocalProbe[downloadData]{
+	Kind:    "download",
+	Timeout: 20 * time.Second,
+	Grace:   packages.DownloadCleanupTime,
+	Root:    "the logins and client certificates of repositories are read",
+	Targets: checks.ThisNode,
+	Observe: observeDownloads,
+	Certain: func(data downloadData) bool {
+		return !slices.ContainsFunc(data.Downloads, func(download packages.Download) bool {
+			return slices.Contains(faultsOfTiming, download.Fault)
+		})
+	},
+}
+
+// faultsOfTiming are the faults that an overloaded machine could cause.
+var faultsOfTiming = []packages.DownloadFault{
+	packages.FaultTimeout, packages.FaultUnreachable, packages.FaultUnresolved, packages.FaultOther,
+}
+
+type downloadData struct {
+	// UID identifies the user who ran the probe.
+	UID       int                 `json:"uid,omitempty"`
+	Downloads []packages.Download `json:"downloads"`
+}
+
+func observeDownloads(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (downloadData, error) {
+	downloads, err := packages.DownloadReleaseFiles(ctx, host)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return downloadData{}, err
+	}
+	return downloadData{UID: host.Machine.UID(), Downloads: downloads}, nil
+}
+
+// nodeDownloads holds the results of one node's downloads.
+type nodeDownloads struct {
+	checks.LocalResult[downloadData]
+	downloadData
+	packageSystem
+	// configFailures are the failures of the other checks of this node's repository files.
+	configFailures []checks.Finding
+}
+
+// judgeDownloads returns a finding for each server that the node downloads from, and a group finding for each fault that
+// several servers share. The parameter others holds the findings of the module's other checks on this node.
+func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData], others []checks.Finding) []checks.Finding {
+	data, hasData := result.Data()
+	n := nodeDownloads{
+		LocalResult:    result,
+		downloadData:   data,
+		packageSystem:  packageSystemFor(scope.Vantage(result.Vantage)),
+		configFailures: xslices.Filter(others, func(finding checks.Finding) bool { return finding.Status == checks.Fail }),
+	}
+
+	switch {
+	case !n.isUbuntuOrRHEL():
+		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "the operating system is neither Ubuntu nor RHEL")}
+	case !hasData:
+		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage)}
+	case len(data.Downloads) == 0:
+		return []checks.Finding{downloadCheck.Skip(n, n.Vantage,
+			"%s is not installed, has no enabled repository, or cannot read its configuration", n.managerName())}
+	}
+
+	byServer := map[string][]packages.Download{}
+	for _, download := range data.Downloads {
+		byServer[download.Server] = append(byServer[download.Server], download)
+	}
+
+	var findings []checks.Finding
+	var failed []failedServer
+	for _, server := range slices.Sorted(maps.Keys(byServer)) {
+		worst := slices.MaxFunc(byServer[server], func(a, b packages.Download) int { return cmp.Compare(severity(a), severity(b)) })
+		finding := n.judgeServer(worst, byServer[server])
+
+		if finding.Status == checks.Fail || finding.Status == checks.Warn {
+			failed = append(failed, failedServer{Download: worst, index: len(findings)})
+		}
+		findings = append(findings, finding)
+	}
+	return n.groupSharedFaults(findings, failed)
+}
+
+// severity orders the results of the repositories on one server. The most severe one decides the server's finding.
+func severity(download packages.Download) int {
+	switch {
+	case download.Fault == packages.FaultUnsupported, download.Fault == packages.FaultSecretURL:
+		return 0
+	case download.Fault == "":
+		return 1
+	case download.Fault == packages.FaultLocal:
+		return 2
+	case download.IsOptional:
+		return 3
+	}
+	return 4
+}
+
+// judgeServer returns the finding for a server, given the results of all its repositories and the worst of them.
+func (n nodeDownloads) judgeServer(worst packages.Download, all []packages.Download) checks.Finding {
+	server, manager := worst.Server, n.managerName()
+	mayNeedRoot := worst.Fault == packages.FaultDenied || worst.Fault == packages.FaultCertificate
+
+	switch {
+	case worst.Fault == "":
+		return downloadCheck.Pass(n, server, "%s can download from %s%s", manager, server, throughProxy(worst))
+	case worst.Fault == packages.FaultUnsupported:
+		return downloadCheck.Skip(n, server, "carbonio-check cannot test the kind of URL that %s uses", worst.File)
+	case worst.Fault == packages.FaultSecretURL:
+		return downloadCheck.Skip(n, server,
+			"the download was not tested, because other users could see the password from %s in the process list", worst.File)
+	case worst.Fault == packages.FaultLocal:
+		return downloadCheck.CouldNotCheck(n, server, "%s", worst.Error).
+			CausedBy(checks.FreeSpaceRef("/tmp"), checks.FreeSpaceRef("/"))
+	case mayNeedRoot && n.UID != 0:
+		return downloadCheck.Unknown(n, server,
+			"the download from %s may need a login or a certificate that only root can read, so run carbonio-check as root", server).
+			Got("%s", worst.Error)
+	}
+
+	affected := xslices.Filter(all, func(download packages.Download) bool { return download.Fault == worst.Fault })
+	names := xslices.SortedUnique(xslices.Map(affected, func(download packages.Download) string { return download.Name }))
+
+	verdict := downloadCheck.Fail
+	if worst.IsOptional {
+		verdict = downloadCheck.Warn
+	}
+	finding := verdict(n, server, "%s cannot download from %s%s because %s", manager, server, throughProxy(worst), describeFault(worst)).
+		WithEvidence("repositories", "%s in %s", listNames(names), worst.File).
+		CausedBy(n.possibleCauses(worst)...).
+		WithRemedy(n.faultRemedy(worst))
+	if worst.Error != "" {
+		finding = finding.Got("%s", worst.Error)
+	}
+	return finding
+}
+
+func throughProxy(download packages.Download) string {
+	if download.Proxy == "" {
+		return ""
+	}
+	return " through the proxy " + download.Proxy
+}
+
+// describeFault returns the fault as a clause that can follow "because".
+func describeFault(download packages.Download) string {
+	peer := "the server"
+	if download.Proxy != "" {
+		peer = "the proxy"
+	}
+
+	clauses := map[packages.DownloadFault]string{
+		packages.FaultUnresolved:  peer + "'s name does not resolve",
+		packages.FaultRefused:     peer + " refuses the connection",
+		packages.FaultUnreachable: peer + " is unreachable",
+		packages.FaultTimeout:     "the download timed out",
+		packages.FaultProxyLogin:  "the proxy requires a valid login",
+		packages.FaultCertificate: "a TLS certificate is not accepted",
+		packages.FaultDenied:      "access is denied",
+		packages.FaultMissing:     "the repository does not exist there",
+		packages.FaultWebPage:     "a web page is returned instead of the release file",
+	}
+	return cmp.Or(clauses[download.Fault], "the request failed")
+}
+
+// isConnectionFault reports whether no connection to the server, or to the proxy if there is one, was established.
+func isConnectionFault(fault packages.DownloadFault) bool {
+	return fault == packages.FaultUnresolved || fault == packages.FaultRefused || fault == packages.FaultUnreachable
+}
+
+// possibleCauses returns the findings that would explain a failed download.
+func (n nodeDownloads) possibleCauses(download packages.Download) []checks.FindingRef {
+	var causes []checks.FindingRef
+	fault := download.Fault
+
+	if fault == packages.FaultUnresolved || fault == packages.FaultUnreachable || fault == packages.FaultTimeout {
+		causes = append(causes, checks.DefaultRouteRef(n.Vantage))
+	}
+	if fault == packages.FaultUnresolved || fault == packages.FaultTimeout {
+		causes = append(causes, checks.ResolversRef(n.Vantage))
+	}
+	if download.Proxy == "" && (isConnectionFault(fault) || fault == packages.FaultTimeout) {
+		causes = append(causes, checks.OutboundRef(download.Server))
+	}
+	if fault == packages.FaultCertificate {
+		causes = append(causes, checks.ClockOffsetRef(n.Vantage))
+	}
+
+	// A wrong suite or URL in the file makes the server deny that the repository exists.
+	if fault == packages.FaultMissing || fault == packages.FaultDenied || fault == packages.FaultOther {
+		for _, failure := range n.configFailures {
+			if file, _, _ := strings.Cut(failure.Target, ":"); file == download.File {
+				causes = append(causes, failure.Check.Ref(failure.Target))
+			}
+		}
+	}
+	return causes
+}
+
+func (n nodeDownloads) faultRemedy(download packages.Download) checks.Remedy {
+	file := cmp.Or(download.File, "the package sources")
+
+	switch {
+	case isFaultOfProxy(download):
+		return n.proxyRemedy(download)
+	case download.Fault == packages.FaultCertificate:
+		return certificateRemedy
+	case download.Fault == packages.FaultMissing:
+		return checks.Fixf("Correct the repository's entry in %s, or disable the entry if it is no longer needed.", file)
+	case download.Proxy != "":
+		return checks.Fixf("Allow %s on the proxy %s, or correct or disable the repository's entry in %s.",
+			download.Server, download.Proxy, file)
+	case download.Fault == packages.FaultDenied:
+		return checks.Fixf("Check the login or subscription for this repository, or correct or disable its entry in %s.", file)
+	}
+	return checks.Fixf("Make sure that this node can reach %s, or change the entry in %s to a working mirror. "+
+		"Disable the entry if it is no longer needed.", download.Server, file)
+}
+
+var certificateRemedy = checks.Fixf("If a firewall or proxy inspects TLS, or the mirror has a private CA, copy that CA's certificate "+
+	"to %s and update the trusted CAs. Otherwise the server needs a valid certificate.",
+	shell.PerOS(shell.Sentencef("/usr/local/share/ca-certificates as a .crt file"), shell.Sentencef("/etc/pki/ca-trust/source/anchors"))).
+	RunHere("%s", shell.PerOS(shell.Commandf("update-ca-certificates"), shell.Commandf("update-ca-trust"))).
+	Repeatable()
+
+func (n nodeDownloads) proxyRemedy(download packages.Download) checks.Remedy {
+	places := shell.PerOS(shell.Commandf("/etc/apt/apt.conf /etc/apt/apt.conf.d"), shell.Commandf("/etc/dnf/dnf.conf /etc/yum.repos.d"))
+	return checks.Fixf("Make sure that the proxy %s works for this node, or correct or remove the proxy setting. "+
+		"This command lists the files that mention a proxy.", download.Proxy).
+		RunHere("grep -rils proxy /etc/environment %s", places).
+		Repeatable()
+}
+
+// isFaultOfProxy reports whether the download failed before the proxy contacted the server.
+func isFaultOfProxy(download packages.Download) bool {
+	return download.Proxy != "" && (isConnectionFault(download.Fault) || download.Fault == packages.FaultProxyLogin)
+}
+
+// A failedServer is the worst result of a server, with the index of the server's finding.
+type failedServer struct {
+	packages.Download
+	index int
+}
+
+// groupSharedFaults returns the findings with a group finding added for each fault that is not a fault of one server: a
+// broken proxy, a CA that the node does not trust, or a firewall that blocks several servers.
+func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []failedServer) []checks.Finding {
+	manager := n.managerName()
+	proxyWorks := slices.ContainsFunc(n.Downloads, func(d packages.Download) bool { return d.Proxy != "" && d.Fault == "" })
+
+	var ofProxy, ofTrust, ofNetwork []failedServer
+	for _, server := range failed {
+		switch {
+		case server.Fault == packages.FaultCertificate:
+			ofTrust = append(ofTrust, server)
+		case isFaultOfProxy(server.Download), server.Proxy != "" && !proxyWorks && server.Fault != packages.FaultMissing:
+			ofProxy = append(ofProxy, server)
+		case server.Proxy == "" && (isConnectionFault(server.Fault) || server.Fault == packages.FaultTimeout):
+			ofNetwork = append(ofNetwork, server)
+		}
+	}
+
+	addGroup := func(members []failedServer, group checks.Finding) {
+		group = group.AsGroup()
+		if members[0].Error != "" {
+			group = group.Got("%s", members[0].Error)
+		}
+		for _, member := range members {
+			findings[member.index] = findings[member.index].InGroup(group)
+		}
+		findings = append(findings, group)
+	}
+
+	if len(ofProxy) > 1 || len(ofProxy) == 1 && isFaultOfProxy(ofProxy[0].Download) {
+		first := ofProxy[0].Download
+		addGroup(ofProxy, downloadCheck.Fail(n, checks.PackageProxyRef(n.Vantage).Target(),
+			"%s cannot download through the proxy %s because %s", manager, first.Proxy, describeFault(first)).
+			WithRemedy(n.proxyRemedy(first)))
+	}
+	if len(ofTrust) > 1 {
+		addGroup(ofTrust, downloadCheck.Fail(n, checks.ServiceTarget("certificates", n.Vantage),
+			"%s does not accept the TLS certificates of %s", manager, listServers(ofTrust)).
+			WithRemedy(certificateRemedy))
+	}
+	if len(ofNetwork) > 1 {
+		addGroup(ofNetwork, downloadCheck.Fail(n, checks.ServiceTarget("connections", n.Vantage),
+			"%s cannot connect to the repository servers %s", manager, listServers(ofNetwork)).
+			WithRemedy(checks.Fixf("Allow these servers in the outbound firewall, or configure a proxy or a mirror for %s. "+
+				"Disable any repository that is no longer needed.", manager)))
+	}
+	return findings
+}
+
+func listServers(servers []failedServer) string {
+	return listNames(xslices.Map(servers, func(server failedServer) string { return server.Server }))
+}
