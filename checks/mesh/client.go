@@ -102,6 +102,12 @@ type consulClient struct {
 	token string
 }
 
+// newConsulClient returns a client without a token. The caller must close it.
+func newConsulClient(host checks.Host) consulClient {
+	network := peer.OwnerVerifyingLocalDialer(host, "service-discover")
+	return consulClient{HTTPClient: peer.NewHTTPClient(network, maxReplyBytes, requestTimeout)}
+}
+
 // getACLFilteredList requests a list from which Consul omits the entries that the token may not read.
 // Agents before Consul 1.11 omit them silently, so the administration token is always tried first.
 // If that token is missing, is rejected or gets an empty list, the request is repeated with the agent's own token.

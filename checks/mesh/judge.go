@@ -24,10 +24,13 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			clusters = append(clusters, servers)
 		}
 
-		meshWorks := func(*checks.Check) bool { return state.summary.someNodeSeesLeader }
+		meshWorks := func(*checks.Check) bool { return state.summary.someNodeSeesLeader && !state.cannotCommit() }
 		findings = append(findings, cluster.ClearRefutedOutages(state.judgeMesh(witnesses, servers), meshWorks)...)
 	}
 
+	for result := range certificateProbe.Results(observations) {
+		findings = append(findings, judgeCertificate(scope, result))
+	}
 	for result := range ldapProbe.Results(observations) {
 		findings = append(findings, judgeLDAPServerEntry(scope, result))
 	}
@@ -53,7 +56,7 @@ func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []ch
 		s.judgeAdminToken(),
 		s.judgeFailureTolerance(servers),
 	}
-	return slices.Concat(findings, s.judgeMembers(witnesses), s.judgeServices())
+	return slices.Concat(findings, s.judgeMembers(witnesses), s.judgeReplication(), s.judgeServices())
 }
 
 // unknownForFailedRequest returns the unknown finding for a check whose request failed, usually because the agent could

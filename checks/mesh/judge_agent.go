@@ -28,6 +28,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		finding = agentCheck.Fail(s, node, "the mesh agent of this node %s", s.Contact).
 			Got("no response on %s", agentAddress).
 			Want("a response").
+			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
 			WithRemedy(checks.Fixf("Restart the mesh agent, which hangs.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
 		return finding, "the mesh agent of this node does not respond"
 
@@ -36,7 +37,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			"the mesh agent of this node is not running: nothing listens on %s", agentAddress).
 			Got("connection refused").
 			Want("a response").
-			CausedBy(ldapServerEntryCheck.Ref(node))
+			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node))
 		return finding, "the mesh agent of this node does not run"
 
 	case !ok:
@@ -54,6 +55,8 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			"what responds on %s does not seem to be a mesh agent: %s", agentAddress, s.Leader.Err)
 		return finding, "no mesh agent has responded"
 
+	case s.isCutOff() && len(s.Members.Value) <= 1 && s.nodeIDConflict.Member != "":
+		return s.judgeNodeIDConflict(), "the mesh cannot be checked from this node"
 	case s.isCutOff():
 		return s.judgeCutOffAgent(), "the mesh cannot be checked from this node"
 	case s.AgentTokenUnknown:
@@ -72,7 +75,15 @@ func (s meshState) looksLikeConsul() bool {
 // reachesNoServer reports whether no server replied to the query for the leader. A reachable server replies to that
 // query at once, even if there is no leader.
 func (s meshState) reachesNoServer() bool {
-	return s.Leader.Err.Code == codeNoServer || s.Leader.Err.Code == checks.CodeTimeout
+	return s.Leader.Err.Code == codeNoServer || s.Leader.Err.Code == checks.CodeTimeout || s.hasFailingRPCs()
+}
+
+// hasFailingRPCs reports whether the agent forwarded the queries for the leader and the peers to the servers, and every
+// attempt failed. A server that rejects the agent's certificate closes the connection, which causes various errors.
+func (s meshState) hasFailingRPCs() bool {
+	leaderErr := s.Leader.Err
+	return leaderErr.Code == checks.CodeOther && strings.HasPrefix(leaderErr.Words, "HTTP 500: rpc error") &&
+		!s.Peers.succeeded()
 }
 
 // seesOnlyItself reports whether the agent lists no live Consul member except itself, although other servers should
@@ -121,11 +132,15 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 	switch {
 	case s.seesOnlyItself() && len(s.Members.Value) <= 1:
 		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node has joined no other member")
+	case s.hasFailingRPCs():
+		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent is running, but its requests to the Consul servers fail")
 	case s.reachesNoServer():
 		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node reaches no mesh server")
 	default:
 		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node does not reach most of the mesh servers")
 	}
+
+	finding = finding.CausedBy(certificateCheck.Ref(s.Vantage), checks.CertificateExpiryRef(consulCAPath))
 
 	self := s.preferredMemberOfNode(s.Vantage)
 	if problem := s.describeWrongAddress(s.scope.Node(s.Vantage), self); problem != "" {
@@ -150,7 +165,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 	}
 
 	remedy := checks.Fixf("Read the agent's log, and check its address. " +
-		"It needs 8300/tcp, 8301/tcp and 8301/udp of the servers, and their gossip key.").
+		"The agent needs a valid certificate, the gossip key, and access to 8300/tcp, 8301/tcp and 8301/udp on the servers.").
 		RunHere(agentLogCommand + "\n" + showAdvertisedAddressCommand).
 		Repeatable()
 	if !s.summary.someNodeSeesLeader {
@@ -160,6 +175,22 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 	return finding.
 		Got("%s", cmp.Or(strings.Join(lines, "\n"), "no other mesh server")).
 		Want("contact with the mesh servers").
+		WithRemedy(remedy)
+}
+
+// judgeNodeIDConflict returns the failure for an agent that cannot join because another member has its node ID.
+// A server's ID is also its identity in Raft, so the remedy has commands only for a client agent.
+func (s meshState) judgeNodeIDConflict() checks.Finding {
+	remedy := checks.Fixf("Give the agent a new node ID, because this machine was probably cloned from the other one.").
+		RunHere("systemctl stop %s\nmv %s/node-id %[2]s/node-id.cloned\nsystemctl start %[1]s", agentUnit, consulDataDir)
+	if s.Target.Ask.Server {
+		remedy = checks.Fixf("Find out which of the two machines is the clone, and set up service-discover again on it.")
+	}
+
+	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster, because it has the same node ID as %s",
+		s.nodeOfMember(s.nodeIDConflict.Member)).
+		Got("conflicting node ID").
+		Want("a unique node ID").
 		WithRemedy(remedy)
 }
 
@@ -195,6 +226,11 @@ func (s meshState) findingsWithoutAgent(reason string) []checks.Finding {
 		autopilotCheck,
 		serviceHealthCheck,
 		failureToleranceCheck,
+	}
+	if s.replication.Vantage != "" {
+		dependents = append(dependents, replicationCheck)
+	} else {
+		findings = append(findings, s.skipReplication())
 	}
 	for _, check := range dependents {
 		findings = append(findings, check.Unknown(s, wholeMeshTargetName,

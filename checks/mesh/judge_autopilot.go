@@ -28,6 +28,11 @@ func (s meshState) judgeAutopilot() checks.Finding {
 			"autopilot reports %s as unhealthy", joinServerNames(s.unhealthy)).
 			WithRemedy(s.unhealthyServersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.unhealthy)
+		for _, server := range s.unhealthy {
+			node := server.Node()
+			finding = finding.CausedBy(
+				replicationCheck.Ref(node), certificateCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node))
+		}
 
 	case len(health.Servers) == 1 && len(s.servers) <= 1:
 		return autopilotCheck.Pass(s, wholeMeshTargetName,

@@ -190,7 +190,12 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 
 // unreachableNodeCauses returns the findings that would explain why a node is not alive in the mesh.
 func unreachableNodeCauses(node string) []checks.FindingRef {
-	return []checks.FindingRef{checks.PingRef(node), checks.PortRef(node, gossipPort, "tcp"), agentCheck.Ref(node)}
+	return []checks.FindingRef{
+		checks.PingRef(node),
+		checks.PortRef(node, gossipPort, "tcp"),
+		agentCheck.Ref(node),
+		checks.DataDiskRef(checks.ConsulData, node),
+	}
 }
 
 // withMemberAddressRemedy adds to the finding the member's address, and commands that show where that address is

@@ -110,6 +110,14 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 			"could not check which servers are alive: %s", s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage))
 
+	case s.cannotCommit():
+		finding := failureToleranceCheck.Fail(s, wholeMeshTargetName,
+			"writes to Consul hang, because fewer than %d of its %d servers store changes", s.quorum(), len(servers.Members)).
+			Got("%s", got).
+			WithRemedy(s.inspectFailedServersRemedy()).
+			AsOutage()
+		return cluster.CausedByMembers(finding, replicationCheck, s.summary.stalled)
+
 	case len(s.summary.unhealthy) > 0 && s.Autopilot.Value == nil:
 		return failureToleranceCheck.Skip(s, wholeMeshTargetName,
 			"judged on the mesh servers: only they see who is alive but not healthy")
@@ -131,10 +139,16 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 	}
 
 	notWorking := s.classifyVotersByHealth().No
-	advice := checks.Fixf("Find out why a mesh server does not work.")
 	finding := failureToleranceCheck.Fail(s, wholeMeshTargetName, "the mesh will stop if one more server is lost").
 		Got("%s", got).
-		WithRemedy(runOnServers(advice, notWorking, inspectAgentCommand).Repeatable())
+		WithRemedy(s.inspectFailedServersRemedy())
+	finding = cluster.CausedByMembers(finding, replicationCheck, s.summary.stalled)
 	return cluster.CausedByMembers(finding, membersCheck, notWorking).
 		CausedBy(raftPeersCheck.Ref(wholeMeshTargetName), autopilotCheck.Ref(wholeMeshTargetName))
+}
+
+// inspectFailedServersRemedy returns the commands that show the state of each server that does not work.
+func (s meshState) inspectFailedServersRemedy() checks.Remedy {
+	advice := checks.Fixf("Find out why the Consul server does not work.")
+	return runOnServers(advice, s.classifyVotersByHealth().No, inspectAgentCommand).Repeatable()
 }

@@ -2,7 +2,8 @@
 //
 // Every node queries its own Consul agent, because each agent has its own opinion of which members are alive.
 // The agent probe (observe.go) records the leader, the Raft peers, the gossip members, the health checks and
-// autopilot's report. Three small probes read the agent's log, the node's LDAP entry and the pending setup scripts.
+// autopilot's report. The replication probe watches servers that are behind the leader. Smaller probes read the agent's
+// log and certificate, the node's LDAP entry and the pending setup scripts.
 //
 // The judge builds a meshState for each node (state.go) and compares the nodes. It first decides whether a node's
 // agent is cut off from the mesh (judge_agent.go), because such an agent's opinion of the others is worthless.
@@ -21,13 +22,13 @@ import (
 var Module = &checks.Module{
 	Name:        "mesh",
 	Checks:      allChecks,
-	Settings:    []checks.AnySetting{meshTokenSetting},
+	Settings:    []checks.AnySetting{meshTokenSetting, certificateWarnSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyInCluster,
 }
 
 var allChecks = []*checks.Check{
-	agentCheck, leaderCheck, raftPeersCheck, membersCheck, autopilotCheck,
+	agentCheck, certificateCheck, leaderCheck, raftPeersCheck, membersCheck, replicationCheck, autopilotCheck,
 	serviceHealthCheck, failureToleranceCheck, adminTokenCheck, ldapServerEntryCheck, pendingSetupsCheck,
 }
 
@@ -43,10 +44,15 @@ const (
 	serverRPCPort = 8300
 	// pendingSetupsDir holds the scripts that the command pending-setups would run.
 	pendingSetupsDir = "/etc/zextras/pending-setups.d"
+	consulConfigDir  = "/etc/zextras/service-discover"
+	consulCAPath     = "/var/lib/service-discover/consul-agent-ca.pem"
+	consulDataDir    = "/var/lib/service-discover/data"
 
 	// agentTimeout is the time limit for probing the Consul agent.
 	// It leaves time to query the leader again after another request has timed out.
 	agentTimeout = 12 * time.Second
+	// replicationTimeout is the time limit for watching the servers that are behind the leader.
+	replicationTimeout = stallDuration + requestTimeout
 	// ldapTimeout is the time limit for the LDAP probe. It is long because the query starts a JVM.
 	ldapTimeout = time.Minute
 )
@@ -55,15 +61,51 @@ var meshTokenSetting = checks.SecretSetting("logins.mesh_token",
 	"Where the administration token of the mesh is: a file or an environment variable. Not needed when run as root on a mesh server, which holds the token.",
 	"{file: /root/mesh.token}", platform.SourceManualTroubleshooting.WithDetail("mesh"))
 
+var certificateWarnSetting = &checks.Setting[int]{
+	Key:     "policy.mesh_certificate_warn",
+	Default: 30,
+	Unit:    "days",
+	Doc: "Warn this many days before the Consul agent's certificate expires, but only in the last quarter of its " +
+		"lifetime.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(0, 3650),
+}
+
+// rootForToken explains why the probes that use the administration token need root.
+const rootForToken = "the Consul token is read from a file on the Consul server"
+
 var (
 	healthPhaseList = []checks.Phase{checks.Health}
 
 	agentProbe = &checks.Probe[agentParams, agentReport]{
 		Kind:    "agent",
-		Root:    "the token of the mesh is read from a mesh server",
+		Root:    rootForToken,
 		Timeout: agentTimeout,
 		Targets: agentTargets,
 		Observe: observeAgent,
+	}
+	// replicationProbe is optional, because only nodes with the administration token can run it.
+	replicationProbe = &checks.Probe[agentParams, replicationReport]{
+		Kind:     "replication",
+		Root:     rootForToken,
+		Timeout:  replicationTimeout,
+		Optional: true,
+		Targets:  replicationTargets,
+		Observe:  observeReplication,
+		Certain:  checks.AlwaysConclusive[replicationReport],
+	}
+	certificateProbe = &checks.LocalProbe[agentCertificate]{
+		Kind:    "certificate",
+		Root:    "Consul's configuration is read",
+		Targets: checks.ThisNode,
+		Observe: observeCertificate,
+	}
+	nodeIDProbe = &checks.LocalProbe[nodeIDConflict]{
+		Kind:     "node-id",
+		Root:     checks.RootForJournal,
+		Optional: true,
+		Targets:  singleTargetFunc(agentUnit),
+		Observe:  observeNodeIDConflict,
 	}
 	memberFailuresProbe = &checks.LocalProbe[memberFailureCounts]{
 		Kind:    "journal",
@@ -98,7 +140,20 @@ var agentCheck = &checks.Check{
 		RunHere(startAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
-	Probes:  agentProbeList,
+	Probes:  []checks.AnyProbe{agentProbe, nodeIDProbe},
+}
+
+var certificateCheck = &checks.Check{
+	ID:    "mesh.certificate",
+	Title: "The Consul agent's certificate is valid and does not expire soon",
+	Why: "With an expired certificate, the agent cannot connect to the Consul servers, so the node's services cannot " +
+		"find other services. Existing connections keep working, so the problem may appear only after a restart.",
+	Manual: "grep cert_file /etc/zextras/service-discover/*.json\n" +
+		"openssl x509 -noout -dates -in /var/lib/service-discover/dc1-*-consul-0.pem",
+	Remedy:  checks.Fixf("Replace the certificate with a new one from the same CA, and restart service-discover."),
+	Sources: []platform.Source{platform.SourceServiceDiscoverRepo, platform.SourcePolicy.WithDetail(certificateWarnSetting.Key)},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{certificateProbe},
 }
 
 var leaderCheck = &checks.Check{
@@ -144,6 +199,20 @@ var membersCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
 }
 
+var replicationCheck = &checks.Check{
+	ID:    "mesh.replication",
+	Title: "Every Consul server stores the leader's changes",
+	Why: "A server that stores no changes provides no redundancy, so all writes to Consul may hang when another server fails. " +
+		"The usual cause is a full disk. Consul itself reports such a server as healthy until it is 250 changes " +
+		"behind. This check needs the administration token, so by default it runs only on the Consul servers.",
+	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health | " +
+		"jq '.Servers[] | {Name, LastIndex}'",
+	Remedy:  checks.Fixf("Check the disk space and the log of the Consul server that is behind.").Run(inspectAgentCommand),
+	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot")},
+	Phases:  healthPhaseList,
+	Probes:  []checks.AnyProbe{agentProbe, replicationProbe},
+}
+
 var autopilotCheck = &checks.Check{
 	ID:     "mesh.autopilot",
 	Title:  "The mesh reports itself healthy, and can lose a server",
@@ -186,7 +255,7 @@ var failureToleranceCheck = &checks.Check{
 		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
 	},
 	Phases:   healthPhaseList,
-	Probes:   agentProbeList,
+	Probes:   []checks.AnyProbe{agentProbe, replicationProbe},
 	Clusters: true,
 }
 

@@ -53,8 +53,7 @@ func agentTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[agentParam
 // observeAgent queries the local Consul agent and returns its replies. If there is no leader, it skips the requests
 // that need one, because each would take seconds to fail.
 func observeAgent(ctx context.Context, host checks.Host, target checks.Target[agentParams]) (agentReport, error) {
-	network := peer.OwnerVerifyingLocalDialer(host, "service-discover")
-	client := consulClient{HTTPClient: peer.NewHTTPClient(network, maxReplyBytes, requestTimeout)}
+	client := newConsulClient(host)
 	defer client.Close()
 
 	var report agentReport

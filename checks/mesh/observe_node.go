@@ -32,12 +32,7 @@ var memberFailedPattern = regexp.MustCompile(`serf\.lan: serf: EventMemberFailed
 // observeMemberFailures returns how often each Consul member failed in the last hour, according to the local agent's
 // log.
 func observeMemberFailures(ctx context.Context, host checks.Host, _ targetWithoutParams) (memberFailureCounts, error) {
-	if host.Machine.UID() != 0 {
-		return nil, fmt.Errorf("%w: only root can read the log of service-discover", fs.ErrPermission)
-	}
-
-	journal, err := host.Run(ctx, "journalctl",
-		"-u", "service-discover", "--since", "-1h", "-n", maxJournalLines, "-o", "cat", "-q", "--no-pager")
+	journal, err := readAgentLog(ctx, host)
 	if err != nil {
 		return nil, err
 	}
@@ -47,6 +42,35 @@ func observeMemberFailures(ctx context.Context, host checks.Host, _ targetWithou
 		failures[match[1]]++
 	}
 	return failures, nil
+}
+
+// nodeIDConflict names the Consul member that has the same node ID as the local agent, if there is one.
+type nodeIDConflict struct {
+	Member string `json:"member,omitempty"`
+}
+
+// nodeIDConflictPattern matches the error with which an agent refuses to join (agent/consul/merge.go in Consul).
+var nodeIDConflictPattern = regexp.MustCompile(
+	`Failed to join \S+ Member '([\w.-]{1,255})' has conflicting node ID '[^']*' with this agent's ID`)
+
+// observeNodeIDConflict returns the conflict that the local agent has logged since it was last started.
+func observeNodeIDConflict(ctx context.Context, host checks.Host, _ targetWithoutParams) (nodeIDConflict, error) {
+	journal, err := readAgentLog(ctx, host)
+	sinceStart := journal[max(strings.LastIndex(journal, "==> Starting Consul agent"), 0):]
+
+	if match := nodeIDConflictPattern.FindStringSubmatch(sinceStart); match != nil {
+		return nodeIDConflict{Member: match[1]}, err
+	}
+	return nodeIDConflict{}, err
+}
+
+// readAgentLog returns the last hour of the local agent's log.
+func readAgentLog(ctx context.Context, host checks.Host) (string, error) {
+	if host.Machine.UID() != 0 {
+		return "", fmt.Errorf("%w: only root can read the service-discover log", fs.ErrPermission)
+	}
+	return host.Run(ctx, "journalctl",
+		"-u", agentUnit, "--since", "-1h", "-n", maxJournalLines, "-o", "cat", "-q", "--no-pager")
 }
 
 // observePendingSetups returns the names of the shell scripts in the directory of pending setups. A missing directory

@@ -20,6 +20,10 @@ type meshState struct {
 	scope checks.Scope
 	// journal holds how often each Consul member failed, according to the log of the probing node's agent.
 	journal checks.LocalResult[memberFailureCounts]
+	// replication holds the stalled servers. It is the zero value if the node did not run that probe.
+	replication checks.ProbeResult[agentParams, replicationReport]
+	// nodeIDConflict is the conflict that the probing node's agent has logged, if any.
+	nodeIDConflict nodeIDConflict
 	// enabledServicesByNode holds the values of zimbraServiceEnabled, for the nodes that have read their LDAP entry.
 	enabledServicesByNode map[string][]string
 	// summary combines the reports of all nodes' agents. Every meshState points to the same summary.
@@ -51,8 +55,10 @@ type allAgentsSummary struct {
 	someServerSeesNoLeader bool
 	// idleServers lists the servers whose own agent is down or reports that it has no leader.
 	idleServers []serverName
-	// unhealthy lists the servers that autopilot reports as unhealthy to any node.
+	// unhealthy lists the servers that autopilot reports as unhealthy to any node, and the stalled ones.
 	unhealthy []serverName
+	// stalled lists the servers that any node saw standing still behind the leader.
+	stalled []serverName
 	// pendingChecks lists the health checks that have not run yet, according to their own agents.
 	pendingChecks []healthCheckKey
 	// failureTolerance is the number of servers that the mesh can lose, according to Consul's autopilot.
@@ -83,10 +89,9 @@ func (s meshState) Node() string { return s.Vantage }
 
 // buildMeshStates returns the state of the mesh as each node's agent reports it, ordered by node name.
 func buildMeshStates(scope checks.Scope, observations checks.Observations) []meshState {
-	journals := map[string]checks.LocalResult[memberFailureCounts]{}
-	for result := range memberFailuresProbe.Results(observations) {
-		journals[result.Vantage] = result
-	}
+	journals := resultsByVantage(memberFailuresProbe, observations)
+	replications := resultsByVantage(replicationProbe, observations)
+	nodeIDConflicts := resultsByVantage(nodeIDProbe, observations)
 
 	enabledServicesByNode := map[string][]string{}
 	for result := range ldapProbe.Results(observations) {
@@ -98,6 +103,8 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 	for result := range agentProbe.Results(observations) {
 		state := newMeshState(scope, result)
 		state.journal = journals[result.Vantage]
+		state.replication = replications[result.Vantage]
+		state.nodeIDConflict, _ = nodeIDConflicts[result.Vantage].Data()
 		state.enabledServicesByNode = enabledServicesByNode
 		state.summary = summary
 
@@ -105,6 +112,17 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 		states = append(states, state)
 	}
 	return states
+}
+
+// resultsByVantage returns the results of a probe that has one target on each node.
+func resultsByVantage[Params, Data any](
+	probe *checks.Probe[Params, Data], observations checks.Observations,
+) map[string]checks.ProbeResult[Params, Data] {
+	results := map[string]checks.ProbeResult[Params, Data]{}
+	for result := range probe.Results(observations) {
+		results[result.Vantage] = result
+	}
+	return results
 }
 
 // addAgentReport adds the report of one agent to the summary.
@@ -129,7 +147,9 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 	if isServer && leaderless {
 		m.someServerSeesNoLeader = true
 	}
-	m.unhealthy = append(m.unhealthy, state.unhealthy...)
+	stalled := state.stalledServers()
+	m.stalled = append(m.stalled, stalled...)
+	m.unhealthy = slices.Concat(m.unhealthy, state.unhealthy, stalled)
 
 	health := state.Autopilot.Value
 	if health == nil || health.lacksHealthData() {
@@ -141,7 +161,7 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 }
 
 // newMeshState returns the state of the mesh that one agent reports.
-// The caller fills in the fields journal, enabledServicesByNode and summary.
+// The caller fills in the summary, and the results of the other probes.
 func newMeshState(scope checks.Scope, result checks.ProbeResult[agentParams, agentReport]) meshState {
 	report, _ := result.Data()
 	slices.Sort(report.Peers.Value)

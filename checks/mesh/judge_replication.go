@@ -1,0 +1,71 @@
+package mesh
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// judgeReplication returns a failure for each stalled server, or else one finding for all servers.
+func (s meshState) judgeReplication() []checks.Finding {
+	result := s.replication
+	if result.Vantage == "" {
+		return []checks.Finding{s.skipReplication()}
+	}
+
+	report, ok := result.Data()
+	switch {
+	case !ok:
+		return []checks.Finding{replicationCheck.UnknownFromProbe(result, wholeMeshTargetName).CausedBy(
+			agentCheck.Ref(s.Vantage), leaderCheck.Ref(wholeMeshTargetName), adminTokenCheck.Ref(s.Vantage),
+			autopilotCheck.Ref(wholeMeshTargetName))}
+	case len(report.Stalled) > 0:
+		return xslices.Map(report.Stalled, s.judgeStalledServer)
+	case report.Voters < 2:
+		return []checks.Finding{replicationCheck.Skip(result, wholeMeshTargetName,
+			"only one Consul server is running, so nothing is replicated")}
+	}
+	return []checks.Finding{replicationCheck.Pass(result, wholeMeshTargetName,
+		"all %d running Consul servers store the leader's changes", report.Voters)}
+}
+
+// skipReplication returns the finding for a node that did not run the replication probe.
+func (s meshState) skipReplication() checks.Finding {
+	return replicationCheck.Skip(s, wholeMeshTargetName,
+		"Consul replication is checked only on servers that have peers, and was not checked on this node")
+}
+
+func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
+	server := s.serverAtAddress(stalled.Address)
+	node := server.Node()
+
+	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").
+		RunOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
+	return replicationCheck.Fail(s.replication, node,
+		"the Consul server on %s has stopped storing changes, and is at Raft index %d while the leader is at %d",
+		node, stalled.Index, stalled.LeaderIndex).
+		Got("index %d for %s", stalled.Index, stallDuration).
+		Want("index %d", stalled.LeaderIndex).
+		WithRemedy(remedy.Repeatable()).
+		CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
+}
+
+// stalledServers returns the servers that this node saw standing still behind the leader.
+func (s meshState) stalledServers() []serverName {
+	report, _ := s.replication.Data()
+	return xslices.Map(report.Stalled, func(server stalledServer) serverName { return s.serverAtAddress(server.Address) })
+}
+
+// cannotCommit reports whether stalled servers leave too few others to commit a change.
+// A stalled server still votes, so Consul keeps its leader while every write hangs.
+func (s meshState) cannotCommit() bool {
+	if len(s.summary.stalled) == 0 || s.isLeaderless() || !s.Members.succeeded() {
+		return false
+	}
+
+	storing := xslices.Filter(s.possibleVoters(), func(server serverName) bool {
+		return s.isAliveServer(server) && !slices.Contains(s.summary.stalled, server)
+	})
+	return len(storing) < s.quorum()
+}
