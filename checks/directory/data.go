@@ -71,6 +71,9 @@ type serverState struct {
 	// StartTime is the LDAP timestamp of the server's start, or empty if that is unknown.
 	StartTime string `json:"started,omitempty"`
 
+	// Descriptors is read only for the probing node's own server, and only if that does not respond.
+	Descriptors descriptorUsage `json:"descriptors,omitzero"`
+
 	// session is the open LDAP connection. It is set only while the probe runs, and only if the connection succeeded.
 	session *ldapSession
 }
@@ -78,6 +81,11 @@ type serverState struct {
 // newServerStates returns an empty state for each server.
 func newServerStates(servers []ldapServer) []*serverState {
 	return xslices.Map(servers, func(server ldapServer) *serverState { return &serverState{ldapServer: server} })
+}
+
+// acceptsButDoesNotRespond reports whether a connection to port 389 was established, but got no response.
+func (s *serverState) acceptsButDoesNotRespond() bool {
+	return s.LDAP.Contact.State == peer.AcceptsButSilent || s.LDAP.Contact.State == peer.HungUp
 }
 
 // connectionError returns the reason why the server cannot be queried, or the zero value if it can.

@@ -2,9 +2,9 @@
 // same data.
 //
 // The main probe (observe.go) reads all servers at the same time, and reads them again while they differ. Its result
-// becomes one directoryState for each node that ran the probe (state.go), on which most checks are judged. Three
-// smaller probes try the node's LDAP passwords, run Carbonio's own replication tools, and write a test entry (the
-// canary). Start reading at judgeDirectory in judge.go.
+// becomes one directoryState for each node that ran the probe (state.go), on which most checks are judged. Other
+// probes compare the masters' entries (observe_contents.go), try the node's LDAP passwords, run Carbonio's own
+// replication tools, and write a test entry (the canary). Start reading at judgeDirectory in judge.go.
 //
 // A master accepts writes, and a replica only copies them. A server fetches changes from a provider according to a
 // replication agreement, over a connection called a link. Every change has a change sequence number (CSN), and a
@@ -30,6 +30,7 @@ var Module = &checks.Module{
 		lagWarnSetting,
 		lagFailSetting,
 		futureCSNToleranceSetting,
+		minEntryAgeSetting,
 		databaseUsageWarnSetting,
 		databaseUsageFailSetting,
 	},
@@ -39,7 +40,7 @@ var Module = &checks.Module{
 
 var allChecks = []*checks.Check{
 	reachableCheck, passwordsCheck, serverIDCheck, syncAgreementsCheck, writableCheck,
-	databaseSpaceCheck, csnCheck, futureCSNCheck, entryCountCheck, replicationLinksCheck,
+	databaseSpaceCheck, csnCheck, futureCSNCheck, entryCountCheck, contentsCheck, replicationLinksCheck,
 	replicationToolsCheck, canaryCheck, failureToleranceCheck,
 }
 
@@ -90,6 +91,15 @@ var futureCSNToleranceSetting = &checks.Setting[platform.Duration]{
 	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(24*time.Hour)),
 }
 
+var minEntryAgeSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.directory_entry_age",
+	Default: platform.Duration(10 * time.Minute),
+	Unit:    "a duration, such as 10m",
+	Doc:     "LDAP entries that were changed more recently than this are not compared between the masters.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
+}
+
 var (
 	databaseUsageWarnSetting = newDatabaseUsageSetting("policy.directory_used_warn", 80, "there is a warning")
 	databaseUsageFailSetting = newDatabaseUsageSetting("policy.directory_used_fail", 98, "the check fails")
@@ -133,6 +143,16 @@ var serversProbe = &checks.Probe[serversParams, directorySnapshot]{
 	Timeout: 12 * time.Second,
 	Targets: serversTargets,
 	Observe: observeServers,
+}
+
+// contentsProbe compares the masters' entries. A timeout only cuts the comparison short, so its data is always certain.
+var contentsProbe = &checks.Probe[contentsParams, contentsComparison]{
+	Kind:    "contents",
+	Root:    needsRootReason,
+	Timeout: 30 * time.Second,
+	Targets: contentsTargets,
+	Observe: observeContents,
+	Certain: checks.AlwaysConclusive[contentsComparison],
 }
 
 // replicationToolsProbe runs Carbonio's replication tools.
@@ -336,6 +356,25 @@ var entryCountCheck = &checks.Check{
 	Components: serverComponents,
 	Probes:     serversProbeList,
 	Metrics:    []*checks.Metric{entryCountMetric},
+}
+
+var contentsCheck = &checks.Check{
+	ID:    "directory.contents",
+	Title: "All LDAP masters have the same version of every entry",
+	Why: "If the masters differ, a password or an account setting depends on which master handles the request. " +
+		"Replication does not repair such differences, which can appear after a master is restored from a snapshot. " +
+		"The check compares entryUUID and entryCSN, and ignores entries that were changed in the last ten minutes " +
+		"(policy.directory_entry_age). It is skipped if reading takes over 20 seconds, or with over 500,000 entries.",
+	Manual: "ldapsearch -x -ZZ -LLL -o ldif-wrap=no -H ldap://svc1.example.com -D cn=config -W -b '' entryUUID entryCSN | " +
+		"paste - - - - | sort   # on each master, then compare",
+	Remedy: checks.Fixf("Export the entries of every master, merge the exports, and reload the masters."),
+	Sources: []platform.Source{
+		platform.SourcePolicy.WithDetail(minEntryAgeSetting.Key),
+		platform.SourceRFC4533,
+	},
+	Phases:     healthPhaseOnly,
+	Components: []platform.Component{platform.ComponentDirectory},
+	Probes:     []checks.AnyProbe{contentsProbe},
 }
 
 var replicationLinksCheck = &checks.Check{

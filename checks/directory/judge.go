@@ -26,6 +26,9 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		clusters = append(clusters, stateClusters...)
 	}
 
+	for result := range contentsProbe.Results(observations) {
+		findings = append(findings, judgeContents(scope, result))
+	}
 	for result := range passwordsProbe.Results(observations) {
 		findings = append(findings, judgePasswords(result))
 	}

@@ -51,7 +51,8 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 		return canaryCheck.Fail(result, node, "%s refuses changes", node).
 			Got("%s", write.WriteError).
 			Want("the change is accepted").
-			CausedBy(writableCheck.Ref(node), databaseSpaceCheck.Ref(node), syncAgreementsCheck.Ref(node))
+			CausedBy(writableCheck.Ref(node), syncAgreementsCheck.Ref(node)).
+			CausedBy(outOfSpaceCauses(node)...)
 	case isProbeErrorSet(write.WriteError):
 		return canaryCheck.Unknown(result, node, "nothing was written on %s: %s", node, write.WriteError)
 	case len(write.Arrivals) == 0:
@@ -107,6 +108,10 @@ func judgeCanaryArrivals(
 			node, formatNodes(missed), roundToTenthOfSecond(write.Waited))
 		finding = cluster.CausedByMembers(finding, syncAgreementsCheck, missed)
 		finding = cluster.CausedByMembers(finding, replicationLinksCheck, missed)
+		finding = finding.CausedBy(checks.DataDiskRef(checks.LDAPData, node))
+		for _, arrival := range missed {
+			finding = finding.CausedBy(checks.DataDiskRef(checks.LDAPData, arrival.Name))
+		}
 		remedy := checks.Fixf("Read the replication log where the entry did not arrive.")
 		return finding.WithRemedy(cluster.RunOnMembers(remedy, missed, showSyncreplLogCommand).Repeatable())
 

@@ -55,7 +55,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		return csnCheck.Pass(d, node, "nothing has been written since the masters got their server IDs").
 			Got("%s", checks.Amount(strings.Join(server.Last.CSNs, "\n")))
 	}
-	return csnCheck.Pass(d, node, "%s has every change that any other server has", node).
+	return csnCheck.Pass(d, node, "%s has received the latest change of every master", node).
 		Got("%s", csns.format()).
 		WithMeasurement(lagMetric, 0)
 }
@@ -73,7 +73,8 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 		return csnCheck.Fail(d, node, "%s does not replicate: it has no contextCSN", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
-			WithRemedy(diagnoseLinkRemedy(node))
+			WithRemedy(diagnoseLinkRemedy(node)).
+			CausedBy(checks.DataDiskRef(checks.LDAPData, node))
 	}
 	return csnCheck.Unknown(d, node, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", node)
 }
@@ -160,10 +161,12 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 		finding = finding.CausedBy(replicationLinksCheck.Ref(node))
 	}
 
-	finding = finding.CausedBy(serverIDCheck.Ref(node), syncAgreementsCheck.Ref(node), databaseSpaceCheck.Ref(node))
+	finding = finding.CausedBy(serverIDCheck.Ref(node), syncAgreementsCheck.Ref(node)).CausedBy(outOfSpaceCauses(node)...)
 	for _, gap := range gaps {
 		// A server that has the missing changes cannot pass them on if its access log database is full.
-		finding = cluster.CausedByMembers(finding, databaseSpaceCheck, gap.sources)
+		for _, source := range gap.sources {
+			finding = finding.CausedBy(outOfSpaceCauses(source.Name)...)
+		}
 	}
 	return finding.WithEvidence("lag", "%s", distances)
 }

@@ -40,7 +40,8 @@ func (d directoryState) judgeEntryCounts() checks.Finding {
 	}
 
 	for _, server := range d.Members {
-		finding = finding.CausedBy(reachableCheck.Ref(server.Name), serverIDCheck.Ref(server.Name))
+		finding = finding.CausedBy(reachableCheck.Ref(server.Name), serverIDCheck.Ref(server.Name),
+			checks.DataDiskRef(checks.LDAPData, server.Name))
 	}
 	return finding
 }

@@ -70,7 +70,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		finding = replicationLinksCheck.Fail(d, node, "%s is not connected to %s", node, strings.Join(broken, ", ")).
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
-			CausedBy(databaseSpaceCheck.Ref(node))
+			CausedBy(outOfSpaceCauses(node)...)
 	case len(neverStarted) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
 			"%s does not replicate from %s yet: each has only changes of its own, from when it was set up",
@@ -126,7 +126,7 @@ func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
 	}
 
 	// A lack of space is a possible cause, because a provider with a full access log closes replication connections.
-	causes := []checks.FindingRef{reachableCheck.Ref(provider.Name), databaseSpaceCheck.Ref(provider.Name)}
+	causes := append([]checks.FindingRef{reachableCheck.Ref(provider.Name)}, outOfSpaceCauses(provider.Name)...)
 
 	// The server at either end of the broken replication link can be the cause. A server without any change sequence
 	// number (CSN) has no changes to offer, which breaks its replication links in both directions.

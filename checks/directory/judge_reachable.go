@@ -21,11 +21,14 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 		return d.unknownForServer(reachableCheck, server)
 	case contact.State == peer.ConnectionBroken:
 		return reachableCheck.Fail(d, node, "%s does not speak LDAP correctly on port 389", node).Got("%s", contact.Words)
+	case server.Descriptors.isExhausted():
+		return d.reportExhaustedDescriptors(server)
 	case contact.State != peer.Open:
 		return reachableCheck.Fail(d, node, "%s %s", node, contact).
 			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
 			Want("LDAP on 389/tcp").
 			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp"), checks.UnitRef("carbonio-openldap", node)).
+			CausedBy(checks.DataDiskRef(checks.LDAPData, node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
 	case server.StartTLSError != "":
 		return reachableCheck.Fail(d, node, "%s refuses StartTLS on port 389", node).

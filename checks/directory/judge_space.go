@@ -106,3 +106,8 @@ func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy
 		RunOn(node, "carbonio-check directory")
 	return showDisk.Then(double, checkAgain)
 }
+
+// outOfSpaceCauses returns the findings which show that a server cannot store changes: a full disk or a full database.
+func outOfSpaceCauses(node string) []checks.FindingRef {
+	return []checks.FindingRef{databaseSpaceCheck.Ref(node), checks.DataDiskRef(checks.LDAPData, node)}
+}

@@ -51,6 +51,12 @@ func observeServers(
 		probes.Go(func() { pool.probeLDAPS(server) })
 	}
 	probes.Wait()
+
+	for _, server := range pool.Members {
+		if server.Name == target.Ask.LocalNode && server.acceptsButDoesNotRespond() {
+			server.Descriptors = readDescriptorUsage(ctx, host, server.ldapServer)
+		}
+	}
 	pool.rereadUntilConverged(ctx)
 
 	// If the user interrupted the run, the data that was read from the LDAP servers cannot be trusted.

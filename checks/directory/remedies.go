@@ -13,7 +13,8 @@ var (
 	showLogCommand = shell.Commandf("journalctl -t slapd -n 50")
 	// showSyncreplLogCommand shows why a replication link is down. The lines with the reason begin with
 	// slap_client_connect or do_syncrep2. Those that begin with do_syncrepl give only an error number.
-	showSyncreplLogCommand = shell.Commandf("journalctl -t slapd | grep -E 'syncrep|slap_client'")
+	// Errors of the database, such as a full disk, begin with mdb_.
+	showSyncreplLogCommand = shell.Commandf("journalctl -t slapd | grep -E 'syncrep|slap_client|mdb_'")
 
 	waitForReconnectRemedy = checks.Fixf("Check again in a minute, because the server connects by itself.")
 	runCanaryRemedy        = checks.Fixf("Write a test entry on each master, and check that it arrives everywhere.").
@@ -77,9 +78,12 @@ func (d directoryState) slapdServiceCommand(server *serverState, action string) 
 // the server hangs. If the probe did not even reach the server's host, the server may be working for all other nodes.
 func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Remedy {
 	contact := server.LDAP.Contact
+	if server.Descriptors.isExhausted() {
+		return findConnectionHolderRemedy(server.Name)
+	}
 	if contact.State == peer.AcceptsButSilent {
-		return checks.Fixf("Check that the disk of %s has room, and restart slapd, which hangs.", server.Name).
-			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s", d.slapdServiceCommand(server, "restart"))
+		return checks.Fixf("Check whether slapd on %s has run out of disk space or file descriptors, and then restart it.", server.Name).
+			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, "restart"))
 	}
 
 	showStatus := checks.Fixf("Look at the state and the log of slapd on %s.", server.Name).

@@ -11,6 +11,7 @@ import (
 	"net"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
@@ -40,15 +41,18 @@ var errTooMuchData = fmt.Errorf("the server sent more than %d bytes", maxConnect
 // because the LDAP library keeps at most the text of that error.
 type readLimitedConn struct {
 	net.Conn
-	remainingBytes int
+	remainingBytes atomic.Int64
 	firstReadError atomic.Pointer[error]
 }
 
+// renewLimit allows another maxConnectionBytes. Call it only after the earlier responses have been discarded.
+func (c *readLimitedConn) renewLimit() { c.remainingBytes.Store(maxConnectionBytes) }
+
 func (c *readLimitedConn) Read(p []byte) (int, error) {
 	n, err := 0, errTooMuchData
-	if c.remainingBytes > 0 {
-		n, err = c.Conn.Read(p[:min(len(p), c.remainingBytes)])
-		c.remainingBytes -= n
+	if remaining := int(c.remainingBytes.Load()); remaining > 0 {
+		n, err = c.Conn.Read(p[:min(len(p), remaining)])
+		c.remainingBytes.Add(-int64(n))
 	}
 
 	// net.ErrClosed means that this program closed the connection, so that error is not recorded as the cause of a
@@ -75,10 +79,9 @@ type ldapSession struct {
 
 // newLDAPSession returns a session over conn, which is closed when ctx ends.
 func newLDAPSession(ctx context.Context, conn net.Conn) *ldapSession {
-	return &ldapSession{
-		socket:           &readLimitedConn{Conn: conn, remainingBytes: maxConnectionBytes},
-		stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() }),
-	}
+	socket := &readLimitedConn{Conn: conn}
+	socket.renewLimit()
+	return &ldapSession{socket: socket, stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() })}
 }
 
 // useDeadlineOf limits the wait for all further responses to the deadline of ctx.
@@ -87,6 +90,10 @@ func (s *ldapSession) useDeadlineOf(ctx context.Context) {
 	deadline, _ := ctx.Deadline()
 	_ = s.socket.SetDeadline(deadline) // SetDeadline fails only on a closed connection.
 }
+
+// clearDeadline keeps an idle session open. The library always waits for the next response, so a deadline that passes
+// would end the session.
+func (s *ldapSession) clearDeadline() { _ = s.socket.SetDeadline(time.Time{}) }
 
 func (s *ldapSession) close() {
 	s.stopContextWatch()

@@ -174,7 +174,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(50, "002")},
 				[]string{csnAt(100, "001"), csnAt(50, "002")}),
-			want: "pass b has every change",
+			want: "pass b has received the latest change",
 		},
 	}
 

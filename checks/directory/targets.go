@@ -16,6 +16,8 @@ type serversParams struct {
 	Login   platform.Login `json:"login,omitzero"`
 	// HasLocalLogin is set if the probing node is an LDAP server, whose local configuration has the cn=config password.
 	HasLocalLogin bool `json:"installed,omitempty"`
+	// LocalNode is the name of the probing node.
+	LocalNode string `json:"-"`
 }
 
 // An ldapServer identifies one of the platform's LDAP servers.
@@ -85,6 +87,7 @@ func serversTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[serversP
 		Servers:       listLDAPServers(scope.Topology),
 		Login:         loginSetting.Value(scope),
 		HasLocalLogin: isInstalledLocally(scope, serverComponents...),
+		LocalNode:     scope.Self().Node,
 	}
 	if len(params.Servers) == 0 {
 		return nil, nil

@@ -209,7 +209,9 @@ func TestStopped(t *testing.T) {
 // Without an inventory, the verdicts on the known servers stay the same. Only the failure tolerance becomes unknown.
 func TestSeveralWithoutInventory(t *testing.T) {
 	for _, testCase := range checkstest.ReadCases(t, Module, "testdata") {
-		if testCase.Scope.Topology.Inventory == nil {
+		readsSeveralServers := len(listLDAPServers(testCase.Scope.Topology)) > 1 &&
+			slices.ContainsFunc(testCase.Seen, func(o checks.Observation) bool { return o.Kind == serversProbe.Kind })
+		if testCase.Scope.Topology.Inventory == nil || !readsSeveralServers {
 			continue
 		}
 

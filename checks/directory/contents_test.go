@@ -1,0 +1,113 @@
+package directory
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/fakeldap"
+)
+
+// The clock of a synctest bubble starts on 1 January 2000.
+const (
+	oldCSN    = "19990101000000.000000Z#000000#001#000000"
+	newerCSN  = "19990601000000.000000Z#000000#002#000000"
+	recentCSN = "19991231235500.000000Z#000000#001#000000"
+)
+
+func versionedEntry(name string, uuid int, csn string) fakeldap.Entry {
+	return fakeldap.Entry{DN: "cn=" + name + ",cn=zimbra", Attributes: map[string][]string{
+		"entryUUID": {fmt.Sprintf("00000000-0000-0000-0000-%012d", uuid)},
+		"entryCSN":  {csn},
+	}}
+}
+
+func rootEntry(csn string) fakeldap.Entry {
+	return fakeldap.Entry{Attributes: map[string][]string{"contextCSN": {csn}}}
+}
+
+// compareFakeMasters returns the finding of directory.contents for two masters with the given entries.
+// It calls meanwhile after the scans, and before any entry is read again.
+func compareFakeMasters(t *testing.T, first, second []fakeldap.Entry, meanwhile func()) (finding checks.Finding) {
+	t.Helper()
+
+	synctest.Test(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		env.host.Network = checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
+			name, entries := firstMaster, first
+			if strings.HasPrefix(address, "10.0.0.2") {
+				name, entries = secondMaster, second
+			}
+
+			certificate := env.ca.issue(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), name, name)
+			client, server := net.Pipe()
+			go fakeldap.Options{TLS: certificate, User: rootDN, Password: rootPassword, Entries: entries}.ServeConn(server)
+			return client, nil
+		}}
+
+		targets, err := contentsTargets(env.scope, env.host)
+		require.NoError(t, err)
+		ctx, cancel := context.WithTimeout(t.Context(), contentsProbe.Timeout)
+		defer cancel()
+
+		var data contentsComparison
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			data, err = observeContents(ctx, env.host, targets[0])
+		}()
+		synctest.Wait()
+		meanwhile()
+		synctest.Wait()
+		<-done
+
+		require.NoError(t, err)
+		require.NotContains(t, string(mustMarshal(t, data)), "cn=zimbra")
+		finding = judgeObservation(t, env.scope, contentsProbe, targets[0], data, nil)[0]
+	})
+	return finding
+}
+
+func TestContents(t *testing.T) {
+	type entries = []fakeldap.Entry
+	root := rootEntry(oldCSN)
+	alice, bob := versionedEntry("alice", 1, oldCSN), versionedEntry("bob", 2, oldCSN)
+
+	tests := map[string]struct {
+		first, second entries
+		status        checks.Status
+		text          string
+	}{
+		"equal":               {entries{root, alice, bob}, entries{root, bob, alice}, checks.Pass, "same version of 2 entries"},
+		"outdated":            {entries{root, alice}, entries{root, versionedEntry("alice", 1, newerCSN)}, checks.Fail, firstMaster + ": 0 missing, 1 outdated"},
+		"missing":             {entries{root, alice}, entries{root, bob}, checks.Fail, "differ in 2 entries"},
+		"recent":              {entries{root, alice, bob}, entries{root, alice, versionedEntry("bob", 2, recentCSN)}, checks.Pass, "1 entry changed in the last 10 minutes"},
+		"canary":              {entries{root, alice}, entries{root, alice, versionedEntry(canaryNamePrefix+"x", 3, oldCSN)}, checks.Pass, "1 entry"},
+		"imported separately": {entries{root, alice}, entries{root, versionedEntry("alice", 3, newerCSN)}, checks.Warn, "created separately"},
+		"deletion on its way": {entries{root, alice, bob}, entries{rootEntry(recentCSN), alice}, checks.Skip, "have not reached"},
+		"hidden entryCSN":     {entries{root, alice}, entries{root, versionedEntry("alice", 1, "")}, checks.Skip, "no readable"},
+		"nothing visible":     {entries{root}, entries{root}, checks.Unknown, "cannot read"},
+	}
+
+	for name, test := range tests {
+		finding := compareFakeMasters(t, test.first, test.second, func() {})
+		require.Equal(t, test.status, finding.Status, "%s: %s", name, finding.Message)
+		require.Contains(t, checkstest.RenderFindings([]checks.Finding{finding}), test.text, name)
+	}
+}
+
+func TestContentsIgnoresAnEntryThatIsDeletedMeanwhile(t *testing.T) {
+	root, alice, bob := rootEntry(oldCSN), versionedEntry("alice", 1, oldCSN), versionedEntry("bob", 2, oldCSN)
+
+	finding := compareFakeMasters(t, []fakeldap.Entry{root, alice, bob}, []fakeldap.Entry{root, alice},
+		func() { clear(bob.Attributes) })
+	require.Equal(t, checks.Pass, finding.Status, finding.Message)
+}

@@ -1,0 +1,108 @@
+package directory
+
+import (
+	"fmt"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
+)
+
+type contentsResult = checks.ProbeResult[contentsParams, contentsComparison]
+
+// judgeContents checks that all masters hold the same version of every entry. An incomplete comparison is skipped,
+// because it is normal for a very large or very busy directory, and directory.csn reports a master that is behind.
+func judgeContents(scope checks.Scope, result contentsResult) checks.Finding {
+	comparison, ok := result.Data()
+	if !ok {
+		return contentsCheck.UnknownFromProbe(result, directoryTarget)
+	}
+	if master, failed := comparison.findMaster(masterContents.hasLoginError); failed {
+		return contentsCheck.Unknown(result, directoryTarget,
+			"the entries on %s could not be read: %s", master.Name, master.LoginError).
+			CausedBy(reachableCheck.Ref(master.Name))
+	}
+
+	const notCompared = "only the latest changes were compared, not the entries, because "
+	minAge := result.Target.Ask.MinAge
+	cutShort, isCutShort := comparison.findMaster(masterContents.hasReadError)
+
+	switch {
+	case comparison.Differing > 0:
+		return reportDifferingEntries(scope, result, comparison)
+	case isCutShort:
+		return contentsCheck.Skip(result, directoryTarget, notCompared+"reading %s stopped after %s: %s",
+			cutShort.Name, formatEntryCount(cutShort.Scanned), cutShort.ReadError)
+	case comparison.Recreated > 0:
+		return contentsCheck.Warn(result, directoryTarget,
+			"some entries were created separately on each master, so their contents may differ").
+			Got("%d entryUUIDs whose DN has a different entryUUID on another master", comparison.Recreated).
+			Want("the same entryUUID on every master").
+			WithRemedy(exportEntriesRemedy(newServerStates(result.Target.Ask.Servers)).
+				Then(checks.Fixf("Compare the exports. If the entries differ only in entryUUID, no data was lost.")))
+	case comparison.Unsettled || comparison.NotReread > 0:
+		return contentsCheck.Skip(result, directoryTarget, notCompared+"some changes have not reached every master yet")
+	case comparison.Compared == 0 && comparison.Recent == 0:
+		return contentsCheck.Unknown(result, directoryTarget, "this login cannot read any LDAP entry")
+	case comparison.Compared == 0:
+		return contentsCheck.Skip(result, directoryTarget, notCompared+"all of them were changed in the last %s",
+			formatAge(minAge))
+	}
+
+	pass := contentsCheck.Pass(result, directoryTarget, "all %d masters have the same version of %s",
+		len(comparison.Masters), formatEntryCount(comparison.Compared))
+	return withRecentEntries(pass, comparison, minAge)
+}
+
+// reportDifferingEntries returns the failure for entries that are missing or outdated on some master.
+func reportDifferingEntries(scope checks.Scope, result contentsResult, comparison contentsComparison) checks.Finding {
+	count := formatEntryCount(comparison.Differing)
+	if _, isCutShort := comparison.findMaster(masterContents.hasReadError); isCutShort || comparison.NotReread > 0 {
+		count = "at least " + count
+	}
+
+	evidence := checks.TextLines(xslices.Map(comparison.Masters, func(master masterContents) checks.Text {
+		return checks.Textf("%s: %d missing, %d outdated", master.Name, master.Missing, master.Outdated)
+	}))
+
+	state := directoryState{scope: scope}
+	state.Vantage = result.Vantage
+	servers := newServerStates(listLDAPServers(scope.Topology))
+
+	finding := contentsCheck.Fail(result, directoryTarget,
+		"the LDAP masters differ in %s, although they agree on their latest changes", count).
+		Got("%s", evidence).
+		Want("the same entries on every master").
+		WithRemedy(exportEntriesRemedy(servers).Then(state.mergeEntriesRemedy(servers, servers))).
+		CausedBy(entryCountCheck.Ref(directoryTarget), futureCSNCheck.Ref(directoryTarget))
+	for _, master := range comparison.Masters {
+		finding = finding.CausedBy(serverIDCheck.Ref(master.Name)).CausedBy(outOfSpaceCauses(master.Name)...)
+	}
+	return withRecentEntries(finding, comparison, result.Target.Ask.MinAge)
+}
+
+// withRecentEntries adds to the finding how many entries were too recent to be compared.
+func withRecentEntries(finding checks.Finding, comparison contentsComparison, minAge time.Duration) checks.Finding {
+	if comparison.Recent == 0 {
+		return finding
+	}
+	return finding.WithEvidence("not compared", "%s changed in the last %s", formatEntryCount(comparison.Recent),
+		formatAge(minAge))
+}
+
+// formatEntryCount returns "1 entry" or "3 entries".
+func formatEntryCount(count int) checks.Amount {
+	if count == 1 {
+		return "1 entry"
+	}
+	return checks.Amount(fmt.Sprintf("%d entries", count))
+}
+
+// formatAge returns a duration in words if it is a whole number of minutes.
+func formatAge(age time.Duration) checks.Amount {
+	if age%time.Minute != 0 {
+		return checks.Amount(age.String())
+	}
+	return checks.Amount(english.Count(int(age.Minutes()), "minute"))
+}
