@@ -24,17 +24,17 @@ var Module = &checks.Module{
 
 var certToDeploySetting = &checks.Setting[platform.CertificateFiles]{
 	Key: "certificate",
-	Doc: "A certificate to check before it is deployed. The files are those that `zmcertmgr verifycrt comm` " +
-		"gets: the chain holds the intermediate certificates, then the root.",
+	Doc: "A certificate to check before you deploy it. These are the same files that `zmcertmgr verifycrt comm` " +
+		"takes. The chain file contains the intermediate certificates, followed by the root.",
 	Sample:  `{certificate: commercial.crt, key: commercial.key, chain: commercial_ca.crt}`,
 	Sources: []platform.Source{platform.SourceManualCertificates},
 	Check:   platform.CertificateFiles.Validate,
 }
 
 var (
-	expiryWarnDaysSetting = newExpirySetting("policy.certificate_warn", 30, "there is a warning", "a quarter",
+	expiryWarnDaysSetting = newExpirySetting("policy.certificate_warn", 30, "Warn", "a quarter",
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"))
-	expiryFailDaysSetting = newExpirySetting("policy.certificate_fail", 7, "the check fails", "an eighth",
+	expiryFailDaysSetting = newExpirySetting("policy.certificate_fail", 7, "Fail", "an eighth",
 		platform.SourcePolicy)
 )
 
@@ -48,8 +48,8 @@ func newExpirySetting(
 		Unit:    "days",
 		Sources: []platform.Source{source},
 		Within:  checks.Between(0, 3650),
-		Doc: "How long before a certificate expires " + consequence + ", but never more than " + lifetimeShare +
-			" of its lifetime.",
+		Doc: consequence + " if a certificate expires within this many days. The period is limited to " + lifetimeShare +
+			" of the certificate's lifetime.",
 	}
 }
 
@@ -83,10 +83,11 @@ var (
 var pemCheck = &checks.Check{
 	ID:    "certificate.pem",
 	Title: "Certificates and keys are in PEM format",
-	Why: "Carbonio's services and zmcertmgr read PEM only, by OpenSSL. It refuses a file in another format, and " +
-		"one that mail or an editor has changed: blank lines, indentation, UTF-16.",
+	Why: "Carbonio's services read only valid PEM files, so a damaged file or another format prevents them from " +
+		"starting. Email programs and editors often damage PEM files by adding blank lines or indentation, or by " +
+		"saving them as UTF-16.",
 	Manual: "file commercial.crt commercial.key commercial_ca.crt\nopenssl x509 -noout -subject -in commercial.crt",
-	Remedy: checks.Fixf("Convert the file to PEM with openssl, or ask the CA for a PEM file."),
+	Remedy: checks.Fixf("Convert the file to PEM with OpenSSL, or get a PEM file from the CA."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceManualScenarioHA.WithDetail("certificates in PEM format"),
@@ -97,11 +98,12 @@ var pemCheck = &checks.Check{
 
 var keyCheck = &checks.Check{
 	ID:    "certificate.key",
-	Title: "Each private key belongs to its certificate, and its service can read it",
-	Why: "A service does not start if its key does not match its certificate, waits for a passphrase, or is for " +
-		"root only: nginx and slapd run as zextras.",
+	Title: "Each private key matches its certificate, and its service can read it",
+	Why: "A service does not start if its key does not match the certificate, has a passphrase, or is not " +
+		"readable. nginx and slapd run as the user zextras, so they cannot read a key that only root can read.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
-	Remedy: checks.Fixf("Use the key that the certificate was requested with, without a passphrase and readable by the user zextras."),
+	Remedy: checks.Fixf("Use the key from the certificate request, remove its passphrase, and make it readable by the user " +
+		"zextras."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtkey"),
@@ -113,12 +115,13 @@ var keyCheck = &checks.Check{
 
 var chainCheck = &checks.Check{
 	ID:    "certificate.chain",
-	Title: "Each certificate is complete up to its root, in the right order",
-	Why: "Browsers, phones and other mail servers know only roots. If an intermediate certificate is missing, " +
-		"some of them connect, because they remember it from elsewhere, and others do not.",
+	Title: "Each certificate chain is complete and in the correct order",
+	Why: "If the chain is incomplete, some browsers, phones and mail servers refuse to connect. Clients store only " +
+		"root certificates, but some still connect because they have cached the intermediate certificate.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
 		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
-	Remedy: checks.Fixf("Get the chain from the CA that issued the certificate, and put it in one file: the intermediate certificates first, the root last."),
+	Remedy: checks.Fixf("Get the chain from the CA that issued the certificate, and put it in one file with the root certificate " +
+		"last."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr verifycrtchain"),
@@ -130,11 +133,12 @@ var chainCheck = &checks.Check{
 }
 
 var hostnamesCheck = &checks.Check{
-	ID:     "certificate.names",
-	Title:  "The certificate is valid for the public name of the webmail",
-	Why:    "Browsers warn of any other name, and mobile apps refuse to connect.",
+	ID:    "certificate.names",
+	Title: "The certificate is valid for the public webmail hostname",
+	Why: "If the certificate does not cover the hostname, browsers show a warning and mobile apps refuse to " +
+		"connect.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
-	Remedy: checks.Fixf("Request a certificate for the public name from your CA." + newKeyWarning),
+	Remedy: checks.Fixf("Request a certificate for the public hostname from your CA." + newKeyWarning),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
@@ -146,17 +150,18 @@ var hostnamesCheck = &checks.Check{
 
 var remainingValidityMetric = &checks.Metric{
 	Name: "certificate_remaining_seconds",
-	Doc:  "How long the certificate is still valid; negative: since when it no longer is.",
+	Doc:  "The time until the certificate expires. It is negative after expiry.",
 }
 
 var expiryCheck = &checks.Check{
 	ID:    checks.CertificateExpiryID,
-	Title: "No certificate has expired, or soon will",
-	Why: "Clients refuse an expired certificate at the next connection. Carbonio's own CA is the worst case: it signs the certificates of the directory, the mailboxes and the MTAs of all nodes, " +
-		"and when it expires, all of them stop trusting each other at once. zmcertmgr does not look at it, nor at those of domains.",
+	Title: "No certificate has expired or is about to expire",
+	Why: "Clients and other services refuse to connect to a service whose certificate has expired. Carbonio's " +
+		"internal CA signs the LDAP, mailbox and MTA certificates of all nodes, so they all stop trusting each " +
+		"other when it expires. zmcertmgr does not check the expiry of that CA or of domain certificates.",
 	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
 		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
-	Remedy: checks.Fixf("Find out who issued the certificate, and renew it there.").
+	Remedy: checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").
 		RunHere("%s", fix.AsZextras("zmcertmgr viewdeployedcrt")).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"),
@@ -170,11 +175,12 @@ var expiryCheck = &checks.Check{
 
 var renewalCheck = &checks.Check{
 	ID:    "certificate.renewal",
-	Title: "A deployed certificate of Carbonio's certbot is renewed automatically",
-	Why: "Certificates of Let's Encrypt last three months or less, and the package carbonio-certbot leaves the timer " +
-		"that renews them disabled.",
-	Manual:     "su - zextras -c 'certbot certificates'\nsystemctl status carbonio-certbot.timer",
-	Remedy:     checks.Fixf("Install or unmask carbonio-certbot.timer and enable it, or run certbot renew from the crontab of zextras."),
+	Title: "Certificates from Carbonio's certbot are renewed automatically",
+	Why: "Without automatic renewal, a Let's Encrypt certificate expires within three months and clients refuse to " +
+		"connect. The carbonio-certbot package does not enable its renewal timer.",
+	Manual: "su - zextras -c 'certbot certificates'\nsystemctl status carbonio-certbot.timer",
+	Remedy: checks.Fixf("Install or unmask carbonio-certbot.timer and enable it, or schedule the renewal in the zextras user's " +
+		"crontab."),
 	Sources:    []platform.Source{platform.SourceManualCertbotRenewal},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentProxy},
@@ -182,11 +188,12 @@ var renewalCheck = &checks.Check{
 }
 
 var strengthCheck = &checks.Check{
-	ID:     "certificate.strength",
-	Title:  "Keys and signatures are strong enough for today's clients",
-	Why:    "Current systems refuse RSA keys of less than 2048 bits, and signatures with SHA-1 or MD5.",
+	ID:    "certificate.strength",
+	Title: "Keys and signatures are strong enough for current clients",
+	Why: "Current clients refuse to connect if an RSA key has fewer than 2048 bits or a signature uses SHA-1 or " +
+		"MD5.",
 	Manual: "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
-	Remedy: checks.Fixf("Request a certificate with a key of at least 2048 bits and a signature with SHA-256." + newKeyWarning),
+	Remedy: checks.Fixf("Request a certificate with a key of at least 2048 bits and a SHA-256 signature." + newKeyWarning),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr: at least 2048 bits, sha256"),
 		platform.SourceManPages.WithDetail("SSL_CTX_set_security_level(3), level 2"),
@@ -198,12 +205,12 @@ var strengthCheck = &checks.Check{
 
 var servedCertificateCheck = &checks.Check{
 	ID:    "certificate.served",
-	Title: "Each service presents the certificate that is deployed",
-	Why: "Services read their certificate when they start. After a renewal they go on presenting the old one " +
-		"until it expires, although every file is right.",
+	Title: "Each service presents the deployed certificate",
+	Why: "A service keeps presenting its old certificate until it is reloaded, so clients get errors when the old " +
+		"one expires.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +
 		"openssl s_client -connect mta1.example.com:25 -starttls smtp < /dev/null | openssl x509 -noout -enddate",
-	Remedy: checks.Fixf("Fix the other certificate problems of this node first, then reload the service."),
+	Remedy: checks.Fixf("Fix this node's other certificate problems first, then reload the service."),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr deploycrt: restart services to use the new certificates"),
 	},

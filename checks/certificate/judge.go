@@ -50,7 +50,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			isJudged := func(f checks.Finding) bool { return f.Check == check && f.Vantage == node }
 			if len(filesByNode[node]) > 0 && !slices.ContainsFunc(findings, isJudged) {
 				findings = append(findings,
-					check.Skip(checks.Unobserved(node), node, "this check applies to no certificate on this node"))
+					check.Skip(checks.Unobserved(node), node, "this check does not apply to any certificate on this node"))
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 
 	switch {
 	case keyFile == "":
-		return keyCheck.Skip(result, certFile, "no private key is given for %s", certFile)
+		return keyCheck.Skip(result, certFile, "no private key is configured for %s", certFile)
 	case data.Barrier != nil && (data.KeyOwner == 1 || data.KeyReadErr.Code == checks.CodePermissionDenied):
 		return judgeAccessDenial(result, *data.Barrier)
 	case data.KeyReadErr != checks.ProbeError{}:
@@ -127,28 +127,28 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 
 	case data.KeyFormat == formatEncryptedKey:
 		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).
-			WithRemedy(checks.Fixf("Remove the passphrase. The original is kept as a numbered backup.").
+			WithRemedy(checks.Fixf("Remove the passphrase; the original file is kept as a numbered backup.").
 				RunHere("%s", convertInPlaceCommand(keyFile, kindPrivateKey, shell.Commandf("openssl pkey"))))
 	case data.KeyFormat == formatUnparsableKey:
 		return keyCheck.Unknown(result, certFile,
-			"the private key %s is damaged, or of a type that carbonio-check cannot read", keyFile).
+			"the private key %s is damaged or has a type that carbonio-check cannot read", keyFile).
 			WithRemedy(checks.Fixf("Check the key with OpenSSL.").RunHere("openssl pkey -check -noout -in %s", keyFile).Repeatable())
 	case data.KeyFormat != formatPEM:
 		return keyCheck.Unknown(result, certFile, "the private key %s cannot be read", keyFile).
 			CausedBy(pemCheck.Ref(keyFile))
 
 	case data.KeyOwner == 1:
-		return keyCheck.Pass(result, certFile, "%s belongs to %s", keyFile, certFile)
+		return keyCheck.Pass(result, certFile, "the private key %s matches %s", keyFile, certFile)
 	case data.KeyOwner > 1:
-		remedy := checks.Fixf("In %s, put the server's certificate before those of its CAs.", certFile)
+		remedy := checks.Fixf("In %s, put the server certificate before the CA certificates.", certFile)
 		return keyCheck.Fail(result, certFile,
-			"the private key belongs to certificate %d of %s, but services use the first", data.KeyOwner, certFile).
+			"the private key matches certificate %d in %s, but services use the first one", data.KeyOwner, certFile).
 			WithRemedy(remedy)
 	}
 
-	remedy := checks.Fixf("Find the key that the certificate was requested with. For that key, both commands print the same.").
+	remedy := checks.Fixf("Find the key that was used for the certificate request; with the correct key, both commands print the same output.").
 		RunHere("openssl x509 -noout -pubkey -in %s\nopenssl pkey -pubout -in %s", certFile, keyFile)
-	return keyCheck.Fail(result, certFile, "%s does not belong to %s", keyFile, certFile).
+	return keyCheck.Fail(result, certFile, "the private key %s does not match %s", keyFile, certFile).
 		WithRemedy(remedy.Repeatable())
 }
 
@@ -171,11 +171,11 @@ func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.
 
 	// A file elsewhere may belong to another service, which must keep it.
 	if !strings.HasPrefix(denied, "/opt/zextras/") {
-		return finding.WithRemedy(checks.Fixf("Copy the files to a directory that the user zextras may enter, and give the copies to that user."))
+		return finding.WithRemedy(checks.Fixf("Copy the files to a directory that the user zextras can read, and make that user their owner."))
 	}
 
 	// The user zextras can plant a symbolic link here, so root must not follow one.
-	return finding.WithRemedy(checks.Fixf("Give %s to the user zextras.", denied).
+	return finding.WithRemedy(checks.Fixf("Make the user zextras the owner of %s.", denied).
 		RunHere("chown --no-dereference zextras:zextras %s\n%s", denied, fix.AsUser("zextras", "chmod u+rX %s", denied)))
 }
 
@@ -189,24 +189,24 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 
 	switch {
 	case params.Use == purposeToBeDeployed && params.Chain == "":
-		return chainCheck.Skip(result, certFile, "no chain is given for %s", certFile)
+		return chainCheck.Skip(result, certFile, "no chain file is configured for %s", certFile)
 	case untrusted && chainUnreadable:
 		return chainCheck.Unknown(result, certFile, "the chain %s cannot be read", params.Chain).
 			CausedBy(pemCheck.Ref(params.Chain))
 	case data.Detour != nil:
-		remedy := checks.Fixf("Remove the cross-signed certificate from %s. It is the block whose text ends in %s.",
+		remedy := checks.Fixf("Remove the cross-signed certificate from %s, which is the block whose text ends in %s.",
 			chainFile, data.Detour.Base64Tail)
 		return chainCheck.Fail(result, certFile,
-			"%s has a cross-signed certificate before the root of the same name: OpenSSL takes the first, and zmcertmgr refuses the chain",
+			"%s has a cross-signed certificate before the root certificate with the same name, so zmcertmgr rejects the chain",
 			chainFile).
 			Got("%s, signed by %s", data.Detour.Subject, data.Detour.Issuer).
 			WithRemedy(remedy)
 
 	case untrusted && data.NoCarbonioCA && isCarbonioCA(data.Leaf.Issuer):
-		return chainCheck.Unknown(result, certFile, "the certificate of Carbonio's own CA cannot be read").
+		return chainCheck.Unknown(result, certFile, "Carbonio's internal CA certificate cannot be read").
 			CausedBy(pemCheck.Ref(carbonioCAPath))
 	case untrusted && data.MissingIssuer != "":
-		return chainCheck.Fail(result, certFile, "%s lacks the certificate of a CA", chainFile).
+		return chainCheck.Fail(result, certFile, "a CA certificate is missing from %s", chainFile).
 			WithEvidence("missing", "%s", data.MissingIssuer)
 	case untrusted && slices.ContainsFunc(data.Members, chainCertAlgorithms.hasUnknownSignature):
 		return chainCheck.Unknown(result, certFile,
@@ -214,14 +214,14 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 			WithRemedy(checks.Fixf("Verify the chain with OpenSSL.").
 				RunHere("openssl verify -CAfile %s %s", chainFile, certFile).Repeatable())
 	case untrusted:
-		return chainCheck.Fail(result, certFile, "no client trusts %s", certFile).Got("%s", data.Leaf.Untrusted)
+		return chainCheck.Fail(result, certFile, "clients will not trust %s", certFile).Got("%s", data.Leaf.Untrusted)
 	case data.Disordered:
 		return chainCheck.Warn(result, certFile,
-			"the certificates of %s are in the wrong order, and strict clients refuse them", chainFile).
-			Want("each one followed by that of its CA")
+			"the certificates in %s are in the wrong order, so strict clients refuse them", chainFile).
+			Want("each certificate is followed by its issuer")
 	}
 
-	return chainCheck.Pass(result, certFile, "%s is complete up to its root", certFile).
+	return chainCheck.Pass(result, certFile, "%s has a complete chain", certFile).
 		WithEvidence("issuer", "%s", data.Leaf.Issuer)
 }
 
@@ -238,7 +238,7 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 		return hostnamesCheck.Pass(basis, target, "%s is valid for %s", target, publicName)
 	}
 
-	return hostnamesCheck.Fail(basis, target, "the certificate of %s is not valid for %s", target, publicName).
+	return hostnamesCheck.Fail(basis, target, "the certificate from %s is not valid for %s", target, publicName).
 		Got("%s", strings.Join(leaf.Names, ", ")).
 		Want("%s", publicName).
 		WithRemedy(requestCertificateRemedy(publicName))
@@ -253,11 +253,13 @@ func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 		var finding checks.Finding
 		switch {
 		case member.Key == "RSA" && member.Bits < 2048:
-			finding = strengthCheck.Fail(result, certFile, "current clients refuse a key in %s", certFile).
+			finding = strengthCheck.Fail(result, certFile,
+				"%s has a %d-bit RSA key, but current clients require at least 2048 bits", certFile, member.Bits).
 				Got("RSA, %d bits", member.Bits).
 				Want("at least 2048 bits")
 		case !member.Root && (strings.Contains(member.Signature, "SHA1") || strings.Contains(member.Signature, "MD5")):
-			finding = strengthCheck.Fail(result, certFile, "current clients refuse a signature in %s", certFile).
+			finding = strengthCheck.Fail(result, certFile,
+				"%s has a signature of type %s, which current clients refuse", certFile, member.Signature).
 				Got("%s", member.Signature).
 				Want("SHA-256 or better")
 		default:
@@ -285,9 +287,9 @@ func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult
 	case !ok:
 		return append(findings, servedCertificateCheck.UnknownFromProbe(result, socket))
 	case data.Contact.State == peer.Refused:
-		return append(findings, servedCertificateCheck.Skip(result, socket, "nothing listens on %s", socket))
+		return append(findings, servedCertificateCheck.Skip(result, socket, "nothing is listening on %s", socket))
 	case data.NoTLS:
-		return append(findings, servedCertificateCheck.Skip(result, socket, "%s offers no TLS", socket))
+		return append(findings, servedCertificateCheck.Skip(result, socket, "%s does not offer TLS", socket))
 	case data.Leaf == nil:
 		return append(findings, servedCertificateCheck.CouldNotCheck(result, socket, "%s %s", socket, data.Contact))
 	case params.Use == purposeMailbox:
@@ -297,7 +299,7 @@ func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult
 		return append(findings,
 			judgeExpiry(scope, result, cert),
 			servedCertificateCheck.Skip(result, socket,
-				"the keystore of the mailbox is not opened: what it presents is judged by %s", expiryCheck.ID))
+				"the mailbox keystore is not read, so only %s checks this certificate", expiryCheck.ID))
 	}
 	return append(findings, judgeServedCertificate(scope, result, data.Leaf, deployed))
 }
@@ -356,7 +358,7 @@ func judgeServedCertificate(
 
 	if someUnreadable || len(expected) == 0 {
 		return servedCertificateCheck.Unknown(result, socket,
-			"%s presents a certificate that may be one of the files that could not be read", socket)
+			"the certificate from %s could not be compared, because a deployed certificate could not be read", socket)
 	}
 
 	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).

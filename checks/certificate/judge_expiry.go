@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 )
 
 // An observedCertificate is a certificate together with where and when it was observed.
@@ -20,12 +21,12 @@ type observedCertificate struct {
 // If a CA in the chain has expired, they name that CA.
 func (c observedCertificate) String() string {
 	if c.use == purposeCarbonioCA {
-		return "Carbonio's own CA"
+		return "Carbonio's internal CA"
 	}
 	if c.Ending != "" && c.observedAt.After(c.Until) {
 		return "the CA " + c.Ending + " in the chain of " + c.target
 	}
-	return "the certificate of " + c.target
+	return "the certificate from " + c.target
 }
 
 // judgeFileExpiry judges the validity period of the certificate in a file.
@@ -62,6 +63,11 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 	daysLeft := int(cert.Until.Sub(cert.observedAt).Hours() / 24)
 	date := formatDate(cert.Until)
 
+	timeLeft := checks.Amount(english.Count(daysLeft, "day"))
+	if daysLeft == 0 {
+		timeLeft = "less than a day"
+	}
+
 	var finding checks.Finding
 	switch {
 	case cert.observedAt.After(cert.Until):
@@ -71,18 +77,18 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert, validFrom)
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
-			WithRemedy(checks.Fixf("Check the clock. If it is right, wait until the certificate is valid.").
+			WithRemedy(checks.Fixf("Check the clock, and if it is correct, wait until the certificate becomes valid.").
 				RunHere("date -u").Repeatable())
 	case daysLeft < min(expiryFailDaysSetting.Value(scope), cert.LifetimeDays/8):
-		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
+		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
 	case daysLeft < min(expiryWarnDaysSetting.Value(scope), cert.LifetimeDays/4):
-		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %d days, on %s", cert, daysLeft, date)
+		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
 	default:
 		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", cert, date)
 	}
 
 	if caExpiresFirst := cert.Until.Before(cert.NotAfter); caExpiresFirst {
-		finding = finding.WithEvidence("expires first", "%s", cmp.Or(cert.Ending, "a CA of its chain"))
+		finding = finding.WithEvidence("expires first", "%s", cmp.Or(cert.Ending, "a CA in its chain"))
 		if isCarbonioCA(cert.Issuer) {
 			finding = finding.CausedBy(expiryCheck.Ref(carbonioCAPath))
 		}
@@ -101,12 +107,12 @@ func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCe
 
 	if !inUse {
 		finding.Status = checks.Warn
-		finding.Message = checks.Textf("%s; no certificate that was seen is signed by it", finding.Message)
+		finding.Message = checks.Textf("%s, but none of the checked certificates is signed by it", finding.Message)
 		return finding
 	}
 
 	finding.Message = checks.Textf(
-		"%s: it signs the certificates of other services, which then all stop trusting each other at once", finding.Message)
+		"%s; services whose certificates it signed cannot trust each other without it", finding.Message)
 	if ca.observedAt.After(ca.Until) {
 		return finding.AsOutage()
 	}

@@ -85,12 +85,12 @@ func judgeFormats(result certFilesResult, data certFilesData) []checks.Finding {
 // judgeSwappedFiles returns the finding for a certificate file and a key file that hold each other's content.
 func judgeSwappedFiles(result certFilesResult) checks.Finding {
 	certFile, keyFile := result.Target.Name, result.Target.Ask.Key
-	finding := pemCheck.Fail(result, certFile, "%s holds the private key, and %s the certificate", certFile, keyFile)
+	finding := pemCheck.Fail(result, certFile, "%s contains the private key and %s contains the certificate, so the files are swapped", certFile, keyFile)
 	if path.Ext(certFile) == ".key" {
-		return finding.WithRemedy(checks.Fixf("Swap certificate and key in the configuration."))
+		return finding.WithRemedy(checks.Fixf("Swap the certificate and key paths in the configuration."))
 	}
 
-	return finding.WithRemedy(checks.Fixf("Exchange the two files. The first command keeps a second run from undoing that.").
+	return finding.WithRemedy(checks.Fixf("Swap the two files.").
 		RunHere("! grep -q CERTIFICATE %s &&\n  mv %[1]s %[2]s.exchanged &&\n  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s",
 			certFile, keyFile))
 }
@@ -117,12 +117,12 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 			Want("PEM").
 			WithRemedy(extractPKCS12Remedy(file, allFiles))
 	case file.Holds != "" && file.Holds != file.expected:
-		return pemCheck.Fail(basis, name, "%s holds a %s", name, file.Holds).
+		return pemCheck.Fail(basis, name, "%s contains a %s instead of a %s", name, file.Holds.displayName(), file.expected).
 			Want("a %s in PEM format", file.expected).
 			WithRemedy(file.wrongContentRemedy())
 	case file.format == formatWrongPEMType:
-		return pemCheck.Fail(basis, name, "%s holds no %s", name, file.expected).
-			WithRemedy(checks.Fixf("Replace the file with one that holds a %s. See what it holds now.", file.expected).
+		return pemCheck.Fail(basis, name, "%s contains no %s", name, file.expected).
+			WithRemedy(checks.Fixf("Check what the file contains, and replace it with one that contains a %s.", file.expected).
 				RunHere("grep BEGIN %s", name).Repeatable())
 	case file.format == formatDER:
 		subcommand := map[cryptoObjectKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
@@ -131,7 +131,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 			WithRemedy(convertToPEMRemedy(file, converter))
 
 	case file.format == formatUnknown && file.Holds != "":
-		return pemCheck.Fail(basis, name, "%s lacks the lines BEGIN and END around its %s", name, file.Holds).
+		return pemCheck.Fail(basis, name, "the BEGIN and END lines around the %s are missing in %s", file.Holds.displayName(), name).
 			WithRemedy(recopyFileRemedy)
 	case file.format == formatUnknown:
 		return pemCheck.Fail(basis, name, "%s is not in PEM format", name).
@@ -144,30 +144,30 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 }
 
 func restoreFileRemedy(name string) checks.Remedy {
-	return checks.Fixf("Restore the file, or correct its name. See what its directory holds.").
+	return checks.Fixf("List the directory, then restore the file or correct its name.").
 		RunHere("ls -l %s", path.Dir(name)).
 		Repeatable()
 }
 
-var recopyFileRemedy = checks.Fixf("Copy the original again, as a file and not through the clipboard.")
+var recopyFileRemedy = checks.Fixf("Copy the original file again, without using the clipboard.")
 
 // pemDamageDescriptions holds, for each type of damage, a phrase about the damaged line and a sed script that repairs
 // it. The script is empty if the damage cannot be repaired automatically.
 var pemDamageDescriptions = map[pemDamage]struct{ phrase, sedScript string }{
 	damageBlankLine:           {"is blank", `/^\s*$/d; /^DEK-Info/G`},
 	damageBlocksShareLine:     {"ends one block and begins the next", `s/(END [A-Z0-9 ]+-----).*(-----BEGIN)/\1\n\2/`},
-	damageBadBeginOrEnd:       {"is not BEGIN or END alone between five hyphens", `s/^[> \t]+//; s/^[^#BE]*((BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY))[^BE]*$/-----\1-----/`},
-	damageTrustedLabelInChain: {"begins a TRUSTED CERTIFICATE, which services leave out of their chain", `s/TRUSTED CERTIFICATE/CERTIFICATE/`},
-	damageNoLineBreaks:        {"is a whole block that has lost its line breaks", ""},
-	damageMissingEnd:          {"begins a block that has no matching END", ""},
+	damageBadBeginOrEnd:       {"is a malformed BEGIN or END line", `s/^[> \t]+//; s/^[^#BE]*((BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY))[^BE]*$/-----\1-----/`},
+	damageTrustedLabelInChain: {"begins a TRUSTED CERTIFICATE, which services omit from the chain", `s/TRUSTED CERTIFICATE/CERTIFICATE/`},
+	damageNoLineBreaks:        {"contains a whole block without line breaks", ""},
+	damageMissingEnd:          {"begins a block that has no matching END line", ""},
 	damageNotBase64:           {"has characters that are not base64", ""},
-	damageIncomplete:          {"begins a block in which something is missing, or there twice", ""},
+	damageIncomplete:          {"begins a block with missing or duplicated data", ""},
 }
 
 func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 	damage := pemDamageDescriptions[file.Damage]
 	finding := pemCheck.Fail(basis, file.name,
-		"OpenSSL cannot use %s: line %s %s", file.name, strconv.Itoa(file.Line), damage.phrase)
+		"OpenSSL cannot use %s because line %s %s", file.name, strconv.Itoa(file.Line), damage.phrase)
 
 	var repair shell.Command
 	if damage.sedScript != "" {
@@ -175,7 +175,7 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 	}
 
 	if file.Flaw != (text.EncodingProblem{}) {
-		finding = pemCheck.Fail(basis, file.name, "OpenSSL cannot use %s: it has %s", file.name, file.Flaw.String())
+		finding = pemCheck.Fail(basis, file.name, "OpenSSL cannot use %s because it has %s", file.name, file.Flaw.String())
 		// Prefer the command that replaces the invisible or look-alike character, unless that character is a
 		// typographic dash. An editor makes such a dash out of several hyphens, and the command would put back only one
 		// hyphen.
@@ -188,7 +188,7 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 	if repair == (shell.Command{}) {
 		return finding.WithRemedy(recopyFileRemedy)
 	}
-	return finding.WithRemedy(checks.Fixf("Copy the original file again, or repair the layout of this one.").RunHere("%s", repair))
+	return finding.WithRemedy(checks.Fixf("Copy the original file again, or repair this copy.").RunHere("%s", repair))
 }
 
 // wrongContentRemedy returns the remedy for a file that holds another type of object than expected.
@@ -196,16 +196,16 @@ func (f observedFile) wrongContentRemedy() checks.Remedy {
 	switch {
 	case f.expected == kindPrivateKey && f.Holds == kindOpenSSHKey:
 		// This is no command to paste, because the file may be somebody's SSH key, named by mistake.
-		return checks.Fixf("If this is the certificate's key, convert a copy of it with ssh-keygen -p -m PEM, " +
-			"without a passphrase. That works for RSA and ECDSA keys.")
+		return checks.Fixf("If this is the certificate's key, use ssh-keygen to convert a copy of it to PEM " +
+			"without a passphrase (options -p and -m; RSA and ECDSA keys only).")
 	case f.expected == kindPrivateKey:
-		return checks.Fixf("Use the key that the request was made with: zmcertmgr keeps it in /opt/zextras/ssl/carbonio/commercial/commercial.key.")
+		return checks.Fixf("Use the key from the certificate request, which zmcertmgr stores in /opt/zextras/ssl/carbonio/commercial/commercial.key.")
 	case f.Holds == kindPKCS7 && f.format == formatDER:
 		return convertToPEMRemedy(f, shell.Commandf("openssl pkcs7 -print_certs -inform der"))
 	case f.Holds == kindPKCS7 && f.format == formatWrongPEMType:
 		return convertToPEMRemedy(f, shell.Commandf("openssl pkcs7 -print_certs"))
 	}
-	return checks.Fixf("Use the file that the CA sent in answer to the request.")
+	return checks.Fixf("Use the certificate file that you received from the CA.")
 }
 
 // extractPKCS12Remedy returns the remedy that extracts the missing files from a PKCS #12 archive, and then converts the
@@ -230,7 +230,7 @@ func extractPKCS12Remedy(archive observedFile, allFiles []observedFile) checks.R
 	}
 
 	commands = append(commands, convertInPlaceCommand(archive.name, kind, shell.Commandf("openssl pkcs12 "+options)))
-	return checks.Fixf("Extract PEM files from the archive, which is kept as a numbered backup. OpenSSL asks for its password. "+
-		"For an old archive, OpenSSL 3 needs pkcs12 -legacy.").
+	return checks.Fixf("Extract PEM files from the archive, which is kept as a numbered backup. OpenSSL prompts for the password. "+
+		"For an old archive, OpenSSL 3 also needs the -legacy option.").
 		RunHere("%s", shell.Join(" &&\n", commands...))
 }

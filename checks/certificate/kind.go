@@ -72,3 +72,11 @@ func (b pemBlock) objectKind() cryptoObjectKind {
 	}
 	return identifyDER(b.der)
 }
+
+// displayName returns the kind's name for a message. It can differ from the value that observations store.
+func (k cryptoObjectKind) displayName() string {
+	if k == kindOpenSSHKey {
+		return "key in OpenSSH format"
+	}
+	return string(k)
+}

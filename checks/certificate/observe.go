@@ -80,7 +80,7 @@ func describeLeaf(chain []*x509.Certificate, hostname string, roots *x509.CertPo
 
 	// Test the key usage here, because OpenSSL verifies it and crypto/x509 does not.
 	if leaf.Untrusted == "" && !allowsServerUse(cert) {
-		leaf.Untrusted = "its key usage is not that of a server"
+		leaf.Untrusted = "its key usage does not allow server authentication"
 	}
 
 	// An untrusted certificate has no path to a root, so only its own validity period counts.

@@ -175,7 +175,7 @@ func startTLSForLDAP(conn net.Conn) error {
 	}
 	tag, length := header[0], header[1]
 	if tag != 0x30 || length > 0x7f {
-		return textproto.ProtocolError("the response to StartTLS is not one of LDAP")
+		return textproto.ProtocolError("the response to StartTLS is not an LDAP message")
 	}
 
 	body := make([]byte, length)

@@ -130,7 +130,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	assert.Equal(t, map[string]string{
 		"node1.example.com:443": "pass node1.example.com:443 presents /opt/zextras/conf/domaincerts/example.com.crt",
 		"node1.example.com:993": "pass node1.example.com:993 presents /opt/zextras/conf/nginx.crt",
-		"node1.example.com:995": "skip nothing listens on node1.example.com:995",
+		"node1.example.com:995": "skip nothing is listening on node1.example.com:995",
 		"node1.example.com:143": "fail node1.example.com:143 presents a certificate that is no longer deployed",
 		"node1.example.com:110": "pass node1.example.com:110 presents /opt/zextras/conf/nginx.crt",
 	}, verdictsByTarget(findings, servedCertificateCheck))
@@ -143,7 +143,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 
 	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt",
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:25"])
-	assert.Equal(t, "skip node1.example.com:587 offers no TLS",
+	assert.Equal(t, "skip node1.example.com:587 does not offer TLS",
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:587"])
 	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:465"], "unknown could not check: ")
 
@@ -156,9 +156,9 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	findings = judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": serveTLS(t, nil, old)},
 		files)
 	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:7071"],
-		"skip the keystore of the mailbox is not opened")
+		"skip the mailbox keystore is not read")
 	assert.Contains(t, verdictsByTarget(findings, expiryCheck)["node1.example.com:7071"],
-		"pass the certificate of node1.example.com:7071 is valid until")
+		"pass the certificate from node1.example.com:7071 is valid until")
 }
 
 // The probe records the certificate even if the server's TLS is unusual.
@@ -182,7 +182,7 @@ func TestOddTLS(t *testing.T) {
 		}
 	}
 
-	const valid = "pass the certificate of node1.example.com:7071 is valid until"
+	const valid = "pass the certificate from node1.example.com:7071 is valid until"
 
 	tests := map[string]struct {
 		serve func(net.Conn)
@@ -272,7 +272,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 			port:      "143",
 			component: "proxyServers",
 			dialogue:  startTLSDialogue{dialoguesByPort["143"][0], {"a STARTTLS\r\n", "a BAD no\r\n"}},
-			want:      "skip node1.example.com:143 offers no TLS",
+			want:      "skip node1.example.com:143 does not offer TLS",
 		},
 		"another greeting": {
 			port:      "110",
@@ -286,13 +286,13 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 			dialogue: startTLSDialogue{
 				{dialoguesByPort["389"][0][0], "\x30\x0c\x02\x01\x01\x78\x07\x0a\x01\x01\x04\x00\x04\x00"},
 			},
-			want: "skip node1.example.com:389 offers no TLS",
+			want: "skip node1.example.com:389 does not offer TLS",
 		},
 		"not an LDAP server": {
 			port:      "389",
 			component: "masterDirectoryServers",
 			dialogue:  startTLSDialogue{{dialoguesByPort["389"][0][0], "HTTP/1.1 400\r\n"}},
-			want:      "unknown could not check: the response to StartTLS is not one of LDAP",
+			want:      "unknown could not check: the response to StartTLS is not an LDAP message",
 		},
 	}
 

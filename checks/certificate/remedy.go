@@ -13,21 +13,21 @@ import (
 const certbotTimerUnit = "carbonio-certbot.timer"
 
 // reloadProxyRemedy makes nginx load its certificates. The source is proxyctl.sh in carbonio-core-utils.
-var reloadProxyRemedy = checks.Fixf("Reload nginx, so that it reads its certificates again.").
+var reloadProxyRemedy = checks.Fixf("Reload nginx so that it reads its certificates again.").
 	RunHere("%s", fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload"))
 
 // reloadRemedy returns the remedy that makes a service load its deployed certificate.
 func reloadRemedy(service certPurpose, system checks.OS) checks.Remedy {
 	switch service {
 	case purposeMTA:
-		return checks.Fixf("Reload Postfix, so that it reads its certificate again.").
+		return checks.Fixf("Reload Postfix so that it reads its certificate again.").
 			RunHere("/opt/zextras/common/sbin/postfix reload")
 	case purposeLDAP:
 		restart := shell.Commandf("systemctl restart carbonio-openldap")
 		if system.UsesZmcontrol() {
 			restart = fix.AsZextras("ldap restart")
 		}
-		return checks.Fixf("Restart LDAP, on one server at a time. Logins through this server fail meanwhile.").
+		return checks.Fixf("Restart LDAP on one server at a time, because logins through that server fail during the restart.").
 			RunHere("%s", restart)
 	}
 	return reloadProxyRemedy
@@ -38,7 +38,7 @@ func isCarbonioCA(issuer string) bool { return strings.Contains(issuer, "OU=Zext
 
 // newKeyWarning follows each advice to request a certificate. That request is never a command to paste, because
 // "zmcertmgr createcsr" overwrites the private key, on disk and in LDAP (source: certmgr.pl in carbonio-core-utils).
-const newKeyWarning = " If you use zmcertmgr createcsr comm -new, copy commercial.key first, because the command replaces it."
+const newKeyWarning = " Back up commercial.key first, because zmcertmgr replaces it when it creates a new request."
 
 // requestCertificateRemedy returns the advice to get a new certificate for the names.
 func requestCertificateRemedy(names ...string) checks.Remedy {
@@ -56,7 +56,7 @@ func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.C
 
 // convertToPEMRemedy returns the remedy that replaces a file with the converter's output.
 func convertToPEMRemedy(file observedFile, converter shell.Command) checks.Remedy {
-	return checks.Fixf("Convert the file to PEM. The original is kept as a numbered backup.").
+	return checks.Fixf("Convert the file to PEM; the original is kept as a numbered backup.").
 		RunHere("%s", convertInPlaceCommand(file.name, file.expected, converter))
 }
 
@@ -96,7 +96,7 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 	case purposeCarbonioCA:
 		return renewCarbonioCARemedy(scope, c.Common)
 	case purposeMailDomain:
-		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then write it to the proxy's files.").
+		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then deploy it to the proxy.").
 			RunHere("%s", fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts")).
 			Then(reloadProxyRemedy)
 	case purposeCertbot:
@@ -104,14 +104,14 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 			RunHere("%s", fix.AsZextras("certbot renew")).
 			Then(reloadProxyRemedy)
 	case purposeMesh:
-		return checks.Fixf("Find out who issued the certificate, and renew it there.").
+		return checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").
 			RunHere("openssl x509 -noout -issuer -dates -in %s", c.target).
 			Repeatable()
 	}
 
 	if !isCarbonioCA(c.Issuer) {
-		return checks.Fixf("Renew the certificate with its CA, deploy it and its chain as zextras with zmcertmgr deploycrt comm, " +
-			"then restart the services of this node.")
+		return checks.Fixf("Renew the certificate with its CA, deploy it and its chain with zmcertmgr, " +
+			"then restart this node's services.")
 	}
 
 	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.
@@ -131,18 +131,18 @@ func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy 
 		master = node.Name
 	}
 
-	remedy := checks.Fixf("Renew the CA on the LDAP master. It keeps its key, so the certificates that it signed stay valid.").
+	remedy := checks.Fixf("Renew the CA on the LDAP master; its key does not change, so existing certificates stay valid.").
 		RunOn(master, "%s", fix.AsZextras("zmcertmgr createca -new && zmcertmgr deployca"))
 	if scope.Scenario() == checks.SingleServer {
 		return remedy.Then(checks.Fixf("Then restart Carbonio."))
 	}
 
 	return remedy.Then(
-		checks.Fixf("Then, on each other node, put the old CA aside and fetch the new one from LDAP.").
+		checks.Fixf("Then, on each other node, rename the old CA file and fetch the new one from LDAP.").
 			Run("%s", shell.Lines(
 				fix.AsZextras("mv --backup=numbered %s %[1]s.old", localCAPath),
 				fix.AsZextras("zmcertmgr createca && zmcertmgr deployca"),
 			)),
-		checks.Fixf("Then restart Carbonio, on one node at a time."),
+		checks.Fixf("Then restart Carbonio on one node at a time."),
 	)
 }

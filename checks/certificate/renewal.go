@@ -154,19 +154,19 @@ func judgeRenewal(result checks.LocalResult[renewalData]) checks.Finding {
 	case !ok:
 		return renewalCheck.UnknownFromProbe(result, node)
 	case len(data.InUse) == 0:
-		return renewalCheck.Skip(result, node, "no certificate of Carbonio's certbot is deployed")
+		return renewalCheck.Skip(result, node, "no certificate from Carbonio's certbot is deployed")
 	case data.isTimerOn():
-		return renewalCheck.Pass(result, node, "%s is active, to renew the certificate of %s", certbotTimerUnit, names)
+		return renewalCheck.Pass(result, node, "%s is active and renews the certificate for %s", certbotTimerUnit, names)
 	case data.JobFile != "":
-		return renewalCheck.Pass(result, node, "%s runs certbot, to renew the certificate of %s", data.JobFile, names)
+		return renewalCheck.Pass(result, node, "%s runs certbot to renew the certificate for %s", data.JobFile, names)
 	}
 
-	finding := renewalCheck.Warn(result, node, "nothing is scheduled to renew the certificate of %s", names).
+	finding := renewalCheck.Warn(result, node, "the certificate for %s is not renewed automatically", names).
 		Got("%s is %s and %s", certbotTimerUnit, data.Timer.Active, cmp.Or(data.Timer.File, data.Timer.Load)).
 		Want("%s is active and enabled", certbotTimerUnit)
 	if data.Timer.Load != "loaded" {
 		return finding
 	}
-	return finding.WithRemedy(checks.Fixf("Enable the timer of Carbonio's certbot. Reload the proxy after each renewal.").
+	return finding.WithRemedy(checks.Fixf("Enable Carbonio's certbot timer, and reload the proxy after each renewal.").
 		Do(fix.EnableUnit{Unit: certbotTimerUnit, Now: true}))
 }

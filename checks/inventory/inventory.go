@@ -36,11 +36,11 @@ var inventoryProbes = []checks.AnyProbe{secretFilesProbe}
 
 var groupsCheck = &checks.Check{
 	ID:    "inventory.groups",
-	Title: "The inventory declares every group that the playbooks read, with the correct name",
-	Why: "The playbooks read each group by name. They stop at a group that is not declared, even if it has no " +
-		"hosts, and the hosts of a misspelled group get no component.",
+	Title: "The inventory declares every group that Carbonio's installer needs",
+	Why: "Carbonio's installer stops if a group is not declared, and installs nothing on the hosts of a misspelled " +
+		"group. A group must be declared even if it has no hosts.",
 	Manual: "ansible-inventory -i carbonio-inventory --graph",
-	Remedy: checks.Fixf("Add the missing group to the inventory, empty if it has no hosts."),
+	Remedy: checks.Fixf("Add the missing group to the inventory, even if it has no hosts."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("README, workstreamservers_check"),
 		platform.SourceHAPlaybook.WithDetail("CHANGELOG"),
@@ -50,11 +50,12 @@ var groupsCheck = &checks.Check{
 
 var groupSizesCheck = &checks.Check{
 	ID:    "inventory.sizes",
-	Title: "Every group has as many hosts as the playbooks expect",
-	Why: "With any other number the playbooks stop or, worse, configure only the first hosts: HAProxy is " +
-		"configured for two databases and two directory servers, and the mesh has one or three servers.",
+	Title: "Every group has the number of hosts that Carbonio's installer expects",
+	Why: "With the wrong number of hosts in a group, Carbonio's installer stops or configures only some of them. " +
+		"HAProxy is configured for two PostgreSQL servers and two LDAP servers, and Consul needs one or three " +
+		"servers.",
 	Manual: "ansible postgresServers:masterDirectoryServers:serviceDiscoverServers -i carbonio-inventory --list-hosts",
-	Remedy: checks.Fixf("Correct the hosts of the group in the inventory."),
+	Remedy: checks.Fixf("Correct the group's host list in the inventory."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("pre_installation_checks"),
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg.j2"),
@@ -65,12 +66,12 @@ var groupSizesCheck = &checks.Check{
 
 var replicationRolesCheck = &checks.Check{
 	ID:    "inventory.roles",
-	Title: "Databases and directory servers have their roles, and the first host of each group leads",
-	Why: "The redundancy playbooks copy data from the first host to the others. If roles are missing, " +
-		"duplicated or swapped they stop, or overwrite the platform's data with an empty copy.",
+	Title: "PostgreSQL and LDAP servers have valid roles, with the leader listed first",
+	Why: "If roles are missing, duplicated or swapped, Carbonio's HA playbooks stop or overwrite your data with an " +
+		"empty copy. They copy the data from the first host of a group to the others.",
 	Manual: "grep -E 'patroni_role|ldap_role' carbonio-inventory",
-	Remedy: checks.Fixf("In the inventory, give the first host of [postgresServers] patroni_role=primary and the others " +
-		"secondary. Give the first host of [masterDirectoryServers] ldap_role=master and the others mmr."),
+	Remedy: checks.Fixf("In the inventory, set patroni_role to primary for the first PostgreSQL host and ldap_role to master for " +
+		"the first LDAP host, and to secondary and mmr for the others."),
 	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("README")},
 	Needs:   []*checks.Check{groupsCheck},
 	Probes:  inventoryProbes,
@@ -79,11 +80,11 @@ var replicationRolesCheck = &checks.Check{
 var kafkaBrokerIDsCheck = &checks.Check{
 	ID:    "inventory.brokers",
 	Title: "There are three Kafka brokers, with IDs that form a quorum",
-	Why: "The playbook writes the voters as 1, 2, 3 in the order of the group. With other IDs, another order or " +
-		"another number of brokers, the quorum never forms.",
+	Why: "Kafka cannot form a quorum unless there are three brokers with the IDs 1, 2 and 3, listed in that order. " +
+		"Carbonio's HA playbook numbers the voters by their position in the group.",
 	Manual: "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
-	Remedy: checks.Fixf("In the inventory, list three hosts in [kafka], with broker_id=1, 2 and 3 in that order. " +
-		"Before 25.9, also list three in [zookeeper_servers], each with a zookeeper_id."),
+	Remedy: checks.Fixf("In the inventory, list three hosts in [kafka] with the broker_id values 1, 2 and 3, in that order. " +
+		"Before Carbonio 25.9, also list three hosts in [zookeeper_servers], each with a zookeeper_id."),
 	Sources: []platform.Source{
 		platform.SourceManualHAConfiguration,
 		platform.SourceHAPlaybook.WithDetail("server.properties.j2"),
@@ -93,23 +94,23 @@ var kafkaBrokerIDsCheck = &checks.Check{
 }
 
 var hostNamesCheck = &checks.Check{
-	ID:    "inventory.hosts",
-	Title: "Every host is a fully qualified name, listed once per group and always spelled the same",
-	Why: "Certificates, the mesh and Kafka take their names from the inventory: an address, a short name or a " +
-		"misspelled domain ends up in all of them.",
+	ID:      "inventory.hosts",
+	Title:   "Every hostname is fully qualified, spelled consistently and listed once per group",
+	Why:     "A wrong hostname in the inventory ends up in the certificates and in the Consul and Kafka configuration.",
 	Manual:  "ansible all -i carbonio-inventory --list-hosts",
-	Remedy:  checks.Fixf("Change the name in the inventory to the output of `hostname -f` on that node."),
+	Remedy:  checks.Fixf("In the inventory, use the node's fully qualified hostname."),
 	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("naming"), valueValidationSource},
 	Probes:  inventoryProbes,
 }
 
 var variableValuesCheck = &checks.Check{
 	ID:    "inventory.values",
-	Title: "The variables that the playbooks read have valid values",
-	Why: "They are written to the configuration unchanged: an example copied from the manual, or a comment " +
-		"after a value in a :vars section, breaks Postfix, the webmail address or video calls.",
+	Title: "The inventory variables have valid values",
+	Why: "Carbonio's installer copies these values into the configuration, so a wrong one breaks mail, webmail or " +
+		"video calls. Common mistakes are a placeholder from the documentation, and a comment after a value in a " +
+		":vars section.",
 	Manual:  "ansible-inventory -i carbonio-inventory --list | jq ._meta.hostvars",
-	Remedy:  checks.Fixf("Correct the value in the inventory. In a :vars section, put comments on lines of their own."),
+	Remedy:  checks.Fixf("Correct the value in the inventory, and put comments in a :vars section on separate lines."),
 	Sources: []platform.Source{valueValidationSource, trailingCommentSource},
 	Probes:  inventoryProbes,
 	Lines:   true,
@@ -117,9 +118,9 @@ var variableValuesCheck = &checks.Check{
 
 var groupConflictsCheck = &checks.Check{
 	ID:    "inventory.conflicts",
-	Title: "No host is in two groups that exclude each other",
-	Why: "Some components use the same port, or need something that is not installed together with the other: " +
-		"one of the two will not start.",
+	Title: "No host is in two incompatible groups",
+	Why: "If incompatible components share a host, one of them does not start. They either use the same port, or " +
+		"one needs software that is not installed with the other.",
 	Manual: "ansible-inventory -i carbonio-inventory --graph",
 	Remedy: checks.Fixf("Move one of the two components to another host."),
 	Sources: []platform.Source{
@@ -132,11 +133,12 @@ var groupConflictsCheck = &checks.Check{
 var secretFilesCheck = &checks.Check{
 	ID:    "inventory.secrets",
 	Title: "The generated password files are next to the inventory, and only their owner can read them",
-	Why: "If a file is missing, playbooks before 25.12 silently generate a new password, which does not match " +
-		"the platform's; later ones stop. Whoever can read the files controls the platform.",
+	Why: "Carbonio's installer needs these passwords for later runs, and anyone who can read them controls the " +
+		"platform. If a file is missing, installers before 25.12 silently generate a new password that does not " +
+		"work, and later ones stop.",
 	Manual: "ls -l carbonio-inventory_*",
-	Remedy: checks.Fixf("Copy the files from the directory that the platform was installed from to the inventory's " +
-		"directory, with mode 600."),
+	Remedy: checks.Fixf("Copy the password files from the directory that was used for the installation to the inventory's " +
+		"directory, and set their mode to 600."),
 	Sources: []platform.Source{
 		platform.SourceManualHAConfiguration,
 		platform.SourceHAPlaybook.WithDetail("password-checks"),
@@ -145,9 +147,10 @@ var secretFilesCheck = &checks.Check{
 }
 
 var redundancyCheck = &checks.Check{
-	ID:      "inventory.redundancy",
-	Title:   "Every component of a redundant platform survives the loss of a node",
-	Why:     "A component that runs on a single node stops with it, however redundant the others are.",
+	ID:    "inventory.redundancy",
+	Title: "Every component of a redundant platform survives the loss of a node",
+	Why: "A component that runs on only one node is unavailable when that node fails, even if the rest is " +
+		"redundant.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Fixf("Add a second host to the group in the inventory, and install the component there."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualScenarioRedundant},

@@ -133,7 +133,7 @@ func TestWithoutInventory(t *testing.T) {
 
 	for _, finding := range findings {
 		require.Equal(t, checks.Skip, finding.Status)
-		require.Equal(t, "no inventory given: -i FILE", finding.Message.String())
+		require.Equal(t, "no inventory was given (-i)", finding.Message.String())
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 // It returns no findings unless at least one node has probe data.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	if scope.Topology.Inventory == nil {
-		return skipChecks(catalogue, checks.Unobserved(""), "", "no inventory given: -i FILE"), nil
+		return skipChecks(catalogue, checks.Unobserved(""), "", "no inventory was given (-i)"), nil
 	}
 
 	results := slices.Collect(secretFilesProbe.Results(observations))
@@ -38,11 +38,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	l.judgeGroupSizes()
 	l.judgeReplicationRoles()
 	l.judgeBrokers()
-	l.runRulesOrAddPass(l.judgeHosts, hostNamesCheck, "every host name is fully qualified (%s)",
+	l.runRulesOrAddPass(l.judgeHosts, hostNamesCheck, "every hostname is fully qualified (%s)",
 		formatHostCount(len(scope.Topology.Nodes)))
 	l.runRulesOrAddPass(l.judgeVariableValues, variableValuesCheck,
-		"every variable that the playbooks read has a valid value")
-	l.runRulesOrAddPass(l.judgeGroupConflicts, groupConflictsCheck, "no host is in two groups that exclude each other")
+		"every variable that Carbonio's installer reads has a valid value")
+	l.runRulesOrAddPass(l.judgeGroupConflicts, groupConflictsCheck, "no host is in two incompatible groups")
 	for _, result := range results {
 		l.judgeSecrets(result)
 	}
@@ -178,7 +178,7 @@ func (l *linter) judgeDuplicateKeys(check *checks.Check, kind platform.KeyKind) 
 		target := fmt.Sprintf("%s:%d %s", file, duplicate.First, duplicate.Key)
 		remedy := checks.Fixf("In %s, merge the entries at lines %d and %d.", file, duplicate.First, duplicate.Line)
 		l.addFinding(check.Warn(l, target,
-			"%s appears twice: Ansible uses the last one and ignores the first", duplicate.Key).
+			"%s appears twice, so Ansible ignores the first entry", duplicate.Key).
 			Got("lines %d and %d", duplicate.First, duplicate.Line).
 			WithRemedy(remedy))
 	}

@@ -37,9 +37,9 @@ func (l *linter) judgeGroups() {
 	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroupName)
 
 	if l.hasNoCarbonioGroup() {
-		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group: is it the right file?", file).
+		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group, so it may be the wrong file", file).
 			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
-			WithRemedy(checks.Fixf("Give -i the inventory of Carbonio's playbooks. This command lists the files that may be it.").
+			WithRemedy(checks.Fixf("Find the inventory that Carbonio's installer uses, and pass it with -i.").
 				Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~`)))
 		return
 	}
@@ -49,7 +49,7 @@ func (l *linter) judgeGroups() {
 	if l.inventory.BOM && !l.inventory.YAML {
 		mark, _ := text.FindWrongEncodingOrBOM(text.ByteOrderMark)
 		l.addFinding(groupsCheck.Fail(l, file,
-			"%s begins with a byte order mark, and Ansible cannot read its first line", file).
+			"%s begins with a byte order mark, so Ansible cannot read its first line", file).
 			WithRemedy(checks.Fixf("Remove the byte order mark.").
 				Run("%s", fix.RepairEncoding{Path: file, Problem: mark}.Command())))
 	}
@@ -81,19 +81,19 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 	switch {
 	case misspelling != "" && required:
 		l.addFinding(groupsCheck.Fail(l, target,
-			"%s is missing, and %s is not a Carbonio group: is it misspelled?", target, sectionHeader(misspelling)).
+			"%s is missing, and %s is probably a misspelling of it", target, sectionHeader(misspelling)).
 			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case misspelling != "":
 		l.addFinding(groupsCheck.Warn(l, target,
-			"%s is not a Carbonio group: did you mean %s?", sectionHeader(misspelling),
+			"%s is not a Carbonio group; did you mean %s?", sectionHeader(misspelling),
 			target).
 			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case required:
-		l.addFinding(groupsCheck.Fail(l, target, "%s is missing: the playbooks stop when they read it", target).
+		l.addFinding(groupsCheck.Fail(l, target, "%s is missing, so Carbonio's installer will stop", target).
 			WithRemedy(l.declareGroupRemedy(name)))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,
-			"%s is missing: the manual keeps it, empty, for older playbooks", target).
+			"%s is missing, but Carbonio's documentation keeps it as an empty group for older installers", target).
 			WithRemedy(l.declareGroupRemedy(name)).
 			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}
@@ -112,7 +112,7 @@ func (l *linter) renameGroupRemedy(misspelling, name string) checks.Remedy {
 func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 	file := l.inventory.File
 	if l.inventory.YAML {
-		return checks.Fixf("In %s, add these lines to the children of all, and the group's hosts if it has any.", file).
+		return checks.Fixf("In %s, add these lines under all.children, followed by the group's hosts if it has any.", file).
 			Run("%s:\n  hosts:", name)
 	}
 	return checks.Fixf("Add the group to the inventory, and list its hosts below it if it has any.").
@@ -139,10 +139,10 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 
 	target := sectionHeader(group.Name)
 	l.addFinding(groupsCheck.Warn(l, target,
-		"%s is in %s%s but in no Carbonio group: the playbooks run on it, but give it no component",
+		"%s is in %s%s but in no Carbonio group, so Carbonio's installer runs on it without installing a component",
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
-		WithRemedy(checks.Fixf("Move the hosts to the groups of their components, or out of this inventory.")))
+		WithRemedy(checks.Fixf("Add the hosts to the groups for their components, or remove them from this inventory.")))
 }
 
 // A groupConflictRule names two groups that no host may be in at the same time.
@@ -165,14 +165,14 @@ var groupConflictRules = []groupConflictRule{
 		first:   platform.ComponentDBConnector,
 		second:  platform.ComponentDirectory,
 		applies: (*linter).isRedundant,
-		reason:  "HAProxy is not installed on directory servers, and the connectors need it",
+		reason:  "the connectors need HAProxy, which is not installed on LDAP servers",
 		sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("install_haproxy")},
 	},
 	{
 		first:   platform.ComponentDirectory,
 		second:  platform.ComponentDirectoryReplica,
 		applies: appliesAlways,
-		reason:  "a directory server is either a master or a replica",
+		reason:  "an LDAP server cannot be both a master and a replica",
 		sources: installerSources("README"),
 	},
 }
@@ -183,7 +183,7 @@ func (l *linter) judgeGroupConflicts() {
 		for _, rule := range groupConflictRules {
 			if rule.applies(l) && node.Has(rule.first) && node.Has(rule.second) {
 				l.addFinding(groupConflictsCheck.Fail(l, node.Name,
-					"%s is in both %s and %s: %s", node.Name, sectionHeader(rule.first), sectionHeader(rule.second),
+					"%s is in both %s and %s, but %s", node.Name, sectionHeader(rule.first), sectionHeader(rule.second),
 					rule.reason).
 					WithSources(rule.sources...))
 				break
@@ -194,11 +194,11 @@ func (l *linter) judgeGroupConflicts() {
 	replicas := l.hostsIn(platform.ComponentDirectoryReplica)
 	if len(l.hostsIn(platform.ComponentDirectory)) > 1 && len(replicas) > 0 {
 		target := sectionHeader(platform.ComponentDirectoryReplica)
-		remedy := checks.Fixf("Remove the hosts of %s from the inventory. If a replica is installed and is to become a "+
+		remedy := checks.Fixf("Remove the hosts of %s from the inventory. To turn an installed replica into a "+
 			"master, first promote it with the playbook zxbot.carbonio_ldap.carbonio_promote_mmr, which reconfigures "+
 			"the running LDAP servers.", target)
 		l.addFinding(groupConflictsCheck.Warn(l, target,
-			"%s has %s although there is a second master: on a redundant platform it is empty",
+			"%s has %s, but it should be empty when there is a second LDAP master",
 			target, formatHostCount(len(replicas))).
 			Got("%s", strings.Join(replicas, ", ")).
 			WithSources(platform.SourceManualHAInstallation, platform.SourceManualScenarioRedundant).

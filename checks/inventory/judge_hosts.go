@@ -69,7 +69,7 @@ func (l *linter) judgeHostListedTwice(
 func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine int) {
 	section := sectionHeader(group)
 	l.addFinding(hostNamesCheck.Warn(l, host+" in "+section,
-		"%s is listed twice in %s: should one of them be another host?", host, section).
+		"%s is listed twice in %s, so one entry may be meant for another host", host, section).
 		Got("lines %d and %d", firstLine, secondLine))
 }
 
@@ -94,10 +94,10 @@ func (l *linter) judgeSharedAddresses() {
 		}
 
 		l.addFinding(hostNamesCheck.Fail(l, node.Name,
-			"%s has the ansible_host of %s: the playbooks install both on one machine", node.Name, other).
+			"%s has the same ansible_host as %s, so both would be installed on one machine", node.Name, other).
 			Got("%s", address).
-			Want("an address for each host").
-			WithRemedy(checks.Fixf("In the inventory, correct ansible_host of whichever of the two has another address.")))
+			Want("a different address for each host").
+			WithRemedy(checks.Fixf("In the inventory, correct the ansible_host value that is wrong.")))
 	}
 }
 
@@ -109,18 +109,18 @@ func (l *linter) hostNameProblem(name, earlierSpelling string) (problem, want st
 
 	switch {
 	case earlierSpelling != "":
-		return fmt.Sprintf("is also spelled %s: Ansible treats them as two hosts", earlierSpelling), earlierSpelling
+		return fmt.Sprintf("is also spelled %s, so Ansible treats it as two hosts", earlierSpelling), earlierSpelling
 	case addressErr == nil:
-		problem = "is an address, and would become the name of the node everywhere"
+		problem = "is an IP address, but Carbonio's installer would use it as the hostname"
 	case platform.IsValidFQDN(name):
 		return l.playbookHostNameProblem(name)
 	case fromFirstInvalid != "":
 		invalid, _ := utf8.DecodeRuneInString(fromFirstInvalid)
-		problem = fmt.Sprintf("contains %c (%U), which is not allowed in a host name", invalid, invalid)
+		problem = fmt.Sprintf("contains %c (%U), which is not allowed in a hostname", invalid, invalid)
 	case !strings.Contains(name, "."):
-		problem = "is a short name"
+		problem = "is not a fully qualified hostname"
 	default:
-		problem = "is not a valid host name"
+		problem = "is not a valid hostname"
 	}
 	return problem, "a fully qualified name, such as host.example.com"
 }
@@ -145,10 +145,10 @@ func (l *linter) playbookHostNameProblem(name string) (problem, want string) {
 	lower := strings.ToLower(name)
 	switch {
 	case !topLevelDomainPattern.MatchString(lower):
-		return "does not end in a label of two or more letters, and the playbook stops at it",
-			"a top-level domain of the letters a to z only"
+		return "does not end in a top-level domain of two or more letters, so Carbonio's installer will stop",
+			"a top-level domain with only the letters a to z"
 	case name != lower:
-		return "has capital letters, and the playbook stops at it", lower
+		return "has capital letters, so Carbonio's installer will stop", lower
 	}
 	return "", ""
 }
@@ -177,7 +177,7 @@ func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 		intended := commonDomains[i]
 		host := hostsByDomain[rare][0]
 		shortName, _, _ := strings.Cut(host, ".")
-		l.addFinding(hostNamesCheck.Warn(l, host, "only %s is in %s, %s are in %s: is it misspelled?",
+		l.addFinding(hostNamesCheck.Warn(l, host, "%s may be misspelled, because it is the only host in %s while %s are in %s",
 			host, rare, formatHostCount(len(hostsByDomain[intended])), intended).
 			Got("%s", host).
 			Want("%s.%s", shortName, intended))

@@ -12,7 +12,7 @@ import (
 // The findings correspond to the table in the Carbonio manual's redundant scenario.
 func (l *linter) judgeRedundancy() {
 	if l.isStandardInstall() {
-		l.addFinding(redundancyCheck.Skip(l, l.inventory.File, "this is a standard inventory, which is not redundant"))
+		l.addFinding(redundancyCheck.Skip(l, l.inventory.File, "the inventory describes a standard installation without redundancy"))
 		return
 	}
 	if l.scope.IsSingleServer() {
@@ -59,7 +59,7 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 	case info.HA == 1:
 		return redundancyCheck.Pass(l, name, "%s is not redundant by design", name).Got("%s", nodeList)
 	case canLose == 0:
-		return redundancyCheck.Warn(l, name, "%s runs only on %s, and stops with it", name, nodes[0]).
+		return redundancyCheck.Warn(l, name, "%s runs only on %s, so it stops if that node fails", name, nodes[0]).
 			Got("1 node").
 			Want("%d nodes", info.HA)
 	}
@@ -87,7 +87,7 @@ func (l *linter) chatsSinglePointsOfFailure(chatsNodes []string) []string {
 func (l *linter) redundancyCaveat(component platform.Component, nodes []string) string {
 	switch {
 	case component == platform.ComponentKafka:
-		return "topics have 2 copies: transactions wait while a broker that has one of them is down"
+		return "topics have 2 replicas, so transactions wait while a broker with one of them is down"
 	case component == platform.ComponentProxy && !l.scope.Release.Before(platform.Release26_3):
 		return "memcached runs only on " + nodes[0]
 	}

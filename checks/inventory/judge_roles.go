@@ -17,7 +17,7 @@ import (
 func (l *linter) judgeReplicationRoles() {
 	if l.isStandardInstall() {
 		l.addFinding(replicationRolesCheck.Skip(l, l.inventory.File,
-			"this is a standard inventory: one database and one directory server need no role"))
+			"a standard installation has one PostgreSQL server and one LDAP server, so it needs no roles"))
 		return
 	}
 	l.addFinding(l.judgeGroupRoles(platform.ComponentDatabase, "patroni_role", "primary", "secondary"))
@@ -49,12 +49,12 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 		host := invalid[0]
 		problem = fmt.Sprintf("%s has no %s", host, key)
 		if role, ok := roles[host]; ok {
-			problem = fmt.Sprintf("%s of %s is %q, neither %s nor %s", key, host, role, leaderRole, followerRole)
+			problem = fmt.Sprintf("%s has the %s %q, but it must be %s or %s", host, key, role, leaderRole, followerRole)
 		}
 	case len(leaders) == 0:
-		problem = fmt.Sprintf("no host in %s is the %s", target, leaderRole)
+		problem = fmt.Sprintf("no host in %s has the role %s", target, leaderRole)
 	case len(leaders) > 1:
-		problem = fmt.Sprintf("%d hosts in %s are the %s: %s", len(leaders), target, leaderRole, strings.Join(leaders, ", "))
+		problem = fmt.Sprintf("%d hosts in %s have the role %s, but only one may have it: %s", len(leaders), target, leaderRole, strings.Join(leaders, ", "))
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
 	default:
@@ -89,7 +89,7 @@ func (l *linter) findValueOnlyAnsibleCanRead(
 	byHost := l.inventory.VarByHost(key)
 	for _, host := range hosts {
 		if opaque := byHost[host].Opaque; opaque != "" {
-			return check.Unknown(l, target, "%s of %s is %s, which only Ansible can read", key, host, opaque), true
+			return check.Unknown(l, target, "%s for %s is %s, which only Ansible can read", key, host, opaque), true
 		}
 	}
 	return checks.Finding{}, false
@@ -120,7 +120,7 @@ func (l *linter) rewriteGroupRemedy(section string, hosts []string, key string, 
 		lines = append(lines, shell.Commandf(format, host, key, valueByHost[host]))
 	}
 
-	return checks.Fixf("In %s, write the hosts of %s like this and in this order, and keep their other variables.",
+	return checks.Fixf("In %s, list the hosts of %s as follows, keeping their other variables.",
 		l.inventory.File, section).Run("%s", shell.Lines(lines...))
 }
 
@@ -128,10 +128,10 @@ func (l *linter) rewriteGroupRemedy(section string, hosts []string, key string, 
 func (l *linter) judgeBrokers() {
 	switch {
 	case l.isStandardInstall():
-		l.addFinding(kafkaBrokerIDsCheck.Skip(l, l.inventory.File, "this is a standard inventory: no Kafka"))
+		l.addFinding(kafkaBrokerIDsCheck.Skip(l, l.inventory.File, "a standard installation has no Kafka"))
 	case len(l.hostsIn(platform.ComponentKafka)) == 0:
 		l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentKafka,
-			"without Kafka no mailbox has a replica",
+			"mailbox replication needs Kafka",
 			formatHostCount(3)))
 	case !l.usesKRaft():
 		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentKafka, "broker_id", false))
@@ -143,7 +143,7 @@ func (l *linter) judgeBrokers() {
 			remedy := checks.Fixf("Remove the hosts of %s, and keep the empty group in the inventory.",
 				sectionHeader(platform.ComponentZooKeeper))
 			l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentZooKeeper,
-				"since 25.9 Kafka does not need ZooKeeper", noHostsPhrase).
+				"Kafka no longer needs ZooKeeper since Carbonio 25.9", noHostsPhrase).
 				WithSources(zooKeeperRemovalSource).
 				WithRemedy(remedy))
 		}
@@ -160,7 +160,7 @@ func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ord
 
 	if len(hosts) != 3 {
 		return kafkaBrokerIDsCheck.Fail(l, target,
-			"%s has %s: the playbook configures exactly three", target, formatHostCount(len(hosts))).
+			"%s has %s, but Carbonio's HA playbook needs exactly 3", target, formatHostCount(len(hosts))).
 			Got("%s", actual).
 			Want("%s", formatHostCount(3))
 	}
@@ -180,11 +180,11 @@ func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ord
 		case !ok:
 			problem = fmt.Sprintf("%s has no %s", host, key)
 		case err != nil || id < 1:
-			problem = fmt.Sprintf("%s of %s is %q, not a positive number", key, host, value)
+			problem = fmt.Sprintf("%s has the %s %q, but it must be a positive number", host, key, value)
 		case hostByID[id] != "":
-			problem = fmt.Sprintf("%s and %s have the same %s, %d", hostByID[id], host, key, id)
+			problem = fmt.Sprintf("%s and %s have the same %s (%d)", hostByID[id], host, key, id)
 		case ordered && id != i+1:
-			problem = fmt.Sprintf("%s is host %d in %s but has %s=%d: the voters are 1, 2, 3 in that order", host, i+1, target, key, id)
+			problem = fmt.Sprintf("%s is host %d in %s and has %s=%d, but the IDs must be 1, 2 and 3 in that order", host, i+1, target, key, id)
 		}
 		hostByID[id] = host
 	}

@@ -51,7 +51,7 @@ func (l *linter) groupSizeFinding(verdict verdictFunc, group platform.Component,
 	target := sectionHeader(group)
 	size := formatHostCount(len(l.hostsIn(group)))
 	return l.withRedundancyReason(
-		verdict(l, target, "%s has %s: %s", target, size, reason).Got("%s", size).Want("%s", want),
+		verdict(l, target, "%s has %s, but %s", target, size, reason).Got("%s", size).Want("%s", want),
 	)
 }
 
@@ -68,7 +68,7 @@ func (l *linter) judgeGroupSizes() {
 	l.judgeDBConnectorPlacement()
 	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
 		l.addFinding(l.groupSizeFinding(groupSizesCheck.Warn, platform.ComponentSyslog,
-			"the platform logs only to the first",
+			"only the first one receives logs",
 			formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
@@ -77,10 +77,10 @@ func (l *linter) judgeGroupSizes() {
 	}
 
 	finding := l.withRedundancyReason(groupSizesCheck.Pass(l, l.inventory.File,
-		"every group has as many hosts as the playbooks expect"))
+		"every group has the number of hosts that Carbonio's installer expects"))
 	if l.isRedundant() && l.isFreshInstall {
 		finding = finding.WithEvidence("note",
-			"the standard playbook runs first and stops on a redundant inventory: it expects one database, one directory server, and no hosts in [dbsConnectorServers]")
+			"Carbonio's standard installer runs first and needs an inventory with one PostgreSQL server, one LDAP server, and no hosts in [dbsConnectorServers]")
 	}
 	l.addFinding(finding)
 }
@@ -103,13 +103,13 @@ func (l *linter) judgeDBConnectorPlacement() {
 	switch {
 	case l.isStandardInstall() && l.isFreshInstall && !isOldSingleServer:
 		l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, platform.ComponentDBConnector,
-			"the standard playbook stops unless it is empty", noHostsPhrase).
+			"it must be empty for a standard installation", noHostsPhrase).
 			WithSources(installerSources("dbconnectors_checks")...).
-			WithRemedy(checks.Fixf("Empty %s for the standard installation, and fill it again for the redundancy playbooks.",
+			WithRemedy(checks.Fixf("Empty %s for the standard installation, and add the hosts again before you run the HA playbooks.",
 				target)))
 	case l.isRedundant() && !onMailstores:
 		finding := groupSizesCheck.Warn(l, target,
-			"%s differs from [applicationServers]: the manual puts the connectors on the mailstores", target).
+			"%s differs from [applicationServers], but Carbonio's documentation puts the connectors on the mailstores", target).
 			Got("%s", strings.Join(connectors, ", ")).
 			Want("%s", strings.Join(mailstores, ", ")).
 			WithSources(dbConnectorPlacementSources...)
@@ -122,87 +122,87 @@ var groupSizeRules = []groupSizeRule{
 	{
 		group:   platform.ComponentMTA,
 		applies: appliesAlways,
-		reason:  "without one there is no mail",
+		reason:  "at least one MTA is needed to send and receive mail",
 		sources: installerSources("README"),
 	},
 	{
 		group:   platform.ComponentProxy,
 		applies: appliesAlways,
-		reason:  "without one there is no webmail",
+		reason:  "at least one proxy is needed for webmail",
 		sources: installerSources("README"),
 	},
 	{
 		group:   platform.ComponentMailstore,
 		applies: appliesAlways,
-		reason:  "without one there is no mailbox",
+		reason:  "at least one mailstore is needed for the mailboxes",
 		sources: installerSources("README"),
 	},
 	{
 		group:   platform.ComponentDatabase,
 		applies: (*linter).isStandardInstall,
 		allowed: []int{1},
-		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
+		reason:  "a standard installation needs exactly 1",
 		sources: installerSources("postgres_checks"),
 	},
 	{
 		group:   platform.ComponentDatabase,
 		applies: (*linter).isRedundant,
 		allowed: []int{2},
-		reason:  "HAProxy is configured for the first two",
+		reason:  "HAProxy is configured for exactly 2",
 		sources: haproxySources,
 	},
 	{
 		group:   platform.ComponentDirectory,
 		applies: (*linter).isStandardInstall,
 		allowed: []int{1},
-		reason:  "the standard playbook expects one; the redundancy playbooks add the others",
+		reason:  "a standard installation needs exactly 1",
 		sources: installerSources("directory_server_checks"),
 	},
 	{
 		group:   platform.ComponentDirectory,
 		applies: (*linter).isRedundant,
 		allowed: []int{2},
-		reason:  "HAProxy is configured for the first two",
+		reason:  "HAProxy is configured for exactly 2",
 		sources: haproxySources,
 	},
 	{
 		group:   platform.ComponentMesh,
 		applies: (*linter).isStandardInstall,
 		allowed: []int{1, 3},
-		reason:  "the mesh elects its leader among 1 or 3 servers",
+		reason:  "Consul needs 1 or 3 servers",
 		sources: installerSources("consul_checks"),
 	},
 	{
 		group:   platform.ComponentMesh,
 		applies: (*linter).isRedundant,
 		allowed: []int{3},
-		reason:  "Patroni needs a mesh of three to elect its leader",
+		reason:  "Patroni needs 3 Consul servers to elect its leader",
 		sources: append(installerSources("consul_checks"), platform.SourceManualScenarioHA),
 	},
 	{
 		group:   platform.ComponentDBConnector,
 		applies: (*linter).isRedundant,
-		reason:  "the redundancy playbooks move the database connectors there",
+		reason:  "the HA playbooks need at least 1 for the database connectors",
 		sources: dbConnectorPlacementSources,
 	},
 	{
 		group:   platform.ComponentChats,
 		applies: (*linter).videoNeedsChats,
-		reason:  "[videoServers] needs Chats, and the playbooks stop without it",
+		reason:  "the hosts in [videoServers] need at least 1 Chats server",
 		sources: installerSources("workstreamservers_check"),
 	},
 	{
 		group:   platform.ComponentSyslog,
 		applies: (*linter).isSingleServerInstall,
 		allowed: []int{0},
-		reason:  "on a single server the playbook stops unless it is empty",
+		reason:  "it must be empty for a single server",
 		sources: singleServerSources,
 	},
 	{
 		group:   platform.ComponentDirectoryReplica,
 		applies: (*linter).isSingleServerInstall,
 		allowed: []int{0},
-		reason:  "on a single server the playbook stops unless it is empty",
+		reason:  "it must be empty for a single server",
 		sources: singleServerSources,
 	},
 }

@@ -53,12 +53,12 @@ func (l *linter) judgeVariableValues() {
 
 	if l.isFreshInstall || l.scope.Upgrade.Requires(platform.GateLowerCaseNames) {
 		l.requireVariable(platform.ComponentVideo, "public_ip_address",
-			"the playbook writes it to the video server, and stops without it",
+			"Carbonio's installer needs it to configure the video server",
 			platform.SourceInstallPlaybook.WithDetail("configure-videoserver"), valueValidationSource)
 	}
 	if l.isRedundant() {
 		l.requireVariable(platform.ComponentDatabase, "postgres_version",
-			"the Patroni playbook finds PostgreSQL by it, and stops without it",
+			"the Patroni playbook needs it to find PostgreSQL",
 			platform.SourceHAPlaybook.WithDetail("configure_postgres"))
 	}
 }
@@ -69,7 +69,7 @@ func (l *linter) requireVariable(group platform.Component, key, reason string, s
 	for _, host := range l.hostsIn(group) {
 		if _, ok := valueByHost[host]; !ok {
 			l.addFinding(variableValuesCheck.Fail(l, host+" "+key,
-				"%s has no %s: %s", host, key, reason).WithSources(sources...))
+				"%s has no %s, but %s", host, key, reason).WithSources(sources...))
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 		l.addFinding(variableValuesCheck.Unknown(l, target,
 			"the value of %s is %s, which only Ansible can read", key, variable.Opaque))
 	case commentMatch != nil && inVarsSection:
-		remedy := checks.Fixf("In %s, move the comment after %s to a line of its own.",
+		remedy := checks.Fixf("In %s, move the comment after %s to a separate line.",
 			l.fileOrMainInventory(variable.File), key)
 		l.addFinding(variableValuesCheck.Fail(l, target, "the comment after %s becomes part of its value", key).
 			Got("%s", variable.Value).
@@ -137,7 +137,7 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 			WithRemedy(remedy))
 	case slices.Contains(documentationPlaceholders, value):
 		l.addFinding(variableValuesCheck.Fail(l, target,
-			"%s is still the manual's placeholder, %s", key, value).Got("%s", value))
+			"%s is still set to %s, a placeholder from Carbonio's documentation", key, value).Got("%s", value))
 	case problem != "":
 		l.addFinding(verdict(l, target, "%s %s", key, problem).Got("%s", value))
 	}
@@ -161,7 +161,7 @@ func (l *linter) reportInvisibleCharacter(target string, variable platform.Inven
 	repair := fix.RepairEncoding{Path: l.fileOrMainInventory(variable.File), Problem: flaw, Key: variable.Key}
 	l.addFinding(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part,
 		text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
-		WithRemedy(checks.Fixf("Replace the odd character in the inventory.").Run("%s", repair.Command())))
+		WithRemedy(checks.Fixf("Replace or remove this character in the inventory.").Run("%s", repair.Command())))
 	return true
 }
 
@@ -178,7 +178,7 @@ func (l *linter) judgeUnusedVariable(target string, variable platform.InventoryV
 		l.addFinding(variableValuesCheck.Warn(l, target, "the comment after %s becomes part of its value", variable.Key))
 	case intended != "":
 		l.addFinding(variableValuesCheck.Warn(l, target,
-			"the playbooks do not read %s: did you mean %s?", variable.Key, intended).
+			"Carbonio's installer does not use %s; did you mean %s?", variable.Key, intended).
 			WithRemedy(checks.Fixf("Rename the variable to %s.", intended)))
 	}
 }
@@ -190,13 +190,13 @@ func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 	switch key {
 	case "webmailHostname", "default_domain":
 		if !platform.IsValidFQDN(value) {
-			return variableValuesCheck.Fail, "is not a valid name such as webmail.example.com"
+			return variableValuesCheck.Fail, "is not a valid hostname such as webmail.example.com"
 		}
 		if problem, _ := l.playbookHostNameProblem(value); problem != "" {
 			return variableValuesCheck.Fail, problem
 		}
 		if key == "default_domain" && l.scope.Release.Before(platform.Release26_3) {
-			return variableValuesCheck.Warn, "is not read before 26.3: the domain will be that of the directory server"
+			return variableValuesCheck.Warn, "is ignored before Carbonio 26.3, so the LDAP server's domain will be used"
 		}
 
 	case "public_ip_address":
@@ -207,7 +207,7 @@ func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 		case address.IsLoopback() || address.IsUnspecified() || address.IsMulticast() || address.IsLinkLocalUnicast():
 			return variableValuesCheck.Fail, "is an address that clients cannot reach"
 		case address.IsPrivate():
-			return variableValuesCheck.Warn, "is a private address: video calls will work only inside the network"
+			return variableValuesCheck.Warn, "is a private address, so video calls will work only inside the network"
 		}
 
 	case "postgres_version":

@@ -179,7 +179,7 @@ func TestHostRules(t *testing.T) {
 		},
 		"a short name may contain a hyphen and the letter z": {
 			base: singleServerInventory, replace: []string{"srv1.example.com", "dmz-1"},
-			want: []string{"fail inventory.hosts dmz-1: dmz-1 is a short name"},
+			want: []string{"fail inventory.hosts dmz-1: dmz-1 is not a fully qualified"},
 		},
 		"a host that is listed three times is reported once": {
 			base:    singleServerInventory,
@@ -203,7 +203,7 @@ func TestBrokerRules(t *testing.T) {
 		"a broker ID that overflows is not a number": {
 			base: redundantInventory, replace: []string{"broker_id=1", "broker_id=99999999999999999999"},
 			want: []string{
-				`fail inventory.brokers [kafka]: broker_id of srv1.example.com is "99999999999999999999", not`,
+				`fail inventory.brokers [kafka]: srv1.example.com has the broker_id "99999999999999999999", but`,
 			},
 		},
 	})

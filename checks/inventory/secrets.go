@@ -106,13 +106,13 @@ func (l *linter) judgeSecrets(result secretFilesResult) {
 		l.addFinding(secretFilesCheck.CouldNotCheck(result, name, "%s", data.StatErr))
 	case !data.InventoryExists:
 		l.addFinding(secretFilesCheck.Skip(result, name,
-			"neither the inventory nor the files next to it are on this machine"))
+			"the inventory and its password files are not on this machine"))
 	case hasNoFiles && !installed:
 		l.addFinding(secretFilesCheck.Skip(result, name,
-			"no secret files yet: the first run of the standard playbook creates them"))
+			"there are no password files yet, because Carbonio's installer creates them on its first run"))
 	case hasNoFiles && isPlatformNode:
 		l.addFinding(secretFilesCheck.Skip(result, name,
-			"there are no secret files next to this copy of the inventory: they belong where the playbooks run"))
+			"this copy of the inventory has no password files, but they are needed only on the Ansible control node"))
 
 	default:
 		for _, file := range data.Files {
@@ -141,7 +141,7 @@ func (f secretFile) mayExist() bool { return f.Present || f.StatErr.Code != "" }
 
 func judgeSecretFile(result secretFilesResult, file secretFile, name string) checks.Finding {
 	mode := fmt.Sprintf("mode %04o", file.Permissions&fs.ModePerm)
-	chmodRemedy := checks.Fixf("Let only its owner read the file.").
+	chmodRemedy := checks.Fixf("Make the file readable only by its owner.").
 		RunHere("chmod 600 %s", result.Target.Ask.Path+file.Suffix)
 
 	switch {
@@ -149,21 +149,21 @@ func judgeSecretFile(result secretFilesResult, file secretFile, name string) che
 		return secretFilesCheck.CouldNotCheck(result, name, "%s", file.StatErr)
 	case !file.Present && file.Suffix == replicaPasswordSuffix:
 		return secretFilesCheck.Warn(result, name,
-			"%s is missing: if Patroni is already installed, its playbook would generate a password that does not match the platform's",
+			"%s is missing, so the Patroni playbook would generate a wrong password if Patroni is already installed",
 			name)
 	case !file.Present:
 		return secretFilesCheck.Fail(result, name,
-			"%s is missing: the playbooks stop, or generate a password that does not match the platform's", name)
+			"%s is missing, so Carbonio's installer will stop or generate a wrong password", name)
 	case file.Size == 0:
 		return secretFilesCheck.Fail(result, name, "%s is empty", name)
 
 	case file.Permissions&0o004 != 0:
-		return secretFilesCheck.Fail(result, name, "every user of this machine can read %s", name).
+		return secretFilesCheck.Fail(result, name, "every user on this machine can read %s", name).
 			Got("%s", mode).
 			Want("mode 0600").
 			WithRemedy(chmodRemedy)
 	case file.Permissions&0o040 != 0:
-		return secretFilesCheck.Warn(result, name, "the group of %s can read it", name).
+		return secretFilesCheck.Warn(result, name, "%s is readable by its group", name).
 			Got("%s", mode).
 			Want("mode 0600").
 			WithRemedy(chmodRemedy)

@@ -40,10 +40,10 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 	}
 
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
-		showCertificate := checks.Fixf("Deploy a valid certificate on each of these nodes. This shows the one that a node has.").
+		showCertificate := checks.Fixf("Check the deployed certificate on each of these nodes, and replace it if it is invalid.").
 			Run("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
 		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates: %s", name, problems).
-			Want("a valid certificate on each").
+			Want("a valid certificate on each node").
 			WithRemedy(showCertificate)
 	}
 	return judgeAllBackendsReached(basis, target, complete[0].Target.Ask.Port, data)
@@ -51,15 +51,15 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 
 // lostConnectionsFailure returns the failure for a service to which only some connections succeed.
 func lostConnectionsFailure(basis checks.Provenance, target string, data backendsData) checks.Finding {
-	remedy := checks.Fixf(`Make the load balancer check the health of each member. In HAProxy, add "check" to each server line.`)
+	remedy := checks.Fixf("Enable health checks for each backend on the load balancer (in HAProxy, the check option of each server).")
 	if down := data.classifyBackends().down; len(down) > 0 {
 		return backendsCheck.Fail(basis, target,
-			"%d of %d connections through %s fail: the load balancer still uses %s, which does not respond",
+			"%d of %d connections through %s fail because the load balancer still uses %s, which cannot be reached",
 			data.Failures, data.Attempts, target, strings.Join(down, " and ")).
 			WithRemedy(remedy)
 	}
 	return backendsCheck.Fail(basis, target,
-		"%d of %d connections through %s fail: it %s", data.Failures, data.Attempts, target, data.LastFailure).
+		"%d of %d connections through %s fail because it %s", data.Failures, data.Attempts, target, data.LastFailure).
 		WithRemedy(remedy)
 }
 
@@ -71,22 +71,22 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 	switch {
 	case data.SessionsShared, len(backends.unrecognizable) > 0:
 		return backendsCheck.Skip(basis, target,
-			"the nodes behind %s cannot be told apart: they do not keep TLS sessions of their own", name)
+			"the backends of %s cannot be identified because they have no separate TLS session caches", name)
 
 	case len(backends.reached) == 0:
 		return backendsCheck.Skip(basis, target,
-			"the nodes behind %s cannot be told apart: the load balancer terminates TLS, or forwards to other servers",
+			"the backends of %s cannot be identified because the load balancer terminates TLS or forwards to other servers",
 			name)
 
 	case len(backends.unreached) > 0:
 		return backendsCheck.Warn(basis, target,
-			"none of %d connections through %s reaches %s: the load balancer does not use it, or keeps each client on one member",
+			"none of %d connections through %s reached %s, so the load balancer does not use that backend or keeps each client on the same one",
 			data.Attempts, target, strings.Join(backends.unreached, " or ")).
 			Got("%s", strings.Join(backends.reached, ", ")).
 			Want("%s", strings.Join(slices.Concat(backends.reached, backends.unreached), ", "))
 
 	case len(backends.down) > 0:
-		finding := backendsCheck.Warn(basis, target, "%s is served by %s alone: %s does not respond",
+		finding := backendsCheck.Warn(basis, target, "%s is served only by %s, because %s cannot be reached",
 			target, strings.Join(backends.reached, " and "), strings.Join(backends.down, " and ")).
 			WithRemedy(showListenerRemedy(backends.down[0], port))
 		for _, backend := range backends.down {
@@ -138,7 +138,7 @@ func (d backendsData) describeMixedCertificates(now time.Time, name string) stri
 			continue
 		}
 		if problem := backend.Certificate.DescribeFault(now, name); problem != "" {
-			problems = append(problems, fmt.Sprintf("that of %s %s", backend.Name, problem))
+			problems = append(problems, fmt.Sprintf("the certificate on %s %s", backend.Name, problem))
 		} else {
 			anyValid = true
 		}

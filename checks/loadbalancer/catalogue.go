@@ -12,9 +12,9 @@ var allChecks = []*checks.Check{forwardedPortsCheck, proxyProtocolCheck, backend
 
 var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Key: "loadbalancer",
-	Doc: "The public names that the load balancer answers for: of the proxies and of the MTAs, which may be the " +
-		"same. Without it, that of the proxies is webmailHostname of the inventory or the name in LDAP, and that " +
-		"of the MTAs is not checked. A single server is checked only with this setting.",
+	Doc: "The load balancer's public hostnames for the proxies and for the MTAs, which may be the same. By " +
+		"default, the proxy hostname comes from webmailHostname in the inventory or from LDAP, and the MTAs are " +
+		"not checked. A single server is checked only if this is set.",
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
@@ -26,7 +26,7 @@ var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 var idleTestSetting = &checks.Setting[bool]{
 	Flag: "idle",
 	Doc: fmt.Sprintf(
-		"Hold connections through the load balancer for %s without using them, to see whether it cuts them.",
+		"Keep connections through the load balancer idle for %s, to test whether it closes them.",
 		idleTestDuration),
 }
 
@@ -36,13 +36,13 @@ var componentsThatRunProbes = []platform.Component{platform.ComponentMailstore}
 
 var forwardedPortsCheck = &checks.Check{
 	ID:    "loadbalancer.ports",
-	Title: "Every service responds through its public name",
-	Why: "Users and other mail servers know the platform only by its public names. A port that the load " +
-		"balancer does not forward, or forwards to the wrong one, is seen by nobody inside.",
+	Title: "Every service responds at its public hostname",
+	Why: "Users and other mail servers cannot reach a service if the load balancer does not forward its port " +
+		"correctly. Checks between the nodes do not reveal this problem.",
 	Manual: "curl -sSI https://mail.example.com/robots.txt\n" +
 		"openssl s_client -connect mail.example.com:993 -servername mail.example.com -quiet\n" +
 		"openssl s_client -connect mx.example.com:587 -starttls smtp -quiet",
-	Remedy: checks.Fixf("On the load balancer, forward the port in TCP mode to the same port of each member."),
+	Remedy: checks.Fixf("On the load balancer, forward the port in TCP mode to the same port on each backend."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceManualRequirements.WithDetail("network"),
@@ -55,12 +55,11 @@ var forwardedPortsCheck = &checks.Check{
 
 var proxyProtocolCheck = &checks.Check{
 	ID:    "loadbalancer.proxyprotocol",
-	Title: "The load balancer sends no PROXY header that the nodes do not expect",
-	Why: "Neither Carbonio's nginx nor its Postfix is configured for the PROXY protocol. They take its header " +
-		"for the first words of the user: TLS fails, and the first command is an error.",
+	Title: "The load balancer does not send an unexpected PROXY header",
+	Why: "Carbonio's nginx and Postfix do not expect a PROXY header, so TLS handshakes and the client's first " +
+		"command fail.",
 	Manual: "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
-	Remedy: checks.Fixf("Turn off the PROXY protocol on the load balancer. " +
-		"In HAProxy, remove send-proxy and send-proxy-v2 from the server lines."),
+	Remedy: checks.Fixf("Turn off the PROXY protocol on the load balancer (in HAProxy, the send-proxy and send-proxy-v2 options)."),
 	Sources: []platform.Source{
 		platform.SourceProxyRepo.WithDetail("nginx templates"),
 		platform.SourceHAProxyDocs.WithDetail("send-proxy"),
@@ -72,11 +71,11 @@ var proxyProtocolCheck = &checks.Check{
 
 var backendsCheck = &checks.Check{
 	ID:    "loadbalancer.backends",
-	Title: "The load balancer uses every proxy and every MTA, and only those that respond",
-	Why: "With one member that is never used there is no redundancy, and nobody notices until the other one " +
-		"fails. With one that is used though it is dead, every second connection fails.",
+	Title: "The load balancer uses all working proxies and MTAs, and no others",
+	Why: "An unused backend provides no redundancy, and a dead backend that is still in use makes some connections " +
+		"fail.",
 	Manual: "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
-	Remedy: checks.Fixf("On the load balancer, check the state of each member, and the health check that decides it."),
+	Remedy: checks.Fixf("On the load balancer, review the state and the health check of each backend."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceRFC8446.WithDetail("§2.2, resumption"),
@@ -88,13 +87,12 @@ var backendsCheck = &checks.Check{
 
 var webSocketCheck = &checks.Check{
 	ID:    "loadbalancer.websocket",
-	Title: "WebSocket gets through to Chats",
-	Why: "A load balancer that speaks HTTP, or a firewall that inspects packets, may let pages through on port " +
-		"443 and not WebSocket. Mail works then, and Chats does not connect. Only what is between a mailstore " +
-		"and the public name is seen.",
+	Title: "WebSocket connections reach Chats",
+	Why: "Chats cannot connect if a load balancer or firewall blocks WebSocket on port 443, even though webmail " +
+		"works. The check covers only the path from a mailstore to the public hostname.",
 	Manual: "curl -si --http1.1 -m 3 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Protocol: xmpp' -H 'Sec-WebSocket-Key: " + sampleWebSocketKey + "' https://mail.example.com" + chatsWebSocketPath + "   # 101",
-	Remedy: checks.Fixf("On the load balancer, forward port 443 in TCP mode, or pass on the headers Upgrade and " +
-		"Connection over HTTP/1.1. On a firewall that inspects packets, allow WebSocket on port 443."),
+	Remedy: checks.Fixf("Allow WebSocket on port 443 in the load balancer and any firewall, either in TCP mode or by forwarding " +
+		"the Upgrade and Connection headers over HTTP/1.1."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network, WebSocket"),
 		platform.SourceProxyRepo.WithDetail("nginx templates"),
@@ -107,13 +105,12 @@ var webSocketCheck = &checks.Check{
 
 var idleTimeoutCheck = &checks.Check{
 	ID:    "loadbalancer.timeouts",
-	Title: "The load balancer leaves idle connections open",
-	Why: "Mail clients wait for new mail on connections on which nothing happens for up to half an hour (IMAP " +
-		"IDLE), and so do Chats. A load balancer that cuts them after a minute makes every client connect, and " +
-		"log in, again and again.",
-	Manual: "time openssl s_client -connect mail.example.com:993 -quiet   # and again to a proxy itself",
-	Remedy: checks.Fixf(`Raise the idle timeout of the load balancer to 30 minutes. ` +
-		`In HAProxy, set "timeout client 30m" and "timeout server 30m".`),
+	Title: "The load balancer keeps idle connections open",
+	Why: "If the load balancer closes idle connections early, mail and chat clients must reconnect and log in " +
+		"repeatedly. Clients that use IMAP IDLE wait for new mail on a silent connection for up to 30 minutes.",
+	Manual: "time openssl s_client -connect mail.example.com:993 -quiet   # repeat this directly against a proxy",
+	Remedy: checks.Fixf("Raise the load balancer's idle timeout to 30 minutes " +
+		"(in HAProxy, both the client and the server timeout)."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"),
 		platform.SourceRFC2177,

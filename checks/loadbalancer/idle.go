@@ -123,21 +123,21 @@ func judgeIdleTimeout(result idleTimeoutResult) checks.Finding {
 
 	case !public.ClosedByPeer:
 		return idleTimeoutCheck.Pass(result, target,
-			"%s leaves an idle connection open for more than %s", target, public.OpenFor)
+			"%s keeps an idle connection open for more than %s", target, public.OpenFor)
 
 	case direct.State != peer.Open:
 		return idleTimeoutCheck.Unknown(result, target,
-			"%s closes an idle connection after %s; could not tell whether the load balancer or the server does it",
+			"%s closes an idle connection after %s, but it is unknown whether the load balancer or the backend does this",
 			target, public.OpenFor)
 
 	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+idleTimeoutTolerance:
 		return idleTimeoutCheck.Warn(result, target,
-			"the load balancer closes idle connections to %s after %s, which %s itself leaves open",
+			"the load balancer closes idle connections to %s after %s, but %s keeps direct connections open for longer",
 			target, public.OpenFor, data.Backend).
 			Got("%s", public.OpenFor).
-			Want("30m0s")
+			Want("30 minutes")
 	}
 	return idleTimeoutCheck.Skip(result, target,
-		"%s itself closes idle connections after %s: until then the load balancer leaves them open",
+		"the backend %s closes idle connections after %s, so the load balancer's timeout cannot be measured",
 		data.Backend, direct.OpenFor)
 }

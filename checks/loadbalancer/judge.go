@@ -43,9 +43,9 @@ func judgePublicNames(scope checks.Scope, observations checks.Observations) []ch
 
 	var findings []checks.Finding
 	hasPublicName := publicName(scope, platform.ComponentProxy) != "" || publicName(scope, platform.ComponentMTA) != ""
-	skipReason := "no public name is known: neither webmailHostname in the inventory nor loadbalancer in the configuration"
+	skipReason := "no public hostname is known; set webmailHostname in the inventory or loadbalancer in the configuration"
 	if scope.IsSingleServer() {
-		skipReason = "a single server has no load balancer, unless loadbalancer in the configuration names one"
+		skipReason = "no load balancer is configured for this single server (setting loadbalancer)"
 	}
 
 	for _, vantage := range scope.Vantages {

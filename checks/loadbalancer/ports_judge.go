@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -19,7 +20,7 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 	})
 
 	if data, _ := results[0].Data(); data.LookupError != "" {
-		addRecord := checks.Fixf("On the DNS server, add an A record for %s with the address of the load balancer.", name)
+		addRecord := checks.Fixf("On the DNS server, add an A record for %s with the load balancer's address.", name)
 		return []checks.Finding{
 			forwardedPortsCheck.Fail(results[0], name, "%s does not resolve", name).
 				Got("%s", data.LookupError).
@@ -36,9 +37,9 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 			Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health")
 		return []checks.Finding{
 			forwardedPortsCheck.Unknown(basis, name,
-				"nothing at %s responds to this node, though the nodes behind it do. Many firewalls do not let a node connect to the platform's own public address: check it from outside",
+				"%s does not respond to this node, but its backends do; many firewalls block connections from inside to the public address",
 				name).WithRemedy(runOutside),
-			proxyProtocolCheck.Skip(basis, name, "nothing at %s responds to this node", name),
+			proxyProtocolCheck.Skip(basis, name, "%s does not respond to this node", name),
 		}
 	}
 
@@ -71,7 +72,7 @@ func (d serviceData) respondingBackends() []string {
 // describeResponse returns how the service responded, as text that follows the service's name in a message.
 func (d serviceData) describeResponse() string {
 	if d.State == peer.WrongProtocol {
-		return "does not respond as expected: " + cmp.Or(d.Words, "no words")
+		return "does not respond as expected: " + cmp.Or(d.Words, "empty reply")
 	}
 	return d.String()
 }
@@ -93,15 +94,15 @@ func judgePort(name string, result serviceResult) checks.Finding {
 			Got("%s", data.UnsolicitedReply).
 			CausedBy(proxyProtocolCheck.Ref(name))
 	case data.State == peer.Open:
-		return forwardedPortsCheck.Pass(result, target, "%s responds (%s)", target, service.purpose)
+		return forwardedPortsCheck.Pass(result, target, "%s (%s) responds", target, service.purpose)
 	case allBackendsFail && !service.essential:
 		return forwardedPortsCheck.Skip(result, target,
-			"%s is not offered: no node behind it responds there (%s)", target, service.purpose)
+			"%s (%s) is not in use, because no backend responds on that port", target, service.purpose)
 	case allBackendsFail:
 		return serviceDownFailure(result, service, data)
 	case service.port == adminPanelPort && !isForwarded:
 		return forwardedPortsCheck.Skip(result, target,
-			"%s is not forwarded: the admin panel is for the internal network only", target)
+			"%s is not forwarded, which is expected because the Admin Panel is for internal use", target)
 	}
 
 	// An optional service that is not forwarded at all may have been left out on purpose.
@@ -110,14 +111,14 @@ func judgePort(name string, result serviceResult) checks.Finding {
 		report = forwardedPortsCheck.Fail
 	}
 
-	finding := report(result, target, "%s %s (%s)", target, data.describeResponse(), service.purpose)
+	finding := report(result, target, "%s (%s) %s", target, service.purpose, data.describeResponse())
 	if len(responding) > 0 {
-		finding = report(result, target, "%s %s, though %s responds without the load balancer (%s)",
-			target, data.describeResponse(), responding[0], service.purpose)
+		finding = report(result, target, "%s (%s) %s, but %s responds to a direct connection",
+			target, service.purpose, data.describeResponse(), responding[0])
 	}
 	if data.State == peer.HungUp {
 		finding = finding.CausedBy(proxyProtocolCheck.Ref(name)).WithRemedy(checks.Fixf(
-			"Check whether the load balancer considers every member down, or sends the PROXY protocol on this port " +
+			"Check whether the load balancer considers every backend down, or sends the PROXY protocol on this port " +
 				"(send-proxy in HAProxy)."))
 	}
 	return finding
@@ -128,7 +129,7 @@ func judgePort(name string, result serviceResult) checks.Finding {
 func serviceDownFailure(result serviceResult, service publicService, data serviceData) checks.Finding {
 	target := result.Target.Name
 	finding := forwardedPortsCheck.Fail(result, target,
-		"%s %s, nor does any node behind it respond (%s)", target, data.describeResponse(), service.purpose)
+		"%s (%s) %s, and none of its backends responds", target, service.purpose, data.describeResponse())
 
 	backends := data.backendNames()
 	for _, backend := range backends {
@@ -168,16 +169,16 @@ func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 	switch {
 	case len(withHeader) > 0:
 		return proxyProtocolCheck.Fail(checks.Combine(withHeader...), name,
-			"the load balancer sends the PROXY protocol to the nodes behind %s, which do not expect it: port %s",
+			"the load balancer for %s sends an unexpected PROXY header to the backends on port %s",
 			name, strings.Join(portsWithHeader, ", ")).
-			Got("%s   (before anything was asked)", firstReply).
+			Got("%s (reply without a request)", firstReply).
 			Want("no PROXY header")
 	case len(clean) > 0:
 		return proxyProtocolCheck.Pass(checks.Combine(clean...), name,
-			"%d services of %s show no sign of an unexpected PROXY header", len(clean), name)
+			"no unexpected PROXY header was detected on %s of %s", checks.Amount(english.Count(len(clean), "port")), name)
 	case len(unobserved) > 0:
 		return proxyProtocolCheck.UnknownFromProbe(checks.Combine(unobserved...), name).CausedBy(checks.PublicNameRef(name))
 	}
-	return proxyProtocolCheck.Skip(checks.Combine(results...), name, "no service of %s responds", name).
+	return proxyProtocolCheck.Skip(checks.Combine(results...), name, "no service responds at %s", name).
 		CausedBy(forwardedPortsCheck.Ref(results[0].Target.Name))
 }

@@ -75,7 +75,7 @@ var publicServices = []publicService{
 	{component: platform.ComponentProxy, port: 993, purpose: "IMAPS", implicitTLS: true, greeting: peer.IMAPGreeting},
 	{component: platform.ComponentProxy, port: 995, purpose: "POP3S", implicitTLS: true, greeting: peer.POP3Greeting},
 	{component: platform.ComponentProxy, port: chatsPort, purpose: "Chats", implicitTLS: true},
-	{component: platform.ComponentProxy, port: adminPanelPort, purpose: "admin panel", implicitTLS: true},
+	{component: platform.ComponentProxy, port: adminPanelPort, purpose: "Admin Panel", implicitTLS: true},
 	{component: platform.ComponentProxy, port: 8636, purpose: "address book", implicitTLS: true},
 
 	// Nothing is sent on port 25, because postscreen penalizes a client that speaks before the greeting is complete.

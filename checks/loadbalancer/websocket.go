@@ -120,9 +120,9 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	case !ok || !result.Proof().IsComplete():
 		return webSocketCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(targetHostname(target)))
 	case data.State == peer.Open:
-		return webSocketCheck.Pass(result, target, "a WebSocket to Chats opens through %s", target)
+		return webSocketCheck.Pass(result, target, "WebSocket connections to Chats work through %s", target)
 	case !data.ReachedHost(): // Many firewalls do not let a node connect to the platform's own public address.
-		return webSocketCheck.Unknown(result, target, "%s was not reached from this node", target).
+		return webSocketCheck.Unknown(result, target, "%s is not reachable from this node", target).
 			CausedBy(backendsCheck.Ref(target))
 	}
 
@@ -133,10 +133,10 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	switch {
 	case len(failingAlike) > 0 && (len(working) > 0 || strings.HasPrefix(data.Words, "HTTP 5")):
 		proxy := failingAlike[0]
-		showLog := checks.Fixf("Find out why nginx does not reach the message dispatcher.").
+		showLog := checks.Fixf("Find out why nginx cannot reach the message dispatcher.").
 			RunOn(proxy, "grep ws-xmpp /opt/zextras/log/nginx.log | tail")
 		finding = webSocketCheck.Fail(result, target,
-			"no WebSocket to Chats opens through %s, nor on %s without the load balancer",
+			"WebSocket connections to Chats fail both through %s and directly on %s",
 			target, strings.Join(failingAlike, ", ")).
 			WithRemedy(showLog.Repeatable()).
 			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", proxy), checks.PingRef(proxy)).
@@ -144,12 +144,12 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 
 	case len(working) > 0:
 		finding = webSocketCheck.Fail(result, target,
-			"no WebSocket to Chats opens through %s, though it does on %s without the load balancer", target, working[0]).
+			"WebSocket connections to Chats fail through %s, but work directly on %s", target, working[0]).
 			CausedBy(backendsCheck.Ref(target))
 
 	default:
 		finding = webSocketCheck.Unknown(result, target,
-			"could not check whether %s lets WebSocket through: none could be opened on a proxy either", target).
+			"could not check whether %s forwards WebSocket connections, because they also fail directly on the proxies", target).
 			CausedBy(messageDispatcherCauses(scope)...)
 	}
 	return finding.Got("it %s", data.describeResponse()).Want("HTTP 101, and a reply to a ping")
