@@ -43,12 +43,12 @@ var (
 
 var modulesCheck = &checks.Check{
 	ID:    checks.AdvancedModulesID,
-	Title: "Carbonio Advanced responds, and each module that is licensed and in use runs",
-	Why: "Logins, the storage of mail and the backup depend on these modules. They run inside the mailbox service, " +
-		"which counts as running even if none of them has started.",
+	Title: "Carbonio Advanced responds, and all licensed modules that are in use are running",
+	Why: "Logins, mail storage and backups depend on these modules. They run inside the mailbox service, which is " +
+		"reported as running even if none of them has started.",
 	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
-	Remedy: checks.Fixf("Find out from the mailbox's log why Carbonio Advanced has not started. " +
-		"It needs its PostgreSQL databases and the mesh.").
+	Remedy: checks.Fixf("Check the mailbox log to see why Carbonio Advanced has not started. It needs its " +
+		"PostgreSQL databases and Consul.").
 		RunHere("grep -E 'FATAL|PSQLException' /opt/zextras/log/mailbox.log").
 		Repeatable(),
 	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("advanced_status.sh")},
@@ -59,11 +59,12 @@ var modulesCheck = &checks.Check{
 
 var licenceCheck = &checks.Check{
 	ID:    checks.AdvancedLicenceID,
-	Title: "The licence is valid, covers all accounts, and does not end soon",
-	Why: "The licensed features, such as the backup and ActiveSync, depend on it. A provider's licence must also be " +
-		"validated online before each deadline.",
-	Manual:     "su - zextras -c 'carbonio core getLicenseInfo'",
-	Remedy:     checks.Fixf("Get a new or extended subscription from Zextras, then activate its token in the Admin Panel under Subscriptions."),
+	Title: "The license is valid, covers all accounts, and does not expire soon",
+	Why: "Licensed features, such as backups and ActiveSync, need a valid license. A service provider license must " +
+		"also be validated online before each deadline.",
+	Manual: "su - zextras -c 'carbonio core getLicenseInfo'",
+	Remedy: checks.Fixf("Get a new or extended subscription from Zextras, then activate its token in the Admin " +
+		"Panel under Subscriptions."),
 	Sources:    []platform.Source{platform.SourceManualLicense, platform.SourcePolicy.WithDetail("licence_days")},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMailstore},

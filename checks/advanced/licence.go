@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/english"
 )
 
 const (
@@ -47,7 +48,7 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 	}, explainMissingCommand(host, err)
 }
 
-var validationRemedy = checks.Fixf("Make sure that this mailstore reaches the licence server api.zextras.io on port 443.").
+var validationRemedy = checks.Fixf("Make sure that this mailstore can reach the license server, api.zextras.io, on port 443.").
 	RunHere("carbonio-check network.outbound").
 	Repeatable().
 	Then(checks.Fixf("Then renew the subscription in the Admin Panel."))
@@ -66,46 +67,47 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 
 	switch {
 	case licence.Type == carbonio.LicenceTypeNone:
-		return licenceCheck.Warn(result, target, "no licence has been activated, so the licensed features are off")
+		return licenceCheck.Warn(result, target, "no license has been activated, so the licensed features are disabled")
 	case licence.Expired, hasPassed(licence.Ends):
-		finding := licenceCheck.Fail(result, target, "the licence has expired")
+		finding := licenceCheck.Fail(result, target, "the license has expired")
 		if hasPassed(licence.Ends) {
-			finding = finding.Got("on %s", formatDate(licence.Ends))
+			finding = finding.Got("expiration date %s", formatDate(licence.Ends))
 		}
 		return finding
 	case licence.NotYetValid:
-		return licenceCheck.Fail(result, target, "the licence is not valid yet").
+		return licenceCheck.Fail(result, target, "the license is not valid yet").
 			CausedBy(checks.ClockOffsetRef(result.Vantage)).
-			WithRemedy(checks.Fixf("Ask Zextras for a licence that is valid today."))
+			WithRemedy(checks.Fixf("Ask Zextras for a license that is valid today."))
 	case hasPassed(licence.ValidationDeadline):
-		return licenceCheck.Fail(result, target, "the licence was not validated online before its deadline, %s",
+		return licenceCheck.Fail(result, target, "the license was not validated online by the deadline of %s",
 			formatDate(licence.ValidationDeadline)).
 			WithRemedy(validationRemedy)
 
 	case isWithin(licence.ValidationDeadline, licence.validationWarningPeriod()):
-		return licenceCheck.Warn(result, target, "the licence must be validated online by %s",
+		return licenceCheck.Warn(result, target, "the license must be validated online by %s",
 			formatDate(licence.ValidationDeadline)).
 			WithRemedy(validationRemedy)
 	case isWithin(licence.Ends, warningPeriod):
-		return licenceCheck.Warn(result, target, "the licence expires in %d days", int(licence.Ends.Sub(result.At)/day)).
-			Got("on %s", formatDate(licence.Ends))
+		return licenceCheck.Warn(result, target, "the license expires in %s",
+			checks.Amount(english.Count(int(licence.Ends.Sub(result.At)/day), "day"))).
+			Got("expiration date %s", formatDate(licence.Ends))
 	case licence.Seats > 0 && licence.Accounts > licence.Seats:
 		return licenceCheck.Warn(result, target,
-			"there are %d accounts, and the licence is for %d", licence.Accounts, licence.Seats)
+			"there are %d accounts, but the license covers only %d", licence.Accounts, licence.Seats)
 
 	case licence.Perpetual && (licence.Maintenance == "expired" || hasPassed(licence.MaintenanceEnds)):
 		return licenceCheck.Warn(result, target,
-			"the maintenance of the perpetual licence has expired, so newer releases are not covered")
+			"maintenance for the perpetual license has expired, so newer releases are not covered")
 	case licence.Perpetual && licence.Maintenance == "invalid":
-		return licenceCheck.Warn(result, target, "the maintenance of the perpetual licence is not valid")
+		return licenceCheck.Warn(result, target, "maintenance for the perpetual license is not valid")
 	case licence.Perpetual && isWithin(licence.MaintenanceEnds, warningPeriod):
-		return licenceCheck.Warn(result, target, "the maintenance of the perpetual licence ends on %s",
+		return licenceCheck.Warn(result, target, "maintenance for the perpetual license ends on %s",
 			formatDate(licence.MaintenanceEnds))
 
 	case licence.Ends.IsZero():
-		return licenceCheck.Pass(result, target, "the licence is valid, and states no end")
+		return licenceCheck.Pass(result, target, "the license is valid and has no expiration date")
 	}
-	return licenceCheck.Pass(result, target, "the licence is valid until %s", formatDate(licence.Ends))
+	return licenceCheck.Pass(result, target, "the license is valid until %s", formatDate(licence.Ends))
 }
 
 // validationWarningPeriod returns how long before the validation deadline there is a warning. The normal interval

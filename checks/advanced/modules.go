@@ -139,7 +139,7 @@ func observeModules(ctx context.Context, host checks.Host, target checks.Target[
 	case err != nil:
 		return modulesData{}, explainMissingCommand(host, err)
 	case len(entries) == 0:
-		return modulesData{}, answer.Unexpected("lists no module")
+		return modulesData{}, answer.Unexpected("returned no modules")
 	}
 
 	var data modulesData
@@ -212,7 +212,7 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 		return []checks.Finding{modulesCheck.Warn(result, node, "Carbonio Advanced is still starting on %s", node).
 			WithRemedy(checks.Fixf("Check again in five minutes."))}
 	case data.Unreachable:
-		finding := modulesCheck.Fail(result, node, "Carbonio Advanced does not respond on %s", node).
+		finding := modulesCheck.Fail(result, node, "Carbonio Advanced is not responding on %s", node).
 			Got("Unable to communicate with server")
 		return []checks.Finding{finding.CausedBy(startupCauses(scope, node)...)}
 	}
@@ -221,7 +221,7 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 	for _, module := range data.Modules {
 		if module.Running {
 			findings = append(findings,
-				modulesCheck.Pass(result, checks.ServiceTarget(module.Name, node), "the module %s is running", module.Name))
+				modulesCheck.Pass(result, checks.ServiceTarget(module.Name, node), "the %s module is running", module.Name))
 		} else {
 			findings = append(findings, judgeStoppedModule(scope, result, module, data.LicenceError))
 		}
@@ -252,19 +252,20 @@ func judgeStoppedModule(
 	var finding checks.Finding
 	switch {
 	case !isKnown:
-		return modulesCheck.Skip(result, target, "the module %s is not running, and is not known to be needed", module.Name)
+		return modulesCheck.Skip(result, target, "the %s module is not running, but it is not a known required module", module.Name)
 	case module.Licensed == nil:
-		return modulesCheck.CouldNotCheck(result, target, "whether the stopped module %s is licensed: %s", module.Name, licenceErr).
+		return modulesCheck.CouldNotCheck(result, target, "the %s module is stopped, and its license status could "+
+			"not be read (%s)", module.Name, licenceErr).
 			WithAnswerSample(licenceErr.Sample)
 	case !*module.Licensed:
-		return modulesCheck.Skip(result, target, "the module %s is not licensed", module.Name)
+		return modulesCheck.Skip(result, target, "the %s module is not licensed", module.Name)
 	case module.InUse == nil:
 		finding = modulesCheck.Warn(result, target,
-			"the module %s is licensed but not running on %s, which matters if anybody uses it", module.Name, node)
+			"the %s module is licensed but is not running on %s, so its features are unavailable", module.Name, node)
 	case !*module.InUse:
-		return modulesCheck.Skip(result, target, "the module %s is not in use", module.Name)
+		return modulesCheck.Skip(result, target, "the %s module is not in use", module.Name)
 	default:
-		finding = modulesCheck.Fail(result, target, "the module %s of Carbonio Advanced is not running on %s", module.Name, node)
+		finding = modulesCheck.Fail(result, target, "the %s module of Carbonio Advanced is not running on %s", module.Name, node)
 	}
 
 	if description.detailedFinding != nil {
@@ -274,7 +275,7 @@ func judgeStoppedModule(
 		finding = finding.CausedBy(checks.LicenceRef())
 	}
 	if description.subcommand != "" {
-		finding = finding.WithRemedy(checks.Fixf("Start the module %s, unless it was stopped on purpose.", module.Name).
+		finding = finding.WithRemedy(checks.Fixf("Start the %s module, unless it was stopped on purpose.", module.Name).
 			RunOn(node, "%s", fix.AsZextras("carbonio %s doStartService module", description.subcommand)))
 	}
 	return finding.CausedBy(startupCauses(scope, node)...)

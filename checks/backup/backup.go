@@ -27,7 +27,7 @@ var Module = &checks.Module{
 var maxBackupAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.backup_age",
 	Default: platform.Duration(36 * time.Hour),
-	Doc:     "How old the last SmartScan, and the last dump of the directory, may be. Both are made every night.",
+	Doc:     "The maximum age of the last SmartScan and of the last LDAP dump. Both normally run every night.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Hour), platform.Duration(90*24*time.Hour)),
 }
@@ -100,9 +100,10 @@ var (
 
 var moduleRunningCheck = &checks.Check{
 	ID:    checks.BackupModuleID,
-	Title: "The backup module runs, with both of its scanners",
-	Why: "Each mailstore backs up its own accounts. Without the Realtime Scanner, what is deleted between two " +
-		"nights is lost; without SmartScan too, nothing is backed up.",
+	Title: "The backup module and both of its scanners are running",
+	Why: "Mail that is not backed up cannot be restored. Each mailstore backs up its own accounts. Without the " +
+		"Realtime Scanner, mail that arrives and is deleted between two nightly scans is lost. If SmartScan is " +
+		"also stopped, nothing is backed up.",
 	Manual: "su - zextras -c 'carbonio backup getServices'",
 	Remedy: checks.Fixf("Start the backup module.").
 		RunHere("%s", fix.AsZextras("carbonio backup doStartService module")),
@@ -115,8 +116,8 @@ var moduleRunningCheck = &checks.Check{
 var smartScanCheck = &checks.Check{
 	ID:    "backup.smartscan",
 	Title: "The last SmartScan is recent",
-	Why: "SmartScan runs once a day, and one that was missed is not made up for. What the Realtime Scanner does " +
-		"not see, such as accounts, domains and the configuration, is only in the last SmartScan.",
+	Why: "Only SmartScan backs up accounts, domains and the configuration, so changes since its last run cannot be " +
+		"restored. It runs once a day, and a missed run is not repeated.",
 	Manual: "su - zextras -c 'carbonio --json backup getBackupInfo'",
 	Remedy: checks.Fixf("Start a SmartScan. It reads every changed mailbox, so choose a quiet hour on a busy server.").
 		RunHere("%s", fix.AsZextras("carbonio backup doSmartScan start")),
@@ -130,11 +131,11 @@ var smartScanCheck = &checks.Check{
 var separateFilesystemCheck = &checks.Check{
 	ID:    "backup.filesystem",
 	Title: "The backup is on a different file system from the mail",
-	Why: "By default the backup is below /opt/zextras, beside the mail: one broken disk or file system loses " +
-		"both.",
+	Why: "If the backup and the mail share a file system, one disk failure destroys both. By default, both are " +
+		"under /opt/zextras.",
 	Manual: "su - zextras -c 'carbonio config get server $(zmhostname) ZxBackup_DestPath'\n" +
 		"df -h /opt/zextras/backup/zextras /opt/zextras/store /opt/zextras/db",
-	Remedy: checks.Fixf("Move the backup to a disk of its own, together with the files that it has now."),
+	Remedy: checks.Fixf("Move the backup, including its existing files, to a separate disk."),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("mount a storage device at your target location"),
 	},
@@ -145,11 +146,11 @@ var separateFilesystemCheck = &checks.Check{
 
 var spaceCheck = &checks.Check{
 	ID:    "backup.space",
-	Title: "The backup's file system is large enough for the mail",
-	Why: "The manual asks for at least 80 % of the size of the mail's volumes. A full file system ends the " +
-		"backup.",
+	Title: "The backup file system is large enough for the stored mail",
+	Why: "Backups stop when their file system is full. Carbonio's documentation requires at least 80% of the size " +
+		"of the mail volumes.",
 	Manual: "df -h /opt/zextras/backup/zextras /opt/zextras/store",
-	Remedy: checks.Fixf("Enlarge the backup's file system."),
+	Remedy: checks.Fixf("Enlarge the backup file system."),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("at least 80% of primary + secondary volume size"),
 	},
@@ -160,12 +161,12 @@ var spaceCheck = &checks.Check{
 
 var ldapDumpCheck = &checks.Check{
 	ID:    "backup.ldap",
-	Title: "The backup has a recent dump of the directory",
-	Why: "Accounts, domains and the configuration are in the directory. When its login is wrong, SmartScan " +
-		"leaves the dump out without an error.",
+	Title: "The backup contains a recent LDAP dump",
+	Why: "Without an LDAP dump, the accounts, domains and configuration stored in LDAP may be lost. If its LDAP " +
+		"password is wrong, SmartScan skips the dump and reports no error.",
 	Manual: "su - zextras -c 'carbonio backup check-ldap-dump'\n" +
 		"find /opt/zextras/backup/zextras -maxdepth 2 -iname '*ldap*' -mtime -2",
-	Remedy: checks.Fixf("Add a dump of LDAP to the backup.").
+	Remedy: checks.Fixf("Add an LDAP dump to the backup.").
 		RunHere("%s", fix.AsZextras("carbonio backup doBackupLDAP start")),
 	Sources: []platform.Source{
 		platform.SourceManualBackup.WithDetail("LDAP backup"),
@@ -178,11 +179,13 @@ var ldapDumpCheck = &checks.Check{
 }
 
 var separateBucketCheck = &checks.Check{
-	ID:         "backup.bucket",
-	Title:      "A backup on object storage does not share its bucket with the mail",
-	Why:        "What empties or loses the bucket, loses mail and backup together; Carbonio does not support it either.",
-	Manual:     "su - zextras -c 'carbonio core listBuckets all'",
-	Remedy:     checks.Fixf("Create another bucket, and move the backup there with carbonio backup migrateBackupVolume."),
+	ID:    "backup.bucket",
+	Title: "Backups and mail use separate object storage buckets",
+	Why: "If a shared bucket is emptied or lost, both the mail and its backup are gone. Carbonio does not " +
+		"support sharing a bucket.",
+	Manual: "su - zextras -c 'carbonio core listBuckets all'",
+	Remedy: checks.Fixf("Create a separate bucket, and move the backup there with the backup module's " +
+		"migrateBackupVolume command."),
 	Sources:    []platform.Source{platform.SourceManualCoreModule.WithDetail("one bucket for either storage or backup")},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,

@@ -286,5 +286,5 @@ func TestBucketsAsConnectors(t *testing.T) {
 
 func TestDumpIsPossibleButMissing(t *testing.T) {
 	findings := checkMailstore(t, healthyOutputs(), fstest.MapFS{})
-	assert.Contains(t, checkstest.RenderFindings(findings), "no dump of the directory was found")
+	assert.Contains(t, checkstest.RenderFindings(findings), "no LDAP dump was found")
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 )
 
 // These are the names of the backup's services in the output of "carbonio backup getServices".
@@ -32,9 +34,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		data, _ := result.Data()
 		switch {
 		case data.Community:
-			skipReasons[result.Vantage] = "carbonio-advanced, which provides the backup, is not installed"
+			skipReasons[result.Vantage] = "backups require carbonio-advanced, which is not installed"
 		case data.Unlicensed:
-			skipReasons[result.Vantage] = "the licence does not include the backup"
+			skipReasons[result.Vantage] = "the license does not include backups"
 		}
 		findings = append(findings, judgeServices(result))
 	}
@@ -77,11 +79,11 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	switch {
 	case data.isStopped(backupModuleServiceName):
 		stopped = backupModuleServiceName
-		finding = moduleRunningCheck.Fail(result, node, "the backup of %s is not running", node).CausedBy(checks.LicenceRef())
+		finding = moduleRunningCheck.Fail(result, node, "the backup module is not running on %s", node).CausedBy(checks.LicenceRef())
 	case data.isStopped(smartScanServiceName) && data.isStopped(realtimeScannerServiceName):
 		stopped = smartScanServiceName
 		finding = moduleRunningCheck.Fail(result, node,
-			"neither SmartScan nor the Realtime Scanner runs on %s: nothing is backed up", node)
+			"neither SmartScan nor the Realtime Scanner is running on %s, so nothing is backed up", node)
 	case data.isStopped(smartScanServiceName):
 		stopped = smartScanServiceName
 		finding = moduleRunningCheck.Warn(result, node, "SmartScan is not scheduled on %s", node)
@@ -90,15 +92,15 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 		finding = moduleRunningCheck.Warn(result, node, "the Realtime Scanner is not running on %s", node)
 	case data.Services[backupModuleServiceName].Running == nil:
 		return moduleRunningCheck.Unknown(result, node,
-			"carbonio backup getServices does not say whether the module runs")
+			"the output of carbonio backup getServices does not show whether the module is running")
 	default:
-		return moduleRunningCheck.Pass(result, node, "the backup of %s is running", node)
+		return moduleRunningCheck.Pass(result, node, "the backup module is running on %s", node)
 	}
 
 	if startError := data.Services[stopped].StartError; startError != "" {
 		finding = finding.Got("%s", startError)
 	}
-	return finding.WithRemedy(checks.Fixf("Start the backup's service %s.", stopped).
+	return finding.WithRemedy(checks.Fixf("Start the backup service \"%s\".", stopped).
 		RunOn(node, "%s", fix.AsZextras("carbonio backup doStartService %s", stopped)))
 }
 
@@ -120,15 +122,15 @@ func judgeSmartScan(
 
 	switch {
 	case !data.LastRun.IsZero():
-		return judgeBackupAge(scope, smartScanCheck, result.Origin, node, "the last SmartScan of "+node, data.LastRun)
+		return judgeBackupAge(scope, smartScanCheck, result.Origin, node, "the last SmartScan on "+node, data.LastRun)
 	case !files.NewestArchive.IsZero():
 		return judgeBackupAge(scope, smartScanCheck, destination.Origin, node,
-			"the last archive of a SmartScan on "+node, files.NewestArchive)
+			"the last SmartScan archive on "+node, files.NewestArchive)
 	case !ok:
 		return smartScanCheck.UnknownFromProbe(result, node)
 	}
 	return smartScanCheck.Unknown(result, node,
-		"neither carbonio backup getBackupInfo nor the files of the backup say when SmartScan last ran")
+		"the time of the last SmartScan was not found in the output of carbonio backup getBackupInfo or in the backup files")
 }
 
 // judgeBackupAge returns a failure if a part of the backup, such as the LDAP dump, was older than the setting
@@ -141,11 +143,12 @@ func judgeBackupAge(
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 
 	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
-		return check.Fail(provenance, node, "%s is too old", item).
+		return check.Fail(provenance, node, "%s is %s old, but the limit is %s", item,
+			formatHours(origin.At.Sub(created)), formatHours(maxAge)).
 			Got("%s UTC", date).
-			Want("within the last %.0f hours", maxAge.Hours())
+			Want("at most %s old", formatHours(maxAge))
 	}
-	return check.Pass(provenance, node, "%s dates from %s UTC", item, date)
+	return check.Pass(provenance, node, "%s is from %s UTC", item, date)
 }
 
 // judgeSeparateFilesystem returns a warning if the backup shares a file system with the mail store or its database.
@@ -158,15 +161,16 @@ func judgeSeparateFilesystem(result destinationResult) checks.Finding {
 
 	shared := slices.IndexFunc(data.Mail, func(v filesystemUsage) bool { return v.Source == data.Backup.Source })
 	if shared < 0 {
-		return separateFilesystemCheck.Pass(result, node, "the backup of %s has a file system of its own", node).
+		return separateFilesystemCheck.Pass(result, node, "the backup on %s is on a separate file system", node).
 			WithEvidence("path", "%s", data.Path)
 	}
 
-	remedy := checks.Fixf("Copy the files of %s to a disk of its own, and mount that disk there. List the disks first.", data.Path).
+	remedy := checks.Fixf("Copy the files in %s to a separate disk, and mount that disk at the same path. First, "+
+		"list the disks.", data.Path).
 		RunOn(node, "lsblk -f")
-	return separateFilesystemCheck.Warn(result, node, "the backup of %s is on the same file system as its mail", node).
+	return separateFilesystemCheck.Warn(result, node, "the backup on %s is on the same file system as the mail", node).
 		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
-		Want("a file system of its own").
+		Want("a separate file system").
 		WithRemedy(remedy.Repeatable())
 }
 
@@ -180,24 +184,26 @@ func judgeSpace(result destinationResult) checks.Finding {
 
 	i := slices.IndexFunc(data.Mail, func(v filesystemUsage) bool { return v.Path == mailDir })
 	if i < 0 {
-		return spaceCheck.Unknown(result, node, "df shows no %s on %s", mailDir, node)
+		return spaceCheck.Unknown(result, node, "the output of df does not include %s on %s", mailDir, node)
 	}
 	store := data.Mail[i]
 	if store.Source == data.Backup.Source {
-		return spaceCheck.Skip(result, node, "it shares the file system of the mail, which storage.space judges")
+		return spaceCheck.Skip(result, node, "the backup shares a file system with the mail, so storage.space "+
+			"checks its free space")
 	}
 
 	mailBytes := store.Size - min(store.Free, store.Size)
 	sizes := checks.Textf("%d GB for %d GB of mail", data.Backup.Size/1e9, mailBytes/1e9)
 	if float64(data.Backup.Size) < minBackupToMailSizeRatio*float64(mailBytes) {
-		remedy := checks.Fixf("Enlarge the file system of %s. Compare its size with that of the mail.", data.Path).
+		remedy := checks.Fixf("Enlarge the file system that holds %s. First, compare its size with the amount of mail.", data.Path).
 			RunOn(node, "df -h %s %s", data.Path, mailDir)
-		return spaceCheck.Warn(result, node, "the backup file system of %s is too small", node).
+		return spaceCheck.Warn(result, node, "the backup file system on %s has %d GB, but %d GB of mail needs at least %.0f GB", node,
+			data.Backup.Size/1e9, mailBytes/1e9, math.Ceil(minBackupToMailSizeRatio*float64(mailBytes)/1e9)).
 			Got("%s", sizes).
-			Want("at least 80 %%").
+			Want("at least 80%% of the mail size").
 			WithRemedy(remedy.Repeatable())
 	}
-	return spaceCheck.Pass(result, node, "the backup of %s has room: %s", node, sizes)
+	return spaceCheck.Pass(result, node, "the backup file system on %s is large enough (%s)", node, sizes)
 }
 
 // judgeLDAPDump returns a finding on whether Carbonio can dump LDAP, and on the age of the newest dump.
@@ -210,18 +216,19 @@ func judgeLDAPDump(
 
 	switch {
 	case data.Refusal != "":
-		remedy := checks.Fixf("Set ldap_root_password on each mailstore to the password of the LDAP master. Show which server that is.").
+		remedy := checks.Fixf("On each mailstore, set ldap_root_password to the LDAP master's password. This "+
+			"command shows which server is the master.").
 			RunOn(node, "%s", fix.AsZextras("zmlocalconfig ldap_master_url"))
-		return ldapDumpCheck.Warn(result, node, "Carbonio cannot dump the directory for the backup of %s", node).
+		return ldapDumpCheck.Warn(result, node, "Carbonio cannot create the LDAP dump for the backup on %s", node).
 			Got("%s", data.Refusal).
 			WithRemedy(remedy.Repeatable())
 	case !files.NewestDump.IsZero():
 		return judgeBackupAge(scope, ldapDumpCheck, destination.Origin, node,
-			"the last dump of the directory on "+node, files.NewestDump)
+			"the last LDAP dump on "+node, files.NewestDump)
 	case !ok:
 		return ldapDumpCheck.UnknownFromProbe(result, node)
 	}
-	return ldapDumpCheck.Unknown(result, node, "no dump of the directory was found in the backup of %s", node).
+	return ldapDumpCheck.Unknown(result, node, "no LDAP dump was found in the backup on %s", node).
 		WithEvidence("check-ldap-dump", "%s", data.Output)
 }
 
@@ -244,14 +251,19 @@ func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
 			return other.Mail && other.Name == bucket.Name && other.URL == bucket.URL
 		})
 		if holdsMail {
-			return separateBucketCheck.Fail(result, node, "mail and backup are in the same bucket").Got("%s", bucket.Name)
+			return separateBucketCheck.Fail(result, node, "the mail and the backup are stored in the same bucket").Got("%s", bucket.Name)
 		}
 		backupBuckets = append(backupBuckets, bucket.Name)
 	}
 
 	if len(backupBuckets) == 0 {
-		return separateBucketCheck.Skip(result, node, "no backup is on object storage")
+		return separateBucketCheck.Skip(result, node, "the backup does not use object storage")
 	}
 	return separateBucketCheck.Pass(result, node,
-		"the backup has a bucket of its own: %s", strings.Join(backupBuckets, ", "))
+		"the backup uses a separate bucket (%s)", strings.Join(backupBuckets, ", "))
+}
+
+// formatHours returns a duration in hours, rounded up, so that an age above a limit never equals the limit.
+func formatHours(duration time.Duration) checks.Amount {
+	return checks.Amount(english.Count(int(math.Ceil(duration.Hours())), "hour"))
 }

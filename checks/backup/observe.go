@@ -52,7 +52,7 @@ func observeServices(ctx context.Context, host checks.Host, _ targetWithoutParam
 		return servicesData{}, err
 	}
 	if reply.Services[backupModuleServiceName].Running == nil {
-		return servicesData{}, answer.Unexpected("does not say whether the module runs")
+		return servicesData{}, answer.Unexpected("did not report whether the module is running")
 	}
 
 	data := servicesData{Services: reply.Services}
@@ -116,7 +116,7 @@ func observeDestination(ctx context.Context, host checks.Host, target targetWith
 		return destinationData{}, err
 	}
 	if !path.IsAbs(backupDir) {
-		return destinationData{}, errors.New("carbonio config get names no path of the backup")
+		return destinationData{}, errors.New("carbonio config get returned no backup path")
 	}
 
 	data := destinationData{Path: path.Clean(backupDir)}

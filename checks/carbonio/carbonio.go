@@ -25,7 +25,7 @@ import (
 var (
 	// ErrCommandMissing is returned on a node that has no carbonio command.
 	ErrCommandMissing = fmt.Errorf(
-		"the carbonio command is missing: carbonio-advanced is not installed (%w)", fs.ErrNotExist)
+		"the carbonio command is missing because carbonio-advanced is not installed (%w)", fs.ErrNotExist)
 	// ErrAppserverDown is returned if the carbonio command ran, but could not reach the service that executes it.
 	ErrAppserverDown = errors.New("carbonio-appserver does not respond to the carbonio command")
 )

@@ -65,7 +65,7 @@ func TestMissingKeyIsNoEmptyValue(t *testing.T) {
 		if wantMissing == "" {
 			require.NoError(t, err, response)
 		} else {
-			require.EqualError(t, err, `carbonio a b printed an answer without "`+wantMissing+`"`, response)
+			require.EqualError(t, err, `carbonio a b returned a response without the field "`+wantMissing+`"`, response)
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestMissingKeyIsNoEmptyValue(t *testing.T) {
 func TestAttributeWithoutAValueIsNotEmpty(t *testing.T) {
 	host := hostWithOutput(carbonio.Output("carbonio/brokers", `"value"`, `"current"`), nil)
 	_, err := ReadAttribute(t.Context(), host, "brokers", "global")
-	require.EqualError(t, err, "carbonio config get lists brokers without a value")
+	require.EqualError(t, err, "carbonio config get returned brokers without a value")
 }
 
 func TestRunJSON(t *testing.T) {
@@ -96,7 +96,7 @@ func TestRunJSON(t *testing.T) {
 			0,
 			`carbonio: "no licence"`,
 		},
-		"refused without a reason": {hostWithOutput(`{"ok":false}`, nil), 0, "carbonio: it gives no reason"},
+		"refused without a reason": {hostWithOutput(`{"ok":false}`, nil), 0, "carbonio: no reason was given"},
 		"no mailbox":               {hostWithOutput(carbonio.Output("carbonio/no-mailbox"), exit), 0, ErrAppserverDown.Error()},
 		"no mailbox, as error": {
 			hostWithOutput("", &checks.ExitError{Code: 1, Stderr: carbonio.Output("carbonio/no-mailbox")}),
@@ -109,19 +109,19 @@ func TestRunJSON(t *testing.T) {
 		"plain text": {
 			hostWithOutput("accountCount 912", nil),
 			0,
-			"carbonio core getLicenseInfo printed no JSON that can be read",
+			"carbonio core getLicenseInfo did not return valid JSON",
 		},
 		"cut off": {
 			hostWithOutput(carbonio.Output("carbonio/licence")[:30], nil),
 			0,
-			"printed no JSON that can be read",
+			"did not return valid JSON",
 		},
 		"unexpected JSON type": {
 			hostWithOutput(carbonio.Output("carbonio/empty", "{}", "[1]"), nil),
 			0,
-			`printed an unexpected type for "response"`,
+			`returned an unexpected type for "response"`,
 		},
-		"no response field": {hostWithOutput(`{"ok":true}`, nil), 0, "it has no response"},
+		"no response field": {hostWithOutput(`{"ok":true}`, nil), 0, `the field "response" is missing`},
 		"a failure":         {hostWithOutput("", exit), 0, "carbonio exited with status 1"},
 	}
 

@@ -42,9 +42,9 @@ func ReadAttribute(ctx context.Context, host checks.Host, attribute string, owne
 		case entry.InheritedValue != nil:
 			return *entry.InheritedValue, nil
 		}
-		return "", answer.Unexpected("lists %s without a value", attribute)
+		return "", answer.Unexpected("returned %s without a value", attribute)
 	}
-	return "", answer.Unexpected("does not list %s", attribute)
+	return "", answer.Unexpected("did not return %s", attribute)
 }
 
 // HasZooKeeper reports whether the node's Kafka keeps its metadata in ZooKeeper, as it did up to Carbonio 25.6.
@@ -67,7 +67,7 @@ func HasZooKeeper(host checks.Host) (bool, error) {
 func LocalConfig(host checks.Host, key string) (string, error) {
 	content, err := host.ReadFile(localConfigPath)
 	if errors.Is(err, fs.ErrPermission) {
-		return "", fmt.Errorf("%w: run carbonio-check as root", err)
+		return "", fmt.Errorf("%w (run carbonio-check as root)", err)
 	}
 	if err != nil {
 		return "", err
@@ -80,7 +80,7 @@ func LocalConfig(host checks.Host, key string) (string, error) {
 		} `xml:"key"`
 	}
 	if err := xml.Unmarshal([]byte(content), &config); err != nil {
-		return "", fmt.Errorf("%s cannot be read: %w", localConfigPath, err)
+		return "", fmt.Errorf("cannot parse %s: %w", localConfigPath, err)
 	}
 
 	for _, entry := range config.Entries {
@@ -106,7 +106,7 @@ func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
 
 	services, hasServer := parseEnabledServices(answer.Output)
 	if !hasServer {
-		return nil, answer.Unexpected("printed no server")
+		return nil, answer.Unexpected("returned no server")
 	}
 	return services, nil
 }

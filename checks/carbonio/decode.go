@@ -41,13 +41,13 @@ func (a Answer) Decode(into any) error {
 	}
 
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return a.Unexpected("printed an unexpected type for %q", cmp.Or(typeErr.Field, "response"))
+		return a.Unexpected("returned an unexpected type for %q", cmp.Or(typeErr.Field, "response"))
 	}
 	if err != nil {
-		return a.Unexpected("printed no JSON that can be read: %s", checks.TruncateErrorDetail(err.Error()))
+		return a.Unexpected("did not return valid JSON: %s", checks.TruncateErrorDetail(err.Error()))
 	}
 	if key := findMissingKey(reflect.ValueOf(into)); key != "" {
-		return a.Unexpected("printed an answer without %q", key)
+		return a.Unexpected("returned a response without the field %q", key)
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func (a Answer) Decode(into any) error {
 func decodeResponseEnvelope(output string, into any) error {
 	start := strings.Index(output, "{")
 	if start < 0 {
-		return errors.New("there is none")
+		return errors.New("the output contains no JSON object")
 	}
 
 	var envelope struct {
@@ -74,14 +74,14 @@ func decodeResponseEnvelope(output string, into any) error {
 		var details struct{ Message string }
 		// If the server's error has another structure, decoding fails and the raw JSON is quoted instead.
 		_ = json.Unmarshal(envelope.Error, &details)
-		return &RefusedError{Words: cmp.Or(details.Message, envelope.Message, string(envelope.Error), "it gives no reason")}
+		return &RefusedError{Words: cmp.Or(details.Message, envelope.Message, string(envelope.Error), "no reason was given")}
 	}
 
 	if len(envelope.Response) == 0 {
 		if _, isRaw := into.(*json.RawMessage); isRaw && envelope.OK != nil {
 			return nil
 		}
-		return errors.New("it has no response")
+		return errors.New("the field \"response\" is missing")
 	}
 	return json.Unmarshal(envelope.Response, into)
 }

@@ -17,7 +17,7 @@ var LicenceWarnDaysSetting = &checks.Setting[int]{
 	Key:     "policy.licence_days",
 	Default: 30,
 	Unit:    "days",
-	Doc:     "How many days before the end of the licence there is a warning.",
+	Doc:     "The number of days before the license expires at which warnings start.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0, 3650),
 }
@@ -81,7 +81,7 @@ func ReadLicence(ctx context.Context, host checks.Host) (Licence, error) {
 func ReadLicenceWithGrants(ctx context.Context, host checks.Host) (Licence, error) {
 	licence, answer, err := queryLicence(ctx, host)
 	if err == nil && len(licence.Grants) == 0 && licence.Type != LicenceTypeNone {
-		return Licence{}, answer.Unexpected("lists no features")
+		return Licence{}, answer.Unexpected("returned no features")
 	}
 	return licence, err
 }
@@ -119,7 +119,7 @@ func queryLicence(ctx context.Context, host checks.Host) (Licence, Answer, error
 		return Licence{}, answer, err
 	}
 	if response.Expired == nil && response.Type != LicenceTypeNone {
-		return Licence{}, answer, answer.Unexpected(`printed an answer without "expired"`)
+		return Licence{}, answer, answer.Unexpected("returned a response without the field \"expired\"")
 	}
 
 	licence := Licence{
@@ -190,5 +190,5 @@ func (d *licenceDate) UnmarshalJSON(raw []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no date that is known", checks.TruncateErrorDetail(text))
+	return fmt.Errorf("%q is not a recognized date format", checks.TruncateErrorDetail(text))
 }

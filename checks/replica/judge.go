@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 )
 
 // judge returns the findings of all replica checks.
@@ -74,7 +75,7 @@ func downgradeIfReplicationUncertain(
 		return finding
 	}
 	return finding.Check.Unknown(basis, finding.Target,
-		"%s; no inventory (-i) says whether mailboxes should be replicated", finding.Message)
+		"%s, but without an inventory (-i) it is unknown whether mailboxes should be replicated", finding.Message)
 }
 
 // skipReplicationChecks returns a skip for each check that needs replication, for a platform that has not set it up.
@@ -82,7 +83,8 @@ func skipReplicationChecks(result brokersResult) []checks.Finding {
 	var findings []checks.Finding
 	for _, check := range allChecks {
 		if slices.Contains(check.Probes, checks.AnyProbe(brokersProbe)) {
-			findings = append(findings, check.Skip(result, "", "mailboxes are not replicated: Carbonio has no brokers"))
+			findings = append(findings, check.Skip(result, "", "mailbox replication is not in use because no Kafka "+
+				"brokers are configured in Carbonio"))
 		}
 	}
 	return findings
@@ -119,40 +121,40 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 
 	switch {
 	case licence.Expired, hasEndDate && licence.Ends.Before(result.At):
-		return licenceCheck.Fail(result, target, "the licence has expired").
-			Got("%s", licence.formatEndDate()).
+		return licenceCheck.Fail(result, target, "the license has expired").
+			Got("expiration date %s", licence.formatEndDate()).
 			CausedBy(checks.LicenceRef())
 	case licence.NotYetValid:
-		return licenceCheck.Fail(result, target, "the licence is not valid yet").CausedBy(checks.LicenceRef())
+		return licenceCheck.Fail(result, target, "the license is not valid yet").CausedBy(checks.LicenceRef())
 	case licence.Included == nil || !*licence.Included:
-		return licenceCheck.Fail(result, target, "the licence does not include the replication of mailboxes").
-			Got("a licence of type %q without %s", licence.Type, replicationFeatureName).
+		return licenceCheck.Fail(result, target, "the license does not include mailbox replication").
+			Got("a license of type %q without %s", licence.Type, replicationFeatureName).
 			Want("%s enabled", replicationFeatureName)
 
 	case licence.Quantity > 0 && replicated > licence.Quantity:
 		return licenceCheck.Warn(result, target,
-			"%d accounts have a replica, but the licence covers the replication of %d", replicated, licence.Quantity)
+			"%d accounts have a replica, but the license covers replication for only %d", replicated, licence.Quantity)
 	case warnsOfTerms && licence.Seats > 0 && licence.Accounts > licence.Seats:
 		return licenceCheck.Warn(result, target,
-			"there are %d accounts, and the licence is for %d", licence.Accounts, licence.Seats)
+			"there are %d accounts, but the license covers only %d", licence.Accounts, licence.Seats)
 	case warnsOfTerms && hasEndDate && daysLeft < carbonio.LicenceWarnDaysSetting.Value(scope):
-		return licenceCheck.Warn(result, target, "the licence expires in %d days", daysLeft).
-			Got("%s", licence.formatEndDate())
+		return licenceCheck.Warn(result, target, "the license expires in %s", countOf(daysLeft, "day")).
+			Got("expiration date %s", licence.formatEndDate())
 
 	case licence.Quantity <= 0:
 		return licenceCheck.Pass(result, target,
-			"the licence includes the replication of mailboxes, and ends %s", licence.formatEndDate())
+			"the license includes mailbox replication (expiration date: %s)", licence.formatEndDate())
 	}
 	return licenceCheck.Pass(result, target,
-		"the licence includes the replication of %d accounts, and ends %s", licence.Quantity, licence.formatEndDate())
+		"the license includes replication for %s (expiration date: %s)", countOf(licence.Quantity, "account"), licence.formatEndDate())
 }
 
-// formatEndDate returns "never", or a text such as "on 2026-12-31".
+// formatEndDate returns a date such as "2026-12-31", or "none".
 func (l licenceData) formatEndDate() checks.Amount {
 	if l.Ends.IsZero() {
-		return "never"
+		return "none"
 	}
-	return checks.Amount("on " + l.Ends.Format(time.DateOnly))
+	return checks.Amount(l.Ends.Format(time.DateOnly))
 }
 
 // judgeReplicationService returns a failure if the replication service is not running on a mailstore.
@@ -163,10 +165,10 @@ func judgeReplicationService(result checks.ProbeResult[replicationServiceParams,
 		return replicationServiceCheck.UnknownFromProbe(result, node)
 	}
 	if service.Running {
-		return replicationServiceCheck.Pass(result, node, "the service that replicates mailboxes is running")
+		return replicationServiceCheck.Pass(result, node, "the mailbox replication service is running")
 	}
 
-	finding := replicationServiceCheck.Fail(result, node, "the service that replicates mailboxes is not running").
+	finding := replicationServiceCheck.Fail(result, node, "the mailbox replication service is not running").
 		CausedBy(licenceCheck.Ref("licence"), brokersCheck.Ref("brokers")).
 		WithRemedy(checks.Fixf("Start the replication service.").
 			RunOn(node, "%s", fix.AsZextras("carbonio %s doStartService module", result.Target.Ask.Command)))
@@ -186,7 +188,10 @@ func judgeNotificationRecipients(result checks.LocalResult[int]) checks.Finding 
 
 	if count == 0 {
 		return notificationsCheck.Warn(result, target,
-			"no global administrator is active: nobody is notified when a replication or a promotion finishes")
+			"there is no active global administrator, so nobody is notified when a replication or promotion finishes")
 	}
-	return notificationsCheck.Pass(result, target, "%d global administrators receive notifications", count)
+	return notificationsCheck.Pass(result, target, "notifications are sent to %s", countOf(count, "global administrator"))
 }
+
+// countOf returns a number with its noun, as an amount that may change between runs.
+func countOf(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }

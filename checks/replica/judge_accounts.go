@@ -14,16 +14,16 @@ type accountsResult = checks.ProbeResult[accountsParams, accountsData]
 // problemDescriptions maps each replication problem to the words that follow a count in a message, such as "paused" in
 // "2 paused".
 var problemDescriptions = map[replicaProblem]string{
-	problemSameMailstore:      "only on the account's own mailstore",
-	problemUnavailable:        "not available",
-	problemNoKafka:            "without a connection to Kafka",
+	problemSameMailstore:      "replicated only to the same mailstore",
+	problemUnavailable:        "unavailable",
+	problemNoKafka:            "not connected to Kafka",
 	problemPaused:             "paused",
-	problemStalled:            "behind, and receiving no changes",
-	problemUnknownDestination: "on a node that is not a mailstore",
-	problemAccountGone:        "of accounts that no longer exist there",
-	problemNoReplica:          "missing",
-	problemEqualPriority:      "of the same priority as another one",
-	problemCatchingUp:         "not complete, and receiving changes",
+	problemStalled:            "behind and not receiving changes",
+	problemUnknownDestination: "replicated to a node that is not a mailstore",
+	problemAccountGone:        "left over from a deleted or moved account",
+	problemNoReplica:          "not replicated",
+	problemEqualPriority:      "with the same priority as another replica",
+	problemCatchingUp:         "still catching up",
 }
 
 // judgeAccounts returns a finding on whether another mailstore could serve each account with all of its changes.
@@ -45,26 +45,26 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	switch {
 	case broken > 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
-			"accounts without a replica that could take over with all changes: %d of %d (%s)",
-			broken, data.Accounts, brokenSummary)
+			"an up-to-date replica is missing for %d of %s (%s)",
+			broken, countOf(data.Accounts, "account"), brokenSummary)
 		if broken == data.Problems[problemUnknownDestination] {
 			finding = finding.CausedBy(orphanedReplicasCheck.Ref(mailstore))
 		}
 	case data.LDAPError != "":
 		return accountReplicasCheck.Unknown(result, mailstore,
-			"could not check which accounts have no replica: the directory did not list them: %s", data.LDAPError).
+			"could not check which accounts have no replica because the LDAP search failed: %s", data.LDAPError).
 			WithAnswerSample(data.LDAPSample)
 	case data.Accounts == 0:
 		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
 	case data.Replicated == 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
-			"none of the %d accounts has a replica: if %s is lost, they have no mail", data.Accounts, mailstore)
+			"no account on %s has a replica (%s), so their mail is unavailable if this mailstore fails", mailstore, countOf(data.Accounts, "account"))
 	case degraded > 0:
 		finding = accountReplicasCheck.Warn(result, mailstore,
-			"accounts whose replica needs attention: %d of %d (%s)", degraded, data.Accounts, degradedSummary)
+			"replication needs attention for %d of %s (%s)", degraded, countOf(data.Accounts, "account"), degradedSummary)
 	default:
 		return accountReplicasCheck.Pass(result, mailstore,
-			"each of the %d accounts has a replica that is up to date", data.Accounts)
+			"every account has an up-to-date replica (%s)", countOf(data.Accounts, "account"))
 	}
 
 	for _, account := range data.Worst {
@@ -109,23 +109,23 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 		if len(others) == 0 {
 			return nil
 		}
-		return checks.Fixf("Give these accounts a replica on %s, unless they are meant to have none. "+
-			"Each replicated account counts against the licence.", others[0]).
+		return checks.Fixf("Create a replica of these accounts on %s, unless they should not have one. Each "+
+			"replicated account counts against the license.", others[0]).
 			RunOn(result.Vantage, "%s",
 				fix.AsZextras("carbonio %s setAccountDestination %s 10 accounts %s", params.Command, others[0], accounts))
 
 	case problemNoKafka:
-		return checks.Fixf("Find out why %s has no connection to Kafka.", worst.Destination).
+		return checks.Fixf("Find out why %s is not connected to Kafka.", worst.Destination).
 			RunOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka").
 			Repeatable()
 	case problemPaused:
-		return checks.Fixf("Resume the replication, once the work for which it was paused is finished.").
+		return checks.Fixf("Resume replication when the work that it was paused for is finished.").
 			RunOn(result.Vantage, "%s", restart)
 	case problemUnavailable, problemStalled:
-		return checks.Fixf("Restart the replication of these accounts.").RunOn(result.Vantage, "%s", restart)
+		return checks.Fixf("Restart replication for these accounts.").RunOn(result.Vantage, "%s", restart)
 	case problemEqualPriority:
-		return checks.Fixf("Decide which replica is promoted first, and give it the lowest priority number "+
-			"with carbonio %s setAccountDestination.", params.Command)
+		return checks.Fixf("Decide which replica should be promoted first, and give it the lowest priority number "+
+			"with the setAccountDestination command of the %s module.", params.Command)
 	}
 	return nil
 }
@@ -142,11 +142,11 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	if count == 0 {
 		if data.LDAPError != "" {
 			return orphanedReplicasCheck.Unknown(result, mailstore,
-				"could not check which accounts exist: the directory did not list them: %s", data.LDAPError).
+				"could not check which accounts exist because the LDAP search failed: %s", data.LDAPError).
 				WithAnswerSample(data.LDAPSample)
 		}
 		return orphanedReplicasCheck.Pass(result, mailstore,
-			"every replica belongs to an account on %s, and is on a mailstore", mailstore)
+			"every replica belongs to an account on %s and is stored on a mailstore", mailstore)
 	}
 
 	// An orphaned replica is normally a warning. It is a failure if its destination mailstore is unknown, because the
@@ -159,7 +159,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	orphans := xslices.Filter(data.Worst, func(account problemAccount) bool {
 		return account.Problem == problemUnknownDestination || account.Problem == problemAccountGone
 	})
-	finding := newFinding(result, mailstore, "orphaned replicas: %s", summary).Got("%s", formatProblemAccounts(orphans))
+	finding := newFinding(result, mailstore, "some replicas are orphaned (%s)", summary).Got("%s", formatProblemAccounts(orphans))
 	if len(orphans) == 0 {
 		return finding
 	}
@@ -170,7 +170,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 // because the mailstore may only be down and missing from the inventory.
 func orphanRemedy(result accountsResult, orphan problemAccount) checks.Remedy {
 	if orphan.Problem == problemAccountGone {
-		return checks.Fixf("Find out whether the account was deleted, or is on another mailstore.").
+		return checks.Fixf("Find out whether the account was deleted or moved to another mailstore.").
 			RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l ga %s zimbraMailHost", orphan.Name)).
 			Repeatable()
 	}
@@ -178,8 +178,8 @@ func orphanRemedy(result accountsResult, orphan problemAccount) checks.Remedy {
 	return checks.Fixf("Find out whether %s is still a mailstore.", orphan.Destination).
 		RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l gas mailbox")).
 		Repeatable().
-		Then(checks.Fixf("If it is gone for good, remove its replicas with carbonio %s removeAccountDestination. "+
-			"That cannot be undone.", result.Target.Ask.Command))
+		Then(checks.Fixf("If it has been removed permanently, delete its replicas with the "+
+			"removeAccountDestination command of the %s module. This cannot be undone.", result.Target.Ask.Command))
 }
 
 // countProblems returns how many accounts have one of the problems, and a summary such as "2 paused, 1 missing".
@@ -203,7 +203,7 @@ func formatProblemAccounts(accounts []problemAccount) checks.TextLines {
 			line = checks.Textf("%s, on %s", line, account.Destination)
 		}
 		if account.Lag > 0 {
-			line = checks.Textf("%s, %d changes behind", line, account.Lag)
+			line = checks.Textf("%s, %s behind", line, countOf(int(account.Lag), "change"))
 		}
 		return line
 	})

@@ -22,7 +22,7 @@ func judgeActivateScript(scope checks.Scope, result checks.LocalResult[activateS
 	schedule := activateScriptCheck.Pass(result, script, "activateReplica is scheduled")
 	if !data.Scheduled {
 		schedule = activateScriptCheck.Warn(result, script,
-			"activateReplica is installed, and nothing runs it: new accounts get no replica")
+			"activateReplica is installed but not scheduled, so new accounts get no replica")
 		if len(configFindings) == 1 && configFindings[0].Status == checks.Pass {
 			schedule = schedule.WithRemedy(scheduleActivateScriptRemedy(data.Files[0]))
 		}
@@ -33,7 +33,7 @@ func judgeActivateScript(scope checks.Scope, result checks.LocalResult[activateS
 // scheduleActivateScriptRemedy returns the remedy that runs activateReplica with a valid configuration file.
 func scheduleActivateScriptRemedy(config activateScriptConfig) checks.Remedy {
 	job := "*/30 * * * * root " + activateScriptPath + " " + config.Path
-	return checks.Fixf("If every account is to have a replica on %s, run the script from cron.", config.Destination).
+	return checks.Fixf("If every account should have a replica on %s, run the script from cron.", config.Destination).
 		Do(fix.WriteFile{Path: "/etc/cron.d/carbonio-check-activate-replica", Lines: []string{job}})
 }
 
@@ -47,27 +47,27 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 		return activateScriptCheck.CouldNotCheck(basis, path, "%s", config.ReadError)
 	case config.ReadError != "":
 		return activateScriptCheck.Fail(basis, path,
-			"activateReplica cannot read its file %s: %s", path, config.ReadError).
+			"activateReplica cannot read its configuration file %s: %s", path, config.ReadError).
 			WithRemedy(checks.Fixf("Restore the file, or correct its name in the job that runs activateReplica."))
 
 	case config.HasSamplePassword:
-		remedy := checks.Fixf("In %s, set pg_user and pg_password to the login that Consul stores.", path).
+		remedy := checks.Fixf("In %s, set pg_user and pg_password to the credentials stored in Consul.", path).
 			RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha")
 		return activateScriptCheck.Fail(basis, path,
-			"the password in %s is still the sample password: activateReplica cannot read which accounts have a replica",
+			"%s still contains the sample password, so activateReplica cannot find out which accounts have a replica",
 			path).
 			WithRemedy(remedy)
 
 	case !isFullMailstoreName(scope, config.Destination):
 		return activateScriptCheck.Fail(basis, path,
-			"%s names the destination %q, which is not the full name of a mailstore", path, config.Destination).
+			"the destination in %s is %q, which is not the fully qualified name of a mailstore", path, config.Destination).
 			Got("dst_hostname: %s", config.Destination).
 			WithRemedy(checks.Fixf("In %s, set dst_hostname to the name of a mailstore.", path).
 				RunHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")))
 
 	case config.WorldReadable:
-		return activateScriptCheck.Warn(basis, path, "every user can read the passwords in %s", path).
-			WithRemedy(checks.Fixf("Hide the file from other users.").RunHere("chmod o= %s", path))
+		return activateScriptCheck.Warn(basis, path, "all users can read the passwords in %s", path).
+			WithRemedy(checks.Fixf("Remove other users' access to the file.").RunHere("chmod o= %s", path))
 	}
 	return activateScriptCheck.Pass(basis, path, "new accounts get a replica on %s", config.Destination)
 }

@@ -47,14 +47,14 @@ func judgeBrokers(scope checks.Scope, result brokersResult) []checks.Finding {
 // judgeBrokerConnection returns a finding and true if the connection to a broker did not succeed.
 func judgeBrokerConnection(result brokersResult, broker configuredBroker) (checks.Finding, bool) {
 	if broker.DialError != "" {
-		return brokersCheck.Unknown(result, broker.Address, "could not try to connect: %s", broker.DialError), true
+		return brokersCheck.Unknown(result, broker.Address, "the connection could not be attempted: %s", broker.DialError), true
 	}
 	if broker.Contact.State == peer.Open {
 		return checks.Finding{}, false
 	}
 
 	remedy := checks.Fixf("Find out where the connection fails.").RunHere("carbonio-check network.port kafka")
-	return brokersCheck.Fail(result, broker.Address, "the broker %s %s", broker.Address, broker.Contact).
+	return brokersCheck.Fail(result, broker.Address, "the Kafka broker %s %s", broker.Address, broker.Contact).
 		WithRemedy(remedy.Repeatable()), true
 }
 
@@ -70,9 +70,9 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	}
 
 	if len(data.Brokers) == 0 {
-		return brokersCheck.Fail(result, target, "Carbonio has no brokers: no mailbox is replicated").
+		return brokersCheck.Fail(result, target, "no Kafka brokers are configured in Carbonio, so no mailboxes are replicated").
 			Want("%s", strings.Join(expected, "\n")).
-			WithRemedy(checks.Fixf("Give Carbonio the list of Kafka brokers.").RunOn(result.Vantage, "%s", setBrokers(expected)))
+			WithRemedy(checks.Fixf("Configure the list of Kafka brokers in Carbonio.").RunOn(result.Vantage, "%s", setBrokers(expected)))
 	}
 
 	var configured, missing, foreign []string
@@ -92,16 +92,16 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	switch {
 	case len(missing) > 0:
 		finding = brokersCheck.Warn(result, target,
-			"Carbonio does not know the broker %s: if the others are lost, replication stops", strings.Join(missing, ", ")).
+			"Carbonio's list of Kafka brokers is missing %s, so replication stops if the listed brokers fail", strings.Join(missing, ", ")).
 			WithRemedy(checks.Fixf("Add the missing brokers to Carbonio's list.").
 				RunOn(result.Vantage, "%s", setBrokers(slices.Concat(configured, missing))))
 	case len(foreign) > 0:
 		finding = brokersCheck.Warn(result, target,
-			"Carbonio has a broker that is not in the inventory: %s", strings.Join(foreign, ", ")).
-			WithRemedy(checks.Fixf("Add the broker to the inventory. If it is retired, remove it from Carbonio's list " +
-				"with carbonio config set global brokers."))
+			"Carbonio's list of Kafka brokers includes %s, but the inventory does not", strings.Join(foreign, ", ")).
+			WithRemedy(checks.Fixf("Add the broker to the inventory. If it is no longer used, remove it from " +
+				"Carbonio's global setting \"brokers\"."))
 	default:
-		finding = brokersCheck.Pass(result, target, "Carbonio knows %d brokers", len(configured))
+		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", countOf(len(configured), "Kafka broker"))
 	}
 	return finding.Got("%s", strings.Join(configured, "\n")).Want("%s", strings.Join(expected, "\n"))
 }

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strconv"
@@ -23,14 +22,15 @@ const maxHabeatRunInterval = 20 * time.Minute
 // grantConsulNodeReadRemedy gives the Consul agent's default token permission to read the member list.
 // The failover tool habeat needs that, because its requests use this token.
 var grantConsulNodeReadRemedy = checks.Fixf("Create a policy that allows reading the list of nodes. "+
-	"CONSUL_HTTP_TOKEN must hold a management token.").
+	"CONSUL_HTTP_TOKEN must contain a management token.").
 	RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'`).
 	Then(
 		checks.Fixf("Show the AccessorID of the agent's default token, which habeat uses.").
 			RunHere("env -u CONSUL_HTTP_TOKEN consul acl token read -self"),
-		checks.Fixf("Attach the policy with consul acl token update -merge-policies -policy-name habeat -id, followed by that ID."),
-		checks.Fixf("If there is no default token, use 00000000-0000-0000-0000-000000000002, the anonymous one. "+
-			"Every client of any agent can then list the nodes."),
+		checks.Fixf("Add the habeat policy to the token with that ID. Use the -policy-name and -merge-policies "+
+			"options of consul acl token update, so that the token keeps its other policies."),
+		checks.Fixf("If there is no default token, use the anonymous token, whose ID is "+
+			"00000000-0000-0000-0000-000000000002. Any client of any agent can then list the nodes."),
 	)
 
 // judgeHabeat returns findings on the failover tool habeat: its timer, its last run, its lock files and the mailstore
@@ -44,7 +44,7 @@ func judgeHabeat(scope checks.Scope, result habeatResult) []checks.Finding {
 	findings := []checks.Finding{judgeHabeatTimer(result, habeat), judgeLastHabeatRun(result, habeat)}
 	if habeat.Role != habeatPromotingRole {
 		return append(findings,
-			habeatCheck.Pass(result, result.Target.Name, "habeat watches as %s, and promotes nothing", habeat.Role))
+			habeatCheck.Pass(result, result.Target.Name, "habeat has the role %s, so it does not promote replicas", habeat.Role))
 	}
 
 	for _, lock := range habeat.Locks {
@@ -64,12 +64,12 @@ func judgeHabeatTimer(result habeatResult, habeat habeatData) checks.Finding {
 		return habeatCheck.UnknownFromProbe(result, habeatTimerUnit)
 	case timer.Active != "active":
 		return habeatCheck.Fail(result, habeatTimerUnit,
-			"%s is %s: habeat does not run, and promotes nothing", habeatTimerUnit, timer.Active).
+			"%s is %s, so habeat does not run and cannot promote replicas", habeatTimerUnit, timer.Active).
 			WithRemedy(startHabeatRemedy(habeat))
 	case timer.File != "enabled":
 		return habeatCheck.Warn(result, habeatTimerUnit,
-			"%s is %s: habeat will not run after the next boot", habeatTimerUnit, timer.File).
-			WithRemedy(checks.Fixf("Make the timer start at boot.").Do(fix.EnableUnit{Unit: habeatTimerUnit}))
+			"%s is %s, so habeat will not run after the next reboot", habeatTimerUnit, timer.File).
+			WithRemedy(checks.Fixf("Enable the timer so that it starts at boot.").Do(fix.EnableUnit{Unit: habeatTimerUnit}))
 	}
 	return habeatCheck.Pass(result.Proof().AcceptPartial(), habeatTimerUnit, "%s is active", habeatTimerUnit)
 }
@@ -82,8 +82,8 @@ func startHabeatRemedy(habeat habeatData) checks.Remedy {
 	isSeenAlive := answersPing && (habeat.Provider != habeatConsulProvider || habeat.Member.Alive)
 
 	if canPromote && !isSeenAlive {
-		return checks.Fixf("Start %s only when %s answers ping and the mesh shows it as alive. "+
-			"Until then, habeat may promote all its accounts.", habeatTimerUnit, habeat.Watched)
+		return checks.Fixf("Start %s only when %s responds to ping and Consul shows it as alive. Otherwise habeat "+
+			"may promote all of its accounts.", habeatTimerUnit, habeat.Watched)
 	}
 	return checks.Fixf("Start the timer, unless it was stopped for maintenance.").
 		Do(fix.EnableUnit{Unit: habeatTimerUnit, Now: true})
@@ -105,13 +105,13 @@ func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
 
 	if habeat.AnswersPing != nil && !*habeat.AnswersPing {
 		return habeatCheck.Warn(result, habeatLogPath,
-			"habeat has not finished a run for %s, and %s does not respond: a promotion may be under way",
+			"habeat has not finished a run for %s and %s is not responding, so a promotion may be in progress",
 			formatAge(age), habeat.Watched)
 	}
-	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago", formatAge(age)).
+	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago, but it should run every 5 minutes", formatAge(age)).
 		Want("a run every 5 minutes").
 		CausedBy(habeatCheck.Ref(habeatTimerUnit)).
-		WithRemedy(checks.Fixf("Find out how habeat's runs end.").RunHere("journalctl -u habeat.service -n 50").Repeatable())
+		WithRemedy(checks.Fixf("Find out why habeat does not finish its runs.").RunHere("journalctl -u habeat.service -n 50").Repeatable())
 }
 
 // formatAge returns a duration in whole minutes, hours or days.
@@ -119,11 +119,11 @@ func formatAge(age time.Duration) checks.Amount {
 	hours := int(age.Hours())
 	switch {
 	case hours >= 48:
-		return checks.Amount(fmt.Sprintf("%d days", hours/24))
+		return countOf(hours/24, "day")
 	case hours >= 2:
-		return checks.Amount(fmt.Sprintf("%d hours", hours))
+		return countOf(hours, "hour")
 	}
-	return checks.Amount(fmt.Sprintf("%d minutes", int(age.Minutes())))
+	return countOf(int(age.Minutes()), "minute")
 }
 
 // judgeHabeatLock returns a finding and true if a lock file is stale, or might be. The failover tool habeat removes its
@@ -133,17 +133,17 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 	age := result.At.Sub(lock.Since)
 	if habeat.AnswersPing == nil {
 		return habeatCheck.Unknown(result, lock.Path,
-			"habeat created a lock file %s ago; could not check whether %s responds", formatAge(age), habeat.Watched), true
+			"habeat created a lock file %s ago, but it is unknown whether %s is responding", formatAge(age), habeat.Watched), true
 	}
 	if !*habeat.AnswersPing || age <= maxHabeatRunInterval {
 		return checks.Finding{}, false
 	}
 
 	finding := habeatCheck.Fail(result, lock.Path,
-		"a lock file of habeat is %s old, though %s responds: habeat still treats it as down",
+		"habeat has a lock file that is %s old, so it still treats %s as down although that node responds",
 		formatAge(age), habeat.Watched).
 		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
-		WithRemedy(checks.Fixf("Delete the lock file, unless habeat has written it again.").
+		WithRemedy(checks.Fixf("Delete the lock file. The command keeps it if habeat has updated it since this check.").
 			RunHere("%s", lock.removalCommand()))
 	return finding, true
 }
@@ -170,24 +170,24 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 		return judgeInvalidWatchedHostname(scope, result, watched)
 	case habeat.Side == "primary":
 		return habeatCheck.Pass(result, configPath,
-			"habeat watches %s from the primary side, and promotes nothing", watched)
+			"habeat monitors %s from the primary side, so it does not promote replicas", watched)
 	case habeat.Provider != habeatConsulProvider:
 		return habeatCheck.Skip(result, configPath,
-			"after a lost ping habeat asks %s, which is not checked", habeat.Provider)
+			"habeat confirms a failed ping with the provider %s, which carbonio-check does not check", habeat.Provider)
 
 	case habeat.Member.QueryError != "":
 		return habeatCheck.Unknown(result, configPath,
-			"could not check what the mesh tells habeat about %s: %s", watched, habeat.Member.QueryError).
+			"could not check which status Consul reports to habeat for %s: %s", watched, habeat.Member.QueryError).
 			CausedBy(checks.MeshAgentRef(result.Vantage))
 	case habeat.Member.Alive:
 		return habeatCheck.Pass(result, configPath,
-			"a lost ping alone promotes nothing: the mesh shows habeat that %s is alive", watched)
+			"Consul reports to habeat that %s is alive, so a lost ping alone does not start a promotion", watched)
 
 	case habeat.AnswersPing == nil:
 		return habeatCheck.Unknown(result, configPath,
-			"the mesh does not show habeat that %s is alive; could not check whether it is", watched)
+			"Consul does not report to habeat that %s is alive, and the node's real state could not be checked", watched)
 	case !*habeat.AnswersPing:
-		return habeatCheck.Skip(result, configPath, "%s does not respond: habeat promotes its accounts", watched)
+		return habeatCheck.Skip(result, configPath, "%s is not responding, so habeat is expected to promote its accounts", watched)
 	}
 	return judgeMailstoreMissingInConsul(result, habeat)
 }
@@ -206,7 +206,8 @@ func isFullMailstoreName(scope checks.Scope, name string) bool {
 func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watched string) checks.Finding {
 	configPath := result.Target.Name
 	finding := habeatCheck.Fail(result, configPath,
-		"habeat watches %q, which is not the full name of a mailstore: it finds neither the node in the mesh nor accounts to promote",
+		"habeat monitors %q, which is not the fully qualified name of a mailstore, so it cannot find the node in "+
+			"Consul or promote its accounts",
 		watched).
 		Got("appserver_vmname: %s", watched)
 
@@ -217,7 +218,7 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 	}
 
 	fullName := mailstores[i].Name
-	remedy := checks.Fixf("Give habeat the full name of the mailstore.").
+	remedy := checks.Fixf("Set the fully qualified name of the mailstore in habeat's configuration.").
 		RunHere(`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath)
 	return finding.
 		Want("appserver_vmname: %s", fullName).
@@ -228,19 +229,19 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 // failover tool habeat asks. habeat asks Consul after a lost ping, so a single lost ping would make it promote the
 // replicas of that mailstore's accounts.
 func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) checks.Finding {
-	reply := checks.Textf("%d members without %s", habeat.Member.Listed, habeat.Watched)
+	reply := checks.Textf("%s, not including %s", countOf(habeat.Member.Listed, "member"), habeat.Watched)
 	if habeat.Member.Status != 0 {
 		reply = checks.Textf("status %s", strconv.Itoa(habeat.Member.Status))
 	}
 
 	finding := habeatCheck.Fail(result, result.Target.Name,
-		"one lost ping would promote all accounts of %s while it is alive: the mesh does not show it to habeat",
+		"habeat cannot see %s in Consul, so a single lost ping would promote all of its accounts while it is still running",
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).
 		WithRemedy(grantConsulNodeReadRemedy)
 	if habeat.HasSampleToken {
-		finding = finding.WithEvidence("token", "the one that habeat is shipped with")
+		finding = finding.WithEvidence("token", "the sample token that comes with habeat")
 	}
 	return finding
 }

@@ -83,7 +83,7 @@ func observeReplicationService(
 
 	module := reply.Services["module"]
 	if module.Running == nil {
-		return replicationServiceData{}, answer.Unexpected("does not say whether its module runs")
+		return replicationServiceData{}, answer.Unexpected("did not report whether its module is running")
 	}
 	return replicationServiceData{
 		Running:    *module.Running,
@@ -146,13 +146,13 @@ func parseBrokers(setting string) ([]string, error) {
 		_, port, splitErr := net.SplitHostPort(address)
 		_, portErr := strconv.ParseUint(port, 10, 16)
 		if splitErr != nil || portErr != nil {
-			return nil, fmt.Errorf("carbonio config get global brokers printed no list of brokers: %s",
+			return nil, fmt.Errorf("carbonio config get global brokers did not return a list of brokers: %s",
 				checks.TruncateErrorDetail(strings.TrimSpace(setting)))
 		}
 	}
 
 	if len(addresses) > maxBrokers {
-		return nil, fmt.Errorf("carbonio config get global brokers lists %d brokers", len(addresses))
+		return nil, fmt.Errorf("carbonio config get global brokers returned too many brokers (%d)", len(addresses))
 	}
 	return addresses, nil
 }
@@ -180,7 +180,7 @@ func searchLDAPAccounts(ctx context.Context, host checks.Host, filter string) (m
 			continue
 		}
 		if !strings.Contains(name, "@") || strings.ContainsAny(name, " \t") {
-			return nil, answer.Unexpected("printed something else than accounts: %s", checks.TruncateErrorDetail(name))
+			return nil, answer.Unexpected("returned something other than a list of accounts: %s", checks.TruncateErrorDetail(name))
 		}
 		names[name] = true
 	}

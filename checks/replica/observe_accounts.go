@@ -121,7 +121,7 @@ func (r replicaStatus) hasSamePriorityAs(other replicaStatus) bool {
 func observeAccounts(ctx context.Context, host checks.Host, target checks.Target[accountsParams]) (accountsData, error) {
 	mailstore, params := target.Name, target.Ask
 	if !platform.IsValidFQDN(mailstore) { // Validate the name, because it becomes a part of an LDAP filter.
-		return accountsData{}, fmt.Errorf("%s is no name of a mailstore", checks.TruncateErrorDetail(mailstore))
+		return accountsData{}, fmt.Errorf("%s is not a valid mailstore name", checks.TruncateErrorDetail(mailstore))
 	}
 
 	var inLDAP, exempt map[string]bool
@@ -187,7 +187,7 @@ func fetchAccountStatuses(
 	lacksSequence := func(replica replicaStatus) bool { return bool(*replica.Available) && replica.Sequence == nil }
 	for _, account := range reply.Values {
 		if slices.ContainsFunc(account.Replicas, lacksSequence) {
-			return nil, answer.Unexpected(`printed an available replica without "sequence"`)
+			return nil, answer.Unexpected("returned an available replica without the field \"sequence\"")
 		}
 	}
 	return reply.Values, nil

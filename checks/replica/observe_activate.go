@@ -113,7 +113,7 @@ func readActivateScriptConfig(host checks.Host, path string) activateScriptConfi
 	}
 	if err != nil {
 		// The parser's error is dropped, because it may quote a password from the file.
-		return activateScriptConfig{Path: path, ReadError: "it is no YAML"}
+		return activateScriptConfig{Path: path, ReadError: "the file is not valid YAML"}
 	}
 
 	setting := func(key string) string {

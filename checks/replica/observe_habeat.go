@@ -106,7 +106,7 @@ func observeHabeat(ctx context.Context, host checks.Host, target targetWithoutPa
 		HasSampleToken: token == habeatSampleToken,
 	}
 	if data.Role == "" {
-		return habeatData{}, fmt.Errorf("%s names no role", target.Name)
+		return habeatData{}, fmt.Errorf("%s does not set a role", target.Name)
 	}
 
 	units, err := systemd.Show(ctx, host, habeatTimerUnit)
@@ -145,7 +145,7 @@ func readHabeatConfig(host checks.Host, path string) (habeatConfig, error) {
 	document, err := platform.ParseYAML([]byte(content))
 	if err != nil || document == nil || platform.DecodeYAML(document, &config) != nil {
 		// The parser's error is dropped, because it may quote a secret from the file.
-		return nil, fmt.Errorf("%s is no YAML that habeat could read", path)
+		return nil, fmt.Errorf("%s is not valid YAML for habeat", path)
 	}
 	return config, nil
 }
@@ -201,7 +201,7 @@ func findLastHabeatRun(host checks.Host) (time.Time, error) {
 		lastTime, lastErr := time.Parse(time.DateTime, lines[len(lines)-1][1])
 		return modified.Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
 	}
-	return time.Time{}, fmt.Errorf("%s shows no run that ended", habeatLogPath)
+	return time.Time{}, fmt.Errorf("%s contains no completed run", habeatLogPath)
 }
 
 // readLogTail returns the last maxLogTailBytes of a file, and the file's modification time.

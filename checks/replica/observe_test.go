@@ -56,8 +56,8 @@ func TestObserveLicence(t *testing.T) {
 			want:   `{"type":"Trial","included":false,"expired":true,"ends":"2026-01-31T00:00:00Z","accounts":0,"seats":0}`,
 		},
 		{output: licenceWith("ha_basic", "mail_replica", "replica_addon", "other"), want: wantComplete},
-		{output: licenceWith("features", "rights", "editions", "plans"), want: "carbonio core getLicenseInfo lists no features"},
-		{output: carbonio.Output("carbonio/empty"), want: `carbonio core getLicenseInfo printed an answer without "type"`},
+		{output: licenceWith("features", "rights", "editions", "plans"), want: "carbonio core getLicenseInfo returned no features"},
+		{output: carbonio.Output("carbonio/empty"), want: `carbonio core getLicenseInfo returned a response without the field "type"`},
 		{output: licenceWith("ha_basic", "other"), want: wantComplete},
 		{
 			output: licenceWith("ha_basic", "other", `addon","quantity":"1000"`, `addon","quantity":"0"`),
@@ -65,7 +65,7 @@ func TestObserveLicence(t *testing.T) {
 		},
 		{
 			output: licenceWith("1798675200000", `"soon"`),
-			want:   `carbonio core getLicenseInfo printed no JSON that can be read: "soon" is no date that is known`,
+			want:   `carbonio core getLicenseInfo did not return valid JSON: "soon" is not a recognized date format`,
 		},
 	}
 
@@ -89,7 +89,7 @@ func TestObserveModule(t *testing.T) {
 	tests := map[string]string{
 		carbonio.Output("carbonio/module-running"): `{"running":true}`,
 		carbonio.Output("carbonio/module-stopped"): `{"running":false,"because":"not licensed"}`,
-		carbonio.Output("carbonio/empty"):          "carbonio ha getServices does not say whether its module runs",
+		carbonio.Output("carbonio/empty"):          "carbonio ha getServices did not report whether its module is running",
 	}
 
 	for text, want := range tests {
@@ -118,9 +118,9 @@ func TestObserveBrokers(t *testing.T) {
 			open.Addr().String() + `","contact":{"state":"open"}},{"address":"` + closed.Addr().String() +
 			`","contact":{"state":"refused"}}]}`,
 		carbonio.Output("carbonio/brokers-not-set"): "{}",
-		carbonio.JSONListing():                      "carbonio config get does not list brokers",
-		brokersOutput("svc1"):                       "carbonio config get global brokers printed no list of brokers: svc1",
-		brokersOutput(strings.Repeat("a:1,", 33)):   "carbonio config get global brokers lists 33 brokers",
+		carbonio.JSONListing():                      "carbonio config get did not return brokers",
+		brokersOutput("svc1"):                       "carbonio config get global brokers did not return a list of brokers: svc1",
+		brokersOutput(strings.Repeat("a:1,", 33)):   "carbonio config get global brokers returned too many brokers (33)",
 	}
 
 	for text, want := range tests {
@@ -256,19 +256,19 @@ func TestObserveAccounts(t *testing.T) {
 			first:     withReplicas(replicaJSON(mbox2, true, true, 10, 5000)),
 			addresses: "ERROR: service.FAILURE (system failure)",
 			want: `{"accounts":1,"replicated":1,` +
-				`"unlisted":"carbonio prov sa printed something else than accounts: error: service.failure (system failure)",` +
+				`"unlisted":"carbonio prov sa returned something other than a list of accounts: error: service.failure (system failure)",` +
 				`"unlisted_sample":"# real: carbonio prov -l sa (zimbraMailHost=host.example.com) types accounts,resources, ` +
 				`exit status 0, first lines\nERROR: service.FAILURE (system failure)"}`,
 		},
 		"an available replica without its position": {
 			first:     withReplicas(`{"destination":"mbox2.example.com","available":true}`),
 			addresses: ann,
-			want:      `carbonio MailReplica getAccountStatus printed an available replica without "sequence"`,
+			want:      `carbonio MailReplica getAccountStatus returned an available replica without the field "sequence"`,
 		},
 		"an unknown output format": {
 			first:     withReplicas(`{"destination":"mbox2.example.com"}`),
 			addresses: ann,
-			want:      `carbonio MailReplica getAccountStatus printed an answer without "available"`,
+			want:      `carbonio MailReplica getAccountStatus returned a response without the field "available"`,
 		},
 	}
 
@@ -287,7 +287,7 @@ func TestObserveAccounts(t *testing.T) {
 			observeAsJSON(t, accountsProbe, host, checks.Target[accountsParams]{Name: mbox1, Ask: params}), name)
 	}
 
-	require.Equal(t, "x)(uid=* is no name of a mailstore",
+	require.Equal(t, "x)(uid=* is not a valid mailstore name",
 		observeAsJSON(t, accountsProbe, checks.Host{}, checks.Target[accountsParams]{Name: "x)(uid=*"}))
 }
 
@@ -296,7 +296,7 @@ func TestAccountsUnderAnotherKeyAreNotMissing(t *testing.T) {
 		"carbonio --json ha getAccountStatus mailHost " + mbox1: carbonio.Output("carbonio/list", "values", "accounts"),
 	})}
 
-	require.Equal(t, `carbonio ha getAccountStatus printed an answer without "values"`,
+	require.Equal(t, `carbonio ha getAccountStatus returned a response without the field "values"`,
 		observeAsJSON(t, accountsProbe, host, checks.Target[accountsParams]{Name: mbox1, Ask: accountsParams{Command: "ha"}}))
 }
 
@@ -408,7 +408,7 @@ func TestObserveHabeat(t *testing.T) {
 	require.Equal(t, wantPrefix+`,"member":{"listed":0,"status":403}}`, observeAsJSON(t, habeatProbe, host, targets[0]))
 
 	files["etc/habeat/habeat.yml"].Data = []byte("token: secret\n")
-	require.Equal(t, "/etc/habeat/habeat.yml is no YAML that habeat could read",
+	require.Equal(t, "/etc/habeat/habeat.yml is not valid YAML for habeat",
 		observeAsJSON(t, habeatProbe, host, targets[0]))
 }
 
@@ -451,7 +451,7 @@ func TestAccountTargets(t *testing.T) {
 		"":                  mbox1,
 		"mbox2":             mbox2,
 		"MBOX2.example.com": mbox2,
-		"mbox9":             "--of mbox9: no such mailstore: want one of mbox1.example.com, mbox2.example.com",
+		"mbox9":             "--of mbox9: unknown mailstore; expected one of mbox1.example.com, mbox2.example.com",
 	}
 
 	for requested, want := range tests {

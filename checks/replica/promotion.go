@@ -42,25 +42,25 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 	switch {
 	case len(stopped) > 0:
 		return promotableCheck.Fail(basis, mailstore,
-			"no account of %s can be promoted now: stopped: %s", mailstore, strings.Join(stopped, ", ")).
+			"the accounts on %s cannot be promoted now because these services are down: %s", mailstore, strings.Join(stopped, ", ")).
 			CausedBy(causes...).
 			AsOutage()
 	case accounts.Status == checks.Fail:
 		return promotableCheck.Fail(basis, mailstore,
-			"the accounts of %s cannot all be promoted now: %s", mailstore, accounts.Message).
+			"some accounts on %s cannot be promoted now because %s", mailstore, accounts.Message).
 			CausedBy(accountReplicasCheck.Ref(mailstore))
 	case containsStatus(prerequisites, checks.Fail):
 		return promotableCheck.Fail(basis, mailstore,
-			"no account of %s can be promoted now: a prerequisite has failed", mailstore).
+			"the accounts on %s cannot be promoted now because a prerequisite check failed", mailstore).
 			CausedBy(causes...)
 	case len(unknown) > 0 || containsStatus(prerequisites, checks.Unknown):
 		return promotableCheck.Unknown(basis, mailstore,
-			"could not check whether the accounts of %s can be promoted: some prerequisites were not checked", mailstore).
+			"it is unknown whether the accounts on %s can be promoted, because some prerequisites were not checked", mailstore).
 			WithEvidence("not seen", "%s", strings.Join(unknown, "\n")).
 			CausedBy(causes...)
 	}
 
-	return promotableCheck.Pass(basis, mailstore, "the accounts of %s can be promoted: %s", mailstore, accounts.Message).
+	return promotableCheck.Pass(basis, mailstore, "the accounts on %s can be promoted, and %s", mailstore, accounts.Message).
 		WithEvidence("works", "%s", strings.Join(working, "\n"))
 }
 

@@ -46,35 +46,35 @@ func TestPromotable(t *testing.T) {
 				licenceCheck.Fail(elsewhere, "licence", ""),
 			},
 			want: "pass replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  the accounts of mbox1.example.com can be promoted: each has a replica\n" +
+				"  the accounts on mbox1.example.com can be promoted, and each has a replica\n" +
 				"  works: Kafka\n",
 		},
 		"no Kafka": {
 			cluster: kafkaWith(1),
 			others:  []checks.Finding{accountsPass, kafka.Fail(here, "kafka", "stopped")},
 			want: "STOPPED fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  no account of mbox1.example.com can be promoted now: stopped: Kafka\n" +
+				"  the accounts on mbox1.example.com cannot be promoted now because these services are down: Kafka\n" +
 				"  needs: kafka.tolerance kafka\n",
 		},
 		"Kafka's state is unknown": {
 			cluster: kafkaWith(1, "svc3"),
 			others:  []checks.Finding{accountsPass},
 			want: "unknown replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  could not check whether the accounts of mbox1.example.com can be promoted: some prerequisites were not checked\n" +
+				"  it is unknown whether the accounts on mbox1.example.com can be promoted, because some prerequisites were not checked\n" +
 				"  not seen: Kafka\n",
 		},
 		"the service here is stopped": {
 			cluster: kafkaWith(3),
 			others:  []checks.Finding{accountsPass, replicationServiceCheck.Fail(here, mbox2, "stopped")},
 			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  no account of mbox1.example.com can be promoted now: a prerequisite has failed\n" +
+				"  the accounts on mbox1.example.com cannot be promoted now because a prerequisite check failed\n" +
 				"  needs: replica.service mbox2.example.com\n",
 		},
 		"an account is cut off": {
 			cluster: kafkaWith(3),
 			others:  []checks.Finding{accountReplicasCheck.Fail(here, mbox1, "1 of 9")},
 			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  the accounts of mbox1.example.com cannot all be promoted now: 1 of 9\n" +
+				"  some accounts on mbox1.example.com cannot be promoted now because 1 of 9\n" +
 				"  needs: replica.accounts mbox1.example.com\n",
 		},
 		"not replicated": {

@@ -32,16 +32,16 @@ var allChecks = []*checks.Check{
 
 var targetMailstoreSetting = &checks.Setting[string]{
 	Flag: "of",
-	Doc: "The `MAILSTORE` whose accounts replica looks at: the one that would be promoted, even if it is down. " +
-		"Without it, each mailstore looks at its own.",
+	Doc: "Check the replicas of the accounts on this `MAILSTORE`, even if it is down. By default, each mailstore " +
+		"checks its own accounts.",
 }
 
 var maxLagSetting = &checks.Setting[int]{
 	Key:     "policy.replica_lag",
 	Default: 100,
 	Unit:    "changes",
-	Doc: "How many changes of a mailbox its replica may be behind before that is reported. One that stands " +
-		"still is a failure, one that is catching up a warning.",
+	Doc: "The maximum number of mailbox changes that a replica may lag behind. Beyond this, a stalled replica is a " +
+		"failure, and one that is catching up is a warning.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0, 1_000_000_000),
 }
@@ -93,7 +93,7 @@ var (
 	}
 	activateScriptProbe = &checks.LocalProbe[activateScriptData]{
 		Kind:    "activate",
-		Root:    "the timetables of all users are read",
+		Root:    "it reads the crontabs of all users",
 		Targets: activateScriptTargets,
 		Observe: observeActivateScript,
 	}
@@ -104,10 +104,10 @@ var (
 
 var licenceCheck = &checks.Check{
 	ID:     "replica.licence",
-	Title:  "The licence includes the replication of mailboxes, for every account that has a replica",
-	Why:    "Without it the service that replicates does not start, and no replica can be promoted.",
+	Title:  "The license includes mailbox replication for every account that has a replica",
+	Why:    "Without a license for replication, the replication service does not start, and no replica can be promoted.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -e mail_replica -A2",
-	Remedy: checks.Fixf("Extend the subscription with Zextras, then activate its token in the admin panel under Subscriptions."),
+	Remedy: checks.Fixf("Extend the subscription with Zextras, then activate its token in the Admin Panel under Subscriptions."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("licensed for enabled accounts"),
 		platform.SourceManualLicense,
@@ -119,12 +119,12 @@ var licenceCheck = &checks.Check{
 
 var brokersCheck = &checks.Check{
 	ID:    "replica.brokers",
-	Title: "Carbonio knows the platform's Kafka brokers, and this mailstore reaches them",
-	Why: "Each change of a mailbox goes to its replica through Kafka. Without brokers nothing is replicated; " +
-		"with one of three, replication stops with that one.",
+	Title: "Carbonio is configured with all Kafka brokers, and this mailstore can reach them",
+	Why: "Mailbox changes reach their replicas through Kafka, so replication stops if no configured broker is " +
+		"available. If only one of three brokers is configured, replication stops when that broker fails.",
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +
 		"su - zextras -c 'carbonio MailReplica test svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092'     # before 25.9: carbonio ha test",
-	Remedy: checks.Fixf("List every Kafka broker as HOST:9092, separated by commas, with carbonio config set global brokers."),
+	Remedy: checks.Fixf("List all Kafka brokers in Carbonio's global setting \"brokers\", as HOST:9092 and separated by commas."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"),
 		platform.SourceManualHAStatus,
@@ -136,11 +136,12 @@ var brokersCheck = &checks.Check{
 
 var replicationServiceCheck = &checks.Check{
 	ID:    checks.ReplicaServiceID,
-	Title: "The service that replicates mailboxes runs on this mailstore",
-	Why: "While it is stopped, the changes of this mailstore's accounts reach no replica, and none of the " +
-		"replicas that it holds can be promoted.",
+	Title: "The mailbox replication service is running on this mailstore",
+	Why: "While the service is stopped, this mailstore's accounts are not replicated, and the replicas that it " +
+		"holds cannot be promoted.",
 	Manual: "su - zextras -c 'carbonio MailReplica getServices'     # before 25.9: carbonio ha getServices",
-	Remedy: checks.Fixf("Start the service with carbonio MailReplica doStartService module (before 25.9: carbonio ha)."),
+	Remedy: checks.Fixf("Start the replication service with the doStartService command of the MailReplica module " +
+		"(named ha before 25.9)."),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus.WithDetail("running true"),
 		platform.SourceManualUserMailReplica,
@@ -152,11 +153,12 @@ var replicationServiceCheck = &checks.Check{
 
 var accountReplicasCheck = &checks.Check{
 	ID:    "replica.accounts",
-	Title: "Each account of this mailstore has a replica that is up to date",
-	Why: "When the mailstore is lost, an account without a replica has no mail until it is back; one whose " +
-		"replica is paused, cut off or behind loses its latest changes.",
+	Title: "Each account on this mailstore has an up-to-date replica",
+	Why: "If the mailstore fails, accounts without a replica have no mail until it is back. An account whose " +
+		"replica is paused, disconnected or behind loses its latest changes.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
-	Remedy: checks.Fixf("Give each account a replica on another mailstore with carbonio MailReplica setAccountDestination (before 25.9: carbonio ha); wait for those that are still catching up."),
+	Remedy: checks.Fixf("Create a replica of each account on another mailstore, with the setAccountDestination " +
+		"command of the MailReplica module (named ha before 25.9). Wait for replicas that are still catching up."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("monitoring"),
 		platform.SourceManualUserMailReplica.WithDetail("monitoring"),
@@ -169,12 +171,12 @@ var accountReplicasCheck = &checks.Check{
 
 var orphanedReplicasCheck = &checks.Check{
 	ID:    "replica.orphans",
-	Title: "Each replica is of an account that exists, on a mailstore that exists",
-	Why: "A replica on a mailstore that was removed can never be promoted; one of a deleted account only takes " +
-		"room, and counts for the licence.",
+	Title: "Each replica belongs to an existing account and is on an existing mailstore",
+	Why: "A replica on a removed mailstore can never be promoted. A replica of a deleted account wastes disk space " +
+		"and counts against the license.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
-	Remedy: checks.Fixf("Find out whether the account or the mailstore is gone for good. Only then remove the replica, " +
-		"because it may be the last copy of the mailbox."),
+	Remedy: checks.Fixf("Find out whether the account or the mailstore has been removed permanently. Only then " +
+		"remove the replica, because it may be the last copy of the mailbox."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("deletion"),
 		platform.SourceHAUtilsRepo.WithDetail("purgedb.sh"),
@@ -186,10 +188,10 @@ var orphanedReplicasCheck = &checks.Check{
 
 var promotableCheck = &checks.Check{
 	ID:    "replica.promotable",
-	Title: "The replicas of a mailstore could be promoted now",
-	Why: "A promotion needs everything at once: the licence, Kafka, the object storage, a directory master that " +
-		"accepts changes, PostgreSQL, the mesh, and the replication service at the destination. The day on " +
-		"which a mailstore is lost is the wrong one to learn what is missing.",
+	Title: "The replicas of a mailstore can be promoted now",
+	Why: "If any prerequisite is missing when a mailstore fails, its replicas cannot take over and its users have " +
+		"no mail. A promotion needs the license, Kafka, the object storage, a writable LDAP master, PostgreSQL, " +
+		"Consul, and the replication service on the destination.",
 	Manual: "carbonio-check replica.promotable --of mbox1.example.com",
 	Remedy: checks.Fixf("Check the prerequisites, and fix those that fail.").
 		RunHere("carbonio-check replica kafka directory postgres mesh s3").Repeatable(),
@@ -205,12 +207,13 @@ var promotableCheck = &checks.Check{
 
 var notificationsCheck = &checks.Check{
 	ID:    "replica.notifications",
-	Title: "Somebody is notified when a replica is complete, and when it was promoted",
-	Why: "Both take long, and end with a notification to the global administrators: without an active one, " +
-		"nobody learns how they ended.",
+	Title: "An administrator is notified when a replication or promotion finishes",
+	Why: "Without an active global administrator, nobody is notified of the result of a replication or promotion. " +
+		"Both can take a long time.",
 	Manual: "su - zextras -c 'carbonio prov -l sa \"(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))\"'\n" +
 		"su - zextras -c 'carbonio core getNotification'",
-	Remedy: checks.Fixf("Make an active account a global administrator, in the admin panel or by its attribute zimbraIsAdminAccount."),
+	Remedy: checks.Fixf("Make an active account a global administrator, in the Admin Panel or with the " +
+		"zimbraIsAdminAccount attribute."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("the Global Administrator is notified"),
 		platform.SourceMailboxRepo.WithDetail("SearchAccountsCommandHandler"),
@@ -222,16 +225,14 @@ var notificationsCheck = &checks.Check{
 
 var habeatCheck = &checks.Check{
 	ID:    "replica.habeat",
-	Title: "habeat would promote the replicas of its mailstore when that is lost, and not before",
-	Why: "habeat promotes a whole mailstore at once. If its timer is stopped, or an old lock file is left, it " +
-		"does nothing on the day it is needed. If the mesh does not show it the mailstore, a single lost ping " +
-		"is enough for a promotion while the mailstore is alive.",
-	Manual: "systemctl status habeat.timer\n" +
-		"tail /var/log/habeat.log\n" +
-		"ls -l /var/tmp/appserver*\n" +
-		"curl -s http://127.0.0.1:8500/v1/agent/members     # without a token, as habeat asks",
-	Remedy: checks.Fixf("Set appserver_vmname in habeat.yml to the full name of the mailstore, as carbonio prov gas prints it. " +
-		"Enable habeat.timer only while that mailstore is running."),
+	Title: "habeat is ready to promote replicas when its mailstore fails, and only then",
+	Why: "A misconfigured habeat either does not fail over when a mailstore is down, or fails over while it is " +
+		"still running. It does nothing if its timer is stopped or an old lock file remains. If it cannot see " +
+		"the mailstore in Consul, a single lost ping makes it promote all of the mailstore's accounts.",
+	Manual: "systemctl status habeat.timer\ntail /var/log/habeat.log\nls -l /var/tmp/appserver*\ncurl -s " +
+		"http://127.0.0.1:8500/v1/agent/members     # without a token, like habeat",
+	Remedy: checks.Fixf("Set appserver_vmname in habeat.yml to the fully qualified name of the mailstore, as it " +
+		"appears in LDAP. Enable habeat.timer only while that mailstore is running."),
 	Sources: []platform.Source{platform.SourceHabeatRepo, platform.SourceManualHAPromotion},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{habeatProbe},
@@ -239,9 +240,9 @@ var habeatCheck = &checks.Check{
 
 var activateScriptCheck = &checks.Check{
 	ID:    "replica.activate",
-	Title: "activateReplica gives each new account a replica",
-	Why: "A new account has no replica until somebody sets its destination. The script does that, if it is " +
-		"scheduled, and if its file names a mailstore.",
+	Title: "activateReplica creates a replica for each new account",
+	Why: "New accounts have no replica until a destination is set, so they cannot fail over. The activateReplica " +
+		"script sets the destination if it is scheduled and its configuration file specifies a mailstore.",
 	Manual: "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
 	Remedy: checks.Fixf("Correct the configuration file of activateReplica.pl, then run the script with that file from cron."),
 	Sources: []platform.Source{

@@ -120,7 +120,7 @@ func accountTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[accounts
 
 		i := slices.IndexFunc(candidates, func(candidate string) bool { return matchesNodeName(requested, candidate) })
 		if i < 0 {
-			return nil, fmt.Errorf("--of %s: no such mailstore: want one of %s", requested,
+			return nil, fmt.Errorf("--of %s: unknown mailstore; expected one of %s", requested,
 				strings.Join(candidates, ", "))
 		}
 		mailstore = candidates[i]

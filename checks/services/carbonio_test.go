@@ -60,13 +60,13 @@ func TestHealthOfEachService(t *testing.T) {
 		"auth":                         "pass .* is healthy",
 		"ws-collaboration":             "pass .* is healthy",
 		"clamav-signature-provider":    "pass .* is healthy",
-		"storages":                     "pass .* is alive; it was not asked whether it is ready",
-		"files.storages-down":          "fail .* it needs carbonio-storages, .*",
-		"tasks.database-down":          "fail .* it needs database, .*",
-		"preview.storages-down":        "warn .* without carbonio-storages",
-		"ws-collaboration.broker-down": "warn .* without event_dispatcher",
-		"ws-collaboration.database-and-preview-down": "fail .* it needs database, .*",
-		"auth.database-down":                         "fail .* logins fail.*",
+		"storages":                     "pass .* is alive, but its readiness was not checked",
+		"files.storages-down":          "fail .* it cannot use carbonio-storages",
+		"tasks.database-down":          "fail .* it cannot use database",
+		"preview.storages-down":        "warn .* cannot use carbonio-storages",
+		"ws-collaboration.broker-down": "warn .* cannot use event_dispatcher",
+		"ws-collaboration.database-and-preview-down": "fail .* it cannot use database",
+		"auth.database-down":                         "fail logins fail.*",
 	}
 
 	for state, want := range tests {
@@ -80,7 +80,7 @@ func TestHealthOfEachService(t *testing.T) {
 	assert.Regexp(t, "^fail ", got, "a release that requires the broker reports an error")
 
 	_, got = runHealthCheck(t, scope, "auth", "/ready", "/other")
-	assert.Regexp(t, "^pass .* is alive;", got, "a release without that path")
+	assert.Regexp(t, "^pass .* is alive,", got, "a release without that path")
 }
 
 func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
@@ -102,7 +102,7 @@ func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
 
 	found, got := run(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`,
 		`check","status":"DOWN"`)
-	assert.Regexp(t, "^fail .* it needs database, ", got)
+	assert.Regexp(t, "^fail .* it cannot use database$", got)
 	assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef())
 }
 
@@ -159,7 +159,7 @@ func unitInState(state, name string, changes ...string) string {
 func TestUnitsInTransition(t *testing.T) {
 	const (
 		configd     = "carbonio-configd.service"
-		restartLoop = "fail .* keeps failing: systemd has restarted it 7 times"
+		restartLoop = "fail .* keeps failing, and systemd has restarted it 7 times"
 	)
 
 	scope := checkstest.Scope(checkstest.Node("a", ""))
@@ -195,7 +195,7 @@ func TestUnitsInTransition(t *testing.T) {
 		},
 		"a sidecar without a token": {
 			unit: unitInState("without-token", "carbonio-mta-sidecar.service"),
-			want: "fail .* has no token.*",
+			want: "fail .* has no Consul token.*",
 		},
 		"a sidecar never started": {
 			unit: unitInState("without-token", "carbonio-mta-sidecar.service", "ConditionTimestampMonotonic=0"),
@@ -230,7 +230,7 @@ func TestExportersAreNeededOnlyWithMonitoring(t *testing.T) {
 	}
 
 	tests := map[platform.Component]string{
-		platform.ComponentMonitoring: "^warn .*exporter on a does not run",
+		platform.ComponentMonitoring: "^warn .*exporter on a is not running",
 		platform.ComponentFiles:      "^pass ",
 	}
 
@@ -257,18 +257,18 @@ func TestInitScriptStartsMailAtBoot(t *testing.T) {
 		files        []string
 		change, want string
 	}{
-		{component: platform.ComponentMTA, files: initFiles, want: "^pass everything"},
-		{component: platform.ComponentMTA, files: initFiles[:2], want: "^fail .* the mail services$"},
+		{component: platform.ComponentMTA, files: initFiles, want: "^pass all running"},
+		{component: platform.ComponentMTA, files: initFiles[:2], want: "^fail the mail services will not start"},
 		{
 			component: platform.ComponentMTA,
 			files:     []string{initFiles[0], initFiles[2]},
-			want:      "^fail .* the mail services$",
+			want:      "^fail the mail services will not start",
 		},
 		{
 			component: platform.ComponentMTA,
 			files:     initFiles,
 			change:    "LoadState=masked",
-			want:      "^fail .* the mail services$",
+			want:      "^fail the mail services will not start",
 		},
 		{component: platform.ComponentMTA, want: "^pass .* the init script was not checked"},
 		{component: platform.ComponentFiles, files: initFiles[:2], want: "^pass "},
@@ -294,7 +294,7 @@ func TestZmcontrolBesideSystemd(t *testing.T) {
 		"the init script is still running")
 	assert.Regexp(t, "^pass ", run("zmcontrol/mta", meshAgentUnitState, "ActiveState=failed"),
 		"the services were started manually after the script failed")
-	assert.Equal(t, "fail service-discover on a keeps failing: systemd has restarted it 7 times",
+	assert.Equal(t, "fail service-discover on a keeps failing, and systemd has restarted it 7 times",
 		run("zmcontrol/mesh", unitInState("between-attempts", "service-discover.service"), ""))
 }
 
@@ -304,10 +304,10 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 		"agent-listed":      "lists this node",
 		"server-not-listed": "does not list",
 		"wrong-password":    "password",
-		"directory-down":    "does not respond",
+		"directory-down":    "is not responding",
 		"directory-busy":    "cannot search",
 		"no-user":           "user",
-		"no-urls":           "names no directory",
+		"no-urls":           "has no LDAP URL",
 		"no-localconfig":    "localconfig.xml",
 		"not-set-up":        "main.json",
 	}

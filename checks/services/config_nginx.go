@@ -98,7 +98,7 @@ func countDistinctLines(host checks.Host, name string) (map[string]int, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxNginxFileBytes {
-		return nil, fmt.Errorf("/%s is no regular file of at most %d bytes", name, maxNginxFileBytes)
+		return nil, fmt.Errorf("/%s is not a regular file, or is larger than %d bytes", name, maxNginxFileBytes)
 	}
 
 	file, err := host.Files.Open(name)

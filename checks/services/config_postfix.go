@@ -31,7 +31,7 @@ func readPostfixSettings(ctx context.Context, host checks.Host) (settingValueCou
 	}
 	defaults := parsePostfixConfig(output)
 	if len(defaults) == 0 {
-		return nil, errors.New("postconf -d printed no setting")
+		return nil, errors.New("postconf -d returned no settings")
 	}
 
 	settings := settingValueCounts{}

@@ -70,5 +70,5 @@ func TestNginxFileCountIsLimited(t *testing.T) {
 func TestNginxConfigMustBeARegularFile(t *testing.T) {
 	files := fstest.MapFS{nginxConfigPath[1:]: {Mode: fs.ModeNamedPipe}}
 	_, err := readNginxSettings(t.Context(), checks.Host{Files: files})
-	require.ErrorContains(t, err, "is no regular file")
+	require.ErrorContains(t, err, "is not a regular file")
 }

@@ -38,7 +38,7 @@ type fileDescriptorUsage struct {
 // observeFileDescriptors returns the descriptor usage of each daemon, from proc_pid_fd(5) and proc_pid_limits(5).
 func observeFileDescriptors(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]fileDescriptorUsage, error) {
 	if host.Machine.UID() != 0 {
-		return nil, fmt.Errorf("%w: only root sees the files that others have open", fs.ErrPermission)
+		return nil, fmt.Errorf("%w: only root can see the open files of other users", fs.ErrPermission)
 	}
 	processes, err := host.Machine.Processes(ctx)
 	if err != nil {
@@ -82,7 +82,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	}
 	usages, _ := result.Data()
 	if len(usages) == 0 {
-		return fileDescriptorsCheck.Skip(result, node, "no such service runs on %s", node)
+		return fileDescriptorsCheck.Skip(result, node, "none of the monitored server processes is running on %s", node)
 	}
 
 	var nearLimit []string
@@ -96,10 +96,10 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	}
 
 	if len(nearLimit) == 0 {
-		return fileDescriptorsCheck.Pass(result, node, "the services of %s have file descriptors left", node)
+		return fileDescriptorsCheck.Pass(result, node, "the services on %s have enough free file descriptors", node)
 	}
 	return fileDescriptorsCheck.Warn(result, node,
-		"running out of file descriptors on %s: %s", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
+		"services on %s are running out of file descriptors: %s", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
 		Got("%s", gotLines).
-		Want("less than %d %% of the limit", fileDescriptorWarnPercent)
+		Want("less than %d%% of the limit", fileDescriptorWarnPercent)
 }

@@ -58,14 +58,14 @@ func TestMemcachedIsMissedOnlyIfAllNodesAreKnown(t *testing.T) {
 	assert.Regexp(t, "^skip ", got)
 
 	_, got = runCheck(t, singletonCheck, discoveredScope(proxy), host)
-	assert.Regexp(t, "^fail memcached is installed on no node", got)
+	assert.Regexp(t, "^fail memcached is not installed on any node", got)
 }
 
 func TestPackagesOfADiscoveredNode(t *testing.T) {
 	scope := discoveredScope(checkstest.Node("a", "", platform.ComponentMTA, platform.ComponentKafka))
 
 	_, got := runCheck(t, packagesCheck, scope, hostWithPackages("carbonio-mta", "carbonio-files"))
-	assert.Equal(t, "pass a has the packages of its components", got)
+	assert.Equal(t, "pass a has the packages for all its components", got)
 
 	_, got = runCheck(t, packagesCheck, scope, hostWithPackages("carbonio-core"))
 	assert.Equal(t, "fail LDAP lists a as MTA, but carbonio-mta is not installed there", got)

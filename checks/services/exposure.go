@@ -93,7 +93,7 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	internal := xslices.Filter(data.Ports, func(port exposedPort) bool { return internalPortPurpose(port) != "" })
 	addresses := strings.Join(xslices.Map(data.Public, netip.Addr.String), ", ")
 	if len(internal) == 0 {
-		return exposedPortsCheck.Pass(result, node, "only ports for clients are open on the public address of %s", node).
+		return exposedPortsCheck.Pass(result, node, "only client ports are open on the public address of %s", node).
 			Got("%s", addresses)
 	}
 
@@ -107,15 +107,15 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	}
 	if len(ports) == 0 {
 		return exposedPortsCheck.Pass(result, node,
-			"%s closes the internal ports on the public address of %s", data.Firewall.Program, node).
+			"%s blocks the internal ports on the public address of %s", data.Firewall.Program, node).
 			Got("%s", addresses)
 	}
 
 	return exposedPortsCheck.Warn(result, node,
-		"internal ports of %s are open on its public address %s, unless a firewall closes them: %s",
+		"%s exposes internal ports on its public address %s, unless a firewall blocks them: %s",
 		node, addresses, strings.Join(ports, ", ")).
 		Got("%s", strings.Join(gotLines, "\n")).
-		Want("only ports for clients").
+		Want("only client ports").
 		WithRemedy(closePortsRemedy(scope, node, data, internal))
 }
 
@@ -171,11 +171,11 @@ func internalPortPurpose(port exposedPort) string {
 
 	switch port.Port {
 	case 4369:
-		return "Erlang's port mapper"
+		return "Erlang port mapper"
 	case 6071:
-		return "admin panel: for a VPN"
+		return "Admin Panel, for VPN access only"
 	case 15692:
-		return "message broker, metrics"
+		return "message broker metrics"
 	}
 
 	for _, known := range platform.Ports {

@@ -61,20 +61,20 @@ func (r redundantComponent) judgeConfigConsistency(scope checks.Scope, results [
 		}
 		if len(releases) > 1 {
 			return configConsistencyCheck.Skip(basis, target,
-				"the %s have different releases of Carbonio, which configure them differently", r.pluralName)
+				"the %s run different Carbonio releases, so their configurations cannot be compared", r.pluralName)
 		}
 		return r.judgeSettingDifferences(complete, differences)
 	}
 
 	if len(scope.Vantages) < 2 {
-		return configConsistencyCheck.Skip(checks.Unobserved(""), target, "checked from one node only")
+		return configConsistencyCheck.Skip(checks.Unobserved(""), target, "only one node was checked, so there is nothing to compare")
 	}
 	if finding, ok := r.judgeUnprobedNodes(scope, results); ok {
 		return finding
 	}
 	if len(complete) == 1 {
 		return configConsistencyCheck.Skip(basis, target,
-			"%s is the only one of the %s", complete[0].Vantage, r.pluralName)
+			"there are no other %s to compare %s with", r.pluralName, complete[0].Vantage)
 	}
 	return configConsistencyCheck.Pass(basis, target,
 		"the %d %s have the same configuration", len(complete), r.pluralName)
@@ -94,14 +94,14 @@ func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []con
 		if i >= 0 {
 			reasons = append(reasons, node.Name+": "+results[i].ProbeError().String())
 		} else {
-			reasons = append(reasons, node.Name+": did not look")
+			reasons = append(reasons, node.Name+": not checked")
 		}
 		names = append(names, node.Name)
 		causes = append(causes, checks.PingRef(node.Name))
 	}
 
 	finding := configConsistencyCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),
-		"whether the %s are configured alike is unknown: the configuration of %s was not seen",
+		"the %s could not be compared because the configuration of %s was not read",
 		r.pluralName, strings.Join(names, " and ")).
 		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).
 		CausedBy(causes...)
@@ -141,13 +141,13 @@ func (r redundantComponent) judgeSettingDifferences(
 		return configConsistencyCheck.Warn(basis, r.findingTarget(),
 			"%s %s between %s and %s", settings, verb, strings.Join(nodes[:last], ", "), nodes[last]).
 			Got("%s", got).
-			Want("the same on all of them").
+			Want("the same values on all of these nodes").
 			WithRemedy(r.reconfigureRemedy(nodes[0], nodes[1], nodes))
 	}
 
 	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
 	return configConsistencyCheck.Warn(basis, r.findingTarget(),
-		"%s is not configured like the other %s: %s", strings.Join(outliers, " and "), r.pluralName, settings).
+		"the configuration of %s differs from the other %s in these settings: %s", strings.Join(outliers, " and "), r.pluralName, settings).
 		Got("%s", got).
 		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
 		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers))
@@ -162,10 +162,10 @@ func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesTo
 	}
 
 	showServer := func(node string) shell.Command { return fix.AsZextras("carbonio prov -l gs %s", node) }
-	compare := checks.Fixf("Compare the servers in LDAP, and correct what differs without need.").
+	compare := checks.Fixf("Compare the server entries in LDAP, and correct any unintended differences.").
 		RunOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
 
-	rewrite := checks.Fixf("Then write the configuration anew from LDAP, which replaces changes made by hand.")
+	rewrite := checks.Fixf("Then regenerate the configuration from LDAP. This overwrites manual changes.")
 	for _, node := range nodesToFix {
 		rewrite = rewrite.RunOn(node, "%s", r.rewriteCommands)
 	}
@@ -251,7 +251,7 @@ func (d settingDifference) formatAllValues() string {
 func (d settingDifference) formatMajorityValue() string {
 	value := d.formatValue(0)
 	if value == hiddenValuePlaceholder {
-		value = "as on " + d.groups[0].nodes[0]
+		value = "the same as on " + d.groups[0].nodes[0]
 	}
 	return d.name + ": " + value
 }
@@ -269,5 +269,5 @@ func (d settingDifference) formatValue(i int) string {
 	case i == 0:
 		return hiddenValuePlaceholder
 	}
-	return "another value"
+	return "a different value"
 }

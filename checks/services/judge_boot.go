@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -36,24 +37,24 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 		}
 	}
 	if len(notAtBoot) > 0 {
-		gotLines = append(gotLines, strings.Join(notAtBoot, ", ")+": wanted by no target that is started at boot")
+		gotLines = append(gotLines, strings.Join(notAtBoot, ", ")+": not part of any target that starts at boot")
 	}
 
 	switch {
 	case len(affected) > 0:
 		return startAtBootCheck.Fail(n.units, n.Node,
-			"would not run after a reboot of %s: %s", n.Node, strings.Join(affected, ", ")).
+			"%s will not start after a reboot of %s", strings.Join(affected, ", "), n.Node).
 			Got("%s", strings.Join(gotLines, "\n")).
-			Want("started at boot").
+			Want("enabled at boot").
 			WithRemedy(data.startAtBootRemedy(notAtBoot).Then(initScriptRemedy))
 	case len(active) == 0:
-		return startAtBootCheck.Skip(n.units, n.Node, "systemd runs nothing of Carbonio on %s", n.Node)
+		return startAtBootCheck.Skip(n.units, n.Node, "no Carbonio units are running under systemd on %s", n.Node)
 	case usesInitScript && data.Init == "":
 		return startAtBootCheck.Pass(n.units, n.Node,
-			"the units of Carbonio that run on %s are started at boot; the init script was not checked", n.Node)
+			"the running Carbonio units on %s start at boot, but the init script was not checked", n.Node)
 	}
 	return startAtBootCheck.Pass(n.units, n.Node,
-		"everything of Carbonio that runs on %s is started at boot: %d units", n.Node, len(active))
+		"all running Carbonio units on %s start at boot (%s)", n.Node, checks.Amount(english.Count(len(active), "unit")))
 }
 
 // isRunningSystemdDaemon reports whether a long-running unit is active, and systemd is responsible for starting it.
@@ -75,7 +76,7 @@ func (d unitsData) startAtBootRemedy(units []string) checks.Remedy {
 
 	var remedy checks.Remedy
 	if len(allToEnable) > 0 {
-		remedy = checks.Fixf("Enable what must start at boot.")
+		remedy = checks.Fixf("Enable the units that must start at boot.")
 	}
 	for _, unit := range xslices.SortedUnique(allToEnable) {
 		remedy = remedy.Automate(fix.EnableUnit{Unit: unit})

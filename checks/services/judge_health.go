@@ -62,7 +62,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	inspectService := checks.Fixf("Query the service, and read its log.").
 		RunHere("curl -si %s\n%s", url, showLogCommand(scope.Vantage(node).OS, unit)).
 		Repeatable()
-	inspectDependencies := checks.Fixf("Query the service, and look for the stopped unit that it needs.").
+	inspectDependencies := checks.Fixf("Query the service, and check whether a unit that it depends on is stopped.").
 		RunHere("curl -si %s\n"+listUnitsCommand, url).
 		Repeatable()
 
@@ -75,10 +75,10 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			WithRemedy(inspectService)
 
 	case len(requiredDown) > 0:
-		return healthCheck.Fail(result, target, "%s on %s is not ready: it needs %s, which it reports as down",
+		return healthCheck.Fail(result, target, "%s on %s is not ready because it cannot use %s",
 			service, node, strings.Join(requiredDown, " and ")).
 			Got("%s: down", strings.Join(requiredDown, ", ")).
-			Want("all that it requires").
+			Want("all required dependencies are up").
 			CausedBy(nodes.dependencyFailureCauses(scope, requiredDown)...).
 			WithRemedy(inspectDependencies)
 
@@ -86,7 +86,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		remedy := checks.Fixf("Query the Auth module, and look for its errors in the mailbox log.").
 			RunHere("curl -si %s\n"+grepModuleErrorsCommand, url)
 		return healthCheck.Fail(result, target,
-			"the Auth module on %s is not ready, so logins fail: it has not started, or does not reach its database",
+			"logins fail because the Auth module on %s has not started or cannot reach its database",
 			node).
 			Got("%s", status).
 			Want("HTTP 200").
@@ -96,13 +96,13 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case reply.Status == http.StatusTooManyRequests:
 		// carbonio-preview uses HTTP status 429 to report that it works with a dependency missing.
-		return healthCheck.Warn(result, target, "%s on %s works, but reports that something is missing", service, node).
+		return healthCheck.Warn(result, target, "%s on %s is running, but reports that a dependency is unavailable", service, node).
 			Got("%s", status).
 			Want("HTTP 200").
 			WithRemedy(inspectService)
 
 	case isErrorStatus:
-		return healthCheck.Fail(result, target, "%s on %s reports that it is not healthy", service, node).
+		return healthCheck.Fail(result, target, "%s on %s reports that it is unhealthy", service, node).
 			Got("%s", status).
 			Want("HTTP 200").
 			CausedBy(unitRef).
@@ -110,18 +110,18 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case len(optionalDown) > 0:
 		return healthCheck.Warn(result, target,
-			"%s on %s works, but without %s", service, node, strings.Join(optionalDown, " and ")).
+			"%s on %s is running, but cannot use %s", service, node, strings.Join(optionalDown, " and ")).
 			Got("%s: down", strings.Join(optionalDown, ", ")).
-			Want("all that it uses").
+			Want("all dependencies are up").
 			WithRemedy(inspectDependencies)
 
 	case path.Base(url) == "live":
-		return healthCheck.Pass(result, target, "%s on %s is alive; it was not asked whether it is ready", service, node)
+		return healthCheck.Pass(result, target, "%s on %s is alive, but its readiness was not checked", service, node)
 	}
 
 	finding := healthCheck.Pass(result, target, "%s on %s is healthy", service, node)
 	if up := xslices.Filter(reply.Dependencies, func(d serviceDependency) bool { return !d.Down }); len(up) > 0 {
-		finding = finding.Got("dependencies that are up: %d", len(up))
+		finding = finding.Got("healthy dependencies: %d", len(up))
 	}
 	return finding
 }
@@ -148,16 +148,16 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 	switch contact.State {
 	case peer.Refused:
 		return healthCheck.Fail(result, target,
-			"%s on %s does not report its health: nothing listens on %s", service, node, result.Target.Address).
+			"the health check of %s on %s failed because nothing is listening on %s", service, node, result.Target.Address).
 			Got("connection refused").
 			Want("a response")
 	case peer.AcceptsButSilent:
 		return healthCheck.Fail(result, target,
-			"%s on %s hangs: it accepts connections but does not report its health", service, node).
+			"%s on %s accepts connections but does not respond to its health check", service, node).
 			Got("no response").
 			Want("a response within 1 second")
 	}
-	return healthCheck.Fail(result, target, "%s on %s does not report its health: it %s", service, node, contact).
+	return healthCheck.Fail(result, target, "the health endpoint of %s on %s %s", service, node, contact).
 		Got("%s", contact).
 		Want("a response")
 }

@@ -47,10 +47,10 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 		}
 
 		finding := logsCheck.Warn(result, signature.pattern,
-			"%s: %s (logged %s)", node, signature.meaning, formatOccurrences(matches[i].Count)).
+			"the log on %s shows that %s (logged %s)", node, signature.meaning, formatOccurrences(matches[i].Count)).
 			Got("%s", checks.Amount(matches[i].LastLine)).
 			WithEvidence("log", "%s", logName).
-			Want("no such line").
+			Want("no such error in the log").
 			WithSources(signature.source).
 			WithRemedy(signature.remedy)
 		if signature.blockedPort != (firewall.PortRange{}) {

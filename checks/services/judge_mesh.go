@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
 )
 
 // judgeMeshRegistration returns a finding for each defined service that is not registered in Consul or lacks its
@@ -17,11 +18,11 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 	case !result.Proof().IsComplete():
 		return []checks.Finding{meshRegistrationCheck.UnknownFromProbe(result, node).CausedBy(checks.MeshAgentRef(node))}
 	case data.State == peer.Refused:
-		finding := meshRegistrationCheck.Unknown(result, node, "the mesh agent of %s is not running", node)
+		finding := meshRegistrationCheck.Unknown(result, node, "the Consul agent on %s is not running", node)
 		return []checks.Finding{finding.CausedBy(checks.MeshAgentRef(node))}
 	case data.Hidden:
 		return []checks.Finding{meshRegistrationCheck.Unknown(result, node,
-			"the mesh agent of %s does not show every service: its token may not read them", node)}
+			"the Consul agent on %s hides some services because the token is not allowed to read them", node)}
 	}
 
 	var findings []checks.Finding
@@ -31,7 +32,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 			findings = append(findings, judgeUnregisteredService(result, node, service))
 		case service.Sidecar && !slices.Contains(data.Sidecars, service.Name):
 			finding := meshRegistrationCheck.Fail(result, checks.ServiceTarget(service.Name, node),
-				"%s on %s is registered in the mesh without its sidecar: no other service can connect to it",
+				"%s on %s is registered in Consul without its sidecar, so other services cannot connect to it",
 				service.Name, node).
 				Got("no sidecar").
 				Want("%s-sidecar-proxy", service.Name)
@@ -43,21 +44,22 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 		return findings
 	}
 	return []checks.Finding{meshRegistrationCheck.Pass(result, node,
-		"all %d services that the packages of %s bring are registered in the mesh", len(result.Target.Ask), node)}
+		"all services installed on %s are registered in Consul (%s)", node,
+		checks.Amount(english.Count(len(result.Target.Ask), "service")))}
 }
 
 // judgeUnregisteredService returns the finding for a service that Consul does not know. A service without a sidecar
 // is a Prometheus exporter, and gets only a warning.
 func judgeUnregisteredService(basis checks.Basis, node string, service meshServiceDefinition) checks.Finding {
-	newFinding, consequence := meshRegistrationCheck.Fail, "no other service finds it"
+	newFinding, consequence := meshRegistrationCheck.Fail, "other services cannot find it"
 	if !service.Sidecar {
-		newFinding, consequence = meshRegistrationCheck.Warn, "Prometheus does not find it"
+		newFinding, consequence = meshRegistrationCheck.Warn, "Prometheus cannot find it"
 	}
 
-	showSetupLogs := checks.Fixf("If the service is still missing, look for a setup script that has failed.").
+	showSetupLogs := checks.Fixf("If the service is still missing, look for a failed setup script.").
 		RunHere("ls %s /etc/zextras/pending-setups.d", pendingSetupsLogDir)
 	return newFinding(basis, checks.ServiceTarget(service.Name, node),
-		"%s is installed on %s, but not registered in the mesh: %s", service.Name, node, consequence).
+		"%s is installed on %s but is not registered in Consul, so %s", service.Name, node, consequence).
 		Got("not registered").
 		Want("registered").
 		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs.Repeatable()))

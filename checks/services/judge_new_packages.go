@@ -25,10 +25,10 @@ func judgeMissingNewPackages(scope checks.Scope, results []packagesResult) []che
 					continue
 				}
 
-				remedy := checks.Fixf("Run the playbook carbonio_upgrade of %s, which installs new packages and sets them up.",
+				remedy := checks.Fixf("Run the carbonio_upgrade playbook for %s, which installs and sets up new packages.",
 					vantage.Release.Series())
 				finding := packagesCheck.Warn(result, checks.ServiceTarget(newPackage.Name, result.Vantage),
-					"%s lacks %s, which the playbooks install from %s on", result.Vantage, newPackage.Name, change.Release).
+					"%s is missing the package %s, which is part of Carbonio %s and later", result.Vantage, newPackage.Name, change.Release).
 					WithRemedy(remedy).
 					WithSources(platform.SourceReleaseNotes.WithDetail(change.Release.String()))
 				findings = append(findings, finding)

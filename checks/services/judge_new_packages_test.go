@@ -31,7 +31,7 @@ func TestPackagesOfARelease(t *testing.T) {
 		}
 
 		for _, finding := range judgePackages(scope, checks.NewObservations(observations)) {
-			if strings.Contains(finding.Message.String(), "the playbooks install from") {
+			if strings.Contains(finding.Message.String(), "is missing the package") {
 				targets = append(targets, finding.Target)
 			}
 		}

@@ -53,7 +53,7 @@ func judgeNodePackages(scope checks.Scope, result packagesResult) []checks.Findi
 	}
 	if scope.Topology.Inventory == nil {
 		return []checks.Finding{
-			packagesCheck.Skip(result, node, "no inventory (-i) says which components %s should have", node),
+			packagesCheck.Skip(result, node, "the expected components of %s are unknown because no inventory was given (-i)", node),
 		}
 	}
 
@@ -61,7 +61,7 @@ func judgeNodePackages(scope checks.Scope, result packagesResult) []checks.Findi
 		return mismatches
 	}
 	return []checks.Finding{
-		packagesCheck.Pass(result, node, "%s has the packages of its components, and no others", node),
+		packagesCheck.Pass(result, node, "the packages on %s match its components in the inventory", node),
 	}
 }
 
@@ -87,14 +87,14 @@ func judgeDiscoveredNodePackages(node platform.Node, result packagesResult) []ch
 			"LDAP lists %s as %s, but %s is not installed there", node.Name, info.Name, packageName).
 			Got("not installed").
 			Want("%s", packageName).
-			WithRemedy(checks.Fixf("Install %s, or remove its service from zimbraServiceEnabled of %s.", packageName, node.Name))
+			WithRemedy(checks.Fixf("Install %s, or remove its service from the zimbraServiceEnabled attribute of %s.", packageName, node.Name))
 		findings = append(findings, finding)
 	}
 
 	if len(findings) > 0 {
 		return findings
 	}
-	return []checks.Finding{packagesCheck.Pass(result, node.Name, "%s has the packages of its components", node.Name)}
+	return []checks.Finding{packagesCheck.Pass(result, node.Name, "%s has the packages for all its components", node.Name)}
 }
 
 // judgeComponentPackages returns a failure for each of the node's components whose package is missing, and a warning
@@ -127,9 +127,9 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 
 		switch {
 		case node.Has(component) && !isInstalled:
-			remedy := checks.Fixf("Run the playbook carbonio_install again, or take %s out of [%s].", node.Name, component)
+			remedy := checks.Fixf("Run Carbonio's installer again, or remove %s from the inventory group [%s].", node.Name, component)
 			finding := packagesCheck.Fail(result, target,
-				"%s is in [%s] of the inventory, but %s is not installed there", node.Name, component, packageName).
+				"%s is in the inventory group [%s], but %s is not installed on it", node.Name, component, packageName).
 				Got("not installed").
 				Want("%s", packageName).
 				WithRemedy(remedy)
@@ -137,10 +137,10 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 
 		case !node.Has(component) && isInstalled:
 			finding := packagesCheck.Warn(result, target,
-				"%s is installed on %s, which is not in %s of the inventory", packageName, node.Name, groups).
+				"%s is installed on %s, but that node is not in the inventory group %s", packageName, node.Name, groups).
 				Got("%s", packageName).
-				Want("in the inventory, or not installed").
-				WithRemedy(checks.Fixf("Add %s to %s of the inventory.", node.Name, groups))
+				Want("the node is in the group, or the package is not installed").
+				WithRemedy(checks.Fixf("Add %s to the inventory group %s.", node.Name, groups))
 			findings = append(findings, finding)
 		}
 	}
@@ -165,7 +165,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		return len(p.versions) > 1
 	})
 	if len(mixed) == 0 {
-		return packagesCheck.Pass(basis, allNodesTargetName, "each package of Carbonio has the same version on all nodes")
+		return packagesCheck.Pass(basis, allNodesTargetName, "all nodes have the same version of each Carbonio package")
 	}
 
 	// Choose one package as the example for the message. Take the package on whose version the most nodes agree,
@@ -188,13 +188,13 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 	}
 
 	// A plain upgrade by apt or dnf is no command to paste, because it may bring a new release of Carbonio.
-	remedy := checks.Fixf("Upgrade the nodes that are behind, in the order of the release notes. "+
-		"On each of them, this command lists what would be upgraded.").
+	remedy := checks.Fixf("Upgrade the outdated nodes in the order given in the release notes. On each node, this "+
+		"command lists the available upgrades.").
 		Run("%s", shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf check-update")))
 	finding := packagesCheck.Warn(basis, allNodesTargetName,
-		"not all nodes have %s %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
+		"some nodes have a version of %s other than %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(gotLines, "\n")).
-		Want("one version of each").
+		Want("the same version of each package on all nodes").
 		WithRemedy(remedy)
 	if len(otherPackages) > 0 {
 		finding = finding.WithEvidence("also", "%s", strings.Join(slices.Compact(otherPackages), ", "))

@@ -41,18 +41,19 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 		return n.judgeZmcontrolNode(enabledTargets, activeServices)
 	case n.OS.ID == "":
 		return serviceManagerCheck.Unknown(n.units, n.Node,
-			"the system of %s is unknown, and with it what should start its mail services", n.Node)
+			"the operating system of %s is unknown, so it is unclear whether systemd or zmcontrol should start its "+
+				"mail services", n.Node)
 	case len(targets) == 0:
-		return serviceManagerCheck.Skip(n.units, n.Node, "no mail services on %s", n.Node)
+		return serviceManagerCheck.Skip(n.units, n.Node, "%s has no mail services", n.Node)
 	case len(enabledTargets) == 0:
 		return serviceManagerCheck.Fail(n.units, n.Node,
-			"no target of Carbonio is enabled on %s: zmcontrol would start services beside those of systemd", n.Node).
+			"none of Carbonio's systemd targets is enabled on %s, so zmcontrol would start a second copy of the services", n.Node).
 			Got("%s disabled", strings.Join(targets, " ")).
 			Want("enabled").
 			WithRemedy(data.enableTargetsRemedy(targets)).
 			CausedBy(startAtBootCheck.Ref(n.Node))
 	}
-	return serviceManagerCheck.Pass(n.units, n.Node, "systemd starts the mail services of %s", n.Node)
+	return serviceManagerCheck.Pass(n.units, n.Node, "systemd starts the mail services on %s", n.Node)
 }
 
 // enableTargetsRemedy returns the command that enables the targets, or that unmasks them if any is masked.
@@ -60,7 +61,7 @@ func (d unitsData) enableTargetsRemedy(targets []string) checks.Remedy {
 	if masked := xslices.Filter(targets, d.isMasked); len(masked) > 0 {
 		return unmaskRemedy(masked)
 	}
-	return checks.Fixf("Enable the targets of the mail services.").RunHere("systemctl enable %s", targets)
+	return checks.Fixf("Enable the systemd targets for the mail services.").RunHere("systemctl enable %s", targets)
 }
 
 // judgeZmcontrolNode returns a failure if systemd manages any mail service on a system that uses zmcontrol.
@@ -72,23 +73,24 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 		remedy := checks.Fixf("Disable the targets, so that only zmcontrol starts the mail services.").
 			RunHere("systemctl disable %s", enabledTargets)
 		return serviceManagerCheck.Fail(n.units, n.Node,
-			"systemd's targets for Carbonio are enabled on %s, where zmcontrol starts the services: %s", n.Node, targets).
+			"zmcontrol manages the services on %s, but these systemd targets are also enabled: %s", n.Node, targets).
 			Got("%s: %s enabled", system, targets).
-			Want("zmcontrol alone").
+			Want("only zmcontrol starts the mail services").
 			WithRemedy(remedy)
 	}
 
 	if len(activeServices) > 0 {
 		services := strings.Join(activeServices, ", ")
-		remedy := checks.Fixf("Hand the services over to zmcontrol at a quiet time, because that interrupts them.").
+		remedy := checks.Fixf("Stop the units and start the services with zmcontrol. Choose a quiet time, because "+
+			"this interrupts them.").
 			RunHere("systemctl stop %s\n%s", activeServices, fix.AsZextras("zmcontrol start"))
 		return serviceManagerCheck.Fail(n.units, n.Node,
-			"services on %s were started with systemctl, though zmcontrol starts them there: %s", n.Node, services).
+			"zmcontrol manages the services on %s, but these were started with systemctl: %s", n.Node, services).
 			Got("%s: %s active", system, services).
-			Want("zmcontrol alone").
+			Want("only zmcontrol starts the mail services").
 			WithRemedy(remedy)
 	}
 
 	return serviceManagerCheck.Pass(n.units, n.Node,
-		"zmcontrol starts the mail services of %s, and systemd starts none of them", n.Node)
+		"the mail services on %s are started only by zmcontrol", n.Node)
 }

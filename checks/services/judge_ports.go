@@ -52,10 +52,10 @@ func skipIfPortDisabled(
 	disabled, ok := ldapResult.Data()
 	switch {
 	case disabled[port] != "":
-		return portsCheck.Skip(result, finding.Target, "it is switched off (%s)", disabled[port])
+		return portsCheck.Skip(result, finding.Target, "the port is disabled in LDAP (%s)", disabled[port])
 	case !ok && slices.Contains(ldapResult.Target.Ask, port):
 		return portsCheck.Unknown(result, finding.Target,
-			"%s, and whether it is switched off is not known: %s", finding.Message, ldapResult.ProbeError()).
+			"%s, but the port may be disabled in LDAP, which could not be read: %s", finding.Message, ldapResult.ProbeError()).
 			CausedBy(finding.Needs...).
 			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 	}
@@ -72,30 +72,30 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 	contact, _ := result.Data()
 	protocol := result.Target.Ask
 	if contact.State == peer.Open {
-		return portsCheck.Pass(result, target, "%s answers (%s)", target, protocol.Name)
+		return portsCheck.Pass(result, target, "%s is responding (%s)", target, protocol.Name)
 	}
 
 	causes := portFailureCauses(scope, result.Vantage, protocol)
 	if slices.ContainsFunc(causes, nodes.isInTransition) {
-		return portsCheck.Skip(result, target, "what listens there is starting")
+		return portsCheck.Skip(result, target, "the service for this port is still starting")
 	}
 
 	var finding checks.Finding
-	remedy := checks.Fixf("Find out why the program on the port does not respond.")
+	remedy := checks.Fixf("Find out why the program on this port is not responding.")
 	switch contact.State {
 	case peer.Refused:
-		finding = portsCheck.Fail(result, target, "nothing listens on %s (%s)", target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "nothing is listening on %s (%s)", target, protocol.Name).
 			Got("refused").
 			CausedBy(causes...)
-		remedy = checks.Fixf("Look for a failed unit, or a program that listens on another address.").
+		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			RunHere("systemctl --failed")
 	case peer.WrongProtocol:
-		finding = portsCheck.Fail(result, target, "what listens on %s is not a server for %s", target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "the program listening on %s does not use the %s protocol", target, protocol.Name).
 			Got("%s", contact.Words)
-		remedy = checks.Fixf("Find the other program that has taken the port.")
+		remedy = checks.Fixf("Check whether another program has taken the port.")
 	case peer.AcceptsButSilent:
-		finding = portsCheck.Fail(result, target, "%s accepts connections but does not answer (%s)", target, protocol.Name).
-			Got("no answer").
+		finding = portsCheck.Fail(result, target, "%s accepts connections but does not respond (%s)", target, protocol.Name).
+			Got("no response").
 			CausedBy(causes...).
 			CausedBy(hung.healthRefs(causes)...)
 	default:

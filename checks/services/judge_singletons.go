@@ -24,19 +24,19 @@ var singletonServices = []singletonService{
 	{
 		packageName: "carbonio-message-broker",
 		name:        "the message broker",
-		impact:      "Chats does not work without it",
+		impact:      "Chats needs it",
 		neededBy:    platform.ComponentChats,
 	},
 	{
 		packageName: "carbonio-message-dispatcher",
 		name:        "the message dispatcher",
-		impact:      "Chats does not work without it",
+		impact:      "Chats needs it",
 		neededBy:    platform.ComponentChats,
 	},
 	{
 		packageName: "carbonio-memcached",
 		name:        "memcached",
-		impact:      "the proxies look up each login without it",
+		impact:      "the proxies need it to cache login lookups",
 		since:       platform.Release26_3,
 		neededBy:    platform.ComponentProxy,
 	},
@@ -71,7 +71,7 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 		return []checks.Finding{singletonCheck.UnknownFromProbe(basis, allNodesTargetName)}
 	}
 	return []checks.Finding{
-		singletonCheck.Skip(basis, allNodesTargetName, "nothing that runs only once was seen on these nodes"),
+		singletonCheck.Skip(basis, allNodesTargetName, "no single-instance services were found on these nodes"),
 	}
 }
 
@@ -79,19 +79,19 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string) checks.Finding {
 	switch len(nodes) {
 	case 0:
-		return singletonCheck.Fail(basis, s.name, "%s is installed on no node: %s", s.name, s.impact).
+		return singletonCheck.Fail(basis, s.name, "%s is not installed on any node, but %s", s.name, s.impact).
 			Got("none").
 			Want("one node").
-			WithRemedy(checks.Fixf("Install %s on one node, as the playbook carbonio_install does.", s.packageName))
+			WithRemedy(checks.Fixf("Install %s on one node, as Carbonio's installer does.", s.packageName))
 	case 1:
-		return singletonCheck.Pass(basis.AcceptPartial(), s.name, "%s is only on %s: %s", s.name, nodes[0], s.impact).
+		return singletonCheck.Pass(basis.AcceptPartial(), s.name, "%s is installed only on %s, so it has no redundancy", s.name, nodes[0]).
 			Got("%s", nodes[0])
 	}
 
-	remedy := checks.Fixf("Find out which of %s is in use, and disable %s on the others. "+
-		"Stopping the one in use interrupts the service.", nodes, s.packageName)
+	remedy := checks.Fixf("Find out which of %s is in use, and disable %s on the other nodes. Stopping the "+
+		"instance that is in use interrupts the service.", nodes, s.packageName)
 	return singletonCheck.Warn(basis, s.name,
-		"%s is installed on %s, though there can be only one: was it moved?", s.name, strings.Join(nodes, " and ")).
+		"%s is installed on %s, but only one instance is supported", s.name, strings.Join(nodes, " and ")).
 		Got("%s", strings.Join(nodes, ", ")).
 		Want("one node").
 		WithRemedy(remedy)

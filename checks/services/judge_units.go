@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -36,7 +37,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range n.servicesInState(runStateInTransition) {
 		finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-			"%s on %s %s: check again in a few minutes", service.unit, n.Node, service.problem).
+			"%s on %s %s, so check again in a few minutes", service.unit, n.Node, service.problem).
 			CausedBy(n.blockingServiceRefs(service)...)
 		findings = append(findings, finding)
 	}
@@ -45,7 +46,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	// probe, Pass does not return a pass. It returns a finding with the status "unknown" and the reason.
 	if len(findings) == 0 || !n.provenance().IsComplete() {
 		findings = append(findings, unitsCheck.Pass(n.provenance(), n.Node,
-			"everything of Carbonio that %s needs is running: %d units", n.Node, len(running)))
+			"all required Carbonio services on %s are running (%s)", n.Node, checks.Amount(english.Count(len(running), "unit"))))
 	}
 	return findings
 }
@@ -73,15 +74,15 @@ func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []s
 
 // judgeNodeWideStop returns the one failure that explains all the services that are down together.
 func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.Finding {
-	format := "no mail service runs on %s: %d are down"
+	format := "no mail services are running on %s (%d are down)"
 	if len(running) == 0 {
-		format = "nothing of Carbonio runs on %s: %d units are down"
+		format = "no Carbonio services are running on %s (%d units are down)"
 	}
 
 	units := xslices.Map(down, func(service serviceStatus) string { return service.unit })
 	finding := unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
-		Want("all of them running").
+		Want("all services running").
 		WithRemedy(n.startAllRemedy(down))
 	for _, service := range xslices.Filter(down, serviceStatus.mayHaveCrashed) {
 		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)

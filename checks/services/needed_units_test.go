@@ -110,7 +110,7 @@ func TestUnneededUnitsNeedNotStartAtBoot(t *testing.T) {
 	assert.Regexp(t, "^pass ", got)
 
 	_, got = runCheck(t, startAtBootCheck, scope, vendorNode("mail-server", startedByHand))
-	assert.Regexp(t, "^fail .*: carbonio-mta-sidecar.service, carbonio-opendkim.service$", got)
+	assert.Regexp(t, "^fail carbonio-mta-sidecar.service, carbonio-opendkim.service will not start", got)
 }
 
 func TestHealthyUnitsStartNoJVM(t *testing.T) {
@@ -123,7 +123,7 @@ func TestHealthyUnitsStartNoJVM(t *testing.T) {
 }
 
 func TestAdvancedInZmcontrolStatus(t *testing.T) {
-	const advancedDown = "^fail Carbonio Advanced on a is not running, although the mailbox is$"
+	const advancedDown = "^fail Carbonio Advanced on a is not running, although the mailbox service is$"
 	_, modules, _ := strings.Cut(carbonio.Output("configd/mailstore"), "Carbonio Advanced\n")
 
 	tests := map[string]struct{ status, want string }{

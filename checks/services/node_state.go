@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -30,10 +31,10 @@ const (
 	problemFailed       = "has failed"
 	problemRestartLoop  = "keeps failing"
 	problemStopped      = "is stopped"
-	problemDisabled     = "does not run, and is not started at boot either"
-	problemNoMeshToken  = "was not started: it has no token for the mesh"
+	problemDisabled     = "is not running and is not enabled at boot"
+	problemNoMeshToken  = "did not start because it has no Consul token"
 	problemWaiting      = "is waiting to start"
-	problemAdvancedDown = "is not running, although the mailbox is"
+	problemAdvancedDown = "is not running, although the mailbox service is"
 )
 
 // A unit is in a restart loop if systemd has restarted it at least restartLoopThreshold times, most recently less than
@@ -215,7 +216,7 @@ func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus
 	case info.optional:
 		return serviceStatus{serviceDescription: info, state: runStateNotNeeded}
 	case entry.Name == advancedName:
-		info.impact = "logins, backup and storage"
+		info.impact = "logins, backups and mail storage"
 		return serviceStatus{
 			serviceDescription: info,
 			state:              runStateDown,
@@ -339,16 +340,16 @@ func isInRestartLoop(unit systemd.UnitDetails) bool {
 func formatRestartHistory(unit systemd.UnitDetails) checks.Text {
 	history := fmt.Sprintf("%d times", unit.Restarts)
 	if unit.For > 0 {
-		history += ", the last time " + formatTimeAgo(unit.For)
+		history += ", most recently " + formatTimeAgo(unit.For)
 	}
-	return checks.Textf(": systemd has restarted it %s", checks.Amount(history))
+	return checks.Textf(", and systemd has restarted it %s", checks.Amount(history))
 }
 
 func formatTimeAgo(elapsed time.Duration) string {
 	if elapsed < time.Minute {
-		return fmt.Sprintf("%d seconds ago", int(elapsed.Seconds()))
+		return english.Count(int(elapsed.Seconds()), "second") + " ago"
 	}
-	return fmt.Sprintf("%d minutes ago", int(elapsed.Minutes()))
+	return english.Count(int(elapsed.Minutes()), "minute") + " ago"
 }
 
 // findStoppedTarget returns an inactive systemd target that wants the unit and should have started at boot, or "".

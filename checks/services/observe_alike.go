@@ -37,7 +37,7 @@ func observeConfiguration(
 ) (configDigests, error) {
 	i := slices.IndexFunc(redundantComponents, func(role redundantComponent) bool { return role.component == target.Ask })
 	if i < 0 {
-		return nil, fmt.Errorf("nothing is known of the configuration of %s", target.Ask)
+		return nil, fmt.Errorf("the configuration of %s cannot be compared", target.Ask)
 	}
 
 	selfPattern, err := compileNodeIdentityPattern(host, target.Node)

@@ -100,7 +100,7 @@ func readPortAttributes(ctx context.Context, host checks.Host, ports []int) ([]s
 
 	output, err := carbonio.ServerAttributes(ctx, host, names...)
 	if err == nil && !strings.Contains(output, "\nzimbraServiceEnabled: ") {
-		err = errors.New("carbonio prov gs printed no server")
+		err = errors.New("carbonio prov gs returned no server")
 	}
 	return strings.Split(output, "\n"), err
 }

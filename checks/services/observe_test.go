@@ -96,8 +96,8 @@ func TestObserveControl(t *testing.T) {
 
 	tests := map[string]string{
 		carbonio.Output("zmcontrol/no-services"): "Cannot determine services",
-		carbonio.Output("zmcontrol/timeout"):     "gave up: Timeout after 180 seconds",
-		"":                                       "lists no service",
+		carbonio.Output("zmcontrol/timeout"):     "timed out: Timeout after 180 seconds",
+		"":                                       "returned no services",
 	}
 
 	for text, want := range tests {
@@ -179,7 +179,7 @@ func TestObserveUnits(t *testing.T) {
 	}, got)
 
 	_, err = observeUnits(t.Context(), checks.Host{Files: checkstest.FakeFiles(nil)}, checks.Target[checks.NoParams]{})
-	require.ErrorContains(t, err, "there is no unit of Carbonio")
+	require.ErrorContains(t, err, "no Carbonio units were found")
 }
 
 // hostDialingOnly returns a host on which every connection goes to the given address.

@@ -63,7 +63,7 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 
 	names = xslices.SortedUnique(names)
 	if len(names) == 0 {
-		return unitsData{}, errors.New("there is no unit of Carbonio below /usr/lib/systemd/system")
+		return unitsData{}, errors.New("no Carbonio units were found in /usr/lib/systemd/system")
 	}
 	units, err := systemd.ShowDetails(ctx, host, names[:min(len(names), maxUnits)]...)
 	if err != nil {

@@ -46,13 +46,13 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 	services := parseZmcontrolStatus(output)
 	switch {
 	case strings.Contains(output, "\nTimeout after "):
-		return services, errors.New("zmcontrol status gave up: " + lastLine(output))
+		return services, errors.New("zmcontrol status timed out: " + lastLine(output))
 	case len(services) > 0:
 		return services, nil // The exit status is ignored, because it is 1 whenever a service is stopped.
 	case exited && exit.Stderr != "":
 		return nil, err
 	}
-	return nil, fmt.Errorf("zmcontrol status lists no service: %s", lastLine(output))
+	return nil, fmt.Errorf("zmcontrol status returned no services: %s", lastLine(output))
 }
 
 // lastLine returns the last non-empty line of a command's output, truncated for a message.

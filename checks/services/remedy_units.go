@@ -10,8 +10,8 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-var zmcontrolStartRemedy = checks.Fixf("If they were not stopped on purpose, start the mail services. "+
-	"The command leaves those alone that are running.").
+var zmcontrolStartRemedy = checks.Fixf("Start the mail services, unless they were stopped on purpose. The command "+
+	"does not affect running services.").
 	RunHere("%s", fix.AsZextras("zmcontrol start"))
 
 // startAllRemedy returns the commands that start services which are down together.
@@ -31,7 +31,7 @@ func (n *nodeServices) startAllRemedy(down []serviceStatus) checks.Remedy {
 	if data.canStart("carbonio.target") && !n.OS.UsesZmcontrol() {
 		units = xslices.Filter([]string{"service-discover.target", "carbonio.target"}, data.canStart)
 	}
-	return remedy.Then(checks.Fixf("If they were not stopped on purpose, start Carbonio's units.").RunHere("systemctl start %s", units))
+	return remedy.Then(checks.Fixf("Start Carbonio's units, unless they were stopped on purpose.").RunHere("systemctl start %s", units))
 }
 
 // canStart reports whether the unit exists and is not masked.
@@ -52,7 +52,8 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	data, _ := n.units.Data()
 
 	if service.problem == problemAdvancedDown {
-		return checks.Fixf("Find out why Carbonio Advanced has not started. After a restart of the mailbox it takes minutes.").
+		return checks.Fixf("Find out why Carbonio Advanced has not started. It takes a few minutes to start after " +
+			"a mailbox restart.").
 			RunHere(grepModuleErrorsCommand).
 			Repeatable()
 	}
@@ -79,15 +80,15 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		if len(masked) > 0 {
 			return unmaskRemedy(masked)
 		}
-		return checks.Fixf("If %s was not disabled on purpose, start it, now and at boot.", toEnable).
+		return checks.Fixf("Enable and start %s, unless it was disabled on purpose.", toEnable).
 			Do(fix.EnableUnit{Unit: toEnable, Now: true})
 
 	case problemStopped:
-		showLog := checks.Fixf("Read the log of %s, to learn why it was stopped.", unit).RunHere("journalctl -u %s -n 50", unit)
-		return showLog.Repeatable().Then(checks.Fixf("If %s was not stopped on purpose, start it.", unit).Do(start))
+		showLog := checks.Fixf("Read the log of %s to see why it was stopped.", unit).RunHere("journalctl -u %s -n 50", unit)
+		return showLog.Repeatable().Then(checks.Fixf("Start %s, unless it was stopped on purpose.", unit).Do(start))
 	}
 
-	findCause := checks.Fixf("Find out why %s fails, and restart it when the cause is removed.", unit).
+	findCause := checks.Fixf("Find out why %s fails, fix the cause, and restart it.", unit).
 		RunHere("systemctl status %s\njournalctl -u %[1]s -n 50", unit)
 	for _, log := range serviceLogs {
 		if log.unit == unit && log.source.File != "" {
@@ -127,6 +128,6 @@ func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy 
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.
 func unmaskRemedy(units []string) checks.Remedy {
-	return checks.Fixf("If the reason for masking no longer applies, unmask %s.", units).
+	return checks.Fixf("Unmask %s, unless there is still a reason for the mask.", units).
 		RunHere("systemctl unmask %s", units)
 }

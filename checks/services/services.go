@@ -105,7 +105,7 @@ var (
 	}
 	fileDescriptorsProbe = &checks.LocalProbe[[]fileDescriptorUsage]{
 		Kind:    "descriptors",
-		Root:    "the limits of other users' processes are read",
+		Root:    "it reads the limits of other users' processes",
 		Targets: checks.ThisNode,
 		Observe: observeFileDescriptors,
 	}
@@ -138,16 +138,15 @@ var (
 
 const listUnitsCommand = "systemctl list-units --all 'carbonio*' 'service-discover*'"
 
-var pendingSetupsRemedy = checks.Fixf("Run the pending setups. The command asks for the cluster credential password.").
+var pendingSetupsRemedy = checks.Fixf("Run the pending setups. The command prompts for the cluster credential password.").
 	RunHere("pending-setups -a")
 
 var unitsCheck = &checks.Check{
 	ID:    checks.ServicesUnitsID,
-	Title: "Every service that the node needs runs, and keeps running",
-	Why: "A service that has failed, was masked or is not started takes its part of Carbonio with it. One that " +
-		"dies every few seconds is found active by every look, and does its work only in between. A service " +
-		"that is still starting is no failure: a mailbox takes minutes. A unit is not needed if LDAP disables its " +
-		"service, or if it is a sidecar without a mesh definition.",
+	Title: "All required services are running and stable",
+	Why: "If a service is down or keeps restarting, the Carbonio features that depend on it are unavailable. A " +
+		"service that is still starting does not fail the check, because the mailbox takes minutes to start. A " +
+		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
 		RunHere(listUnitsCommand).
@@ -163,9 +162,9 @@ var unitsCheck = &checks.Check{
 
 var serviceManagerCheck = &checks.Check{
 	ID:    "services.platform",
-	Title: "Services are controlled either by systemd or by zmcontrol, as the system of the node wants it",
-	Why: "On Ubuntu 22.04 and RHEL 8 zmcontrol starts the services of mail, on newer systems the targets of " +
-		"systemd do. Where both start them, two of one kind use the same data.",
+	Title: "Services are managed by either systemd or zmcontrol, as the operating system requires",
+	Why: "If both systemd and zmcontrol start a service, two copies of it use the same data. On Ubuntu 22.04 and " +
+		"RHEL 8, zmcontrol starts the mail services. On newer systems, systemd targets start them.",
 	Manual: "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
 	Remedy: checks.Fixf("Enable Carbonio's targets on Ubuntu 24.04 and RHEL 9, and disable them on older systems.").
 		RunHere("systemctl list-unit-files 'carbonio*.target'").
@@ -180,9 +179,8 @@ var serviceManagerCheck = &checks.Check{
 
 var startAtBootCheck = &checks.Check{
 	ID:    "services.boot",
-	Title: "Everything that runs would start again after a reboot",
-	Why: "A service that somebody started by hand is missing after the next reboot, which may be a power " +
-		"failure at night.",
+	Title: "All running services will start again after a reboot",
+	Why:   "A service that was started manually stays down after the next reboot or power failure.",
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Enable the units that must start at boot. This command shows which ones are enabled.").
@@ -199,13 +197,13 @@ var startAtBootCheck = &checks.Check{
 
 var healthCheck = &checks.Check{
 	ID:    "services.health",
-	Title: "The services report themselves healthy, with all that they depend on",
-	Why: "The mesh sends no requests to a service that reports itself unhealthy, and says only that it is. The " +
-		"service itself names the dependency that is missing.",
+	Title: "The services report that they and their dependencies are healthy",
+	Why: "Consul sends no requests to an unhealthy service, so its features are unavailable. Consul does not show " +
+		"the reason, so this check queries the service to find out which dependency is down.",
 	Manual: "curl -si http://127.0.0.1:8080/service/health     # mailbox\n" +
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
-	Remedy: checks.Fixf("Look for a stopped unit that the service needs.").RunHere(listUnitsCommand).Repeatable(),
+	Remedy: checks.Fixf("Check whether a unit that the service depends on is stopped.").RunHere(listUnitsCommand).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceMailboxRepo.WithDetail("health"),
 		platform.SourceFilesRepo.WithDetail("health"),
@@ -217,9 +215,9 @@ var healthCheck = &checks.Check{
 
 var meshRegistrationCheck = &checks.Check{
 	ID:    "services.registered",
-	Title: "Every service that the packages of the node bring is registered in the mesh, with its sidecar",
-	Why: "Other services find only what is registered. What never was has no health check, so no list of " +
-		"critical checks shows it.",
+	Title: "All installed services are registered in Consul, with their sidecars",
+	Why: "Other services cannot find a service that is not registered in Consul. An unregistered service has no " +
+		"health check, so it does not appear in Consul's list of critical checks.",
 	Manual: "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
 	Remedy: pendingSetupsRemedy,
 	Sources: []platform.Source{
@@ -233,11 +231,11 @@ var meshRegistrationCheck = &checks.Check{
 
 var portsCheck = &checks.Check{
 	ID:    checks.ServicesPortsID,
-	Title: "What the components of the node listen on answers in its protocol",
-	Why: "A service may run, accept connections and answer nobody; or another program may have taken its port. " +
-		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped where the directory has them switched off.",
-	Manual: "ss -ltnp\nnc 10.0.0.21 25     # 220 …, after up to 6 seconds: postscreen lets strangers wait",
-	Remedy: checks.Fixf("Find out which program listens on the port.").RunHere("ss -ltnp").Repeatable(),
+	Title: "Each service port responds with the expected protocol",
+	Why: "Clients cannot use a service if its port is closed, does not respond, or is taken by another program. " +
+		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped if they are disabled in LDAP.",
+	Manual: "ss -ltnp\nnc 10.0.0.21 25     # expect 220; postscreen delays new clients by up to 6 seconds",
+	Remedy: checks.Fixf("Find out which program is listening on the port.").RunHere("ss -ltnp").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
@@ -264,12 +262,11 @@ var brokerCheck = &checks.Check{
 
 var packagesCheck = &checks.Check{
 	ID:    "services.packages",
-	Title: "Each node has the packages of its components, in the same versions as the other nodes",
-	Why: "What the inventory puts on a node and was not installed is missing from the platform. Nodes with " +
-		"different versions of one service do not understand each other.",
+	Title: "Each node has the packages for its components, in the same versions as the other nodes",
+	Why:   "A component cannot run without its packages, and different versions of a service may not work together.",
 	Manual: "dpkg -l 'carbonio*' 'service-discover*'     # on each Ubuntu node\n" +
 		"rpm -qa 'carbonio*' 'service-discover*'     # on each RHEL node",
-	Remedy:  checks.Fixf("Install or upgrade the packages with Carbonio's playbooks, so that the nodes match."),
+	Remedy:  checks.Fixf("Install or upgrade the packages with Carbonio's playbooks, so that all nodes match."),
 	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("vars")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
@@ -277,12 +274,12 @@ var packagesCheck = &checks.Check{
 
 var singletonCheck = &checks.Check{
 	ID:    "services.alone",
-	Title: "What can run only once does, on a node that is known",
-	Why: "The message broker, the message dispatcher and memcached have no second instance, however redundant " +
-		"the platform is. The loss of their node stops them; two of them do not know of each other.",
+	Title: "Each single-instance service is installed on exactly one node",
+	Why: "The message broker, the message dispatcher and memcached must run exactly once, because two instances do " +
+		"not share data. They have no redundancy even on an HA platform, so they stop if their node fails.",
 	Manual: "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each Ubuntu node\n" +
 		"rpm -q carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each RHEL node",
-	Remedy: checks.Fixf("Keep the service on the node that the others use, and disable it on all other nodes."),
+	Remedy: checks.Fixf("Keep the instance that the other nodes use, and disable the service everywhere else."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioRedundant,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3"),
@@ -293,12 +290,12 @@ var singletonCheck = &checks.Check{
 
 var configConsistencyCheck = &checks.Check{
 	ID:    "services.alike",
-	Title: "The nodes of one role are configured alike",
-	Why: "An MTA, a proxy or a video server takes over when another one fails. A limit, a network or a time-out " +
-		"that only one of them has shows when users are moved to the other: large messages bounce, uploads " +
-		"break off. Names, addresses and the ports for calls are each node's own.",
+	Title: "Nodes with the same role have a consistent configuration",
+	Why: "If settings differ between nodes, large messages or uploads can work on one node and fail after a " +
+		"failover to another. The check compares limits, networks, timeouts and other settings of MTAs, proxies " +
+		"and video servers. It ignores each node's own name, addresses and call ports.",
 	Manual: "/opt/zextras/common/sbin/postconf -n     # on each MTA\ngrep -r client_max_body_size /opt/zextras/conf/nginx/includes     # on each proxy\ngrep -vE '^[[:space:]]*#|_secret' " + janusConfigPath + "     # on each video server",
-	Remedy: checks.Fixf("Compare the servers' settings in LDAP, and correct those that differ without need."),
+	Remedy: checks.Fixf("Compare the servers' settings in LDAP, and correct any unintended differences."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceCoreUtilsRepo.WithDetail("configd.cf, configrewrite"),
@@ -312,12 +309,12 @@ var configConsistencyCheck = &checks.Check{
 
 var exposedPortsCheck = &checks.Check{
 	ID:    "services.exposed",
-	Title: "No internal port is open on a public address",
-	Why: "The directory, the databases, Kafka and the mesh trust whoever reaches them, or can be tried without " +
-		"limit. From outside only mail, webmail, Chats, the address book and video are needed; the admin panel " +
-		"on 6071 belongs behind a VPN.",
+	Title: "No internal ports are open on a public address",
+	Why: "Anyone who can reach LDAP, the databases, Kafka or Consul can use them or guess passwords without limit. " +
+		"Only mail, webmail, Chats, the address book and video need to be reachable from the Internet. The Admin " +
+		"Panel on port 6071 should be behind a VPN.",
 	Manual:  "ip -br addr\nss -ltnup",
-	Remedy:  checks.Fixf("Close the internal ports at the public address, in the node's firewall or in one in front of it."),
+	Remedy:  checks.Fixf("Block the internal ports on the public address, in the node's firewall or in an external one."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{publicPortsProbe},
@@ -325,12 +322,12 @@ var exposedPortsCheck = &checks.Check{
 
 var fileDescriptorsCheck = &checks.Check{
 	ID:    "services.limits",
-	Title: "The services have file descriptors left",
-	Why: "Each client takes a file descriptor, a mailbox several for each. A service without any left accepts " +
-		"connections and serves none, and its log says \"Too many open files\".",
+	Title: "The services have enough free file descriptors",
+	Why: "A service that runs out of file descriptors cannot serve new clients. Each client uses at least one " +
+		"descriptor, and several on a mailstore. When none are left, the service logs \"Too many open files\".",
 	Manual: "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
-	Remedy: checks.Fixf("Raise the limit of open files. Carbonio sets 524288 for the user zextras in this file, " +
-		"and a systemd unit sets it with LimitNOFILE.").
+	Remedy: checks.Fixf("Raise the open file limit. Carbonio sets it to 524288 for the zextras user in the file " +
+		"below, and systemd units set it with LimitNOFILE.").
 		RunHere("cat /etc/security/limits.d/10-carbonio.conf").
 		Repeatable(),
 	Sources: []platform.Source{
@@ -348,7 +345,7 @@ var logsCheck = &checks.Check{
 		"services that have run out of Java heap, disk space or file descriptors. It reads the last hour of each log, " +
 		"up to 2 MiB of a file or 5,000 lines of a journal. Other errors are not reported.",
 	Manual: "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
-	Remedy: checks.Fixf("Read the log around the line that shows the fault.").
+	Remedy: checks.Fixf("Read the log entries around the error.").
 		RunHere("journalctl -u service-discover --since -1h").
 		Repeatable(),
 	Sources: []platform.Source{platform.SourceManualTroubleshooting, platform.SourceServiceDiscoverRepo},

@@ -47,16 +47,16 @@ var componentsByJournal = map[string][]platform.Component{
 // These messages describe two Kafka faults.
 // Each fault is matched by two log patterns, because Kafka's wording depends on its version.
 const (
-	kafkaUnformattedMessage  = "Kafka does not start: its data directory has no meta.properties"
-	kafkaWrongClusterMessage = "Kafka does not start: its meta.properties is of another cluster"
+	kafkaUnformattedMessage  = "Kafka cannot start because meta.properties is missing from its data directory"
+	kafkaWrongClusterMessage = "Kafka cannot start because its meta.properties belongs to another cluster"
 )
 
 var (
-	findKafkaDataRemedy = checks.Fixf("Check that the disk of Kafka's data directory is mounted, before you format anything.").
+	findKafkaDataRemedy = checks.Fixf("Before you format anything, check that the disk for Kafka's data directory is mounted.").
 				RunHere("grep ^log.dirs /opt/kafka/config/server.properties\nfindmnt --real").
 				Repeatable()
 	compareClusterIDsRemedy = checks.Fixf(
-		"Compare the cluster ID with that of the other brokers. If all of them fail, ZooKeeper has lost its data.").
+		"Compare the cluster ID with the ID on the other brokers. If all brokers fail, ZooKeeper has lost its data.").
 		RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue").
 		Repeatable()
 )
@@ -65,16 +65,16 @@ var (
 var (
 	lostBrokerTokenSignature = logSignature{
 		pattern: `lacks permission 'key:write' on "rabbitmq/default/startup_lock"`,
-		meaning: "the message broker has lost its token for the mesh, and does not start",
-		remedy: checks.Fixf("Give the broker a new token. The command asks for the cluster credential password.").
+		meaning: "the message broker cannot start because it has lost its Consul token",
+		remedy: checks.Fixf("Create a new token for the broker. The command prompts for the cluster credential password.").
 			RunHere("carbonio-message-broker setup"),
 		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
 	}
 	collationSignature = logSignature{
 		pattern: "has a collation version mismatch",
-		meaning: "indexes of PostgreSQL were built on a system that may sort text differently",
-		remedy: checks.Fixf("On the database server or the leader, REINDEX each database, and then REFRESH its COLLATION VERSION. " +
-			"The check postgres.collation gives the commands."),
+		meaning: "PostgreSQL indexes were built on a system that may sort text differently",
+		remedy: checks.Fixf("On the database server or the leader, rebuild the indexes of each database and then " +
+			"refresh its collation version. The postgres.collation check shows the commands."),
 		source: platform.SourceManualUpgrade.WithDetail("known issues"),
 	}
 )
@@ -92,8 +92,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "refusing to rejoin cluster because server has been offline",
-		meaning: "this mesh server was away for too long, and does not join again by itself",
-		remedy: checks.Fixf("If the server is still down, remove the record of when it last ran, and start it.").
+		meaning: "the Consul server was offline for too long and cannot rejoin the cluster automatically",
+		remedy: checks.Fixf("If the server is still down, delete the file that records when it last ran, and start the server.").
 			RunHere("rm -f /var/lib/service-discover/data/server_metadata.json").
 			Do(fix.StartUnit{Unit: meshAgentUnit}),
 		source: platform.SourceManualTroubleshooting.WithDetail("mesh, rejoin the cluster"),
@@ -101,8 +101,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "UDP probes failed, network may be misconfigured",
-		meaning: "8301/udp is blocked, or its addresses are translated, between this node and another",
-		remedy: checks.Fixf("Do the same on the node that the log names, and check that no address is translated.").
+		meaning: "a firewall or NAT blocks port 8301/udp between this node and another node",
+		remedy: checks.Fixf("Do the same on the node named in the log, and check that there is no NAT between the nodes.").
 			RunHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'").
 			Repeatable(),
 		source:      platform.SourceConsulDocs,
@@ -111,8 +111,9 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "no ldap URLs defined in localconfig",
-		meaning: "the mesh agent does not start: the local configuration names no directory",
-		remedy: checks.Fixf("Set ldap_url in the local configuration to the LDAP servers. This command shows its value.").
+		meaning: "the Consul agent cannot start because the local configuration has no LDAP URL",
+		remedy: checks.Fixf("Set ldap_url in the local configuration to the URLs of the LDAP servers. This command "+
+			"shows the current value.").
 			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -120,7 +121,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "failed to connect to ldap",
-		meaning: "the mesh agent does not start while the directory does not respond",
+		meaning: "the Consul agent cannot start because LDAP is not responding",
 		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
 			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
 			Repeatable(),
@@ -129,8 +130,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to query ldap: LDAP Result Code 49",
-		meaning: "the mesh agent does not start: the directory refuses this node's password",
-		remedy: checks.Fixf("Compare this checksum of the password with the one on the LDAP master.").
+		meaning: "the Consul agent cannot start because LDAP rejects this node's password",
+		remedy: checks.Fixf("Compare the checksum of the password on this node with the checksum on the LDAP master.").
 			RunHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")).
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -138,8 +139,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to query ldap",
-		meaning: "the mesh agent does not start: it cannot search the directory",
-		remedy: checks.Fixf("Repeat the search, to see why it fails.").
+		meaning: "the Consul agent cannot start because it cannot search LDAP",
+		remedy: checks.Fixf("Repeat the search to see why it fails.").
 			RunHere("%s", fix.AsZextras("carbonio prov -l gas service-discover")).
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -147,8 +148,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "server NOT present in ldap",
-		meaning: "the mesh agent does not start: the directory does not list this node as a mesh server",
-		remedy: checks.Fixf("Run the check that prints the command for adding the node.").
+		meaning: "the Consul agent cannot start because LDAP does not list this node as a Consul server",
+		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to add the node.").
 			RunHere("carbonio-check mesh.ldap").
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -156,8 +157,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "agent must NOT be present in ldap",
-		meaning: "the mesh agent does not start: the directory lists this node as a mesh server, which it is not",
-		remedy: checks.Fixf("Run the check that prints the command for removing the node.").
+		meaning: "the Consul agent cannot start because LDAP incorrectly lists this node as a Consul server",
+		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to remove the node.").
 			RunHere("carbonio-check mesh.ldap").
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -165,8 +166,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to read ldap configuration",
-		meaning: "the mesh agent does not start: it cannot read localconfig.xml",
-		remedy: checks.Fixf("Check that the file exists and is readable. It is written by carbonio-bootstrap.").
+		meaning: "the Consul agent cannot start because it cannot read localconfig.xml",
+		remedy: checks.Fixf("Check that the file exists and is readable. It is created by carbonio-bootstrap.").
 			RunHere("ls -l /opt/zextras/conf/localconfig.xml").
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -174,8 +175,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "Failed to read input file",
-		meaning: "the mesh agent does not start: it cannot read main.json",
-		remedy: checks.Fixf("Check that the file exists and is readable. It is written by the setup of service-discover.").
+		meaning: "the Consul agent cannot start because it cannot read main.json",
+		remedy: checks.Fixf("Check that the file exists and is readable. It is created by the service-discover setup.").
 			RunHere("ls -l /etc/zextras/service-discover/main.json").
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -183,8 +184,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "cannot find user 'service-discover'",
-		meaning: "the mesh agent does not start: its user does not exist",
-		remedy: checks.Fixf("Restore the user service-discover, with the ID that owns its data.").
+		meaning: "the Consul agent cannot start because its user does not exist",
+		remedy: checks.Fixf("Recreate the service-discover user with the ID that owns its data directory.").
 			RunHere("getent passwd service-discover\nls -lnd /var/lib/service-discover").
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -192,8 +193,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "consul execute failed",
-		meaning: "the mesh agent does not start: it cannot run /usr/bin/consul",
-		remedy: checks.Fixf("Reinstall the package that owns /usr/bin/consul. This command names it.").
+		meaning: "the Consul agent cannot start because it cannot run /usr/bin/consul",
+		remedy: checks.Fixf("Reinstall the package that provides /usr/bin/consul. This command shows its name.").
 			RunHere("%s /usr/bin/consul", shell.PerOS(shell.Commandf("dpkg -S"), shell.Commandf("rpm -qf"))).
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -204,7 +205,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: "carbonio-configd"},
 		pattern: "libbsd.so.0",
-		meaning: "netcat lacks a library, so that services which ask configd before they start do not start",
+		meaning: "netcat is missing a library, so services that depend on configd cannot start",
 		remedy: checks.Fixf("Install the library.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
 		source: platform.SourceReleaseNotes.WithDetail("known issues"),
@@ -212,7 +213,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: mailboxLogPath},
 		pattern: "Connection to 127.78.0.25:20000 refused",
-		meaning: "the mailbox reaches no database: its sidecar, HAProxy or PostgreSQL does not respond",
+		meaning: "the mailbox cannot reach its database because the sidecar, HAProxy or PostgreSQL is not responding",
 		remedy: checks.Fixf("Check the sidecars, HAProxy and PostgreSQL.").
 			RunHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'").
 			Repeatable(),
@@ -222,8 +223,9 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: mailboxLogPath},
 		pattern: "permission denied for database",
-		meaning: "a module of the mailbox may not use its database, which has the wrong owner",
-		remedy: checks.Fixf("On the database server, list the owners. Each database must belong to the user of the same name.").
+		meaning: "a mailbox module cannot use its database because the database has the wrong owner",
+		remedy: checks.Fixf("On the database server, list the database owners. Each database must belong to the "+
+			"user with the same name.").
 			Run("%s", fix.AsUser("postgres", "psql -l")).
 			Repeatable(),
 		source: platform.SourceManualTroubleshooting.WithDetail("database"),
@@ -231,8 +233,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Setup script failed, keeping it",
-		meaning: "the last run of pending-setups has failed for a service",
-		remedy: checks.Fixf("Read the newest log in this directory, remove the cause, and run pending-setups again.").
+		meaning: "the last run of pending-setups failed for a service",
+		remedy: checks.Fixf("Read the newest log in this directory, fix the cause, and run pending-setups again.").
 			RunHere("ls -lt " + pendingSetupsLogDir).
 			Repeatable(),
 		source: platform.SourceManualPendingSetups,
@@ -240,7 +242,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Cannot access to bootstrap token",
-		meaning: "the last run of pending-setups was given a wrong password of the cluster credentials",
+		meaning: "the last run of pending-setups used a wrong cluster credential password",
 		remedy:  pendingSetupsRemedy,
 		source:  platform.SourceManualPendingSetups,
 	},
@@ -250,9 +252,9 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: patroniJournal},
 		pattern: "system ID mismatch",
-		meaning: "Patroni does not start: the data of this node's PostgreSQL are of another cluster",
-		remedy: checks.Fixf("Confirm with patronictl that another node is the leader and has the data. " +
-			"Only then move this node's data directory aside and start Patroni, which copies the data anew."),
+		meaning: "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
+		remedy: checks.Fixf("Confirm with patronictl that another node is the leader and has the data. Only then " +
+			"move this node's data directory aside and start Patroni, which copies the data from the leader."),
 		source: platform.SourcePatroniDocs,
 	},
 	{
@@ -288,8 +290,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: slapdJournal},
 		pattern: "Permission denied",
-		meaning: "the directory server was denied a file or a port: after a restore as root, its files are root's",
-		remedy: checks.Fixf("List the files with a wrong owner, and give them back to zextras:zextras with chown.").
+		meaning: "the LDAP server was denied access to a file or port, which often happens after a restore as root",
+		remedy: checks.Fixf("List the files that have the wrong owner, and change their owner to zextras:zextras.").
 			RunHere("find /opt/zextras/data/ldap ! -user zextras -ls").
 			Repeatable(),
 		source: platform.SourceOpenLDAPDocs,

@@ -52,7 +52,7 @@ func (e *Entry) UnmarshalYAML(node *platform.YAMLNode) error {
 	e.line = node.Line
 
 	if !entryNamePattern.MatchString(e.Name) {
-		return errors.New("site: each entry needs a name: one word of up to 64 letters, digits, dots, - and _")
+		return errors.New("site: each entry needs a name of up to 64 letters, digits, dots, hyphens or underscores")
 	}
 	if err := cmp.Or(e.validateCommand(), rejectNullListItems(node), e.validateNodeSelection()); err != nil {
 		return fmt.Errorf("site: %s: %w", e.Name, err)
@@ -65,11 +65,11 @@ func (e *Entry) UnmarshalYAML(node *platform.YAMLNode) error {
 func (e *Entry) validateCommand() error {
 	switch {
 	case len(e.Command) == 0 || e.Command[0] == "":
-		return errors.New("want a command, such as [check_smtp, -H, relay.example.com]")
+		return errors.New("expected a command, such as [check_smtp, -H, relay.example.com]")
 	case strings.ContainsAny(e.Command[0], " \t\n="):
-		return errors.New("the command is run without a shell: want the program first, and a comma before each argument")
+		return errors.New("the command runs without a shell, so list the program first and separate the arguments with commas")
 	case strings.Contains(e.Command[0], "/") && !path.IsAbs(e.Command[0]):
-		return errors.New("want the name of the program alone, or its full path on the node")
+		return errors.New("expected a program name without a directory, or a full path on the node")
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func rejectNullListItems(entry *platform.YAMLNode) error {
 	isNull := func(item *platform.YAMLNode) bool { return item.ShortTag() == "!!null" }
 	for _, field := range entry.Content {
 		if platform.IsYAMLList(field) && slices.ContainsFunc(field.Content, isNull) {
-			return errors.New("in a list, ~, null and an empty value need quotes")
+			return errors.New("the values ~ and null, and empty values, must be quoted in a list")
 		}
 	}
 	return nil
@@ -88,7 +88,7 @@ func rejectNullListItems(entry *platform.YAMLNode) error {
 // validateNodeSelection returns an error if the entry selects no nodes, or names an unknown component.
 func (e *Entry) validateNodeSelection() error {
 	if len(e.Components)+len(e.Nodes) == 0 {
-		return errors.New(`want the components or nodes that it runs on; components: ["*"] is every node`)
+		return errors.New("expected the components or nodes on which to run the command (use components: [\"*\"] for all nodes)")
 	}
 
 	var known []string
@@ -98,7 +98,7 @@ func (e *Entry) validateNodeSelection() error {
 
 	for _, component := range e.Components {
 		if _, ok := component.Info(); !ok && component != platform.ComponentAny {
-			hint := cmp.Or(didYouMean(string(component), known), ": want one of "+strings.Join(known, ", "))
+			hint := cmp.Or(didYouMean(string(component), known), "; expected one of "+strings.Join(known, ", "))
 			return fmt.Errorf("unknown component %q%s", component, hint)
 		}
 	}
@@ -109,7 +109,7 @@ func validateUniqueNames(entries []Entry) error {
 	lineByName := map[string]int{}
 	for _, entry := range entries {
 		if first, taken := lineByName[entry.Name]; taken {
-			return fmt.Errorf("the name %s is given twice, on lines %d and %d", entry.Name, first, entry.line)
+			return fmt.Errorf("the name %s is used twice, on lines %d and %d", entry.Name, first, entry.line)
 		}
 		lineByName[entry.Name] = entry.line
 	}

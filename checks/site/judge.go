@@ -72,7 +72,7 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 	summary := outcome.summaryLine()
 	message := markNumbersAndDates(summary)
 	if summary == "" {
-		message = checks.Textf("%s and no message", exited)
+		message = checks.Textf("%s and printed no message", exited)
 	}
 
 	switch outcome.Status {
@@ -86,7 +86,7 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 		return commandCheck.Unknown(result, name, "%s", message)
 	}
 	return commandCheck.Unknown(result, name,
-		"%s, not 0 to 3: %s", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
+		"%s instead of 0, 1, 2 or 3: %s", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
 }
 
 // summaryLine returns the most informative line of a plugin's output. If the plugin printed a usage message or nothing
@@ -94,7 +94,7 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 func (o commandData) summaryLine() string {
 	switch {
 	case o.Binary:
-		return "its output is not text"
+		return "the command printed binary data instead of text"
 	case o.Message == "", strings.HasPrefix(o.Message, "Usage:"):
 		return cmp.Or(o.Stderr, o.Message)
 	}
@@ -140,7 +140,8 @@ func addConfiguredTexts(finding checks.Finding, entries []Entry) checks.Finding 
 	if reason := toSingleLine(entry.Reason); reason != "" {
 		finding = finding.WithEvidence("why", "%s", reason)
 	}
-	fallback := checks.Fixf("For the full output, run the command of the entry %s under site: in the configuration.", entry.Name)
+	fallback := checks.Fixf("To see the full output, run the command of the custom check %s manually. It is in the "+
+		"site section of the configuration.", entry.Name)
 	return finding.WithRemedy(parseRemedy(entry.Remedy).Or(fallback))
 }
 
@@ -184,15 +185,16 @@ func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.F
 		switch {
 		case entry.runsOn(node):
 			findings = append(findings, commandCheck.Unknown(basis, entry.Name,
-				"the observations have no result for it: observe again with this configuration"))
+				"the collected data has no result for this custom check, so collect it again with the current configuration"))
 		case len(entry.Components) > 0 && scope.Topology.Inventory == nil:
 			findings = append(findings, commandCheck.Skip(basis, entry.Name,
-				"its components were not found on this node; an inventory (-i) would tell for certain"))
+				"the components that this custom check applies to were not found on this node; pass an inventory "+
+					"with -i to confirm this"))
 		}
 	}
 
 	if len(findings)+len(executed) == 0 {
-		findings = append(findings, commandCheck.Skip(basis, "", "no command for this node under site: in the configuration (-c)"))
+		findings = append(findings, commandCheck.Skip(basis, "", "no custom checks are configured for this node"))
 	}
 	return findings
 }
@@ -211,7 +213,7 @@ func judgeUnknownNodeNames(scope checks.Scope) []checks.Finding {
 	for _, entry := range siteCommandsSetting.Value(scope) {
 		if i := slices.IndexFunc(entry.Nodes, isUnknown); i >= 0 {
 			findings = append(findings, commandCheck.Unknown(checks.Unobserved(""), "nodes of "+entry.Name,
-				"the entry on line %d of the configuration names %s, which is not in the inventory%s",
+				"the custom check on line %d of the configuration refers to %s, which is not in the inventory%s",
 				entry.line, entry.Nodes[i], didYouMean(entry.Nodes[i], known)))
 		}
 	}

@@ -50,7 +50,7 @@ func commandTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[commandP
 func observeCommand(ctx context.Context, host checks.Host, target checks.Target[commandParams]) (commandData, error) {
 	entry := target.Ask.entry
 	if entry.distrustReason != "" {
-		return commandData{}, fmt.Errorf("not run, because others could change the configuration: %s", entry.distrustReason)
+		return commandData{}, fmt.Errorf("the command was not run because other users could change the configuration: %s", entry.distrustReason)
 	}
 
 	program, args := entry.Command[0], entry.Command[1:]

@@ -24,10 +24,10 @@ var Module = &checks.Module{
 
 var siteCommandsSetting = &checks.Setting[[]Entry]{
 	Key: "site",
-	Doc: "Checks of your own: Nagios plugins, or scripts that exit as they do (0 pass, 1 warn, 2 fail, 3 " +
-		"unknown). Each has a name, a command (a list, run without a shell), and the components (Ansible " +
-		"groups) or nodes that it runs on; title, reason, remedy and user are optional. Nothing is run if group " +
-		"or others may write to the configuration, the program, or their folders.",
+	Doc: "Custom checks: Nagios plugins, or scripts with the same exit statuses (0 pass, 1 warn, 2 fail, 3 " +
+		"unknown). Each entry needs a name, a command (a list, run without a shell), and the components (Ansible " +
+		"groups) or nodes to run on. The fields title, reason, remedy and user are optional. A command does not " +
+		"run if the configuration, the program or their directories are writable by the group or by others.",
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Check:   validateUniqueNames,
 	Sample: `- name: relay
@@ -52,12 +52,12 @@ var commandProbe = &checks.Probe[commandParams, commandData]{
 
 var commandCheck = &checks.Check{
 	ID:    "site.command",
-	Title: "Each of your own commands reports OK",
-	Why: "A platform depends on things that only its administrators know of: a relay, another product, a local " +
-		"rule. Each Nagios plugin or script under site: in the configuration is a target of this check. One " +
-		"that names another user needs root.",
+	Title: "All custom checks report OK",
+	Why: "Your administrators added this check for something that the platform depends on, such as a relay or " +
+		"another product. Each Nagios plugin or script in the site section of the configuration is a separate " +
+		"target. Running a command as another user requires root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
-	Remedy:  checks.Fixf("Run the command by hand for its full output. It is under site: in the configuration."),
+	Remedy:  checks.Fixf("Run the command manually to see its full output. It is in the site section of the configuration."),
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Probes:  []checks.AnyProbe{commandProbe},
 	Wants:   siteCommandsSetting,

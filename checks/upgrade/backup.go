@@ -2,13 +2,13 @@ package upgrade
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"syscall"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -84,14 +84,15 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 	backupSize, free := formatGB(data.BackupBytes), formatGB(data.Backup.Free)
 	neededBytes := data.BackupBytes + data.BackupBytes/10
 	if data.Backup.Free >= neededBytes {
-		return backupCheck.Pass(result, backupDir, "what the playbook saves takes %s, and %s are free", backupSize, free)
+		return backupCheck.Pass(result, backupDir, "the upgrade backup needs %s, and %s is free", backupSize, free)
 	}
 
 	return backupCheck.Fail(result, backupDir,
-		"%s: the playbook saves %s to /bck, where %s are free", result.Vantage, backupSize, free).
+		"the upgrade backup on %s needs %s, but /bck has only %s free", result.Vantage, formatGB(neededBytes), free).
 		Got("%s", free).
 		Want("%s", formatGB(neededBytes)).
-		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands show what takes the space.").
+		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands " +
+			"show what is using the space.").
 			RunHere("ls -lt /bck\ndu -xh --max-depth=2 / | sort -h | tail").Repeatable())
 }
 
@@ -125,18 +126,19 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	case !newest.DumpedAt.IsZero() && age <= maxAge:
 		// One recent dump is enough, even if another master could not be examined.
 		finding = backupCheck.Pass(basis.AcceptPartial(), target,
-			"%s on %s is from the last %s", newest.DumpPath, newestResult.Vantage, formatHoursOrDays(maxAge))
+			"the LDAP dump %s on %s was made in the last %s", newest.DumpPath, newestResult.Vantage, formatHoursOrDays(maxAge))
 
 	case !basis.IsComplete():
 		finding = backupCheck.UnknownFromProbe(basis, target)
 
 	case newest.DumpedAt.IsZero():
-		finding = backupCheck.Warn(basis, target, "no dump of the directory was found in /bck or /tmp of its servers").
+		finding = backupCheck.Warn(basis, target, "no LDAP dump was found in /bck or /tmp on the LDAP masters").
 			WithRemedy(remedy)
 
 	default:
 		finding = backupCheck.Warn(basis, target,
-			"the newest dump of the directory, %s on %s, is %s old", newest.DumpPath, newestResult.Vantage, formatHoursOrDays(age)).
+			"the newest LDAP dump (%s on %s) is %s old, but the limit is %s", newest.DumpPath, newestResult.Vantage,
+			formatHoursOrDays(age), formatHoursOrDays(maxAge)).
 			Got("%s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
 			WithRemedy(remedy)
 	}
@@ -146,7 +148,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 // formatHoursOrDays returns a duration in whole hours, or in whole days if it is longer than two days.
 func formatHoursOrDays(d time.Duration) checks.Amount {
 	if d > 48*time.Hour {
-		return checks.Amount(fmt.Sprintf("%d days", int(d.Hours()/24)))
+		return checks.Amount(english.Count(int(d.Hours()/24), "day"))
 	}
-	return checks.Amount(fmt.Sprintf("%d hours", int(d.Hours())))
+	return checks.Amount(english.Count(int(d.Hours()), "hour"))
 }

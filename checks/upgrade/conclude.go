@@ -69,18 +69,18 @@ func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(inProgress) > 0:
-		finding = clustersSettledCheck.Fail(basis, clustersTarget, "work is still in progress or pending").
+		finding = clustersSettledCheck.Fail(basis, clustersTarget, "a cluster has unfinished or pending work").
 			Got("%s", distinctMessages(inProgress))
 	case len(failed) > 0:
 		finding = clustersSettledCheck.Fail(basis, clustersTarget, "a cluster is degraded").
 			Got("%s", distinctMessages(failed)).
 			CausedBy(findingRefs(failed)...)
 	case len(unknown) > 0:
-		finding = clustersSettledCheck.Unknown(basis, clustersTarget, "could not check whether the clusters have settled").
+		finding = clustersSettledCheck.Unknown(basis, clustersTarget, "could not check whether the clusters are stable").
 			Got("%s", distinctMessages(unknown)).
 			CausedBy(findingRefs(unknown)...)
 	case len(findingsWithStatus(transient, checks.Pass)) > 0:
-		finding = clustersSettledCheck.Pass(basis, clustersTarget, "no work is in progress or pending")
+		finding = clustersSettledCheck.Pass(basis, clustersTarget, "no cluster has unfinished or pending work")
 	default:
 		return nil
 	}
@@ -112,12 +112,12 @@ func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Find
 
 	switch loss.Status {
 	case checks.Pass:
-		return clustersSettledCheck.Pass(basis, node, "%s can be restarted: %s", node, loss.Message)
+		return clustersSettledCheck.Pass(basis, node, "%s can be restarted (%s)", node, loss.Message)
 	case checks.Unknown:
 		return clustersSettledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
 
-	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now: %s", node, loss.Message).
+	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now because %s", node, loss.Message).
 		WithRemedy(loss.Remedy)
 	for _, other := range earlier {
 		if other.Status == checks.Fail && other.Target != node {
@@ -184,7 +184,7 @@ func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
 	if isSingleServer(scope) {
 		return maintenanceWindowCheck.Pass(checks.Inferred(""), allNodesTargetName,
-			"this is a single server, so all services stop while it is upgraded")
+			"this is a single server, so all services stop during the upgrade")
 	}
 
 	nonRedundantServices := func(node string) string {
@@ -204,10 +204,10 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) che
 
 	basis := checks.Inferred("")
 	finding := maintenanceWindowCheck.Pass(basis, allNodesTargetName,
-		"the order of the playbook, and what stops with each node")
+		"the restart order and the impact of each restart are known")
 	if unknown := findingsWithStatus(nodeLosses, checks.Unknown); len(unknown) > 0 || len(nodeLosses) == 0 {
 		finding = maintenanceWindowCheck.Unknown(basis, allNodesTargetName,
-			"could not determine what stops with each node: some clusters were not checked").
+			"the impact of each restart is unknown because some clusters were not checked").
 			CausedBy(findingRefs(unknown)...)
 	}
 	return finding.Got("%s", strings.Join(lines, "\n"))

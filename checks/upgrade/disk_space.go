@@ -107,7 +107,8 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 
 	minFree := uint64(freeSpaceSetting.Value(scope) * bytesPerGB)
 	tooFull := func(disk freeDiskSpace, wantFree uint64) checks.Finding {
-		return diskSpaceCheck.Fail(result, disk.Path, "%s: %s has only %s free", node, disk.Path, formatGB(disk.Free)).
+		return diskSpaceCheck.Fail(result, disk.Path, "%s on %s has %s free, but the upgrade needs %s",
+			disk.Path, node, formatGB(disk.Free), formatGB(wantFree)).
 			Got("%s", formatGB(disk.Free)).
 			Want("%s", formatGB(wantFree))
 	}
@@ -124,7 +125,7 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 			continue
 		}
 
-		remedy := checks.Fixf("Find out what fills /var/log.").RunHere("du -xah /var/log | sort -h | tail -20")
+		remedy := checks.Fixf("Find out what is filling /var/log.").RunHere("du -xah /var/log | sort -h | tail -20")
 		if disk.Path == "/boot" {
 			remedy = packages.RemoveOldKernelsRemedy(scope.Vantage(node).OS)
 		}
@@ -134,7 +135,7 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 
 	if len(findings) == 0 {
 		return []checks.Finding{diskSpaceCheck.Pass(result, node,
-			"the file systems of /, /opt/zextras and /var have %s free or more", formatGB(minFree))}
+			"/, /opt/zextras and /var each have at least %s free", formatGB(minFree))}
 	}
 	return findings
 }

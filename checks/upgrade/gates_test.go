@@ -40,11 +40,11 @@ func renderOnMailstore(
 // fixtures/conformance records how the real playbook reacts to these licences.
 func TestLicence(t *testing.T) {
 	tests := map[string][]string{
-		`^fail.*\n.*up to 26.6, not 26.9`: {`Version":""`, `Version":"26.6"`},
-		`^pass`:                           {`Version":""`, `Version":null`},
-		`^fail.*\n.*expired`:              {`"expired":false`, `"expired":"true"`},
-		`^warn.*\n.*no carbonioVersion`:   {`"carbonioVersion":"26.6.0",`, ""},
-		`^unknown.*\n.*no release`:        {`Version":""`, `Version":"latest"`},
+		`^fail.*\n.*up to 26.6, but not 26.9`: {`Version":""`, `Version":"26.6"`},
+		`^pass`:                               {`Version":""`, `Version":null`},
+		`^fail.*\n.*expired`:                  {`"expired":false`, `"expired":"true"`},
+		`^warn.*\n.*no carbonioVersion`:       {`"carbonioVersion":"26.6.0",`, ""},
+		`^unknown.*\n.*not a valid release`:   {`Version":""`, `Version":"latest"`},
 	}
 
 	for want, changes := range tests {
@@ -58,11 +58,11 @@ func TestLicence(t *testing.T) {
 
 func TestStores(t *testing.T) {
 	tests := map[string][]string{
-		`^warn.*\n.*\(MinIO\) must be migrated`: {"S3", "MinIO"},
-		`^warn.*\n.*\(Custom_S3\)`:              {"S3", "Custom_S3"},
-		`^pass`:                                 nil,
-		`^unknown`:                              {"storeType", "kind"},
-		`^unknown.*\n.*without "values"`:        {`"values"`, `"others"`},
+		`^warn.*\n.*migrated to Standard S3: .*\(MinIO\)`: {"S3", "MinIO"},
+		`^warn.*\n.*\(Custom_S3\)`:                        {"S3", "Custom_S3"},
+		`^pass`:                                           nil,
+		`^unknown`:                                        {"storeType", "kind"},
+		`^unknown.*\n.*without the field "values"`:        {`"values"`, `"others"`},
 	}
 
 	for want, changes := range tests {
@@ -98,8 +98,8 @@ func TestNewerRelease(t *testing.T) {
 	later := platform.Release{Year: 99, Month: 3}
 	assert.Equal(t, renderOnMailstore(t, manualStepsCheck, platform.Newest, files, nil),
 		renderOnMailstore(t, manualStepsCheck, later, files, nil))
-	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, upgradePathCheck, later, files, nil), "is judged as"))
-	assert.Contains(t, renderOnMailstore(t, upgradePathCheck, later, nil, nil), "is judged as",
+	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, upgradePathCheck, later, files, nil), "does not know Carbonio"))
+	assert.Contains(t, renderOnMailstore(t, upgradePathCheck, later, nil, nil), "does not know Carbonio",
 		"the note appears even if no node was observed")
 }
 
@@ -118,7 +118,7 @@ func TestLicenceLimits(t *testing.T) {
 		"it has a version but no type": {changes: []string{`"type"`, `"kind"`}, want: `^pass`},
 		"it has neither version nor type": {
 			changes: []string{`"type"`, `"kind"`, noVersion, ""},
-			want:    `^unknown.*\n.*without "type"`,
+			want:    `^unknown.*\n.*without the field "type"`,
 		},
 	}
 

@@ -31,12 +31,13 @@ var conffilePrompts = []struct {
 	{
 		packageName: "carbonio-prometheus",
 		file:        "/etc/carbonio/carbonio-prometheus/prometheus.yml",
-		answer:      checks.Fixf("Answer Y, for the new file. The playbook keeps the old one, so replace it with prometheus.yml.dpkg-dist afterwards."),
+		answer: checks.Fixf("Answer Y to install the new file. The upgrade playbook keeps the old file, so " +
+			"after using it, replace the file with prometheus.yml.dpkg-dist."),
 	},
 	{
 		packageName: "carbonio-message-dispatcher",
 		file:        "/etc/carbonio/message-dispatcher/mongooseim.toml",
-		answer:      checks.Fixf("Answer N to keep the file, as the playbook does."),
+		answer:      checks.Fixf("Answer N to keep the current file, as the upgrade playbook does."),
 	},
 }
 
@@ -86,14 +87,14 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 	var findings []checks.Finding
 
 	if data.HasConfigGenerator {
-		remedy := checks.Fixf("Right before the upgrade, replace the package with its successor.").
+		remedy := checks.Fixf("Just before the upgrade, replace the package with its successor.").
 			RunHere("apt-get install service-discover-template")
 		if scope.Vantage(node).OS.Family() == "rhel" {
-			remedy = checks.Fixf("Right before the upgrade, remove the package. The upgrade installs its successor.").
+			remedy = checks.Fixf("Just before the upgrade, remove the package. The upgrade installs its successor.").
 				RunHere("rpm -e --nodeps %s", configGeneratorPackage)
 		}
 		findings = append(findings, manualStepsCheck.Fail(result, configGeneratorPackage,
-			"%s has the package %s, which conflicts with its successor and stops the upgrade", node, configGeneratorPackage).
+			"%s has the package %s, which conflicts with its successor and will stop the upgrade", node, configGeneratorPackage).
 			WithRemedy(remedy).
 			WithSources(knownIssuesManualSection))
 	}
@@ -101,8 +102,8 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 	for _, prompt := range conffilePrompts {
 		if slices.Contains(data.ModifiedConffiles, prompt.file) {
 			findings = append(findings, manualStepsCheck.Warn(result, path.Base(prompt.file),
-				"%s: %s was modified: if the new package changes it too, an upgrade by hand waits for an answer",
-				node, prompt.file).
+				"%s on %s has been modified, so a manual upgrade will prompt you if the new package also changes it",
+				prompt.file, node).
 				WithRemedy(prompt.answer).
 				WithSources(knownIssuesManualSection))
 		}

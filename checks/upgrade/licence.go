@@ -30,7 +30,7 @@ func observeLicence(ctx context.Context, host checks.Host) (licenceData, error) 
 		return licenceData{}, err
 	}
 	if reply["type"] == nil && reply["carbonioVersion"] == nil {
-		return licenceData{}, answer.Unexpected(`printed an answer without "type"`)
+		return licenceData{}, answer.Unexpected("returned a response without the field \"type\"")
 	}
 
 	field := func(name string) string {
@@ -65,7 +65,7 @@ var releaseSeriesPattern = regexp.MustCompile(`\d+\.\d+`)
 func parseLicenceVersion(version string) (platform.Release, error) {
 	release, err := platform.ParseRelease(releaseSeriesPattern.FindString(version))
 	if err != nil && version != "" {
-		return release, fmt.Errorf("the licence names %q, which is no release", checks.TruncateErrorDetail(version))
+		return release, fmt.Errorf("the license contains the version %q, which is not a valid release", checks.TruncateErrorDetail(version))
 	}
 	return release, nil
 }
@@ -76,7 +76,7 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 
 	newRelease := scope.Upgrade.Series()
 	if !newRelease.Requires(platform.GateValidLicence) {
-		return licenceCheck.Skip(result, target, "the playbook of %s does not ask for the licence", newRelease)
+		return licenceCheck.Skip(result, target, "the upgrade playbook for %s does not check the license", newRelease)
 	}
 
 	licence, hasData := result.Data()
@@ -88,23 +88,27 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 
 	switch {
 	case licence.Expired:
-		return licenceCheck.Fail(result, target, "the licence has expired: the playbook stops and asks").
+		return licenceCheck.Fail(result, target, "the license has expired, so the upgrade playbook will stop and "+
+			"prompt for confirmation").
 			CausedBy(checks.LicenceRef())
 
 	case licence.InstalledRelease.IsZero() && !licence.Present:
-		return licenceCheck.Fail(result, target, "no licence is active: the playbook stops and asks")
+		return licenceCheck.Fail(result, target, "no license is active, so the upgrade playbook will stop and "+
+			"prompt for confirmation")
 
 	case exceedsLimit && licence.InstalledRelease != newRelease:
 		return licenceCheck.Fail(result, target,
-			"the licence covers Carbonio up to %s, not %s: the playbook stops and asks", licence.MaxRelease, newRelease).
+			"the license covers Carbonio up to %s, but not %s, so the upgrade playbook will stop and prompt for confirmation", licence.MaxRelease, newRelease).
 			Got("maxCarbonioVersion %s", licence.MaxRelease).
 			Want("%s or newer", newRelease)
 
 	case licence.InstalledRelease.IsZero():
 		return licenceCheck.Warn(result, target,
-			"the licence names no carbonioVersion: the playbook treats it as missing, and asks").
+			"the license has no carbonioVersion field, so the upgrade playbook will treat it as missing and prompt "+
+				"for confirmation").
 			WithRemedy(checks.Fixf(
-				"Have Zextras confirm that it covers %s. Then give ansible-playbook -e carbonio_version_check_force=true.", newRelease))
+				"Ask Zextras to confirm that the license covers %s. Then run the upgrade playbook with the "+
+					"variable carbonio_version_check_force set to true.", newRelease))
 	}
-	return licenceCheck.Pass(result, target, "the licence allows the upgrade to %s", newRelease)
+	return licenceCheck.Pass(result, target, "the license allows the upgrade to %s", newRelease)
 }

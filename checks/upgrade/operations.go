@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/english"
 )
 
 // runningOperationsData counts the long-running Carbonio operations on a mailstore, such as backups and mailbox moves.
@@ -32,7 +33,7 @@ func judgeRunningOperations(result checks.LocalResult[runningOperationsData]) ch
 		return runningOperationsCheck.UnknownFromProbe(result, node).CausedBy(checks.AdvancedRef(node))
 	case data.Count > 0:
 		return runningOperationsCheck.Fail(result, node,
-			"%s: the upgrade would interrupt running operations (%d)", node, data.Count)
+			"the upgrade would interrupt %s on %s", checks.Amount(english.Count(data.Count, "running operation")), node)
 	}
-	return runningOperationsCheck.Pass(result, node, "no operation is running")
+	return runningOperationsCheck.Pass(result, node, "no operations are running")
 }

@@ -90,7 +90,7 @@ func walkFiles(host checks.Host, dirs []string, visit func(name string, entry fs
 			case err != nil:
 				return err
 			case walked > maxWalkedFiles:
-				return fmt.Errorf("%s and the others hold more than %d files", dir, maxWalkedFiles)
+				return fmt.Errorf("%s and the other configuration directories contain more than %d files", dir, maxWalkedFiles)
 			case !entry.IsDir():
 				visit(name, entry)
 			}
@@ -116,7 +116,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	broken := xslices.Filter(data.HeldOrIncomplete, func(p packages.Package) bool { return !p.IsFullyInstalled() })
 	if len(broken) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "half-installed",
-			"%s: the installation of %s was not completed", node, packages.JoinNames(broken)).
+			"the installation of %s on %s was not completed", packages.JoinNames(broken), node).
 			Got("%s", packages.FormatStates(broken)).
 			WithRemedy(packages.FinishInstallationRemedy).
 			CausedBy(checks.InstallationRef(node)))
@@ -124,20 +124,20 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 
 	if held := xslices.Filter(data.HeldOrIncomplete, isHeldBackFromUpgrade); len(held) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "held",
-			"%s: the upgrade will skip these held packages: %s", node, packages.JoinNames(held)).
+			"the upgrade will skip these held packages on %s: %s", node, packages.JoinNames(held)).
 			WithRemedy(packages.ReleaseRemedy(held)))
 	}
 
 	if len(data.LockHolders) > 0 {
 		holder := data.LockHolders[0]
 		findings = append(findings, packagesCheck.Fail(result, "locked",
-			"%s: packages are being installed or removed right now, by process %d (%s)", node, holder.PID, holder.Name).
+			"the package manager on %s is in use by process %d (%s)", node, holder.PID, holder.Name).
 			WithRemedy(checks.Fixf("Wait until the package manager has finished.")))
 	}
 
 	if len(data.UnmergedConfigs) > 0 {
 		findings = append(findings, packagesCheck.Warn(result, "configuration files",
-			"%s: the last upgrade left new versions of configuration files that have not been merged", node).
+			"the last upgrade of %s left new versions of configuration files that have not been merged", node).
 			Got("%s", strings.Join(data.UnmergedConfigs, "\n")).
 			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs)))
 	}
@@ -145,16 +145,16 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	switch {
 	case data.RebootErr.Code != "":
 		findings = append(findings, packagesCheck.Unknown(result, "reboot",
-			"%s: could not check whether a reboot is pending: %s", node, data.RebootErr))
+			"could not check whether %s needs a reboot: %s", node, data.RebootErr))
 	case data.RebootPending:
 		findings = append(findings, packagesCheck.Warn(result, "reboot",
-			"%s needs a reboot after its last updates: reboot first, to tell their effects from the upgrade's", node).
+			"%s needs a reboot to finish its last updates, so reboot it before the upgrade", node).
 			WithRemedy(rebootRemedy(scope)))
 	}
 
 	if len(findings) == 0 {
 		return []checks.Finding{packagesCheck.Pass(result, node,
-			"every package is fully installed, none of Carbonio's is held, and nothing is left over")}
+			"all packages are fully installed, no Carbonio packages are held, and no configuration files need merging")}
 	}
 	return findings
 }
@@ -179,7 +179,7 @@ func mergeConfigsRemedy(newFiles []string) checks.Remedy {
 
 func rebootRemedy(scope checks.Scope) checks.Remedy {
 	if scope.IsSingleServer() {
-		return checks.Fixf("Reboot the server at a time when mail and webmail may be down for some minutes.")
+		return checks.Fixf("Reboot the server at a time when mail and webmail can be down for a few minutes.")
 	}
-	return checks.Fixf("Reboot one node at a time. This shows what stops with each.").Run("carbonio-check resilience").Repeatable()
+	return checks.Fixf("Reboot one node at a time. This command shows which services stop with each node.").Run("carbonio-check resilience").Repeatable()
 }

@@ -24,17 +24,19 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 	})
 	if len(unchecked) > 0 {
 		findings = append(findings, upgradePathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTargetName,
-			"%d of %d nodes were not checked: run carbonio-check observe on each, and judge the files together",
+			"%d of %d nodes could not be included because no data was collected from them",
 			len(unchecked), len(scope.Topology.Nodes)).
-			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")))
+			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")).
+			WithRemedy(checks.Fixf("Collect data on every node with the observe command, and evaluate the files together.")))
 	}
 
 	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {
 		findings = append(findings, upgradePathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
-			"Carbonio %s is judged as %s, the newest release that this version of carbonio-check knows: what else it requires is in its release notes",
+			"this version of carbonio-check does not know Carbonio %s, so it checks only the requirements of %s",
 			newRelease, platform.Newest).
 			WithRemedy(checks.Fixf(
-				"On the machine that judges, install a newer carbonio-check, or read the release notes of Carbonio %s.", newRelease)))
+				"Install a newer carbonio-check on the machine that evaluates the results, or read the release "+
+					"notes for Carbonio %s.", newRelease)))
 	}
 	return findings
 }
@@ -52,16 +54,16 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 
 	switch {
 	case node.OS.ID == "":
-		return upgradePathCheck.Unknown(result, name, "the operating system of %s is not known", name)
+		return upgradePathCheck.Unknown(result, name, "the operating system of %s is unknown", name)
 
 	case !node.HasKnownRelease() && !node.LacksVersionFile():
 		return upgradePathCheck.Unknown(result, name,
-			"the release that is installed on %s could not be read: %s", name, node.ReleaseFrom)
+			"the Carbonio release installed on %s could not be read: %s", name, node.ReleaseFrom)
 
 	case node.HasKnownRelease() && newRelease.Before(node.Release):
 		return upgradePathCheck.Fail(result, name,
-			"%s already runs Carbonio %s: it cannot be downgraded to %s", name, node.Release, newRelease).
-			WithRemedy(checks.Fixf("Name the installed release or a newer one.").
+			"%s already runs Carbonio %s and cannot be downgraded to %s", name, node.Release, newRelease).
+			WithRemedy(checks.Fixf("Specify the installed release or a newer one.").
 				Run("carbonio-check all --phase upgrade --to %s", node.Release))
 
 	case !supportsOS(newRelease, node.OS):
@@ -97,11 +99,14 @@ func supportsOS(release platform.Release, os checks.OS) bool {
 // upgradeOSRemedy returns the steps that give a node a newer operating system, in the order of the Carbonio manual.
 func upgradeOSRemedy(os checks.OS) checks.Remedy {
 	if os.Family() == "ubuntu" {
-		return checks.Fixf("Upgrade the operating system in a maintenance window, as the manual says under Operating System Upgrade.").
+		return checks.Fixf("Upgrade the operating system in a maintenance window, as described under \"Operating "+
+			"System Upgrade\" in Carbonio's documentation.").
 			Then(
-				checks.Fixf("First upgrade Carbonio to the newest release for this system, and then run do-release-upgrade."),
-				checks.Fixf("Then put the new codename into the repositories of Carbonio and PostgreSQL, and upgrade once more."))
+				checks.Fixf("First upgrade Carbonio to the newest release for the current operating system, and "+
+					"then run do-release-upgrade."),
+				checks.Fixf("Then change the codename in the Carbonio and PostgreSQL repositories, and upgrade the "+
+					"packages again."))
 	}
-	return checks.Fixf("Install a new node with the newer system, move the data and services there, and remove this one. " +
-		"RHEL is not upgraded in place.")
+	return checks.Fixf("Install a new node with the newer operating system, move the data and services to it, and " +
+		"remove this node. In-place upgrades of RHEL are not supported.")
 }

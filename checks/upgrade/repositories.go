@@ -15,7 +15,7 @@ import (
 func observeRepositories(ctx context.Context, host checks.Host) ([]packages.Repository, error) {
 	enabled, err := packages.ManagerOf(host).Repositories(ctx)
 	if err == nil && len(enabled) == 0 {
-		err = errors.New("the package manager has no enabled repository")
+		err = errors.New("the package manager has no enabled repositories")
 	}
 	return enabled[:min(len(enabled), maxListedItems)], err
 }
@@ -37,11 +37,12 @@ func judgeRepositories(result checks.LocalResult[[]packages.Repository]) checks.
 
 	thirdParty := xslices.Filter(repositories, isThirdParty)
 	if len(thirdParty) == 0 {
-		return repositoriesCheck.Pass(result, node, "every enabled repository is the system's, Carbonio's or PostgreSQL's")
+		return repositoriesCheck.Pass(result, node, "only the operating system, Carbonio and PostgreSQL "+
+			"repositories are enabled")
 	}
 
 	return repositoriesCheck.Warn(result, node,
-		"%s: the playbook would also upgrade everything from %s", node, strings.Join(xslices.Map(thirdParty, repositoryName), ", ")).
+		"the upgrade playbook would also upgrade all packages on %s that come from %s", node, strings.Join(xslices.Map(thirdParty, repositoryName), ", ")).
 		WithRemedy(disableRepositoriesRemedy(thirdParty, repositories))
 }
 
@@ -53,11 +54,12 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 
 	// If one of these is not recognised, it may be among the third parties, as a mirror with a neutral name.
 	if !hasPublisher(packages.PublisherCarbonio) || !hasPublisher(packages.PublisherSystem) {
-		return checks.Fixf("Until the upgrade is done, disable those that are no mirror of Carbonio, PostgreSQL or the system.")
+		return checks.Fixf("Disable these repositories until the upgrade is finished, unless they are mirrors of " +
+			"the Carbonio, PostgreSQL or operating system repositories.")
 	}
 
-	remedy := checks.Fixf("If these repositories are no mirrors that the upgrade needs, disable them until it is done. " +
-		"Their packages get no updates until you enable them again.")
+	remedy := checks.Fixf("Disable these repositories until the upgrade is finished, unless they are mirrors that " +
+		"it needs. Their packages get no updates until you enable them again.")
 	if thirdParty[0].IsDNF() {
 		return remedy.RunHere("dnf config-manager --set-disabled %s", xslices.Map(thirdParty, repositoryName))
 	}
@@ -73,7 +75,7 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 		switch {
 		case isSharedFile:
 			edits = edits.Then(checks.Fixf("In %s, comment out only the entry for %s.", file, repository.Name).
-				Or(checks.Fixf("In %s, comment out only the third party's entry.", file)))
+				Or(checks.Fixf("In %s, comment out only the third-party entry.", file)))
 		case !slices.Contains(renamed, file):
 			renamed = append(renamed, file)
 			remedy = remedy.RunHere("test ! -e %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")

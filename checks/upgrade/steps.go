@@ -26,7 +26,7 @@ func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Fin
 	oldest := oldestInstalledRelease(scope, results)
 	if oldest.IsZero() {
 		return append(findings, manualStepsCheck.Unknown(basis, allNodesTargetName,
-			"could not list the steps to %s: no node reports which release is installed", scope.Upgrade))
+			"the manual steps for %s are unknown because no node reports its installed release", scope.Upgrade))
 	}
 
 	// The manual upgrade steps follow from the release numbers alone, so they are reported even if a probe was
@@ -35,7 +35,7 @@ func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Fin
 		for _, step := range change.Steps {
 			if manualStepApplies(step, scope, results) {
 				findings = append(findings,
-					manualStepsCheck.Warn(checks.Inferred(""), step.Name, "%s: %s", change.Release, step.Says).
+					manualStepsCheck.Warn(checks.Inferred(""), step.Name, "in Carbonio %s, %s", change.Release, step.Says).
 						WithRemedy(manualStepRemedy(step, scope)).
 						WithSources(step.Source))
 			}
@@ -45,7 +45,7 @@ func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Fin
 	if len(findings) == 0 {
 		return []checks.Finding{
 			manualStepsCheck.Pass(basis, allNodesTargetName,
-				"between %s and %s there is nothing to do by hand", oldest, scope.Upgrade),
+				"the upgrade from %s to %s needs no manual steps", oldest, scope.Upgrade),
 		}
 	}
 	return findings
@@ -116,7 +116,7 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 	if len(data.PostgresVersions) > 0 && slices.Max(data.PostgresVersions) < minPostgresVersion {
 		running, needed := strconv.Itoa(slices.Max(data.PostgresVersions)), strconv.Itoa(minPostgresVersion)
 		findings = append(findings, manualStepsCheck.Fail(result, "PostgreSQL",
-			"%s runs PostgreSQL %s, and Carbonio needs %s before it is upgraded", result.Vantage, running, needed).
+			"%s runs PostgreSQL %s, but the Carbonio upgrade needs PostgreSQL %s", result.Vantage, running, needed).
 			Got("PostgreSQL %s", running).
 			Want("PostgreSQL %s", needed).
 			WithRemedy(upgradePostgresRemedy(scope.Vantage(result.Vantage).OS, running, needed)).
@@ -125,9 +125,11 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 
 	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {
 		findings = append(findings, manualStepsCheck.Warn(result, "Kafka",
-			"25.9: Kafka keeps its metadata in ZooKeeper, which KRaft replaced: the playbook does not migrate it").
+			"Kafka still keeps its metadata in ZooKeeper, but Carbonio 25.9 uses KRaft and the upgrade playbook "+
+				"does not migrate it").
 			WithRemedy(checks.Fixf(
-				"Before the upgrade, agree with Zextras on how to migrate Kafka. The playbook that installs it formats its storage.")).
+				"Before the upgrade, ask Zextras how to migrate Kafka. Do not rerun the Kafka installation "+
+					"playbook, because it formats Kafka's storage.")).
 			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft")))
 	}
 	return findings
@@ -136,13 +138,16 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 // upgradePostgresRemedy returns the steps that move the databases from one major version to another.
 // Those that stop or delete a cluster are advice, because they need a backup and a maintenance window.
 func upgradePostgresRemedy(os checks.OS, from, to string) checks.Remedy {
-	install := checks.Fixf("Install PostgreSQL %s beside the old version.", to)
+	install := checks.Fixf("Install PostgreSQL %s alongside the old version.", to)
 
 	if os.Family() == "ubuntu" {
 		return install.RunHere("apt-get install postgresql-%s\npg_lsclusters", to).Then(
-			checks.Fixf("If the package has just made an empty cluster %s main, remove it with pg_dropcluster, which deletes its data.", to),
-			checks.Fixf("Then make a backup and run pg_upgradecluster %s main, which stops the databases meanwhile.", from))
+			checks.Fixf("If the package has just created an empty cluster named \"%s main\", remove it with "+
+				"pg_dropcluster. This deletes the cluster's data.", to),
+			checks.Fixf("Then make a backup, and upgrade the cluster \"%s main\" with pg_upgradecluster. The "+
+				"databases are unavailable while it runs.", from))
 	}
 	return install.RunHere("dnf install postgresql%s-server", to).
-		Then(checks.Fixf("Then make a backup and run pg_upgrade as the manual says, which stops the databases meanwhile."))
+		Then(checks.Fixf("Then make a backup, and run pg_upgrade as described in Carbonio's documentation. The " +
+			"databases are unavailable while it runs."))
 }

@@ -51,7 +51,7 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 	droppedTypes := droppedConnectorTypes(scope, scope.Vantage(result.Vantage))
 	if len(droppedTypes) == 0 {
 		return s3ConnectorsCheck.Skip(result, target,
-			"no release on the way to %s drops a type of connector", scope.Upgrade)
+			"the upgrade to %s does not remove any S3 connector types", scope.Upgrade)
 	}
 
 	connectors, hasData := result.Data()
@@ -69,9 +69,9 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 
 	if len(affected) > 0 {
 		return s3ConnectorsCheck.Warn(result, target,
-			"for Carbonio %s, %s must be migrated to Standard S3", scope.Upgrade, strings.Join(affected, ", "))
+			"Carbonio %s requires these connectors to be migrated to Standard S3: %s", scope.Upgrade, strings.Join(affected, ", "))
 	}
-	return s3ConnectorsCheck.Pass(result, target, "no connector is of a type that must be migrated")
+	return s3ConnectorsCheck.Pass(result, target, "no S3 connectors need to be migrated")
 }
 
 // droppedConnectorTypes returns the S3 connector types that lose support between the node's installed release and the

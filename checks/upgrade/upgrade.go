@@ -44,10 +44,10 @@ var Module = &checks.Module{
 
 // Unexamined lists the risks of an upgrade that no check covers. A report shows them to the user.
 var Unexamined = []string{
-	"whether backups, snapshots and the directory's dump are kept elsewhere, and can be restored",
-	"whether the new packages install together: apt-get -s dist-upgrade, or dnf upgrade --assumeno",
-	"programs and templates of Carbonio that you changed: the packages replace them",
-	"clients, scripts and monitoring that need what the new release changes or removes",
+	"whether backups, snapshots and the LDAP dump are stored elsewhere and can be restored",
+	"whether the new packages can be installed together (test with apt-get -s dist-upgrade or dnf upgrade --assumeno)",
+	"changes that you made to Carbonio's programs and templates, which the new packages overwrite",
+	"clients, scripts and monitoring that depend on features that the new release changes or removes",
 }
 
 const (
@@ -91,7 +91,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 var maxLDAPDumpAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.dump_age",
 	Default: platform.Duration(24 * time.Hour),
-	Doc:     "How old the newest dump of the directory may be before an upgrade.",
+	Doc:     "The maximum age of the newest LDAP dump before an upgrade.",
 	Unit:    "a duration such as 24h",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*24*time.Hour)),
@@ -100,7 +100,7 @@ var maxLDAPDumpAgeSetting = &checks.Setting[platform.Duration]{
 var freeSpaceSetting = &checks.Setting[float64]{
 	Key:     "policy.upgrade_space_gb",
 	Default: 5,
-	Doc:     "How much space the file systems of /, /opt/zextras and /var must each have free before an upgrade.",
+	Doc:     "The free space that /, /opt/zextras and /var each need before an upgrade.",
 	Unit:    "GB of 10^9 bytes",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0.0, 1e6),
@@ -144,12 +144,13 @@ var upgradePhaseList = []checks.Phase{checks.Upgrade}
 
 var upgradePathCheck = &checks.Check{
 	ID:    "upgrade.path",
-	Title: "Every node can be upgraded to the release, and its operating system supports it",
-	Why: "The packages of a release exist only for the systems that it supports, and one node that is left " +
-		"behind breaks the platform. Carbonio is upgraded first, then the system, then Carbonio's packages once " +
-		"more from the repository of the new system.",
+	Title: "Every node can be upgraded to the new release on its current operating system",
+	Why: "A single node that cannot be upgraded breaks the platform. The packages of a release exist only for the " +
+		"operating systems that it supports. To change the operating system, first upgrade Carbonio, then the " +
+		"system, and then Carbonio's packages again from the repository for the new system.",
 	Manual: "cat /opt/zextras/.version /etc/os-release     # on every node",
-	Remedy: checks.Fixf("Upgrade the operating system first, as the manual says under Operating System Upgrade."),
+	Remedy: checks.Fixf("Upgrade the operating system first, as described under \"Operating System Upgrade\" in " +
+		"Carbonio's documentation."),
 	Sources: []platform.Source{
 		platform.SourceManualOSUpgrade,
 		platform.SourceReleaseNotes.WithDetail("25.6.0 drops Ubuntu 20.04"),
@@ -160,14 +161,13 @@ var upgradePathCheck = &checks.Check{
 
 var manualStepsCheck = &checks.Check{
 	ID:    "upgrade.steps",
-	Title: "The releases on the way require nothing to be done by hand",
-	Why: "The playbook upgrades packages. What a release changes besides, such as quotas, Kafka's metadata or " +
-		"the version of PostgreSQL, it leaves to the administrator, and the release notes of every release on " +
-		"the way name it.",
-	Manual: "cat /opt/zextras/.version     # then read the release notes from there on\n" +
-		"ls -d /var/lib/postgresql/*/main\n" +
-		"grep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
-	Remedy: checks.Fixf("Follow the release notes of every release on the way."),
+	Title: "The upgrade needs no manual steps",
+	Why: "The upgrade playbook only upgrades packages, so a missed manual step can leave features broken. Other " +
+		"changes, such as to quotas, Kafka's metadata or the PostgreSQL version, are left to the administrator. " +
+		"They are listed in the release notes of each intermediate release.",
+	Manual: "cat /opt/zextras/.version     # then read the release notes of all later releases\nls -d " +
+		"/var/lib/postgresql/*/main\ngrep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
+	Remedy: checks.Fixf("Follow the release notes of the new release and of each intermediate release."),
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes,
 		platform.SourceManualUpgrade,
@@ -179,12 +179,13 @@ var manualStepsCheck = &checks.Check{
 
 var licenceCheck = &checks.Check{
 	ID:    "upgrade.licence",
-	Title: "The licence is active, and covers the new release",
-	Why: "From 26.9 on the playbook asks each mailstore for the licence. If there is none, if it has expired, " +
-		"or if it ends at an older release, the playbook goes on only when somebody types IAMSURE, and the " +
-		"platform may be unsupported afterwards.",
+	Title: "The license is active and covers the new release",
+	Why: "Without a license for the new release, the upgrade stops at a prompt, and the platform may be " +
+		"unsupported afterward. Since 26.9, the upgrade playbook checks the license on each mailstore. If it is " +
+		"missing, has expired or covers only older releases, the playbook continues only after someone types IAMSURE.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
-	Remedy: checks.Fixf("Before the upgrade, get a licence for the new release from Zextras, and activate it in the admin panel under Subscriptions."),
+	Remedy: checks.Fixf("Before the upgrade, get a license for the new release from Zextras, and activate it in " +
+		"the Admin Panel under Subscriptions."),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybookGates.WithDetail("confirm_carbonio_license"),
 		platform.SourceManualLicense,
@@ -196,12 +197,13 @@ var licenceCheck = &checks.Check{
 
 var s3ConnectorsCheck = &checks.Check{
 	ID:    "upgrade.stores",
-	Title: "No S3 connector is of a type that the new release drops",
-	Why: "26.9 knows local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require that " +
-		"connectors for Custom S3, Scality, Ceph and MinIO be migrated to Standard S3; mail and backups are " +
-		"kept behind them.",
-	Manual:     "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
-	Remedy:     checks.Fixf("Before the upgrade, agree with Zextras on how to migrate them to Standard S3. The release notes name no procedure."),
+	Title: "The new release supports all configured S3 connector types",
+	Why: "Mail and backups behind an unsupported connector may be unavailable after the upgrade. Carbonio 26.9 " +
+		"supports local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require connectors for " +
+		"Custom S3, Scality, Ceph and MinIO to be migrated to Standard S3.",
+	Manual: "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
+	Remedy: checks.Fixf("Before the upgrade, ask Zextras how to migrate the connectors to Standard S3. The " +
+		"release notes do not describe a procedure."),
 	Sources:    []platform.Source{platform.SourceReleaseNotes.WithDetail("26.9: Storage types and S3 connectors")},
 	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
@@ -210,9 +212,10 @@ var s3ConnectorsCheck = &checks.Check{
 
 var packagesCheck = &checks.Check{
 	ID:    "upgrade.packages",
-	Title: "The package manager can upgrade everything, and nothing is left over from the last time",
-	Why: "A held package stays behind, a half-configured one or a lock stops the playbook on that node with the " +
-		"others upgraded already, and after a reboot that was put off nobody knows which change broke what.",
+	Title: "The package manager is ready for the upgrade, and the previous upgrade is complete",
+	Why: "A held, half-configured or locked package leaves this node on the old release while the others are " +
+		"upgraded. A pending reboot makes it hard to tell whether a later problem comes from the upgrade or from " +
+		"earlier updates.",
 	Manual: "# On Ubuntu:\napt-mark showhold\ndpkg --audit\nls /run/reboot-required\n" +
 		"# On RHEL:\ngrep -rE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d\ndnf versionlock list\n" +
 		"dnf check --duplicates\ndnf needs-restarting -r\n" +
@@ -225,23 +228,22 @@ var packagesCheck = &checks.Check{
 
 var repositoriesCheck = &checks.Check{
 	ID:    "upgrade.repositories",
-	Title: "Only the repositories of the system, Carbonio and PostgreSQL are enabled",
-	Why: "The playbook upgrades all packages of all enabled repositories, not only Carbonio's: other software " +
-		"is upgraded too, untested, in the middle of it.",
+	Title: "Only the operating system, Carbonio and PostgreSQL repositories are enabled",
+	Why: "The upgrade playbook upgrades packages from every enabled repository, so unrelated software would change " +
+		"at the same time.",
 	Manual:  "# On Ubuntu:\napt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u\n# On RHEL:\ndnf repolist --enabled",
-	Remedy:  checks.Fixf("Disable the repositories that the playbook must not upgrade from, and enable them again afterwards."),
+	Remedy:  checks.Fixf("Disable the repositories that should not be part of the upgrade, and enable them again afterward."),
 	Sources: []platform.Source{platform.SourceManualUpgrade},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{repositoriesProbe},
 }
 
 var runningOperationsCheck = &checks.Check{
-	ID:    "upgrade.operations",
-	Title: "No operation of Carbonio is running",
-	Why: "The upgrade restarts every mailstore. A move of mailboxes or volumes, a backup or a restore that runs " +
-		"then is cut off half way.",
+	ID:     "upgrade.operations",
+	Title:  "No Carbonio operations are running",
+	Why:    "The upgrade restarts every mailstore, which interrupts any running backup, restore, mailbox move or volume move.",
 	Manual: "su - zextras -c 'carbonio core getAllOperations'",
-	Remedy: checks.Fixf("Wait until this lists no operation.").
+	Remedy: checks.Fixf("Wait until this command lists no operations.").
 		RunHere("%s", fix.AsZextras("carbonio core getAllOperations")).Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualCoreModule},
 	Phases:     upgradePhaseList,
@@ -251,11 +253,12 @@ var runningOperationsCheck = &checks.Check{
 
 var clustersSettledCheck = &checks.Check{
 	ID:    "upgrade.settled",
-	Title: "The clusters have settled, and each node can be restarted without stopping more than usual",
-	Why: "The upgrade restarts one node after the other. A replica that still catches up, a setup that waits, " +
-		"or a member that is down turns the next restart into an outage.",
+	Title: "The clusters are stable, and each node can be restarted without an unexpected outage",
+	Why: "If a cluster member is down or not ready, restarting another one during the upgrade causes an outage. " +
+		"The upgrade restarts the nodes one at a time. A replica that is still catching up and a pending setup " +
+		"also count as not ready.",
 	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
-	Remedy: checks.Fixf("Postpone the upgrade until none of these checks warns.").
+	Remedy: checks.Fixf("Postpone the upgrade until these checks report no warnings.").
 		Run("carbonio-check kafka zookeeper postgres directory mesh resilience"),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),
@@ -266,10 +269,9 @@ var clustersSettledCheck = &checks.Check{
 
 var backupCheck = &checks.Check{
 	ID:    "upgrade.backup",
-	Title: "The directory has been dumped recently, and /bck has room for what the playbook saves",
-	Why: "Nothing undoes an upgrade of the directory but its dump. The playbook writes one, and a copy of the " +
-		"configuration, to /bck on each node: if the file system fills up, the upgrade ends there, and so does " +
-		"the node.",
+	Title: "A recent LDAP dump exists, and /bck has enough space for the upgrade backup",
+	Why: "An LDAP upgrade can be undone only from a dump. The upgrade playbook writes a dump and a copy of the " +
+		"configuration to /bck on each node. If that file system fills up, the upgrade stops and the node may stop working.",
 	Manual: "ls -l /bck/*/ldap.bak; df -h /bck /\n" +
 		"du -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
 	Remedy: dumpLDAPRemedy,
@@ -283,13 +285,13 @@ var backupCheck = &checks.Check{
 
 var diskSpaceCheck = &checks.Check{
 	ID:    "upgrade.space",
-	Title: "The file systems have room for the new packages",
-	Why: "All packages are downloaded before the first is unpacked, and old and new files exist side by side. A " +
-		"disk that fills up meanwhile leaves packages half installed. Where /boot and /var/log are file systems " +
-		"of their own, each needs 200 MB.",
+	Title: "The file systems have enough space for the new packages",
+	Why: "If a disk fills up during the upgrade, packages are left half installed. All packages are downloaded " +
+		"before the first one is unpacked, and old and new files exist at the same time. If /boot and /var/log " +
+		"are separate file systems, each needs 200 MB.",
 	Manual: "df -h / /opt/zextras /var /boot /var/log",
-	Remedy: checks.Fixf("If you did not download packages in advance for the upgrade, delete the downloaded ones. "+
-		"Then see how much space the journal takes.").
+	Remedy: checks.Fixf("Delete the cached packages, unless you downloaded them in advance for the upgrade. Then "+
+		"check how much space the journal uses.").
 		RunHere("%s\njournalctl --disk-usage", shell.PerOS(shell.Commandf("apt-get clean"), shell.Commandf("dnf clean packages"))),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("upgrade_space_gb")},
 	Phases:  upgradePhaseList,
@@ -298,11 +300,11 @@ var diskSpaceCheck = &checks.Check{
 
 var maintenanceWindowCheck = &checks.Check{
 	ID:    checks.UpgradeWindowID,
-	Title: "It is known in which order the nodes restart, and what stops meanwhile",
-	Why: "Users notice an upgrade when what they use restarts. The playbook restarts some nodes one after the " +
-		"other, and others all at once, however redundant they are.",
+	Title: "The restart order of the nodes and its impact are known",
+	Why: "Users lose access to a service while its nodes restart during the upgrade. The upgrade playbook restarts " +
+		"some nodes one at a time, and others all at once, even if they are redundant.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
-	Remedy:  checks.Fixf("Find out what stops with each node.").Run("carbonio-check resilience"),
+	Remedy:  checks.Fixf("Find out which services stop with each node.").Run("carbonio-check resilience"),
 	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
 	Phases:  upgradePhaseList,
 }
@@ -310,5 +312,5 @@ var maintenanceWindowCheck = &checks.Check{
 // dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.
 var dumpLDAPRemedy = checks.Fixf("Dump LDAP and its configuration.").
 	Run("%s\n%s", fix.AsZextras("/opt/zextras/libexec/zmslapcat /tmp"), fix.AsZextras("/opt/zextras/libexec/zmslapcat -c /tmp")).
-	Then(checks.Fixf("Then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to another machine. " +
-		"They hold passwords, so let nobody else read them."))
+	Then(checks.Fixf("Then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to " +
+		"another machine. They contain passwords, so do not let anyone else read them."))

@@ -85,13 +85,12 @@ func inventoryPublicAddresses(inventory *platform.Inventory) map[string]string {
 
 func judgeMissingConfig(result checks.LocalResult[janusConfig]) []checks.Finding {
 	node := result.Vantage
-	remedy := checks.Fixf("Run the pending setups, which write the file. " +
-		"The command asks for the cluster credential password.").
+	remedy := checks.Fixf("Run the pending setups to create the file. The command prompts for the cluster credential password.").
 		RunHere("pending-setups -a")
 
 	return []checks.Finding{
 		publicAddressCheck.Fail(result, node, "%s is missing", janusConfigPath).
-			Want("made by the setup of the video server").
+			Want("the file that the video server's setup creates").
 			WithRemedy(remedy),
 		udpPortRangeCheck.Skip(result, node, "%s is missing", janusConfigPath).CausedBy(publicAddressCheck.Ref(node)),
 	}
@@ -122,24 +121,24 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 
 	switch {
 	case mapping == "" && xnetip.IsPublic(node.Address):
-		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address itself", s.Vantage)
+		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address, so it needs no NAT mapping", s.Vantage)
 	case mapping == "":
-		return s.publicAddressFailure("%s announces no public address: calls will have no audio or video", s.Vantage)
+		return s.publicAddressFailure("%s announces no public address, so calls will have no audio or video", s.Vantage)
 	case err != nil:
-		return s.publicAddressFailure("the public address of %s is not an IP address", s.Vantage)
+		return s.publicAddressFailure("the public address configured on %s is not a valid IP address", s.Vantage)
 	case s.inventoryAddress != "" && !matchesInventory:
-		return s.publicAddressFailure("%s announces an address that differs from the inventory", s.Vantage)
+		return s.publicAddressFailure("%s announces a different public address than the one in the inventory", s.Vantage)
 	case first.IsLoopback() || first.IsUnspecified() || first.IsMulticast() || first.IsLinkLocalUnicast():
-		return s.publicAddressFailure("users cannot reach the public address of %s", s.Vantage)
+		return s.publicAddressFailure("%s announces an address that users cannot reach", s.Vantage)
 	case running.State == peer.Open && !slices.Contains(running.PublicAddresses, first.String()):
 		return publicAddressCheck.Fail(s, s.Vantage,
-			"%s still runs with the public address that it was started with", s.Vantage).
+			"the video server on %s still uses its old public address because it has not been restarted", s.Vantage).
 			Got("%s", cmp.Or(strings.Join(running.PublicAddresses, ", "), "none")).
 			Want("%s", first).
 			WithRemedy(restartJanusRemedy)
 	case !xnetip.IsPublic(first) && s.inventoryAddress == "":
 		return publicAddressCheck.Warn(s, s.Vantage,
-			"%s announces a private address: calls work only inside the network", s.Vantage).
+			"%s announces a private address, so calls work only inside the local network", s.Vantage).
 			Got("%s", first).
 			Want("a public address")
 	}
@@ -151,7 +150,7 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 func (s videoServer) publicAddressFailure(format string, args ...any) checks.Finding {
 	finding := publicAddressCheck.Fail(s, s.Vantage, format, args...).
 		Got("nat_1_1_mapping = %s", quoteConfigValue(s.config.PublicAddress)).
-		Want("%s", cmp.Or(s.inventoryAddress, "the address at which users reach it"))
+		Want("%s", cmp.Or(s.inventoryAddress, "the address at which users reach this node"))
 	if s.inventoryAddress == "" {
 		return finding
 	}
@@ -176,22 +175,23 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 	switch {
 	case s.config.PortRange == nil:
 		return withFix(udpPortRangeCheck.Fail(s, s.Vantage,
-			"%s uses any UDP port for calls, and only %s are forwarded", s.Vantage, forwardedRange))
+			"%s may use any UDP port for calls, but only ports %s are forwarded", s.Vantage, forwardedRange))
 	case !valid:
-		return withFix(udpPortRangeCheck.Fail(s, s.Vantage, "the port range of %s is not valid", s.Vantage))
+		return withFix(udpPortRangeCheck.Fail(s, s.Vantage, "the UDP port range configured on %s is not valid", s.Vantage))
 	case first < firstForwardedUDPPort || last > lastForwardedUDPPort:
 		return withFix(udpPortRangeCheck.Warn(s, s.Vantage,
-			"%s uses UDP ports outside the range that the manual says to forward", s.Vantage))
+			"%s uses UDP ports %s-%s, but Carbonio's documentation forwards only %s", s.Vantage,
+			strconv.Itoa(first), strconv.Itoa(last), forwardedRange))
 	}
 
 	for _, other := range sharing {
 		if other != s.Vantage && configs[other].overlapsPorts(first, last) {
 			return withFix(udpPortRangeCheck.Fail(s, s.Vantage,
-				"%s and %s use the same UDP ports behind one public address: calls reach the wrong one", s.Vantage, other))
+				"%s and %s use the same UDP ports behind one public address, so calls can reach the wrong server", s.Vantage, other))
 		}
 	}
 	return udpPortRangeCheck.Pass(s, s.Vantage,
-		"%s uses the UDP ports %s-%s for calls", s.Vantage, strconv.Itoa(first), strconv.Itoa(last))
+		"%s uses UDP ports %s-%s for calls", s.Vantage, strconv.Itoa(first), strconv.Itoa(last))
 }
 
 // serversSharingPublicAddress returns the video servers that have the same public address as s, including s itself,

@@ -75,7 +75,7 @@ func observeJanus(ctx context.Context, host checks.Host) (janusStatus, error) {
 		PublicIPs []string `json:"public-ips"`
 	}
 	if err := response.DecodeJSON(&info); err != nil || info.Janus != "server_info" {
-		detail := fmt.Sprintf("Janus: HTTP status %d", response.Status)
+		detail := fmt.Sprintf("Janus server (HTTP status %d)", response.Status)
 		return janusStatus{Contact: peer.Contact{State: peer.WrongProtocol, Words: detail}}, nil
 	}
 

@@ -6,13 +6,13 @@ import (
 )
 
 // restartJanusRemedy uses try-restart, which leaves a video server stopped if somebody has stopped it.
-var restartJanusRemedy = checks.Fixf("Restart the video server at a quiet time, because that ends the calls on it.").
+var restartJanusRemedy = checks.Fixf("Restart the video server at a quiet time, because a restart ends all its calls.").
 	RunHere("systemctl try-restart carbonio-videoserver")
 
 // setValueRemedy returns the remedy that sets a key in janus.jcfg and restarts Janus.
 // The argument current is nil if the key is not set.
 func setValueRemedy(key string, current *string, value string) checks.Remedy {
-	return checks.Fixf(`Set %s = "%s" in %s.`, key, value, janusConfigPath).
+	return checks.Fixf("Correct %s in %s.", key, janusConfigPath).
 		Do(setConfigValue{key: key, value: value, isSet: current != nil}).
 		Then(restartJanusRemedy)
 }

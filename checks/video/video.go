@@ -24,7 +24,7 @@ var (
 const (
 	janusConfigPath = janus.ConfigPath
 	// restartJanusAdvice ends a remedy in which a person edits the configuration.
-	restartJanusAdvice = "Then restart carbonio-videoserver, which ends the calls on it."
+	restartJanusAdvice = "Then restart carbonio-videoserver, which ends all its calls."
 )
 
 var (
@@ -35,9 +35,9 @@ var (
 var publicAddressCheck = &checks.Check{
 	ID:    "video.nat",
 	Title: "The video server announces its public address",
-	Why: "The installation asks a service on the Internet for the address. Without Internet it stays empty, and " +
-		"where outgoing connections leave by another address it is the wrong one. Calls then connect, without " +
-		"sound or picture.",
+	Why: "If the announced address is missing or wrong, calls connect but have no audio or video. The installation " +
+		"gets the address from a service on the Internet. It stays empty without Internet access, and is wrong " +
+		"if outgoing connections use a different address.",
 	Manual: "grep nat_1_1_mapping " + janusConfigPath + "\ncurl -s http://127.0.0.1:8088/janus/info | grep public-ip",
 	Remedy: checks.Fixf("Set nat_1_1_mapping in %s to the address at which users reach this node. "+restartJanusAdvice,
 		janusConfigPath),
@@ -54,10 +54,10 @@ var publicAddressCheck = &checks.Check{
 
 var janusRespondsCheck = &checks.Check{
 	ID:     "video.ports",
-	Title:  "The video server responds to Carbonio",
-	Why:    "Chats asks Janus on its own node for each call. The mesh only sees that something listens there.",
+	Title:  "The video server responds to requests",
+	Why:    "Video calls cannot start if Janus, the video server, does not respond. Consul only checks that its port is open.",
 	Manual: "curl -s http://127.0.0.1:8088/janus/info",
-	Remedy: checks.Fixf("Find out why the video server does not respond.").
+	Remedy: checks.Fixf("Find out why the video server is not responding.").
 		RunHere("systemctl status carbonio-videoserver\njournalctl -u carbonio-videoserver -n 50").
 		Repeatable(),
 	Sources:    []platform.Source{platform.SourceVideoServerRepo.WithDetail("janus.transport.http.jcfg")},
@@ -68,11 +68,12 @@ var janusRespondsCheck = &checks.Check{
 
 var udpPortRangeCheck = &checks.Check{
 	ID:    "video.range",
-	Title: "Each video server has UDP ports of its own, and all of them are forwarded",
-	Why: "Sound and picture use ports from a range. Two servers behind one public address need a half each: a " +
-		"load balancer cannot know which of them a port belongs to, and every second call stays silent.",
+	Title: "Each video server uses a separate UDP port range within the forwarded ports",
+	Why: "Calls have no audio or video if their UDP ports are not forwarded to the right server. Two servers " +
+		"behind one public address each need half of the range, because a load balancer cannot tell which server " +
+		"a shared port belongs to.",
 	Manual: "grep rtp_port_range " + janusConfigPath + "   # on each video server",
-	Remedy: checks.Fixf(`Set rtp_port_range in %s to "20000-40000", or to this server's share of it. `+restartJanusAdvice,
+	Remedy: checks.Fixf("Set rtp_port_range in %s to the forwarded range (20000-40000), or to this server's share of it. "+restartJanusAdvice,
 		janusConfigPath),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"),

@@ -90,18 +90,18 @@ func TestConfigSiteCommands(t *testing.T) {
 	suite := assembleSuite(t)
 	for entry, want := range map[string]string{
 		"{command: [x], nodes: [a]}":                           ":3: site: each entry needs a name",
-		"{name: b, nodes: [a]}":                                ":3: site: b: want a command",
-		"{name: b, command: [x]}":                              ":3: site: b: want the components or nodes",
+		"{name: b, nodes: [a]}":                                ":3: site: b: expected a command",
+		"{name: b, command: [x]}":                              ":3: site: b: expected the components or nodes",
 		"{name: b, command: x -P hunter2, nodes: [a]}":         ":3: site.command: want a list",
-		"{name: b, command: [x -P hunter2], nodes: [a]}":       ":3: site: b: the command is run without a shell",
-		"{name: b, command: [PGPASSWORD=hunter2], nodes: [a]}": ":3: site: b: the command is run without a shell",
+		"{name: b, command: [x -P hunter2], nodes: [a]}":       ":3: site: b: the command runs without a shell",
+		"{name: b, command: [PGPASSWORD=hunter2], nodes: [a]}": ":3: site: b: the command runs without a shell",
 		"{name: b, command: [x, {env: hunter2}], nodes: [a]}":  ":3: site.command: want one value",
-		"{name: b, command: [./x], nodes: [a]}":                "or its full path on the node",
-		"{name: b, command: [x, ~], nodes: [a]}":               "need quotes",
+		"{name: b, command: [./x], nodes: [a]}":                "or a full path on the node",
+		"{name: b, command: [x, ~], nodes: [a]}":               "must be quoted",
 		"{name: b, command: [x], components: [mtaserver]}":     `:3: site: b: unknown component "mtaserver": did you mean mtaServers?`,
-		"{name: b, command: [x], components: [MTA]}":           "want one of kafka, ",
+		"{name: b, command: [x], components: [MTA]}":           "expected one of kafka, ",
 		"{name: b, command: [x], node: a}":                     `:3: unknown key "node": did you mean nodes?`,
-		"{name: a, command: [x], nodes: [a]}":                  "site: the name a is given twice, on lines 2 and 3",
+		"{name: a, command: [x], nodes: [a]}":                  "site: the name a is used twice, on lines 2 and 3",
 	} {
 		_, err := Load(suite, writeConfig(t, "site:\n- {name: a, command: [x], nodes: [a]}\n- "+entry))
 		if assert.ErrorContains(t, err, want, entry) {
