@@ -15,11 +15,11 @@ import (
 
 var packageManagerCheck = &checks.Check{
 	ID:    "system.packages",
-	Title: "The package manager is free, and no package is excluded or half installed",
-	Why: "The playbook installs Carbonio package by package. While another program installs some, as Ubuntu " +
-		"does by itself after the first boot, it waits for a minute and gives up on that node. And where a " +
-		"package was broken off earlier, apt tries that one again each time, and returns its error for any " +
-		"other. A package that dnf excludes or apt holds cannot be installed at all.",
+	Title: "The package manager is idle, and no package is blocked or partly installed",
+	Why: "Carbonio cannot be installed while the package manager is busy, or while a package is blocked or partly installed. " +
+		"Carbonio's installer waits only one minute for another installation, such as Ubuntu's automatic updates after " +
+		"the first boot. apt retries a partly installed package every time, and then fails. " +
+		"A package that dnf excludes or apt holds cannot be installed at all.",
 	Manual: "dpkg --audit\nfuser -v /var/lib/dpkg/lock-frontend\napt-mark showhold\n" +
 		"grep -rsE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d",
 	Remedy: packages.FinishInstallationRemedy,
@@ -93,19 +93,19 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 	if len(data.LockHolders) > 0 {
 		holder := data.LockHolders[0]
 		return packageManagerCheck.Warn(result, node,
-			"packages are being installed or removed right now, by process %d (%s)", holder.PID, holder.Name).
-			WithRemedy(checks.Fixf("Wait until it has finished."))
+			"packages are currently being installed or removed by process %d (%s)", holder.PID, holder.Name).
+			WithRemedy(checks.Fixf("Wait for that process to finish."))
 	}
 
 	if len(data.Broken) > 0 {
 		return packageManagerCheck.Fail(result, node,
-			"the installation of %s was not completed", packages.JoinNames(data.Broken)).
+			"the installation of %s is incomplete", packages.JoinNames(data.Broken)).
 			Got("%s", packages.FormatStates(data.Broken)).
 			Want("installed").
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
 	}
 
 	message := chooseByDistribution(result.node.OS,
-		"nothing is being installed, and no package is half installed", "nothing is being installed")
+		"the package manager is idle, and no package is partly installed", "the package manager is idle")
 	return packageManagerCheck.Pass(result, node, "%s", message)
 }

@@ -16,9 +16,10 @@ import (
 var requiredToolsCheck = &checks.Check{
 	ID:    "system.tools",
 	Title: "The programs that Carbonio and Ansible need are installed",
-	Why: "Ansible needs Python 3 on every node, and Carbonio's own tools need Perl. If Ansible does not log in as root, " +
-		"it also needs the package acl to run tasks as the users zextras and postgres. ansible-core 2.17 and newer do not " +
-		"work with Python 3.6 on RHEL 8. Up to version 2.20, a newer Python does not help; see control.ansible.",
+	Why: "The installation fails without these programs, because Ansible needs Python 3 and Carbonio's tools need Perl. " +
+		"If Ansible does not log in as root, it also needs the package acl to run tasks as the users zextras and postgres. " +
+		"ansible-core 2.17 and newer do not work with Python 3.6 on RHEL 8. Up to version 2.20, a newer Python does not " +
+		"help; see control.ansible.",
 	Manual: "python3 --version; perl --version; setfacl --version",
 	Remedy: checks.Fixf("Install Python 3 and Perl.").
 		Do(fix.InstallPackage{Name: "python3"}).
@@ -163,14 +164,14 @@ func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 	switch {
 	case len(tool.MissingLibraries) > 0:
 		return requiredToolsCheck.Fail(result, tool.Name,
-			"%s does not start: %s is missing", tool.Path, strings.Join(tool.MissingLibraries, ", ")).
+			"%s cannot start because it is missing %s", tool.Path, strings.Join(tool.MissingLibraries, ", ")).
 			WithRemedy(checks.Fixf("Install the library that netcat needs.").RunHere("dnf install -y libbsd"))
 
 	case tool.Name == "netcat" && tool.Err.Code != "":
 		return requiredToolsCheck.Unknown(result, tool.Name, "could not check whether %s starts: %s", tool.Path, tool.Err)
 
 	case tool.Name == "netcat":
-		return requiredToolsCheck.Pass(result, tool.Name, "netcat has the libraries it needs")
+		return requiredToolsCheck.Pass(result, tool.Name, "the libraries that netcat needs are installed")
 
 	case tool.Path == "" && tool.Err.Code != "":
 		return requiredToolsCheck.Unknown(result, tool.Name,
@@ -192,7 +193,7 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 	switch {
 	case python.Version == "":
 		return requiredToolsCheck.Unknown(result, python.Name,
-			"could not read the version of %s: %s", python.Path, cmp.Or(python.Err.String(), "it prints none"))
+			"could not read the version of %s: %s", python.Path, cmp.Or(python.Err.String(), "its output contains no version"))
 
 	case !usesPlaybooks(result.scope):
 		return pass
@@ -202,7 +203,7 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 			"Python %s is too old for ansible-core 2.17 and newer", python.Version).
 			Got("%s %s", python.Path, python.Version).
 			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
-			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run this in the virtual environment of Ansible.").
+			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run this in Ansible's virtual environment.").
 				Run("pip install 'ansible-core>=2.15.13,<2.17'"))
 
 	case isRHEL(result.node.OS) && majorVersion(result.node.OS) == "8":
