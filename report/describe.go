@@ -186,17 +186,19 @@ func listWithAnd(items []string, limit int) string {
 	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
-// describeBlockedChecks returns up to maxNames of the checks that could not run because of the problem, or "" if there
+// describeBlockedChecks returns up to maxNames of the other checks that could not run because of the problem, or "" if there
 // are none. The check with the most blocked results comes first.
 func (e *problemEntry) describeBlockedChecks(maxNames int) string {
-	if len(e.blockedChecks) == 0 {
+	// The members of a group have the group's own check, and the entry already stands for them.
+	others := xslices.Filter(e.blockedChecks, func(blocked blockedCheckCount) bool {
+		return len(e.lines) == 0 || blocked.check != e.lines[0].check
+	})
+	if len(others) == 0 {
 		return ""
 	}
 
-	byCount := slices.SortedStableFunc(slices.Values(e.blockedChecks), func(a, b blockedCheckCount) int {
-		return cmp.Compare(b.count, a.count)
-	})
-	return listWithAnd(xslices.Map(byCount, func(blocked blockedCheckCount) string { return blocked.check }), maxNames)
+	slices.SortStableFunc(others, func(a, b blockedCheckCount) int { return cmp.Compare(b.count, a.count) })
+	return listWithAnd(xslices.Map(others, func(blocked blockedCheckCount) string { return blocked.check }), maxNames)
 }
 
 // whyItMatters returns one sentence on the effect of the problem, or "" if there is none.

@@ -121,7 +121,7 @@ func (p *terminalPage) fixRows(remedies []checks.Remedy) []detailRow {
 
 // drawRows draws the rows in two aligned columns, for their labels and their texts.
 func (p *terminalPage) drawRows(indent int, rows []detailRow) {
-	const minLabelWidth, maxLabelWidth, gap = len("expected"), 12, 2
+	const minLabelWidth, maxLabelWidth, gap = len("expected"), 24, 2
 
 	labelWidth := minLabelWidth
 	for _, row := range rows {
