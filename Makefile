@@ -29,8 +29,9 @@ SHARE    := $(DESTDIR)$(PREFIX)/share
 UNITS    := $(DESTDIR)$(PREFIX)/lib/systemd/system
 # Whoever publishes packages sets this to 'Name <address>'.
 MAINTAINER ?= the carbonio-check authors
+ARCHES   ?= amd64 arm64
 
-.PHONY: build help install uninstall packages reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build help install uninstall packages release reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## build the static binary
 	$(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
@@ -60,8 +61,12 @@ uninstall: ## remove the installed files, except the configuration
 	rm -f $(SHARE)/bash-completion/completions/carbonio-check $(SHARE)/zsh/site-functions/_carbonio-check $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
 	rm -rf $(SHARE)/carbonio-check $(SHARE)/doc/carbonio-check
 
-packages: ## write deb and rpm packages, an SBOM and SHA256SUMS to dist/; SIGN_KEY=… signs them with GnuPG
-	VERSION='$(VERSION)' TAGS='$(TAGS)' MAINTAINER='$(MAINTAINER)' SIGN_KEY='$(SIGN_KEY)' packaging/build
+packages: ## write deb and rpm packages, binaries, SBOMs and SHA256SUMS to dist/; ARCHES=native builds only for this machine
+	VERSION='$(VERSION)' TAGS='$(TAGS)' MAINTAINER='$(MAINTAINER)' SIGN_KEY='$(SIGN_KEY)' WITH_COLLECTION='$(WITH_COLLECTION)' \
+	  ARCHES='$(patsubst native,$(shell $(GO) env GOHOSTARCH),$(ARCHES))' packaging/build
+
+release: WITH_COLLECTION := yes
+release: packages ## like packages, and add the Ansible collection; needs ansible-galaxy
 
 reproducible: packages ## build the packages again elsewhere, and check that the bytes are the same
 	elsewhere=$$(mktemp -d) && trap 'rm -rf "$$elsewhere"' EXIT && cp -a . "$$elsewhere" && \
