@@ -115,9 +115,11 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 			remedy = remedy.Then(showStatus)
 		}
 	}
+
+	// One full disk explains the finding only if no other broker is affected.
 	if len(counts) == 1 && len(unreachableLeaders) == 0 {
-		for node := range outOfSyncCount {
-			finding = finding.CausedBy(dataDiskRef(node))
+		for _, broker := range brokersOnNodes(c.Members, slices.Collect(maps.Keys(outOfSyncCount))) {
+			finding = finding.CausedBy(dataDiskRef(broker.Node()))
 		}
 	}
 	if len(counts) > 0 {
