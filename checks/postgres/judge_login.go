@@ -190,7 +190,7 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 	var lost, abandoned []string
 	for _, slot := range data.Slots {
 		switch {
-		case data.InRecovery && !slot.Active && c.isSlotOfMember(slot.Name):
+		case data.InRecovery && !slot.Active && slot.WALStatus != "lost" && c.isSlotOfMember(slot.Name):
 			// Patroni 4 keeps a copy of each member's slot on the replicas, and advances it every few seconds. The
 			// original is judged on the leader.
 		case slot.WALStatus == "lost" || slot.WALStatus == "unreserved":

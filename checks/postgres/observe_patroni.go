@@ -150,7 +150,7 @@ func observePatroni(ctx context.Context, host checks.Host, target parameterlessT
 		if tlsData.Status != nil {
 			data, err = tlsData, tlsErr
 		} else if overTLS.wantsCertificate.Load() {
-			return patroniData{}, errors.New("Patroni's REST API requires a TLS client certificate")
+			return patroniData{}, errors.New("the Patroni API requires a TLS client certificate")
 		}
 	}
 
