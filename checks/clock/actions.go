@@ -19,7 +19,7 @@ type startTimeService struct {
 	Unit    string
 }
 
-// Command implements [checks.Action]. It is a single line, so that advice can quote it.
+// Command implements [checks.Action]. It is a single line, so that it can be commented out.
 func (a startTimeService) Command() shell.Command {
 	if a.Unit == "" {
 		return shell.Commandf("timedatectl set-ntp true")
@@ -43,7 +43,7 @@ func (a startTimeService) Automation() checks.Automation {
 		tasks = slices.Concat(tasks, fix.EnableUnit{Unit: a.Unit, Now: true}.Automation().Tasks)
 	} else {
 		query := checks.Task{
-			Name:   "Find out whether a time service is enabled",
+			Name:   "Check whether a time service is enabled",
 			Module: "ansible.builtin.command",
 			Args:   map[string]checks.TaskValue{"cmd": checks.TaskText("timedatectl show --property NTP --value")},
 			Keywords: map[string]checks.TaskValue{
@@ -129,6 +129,6 @@ func (a insertTimeSection) Automation() checks.Automation {
 		Tasks: []checks.Task{
 			fix.ReplaceTask("Insert the section header", a.Path, "("+otherSection+")("+serverLine+")", `\g<1>[Time]\n\g<2>`),
 		},
-		Preconditions: []checks.Precondition{{Path: a.Path, Pattern: "^" + serverLine, Expected: "it names time servers"}},
+		Preconditions: []checks.Precondition{{Path: a.Path, Pattern: "^" + serverLine, Expected: "it lists time servers"}},
 	}
 }

@@ -52,12 +52,13 @@ var (
 
 var timeServiceCheck = &checks.Check{
 	ID:    "clock.service",
-	Title: "One time service runs on the node",
-	Why: "Without one the clock drifts by seconds a week; two of them work against each other. The manual demands " +
-		"one only for HA, so elsewhere its absence is a warning while the clock is right.",
+	Title: "Exactly one time service is running on the node",
+	Why: "Without a time service the clock drifts by seconds each week, and two time services interfere with each " +
+		"other. Carbonio's documentation requires one only for HA. In other scenarios, a missing service is a warning " +
+		"as long as the clock is correct.",
 	Manual: "timedatectl | grep 'NTP service'\nps -eo comm= | grep -E 'chronyd|ntpd|timesyn'",
 	Remedy: checks.Fixf("Start one time service, such as chrony or systemd-timesyncd. " +
-		"It may set the clock at once, so compare the clock first if Carbonio is running."),
+		"It may change the time immediately, so check the clock first if Carbonio is running."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show NTP service: active")},
 	Probes:  clockStateProbeList,
 }
@@ -65,12 +66,12 @@ var timeServiceCheck = &checks.Check{
 var timeSourcesCheck = &checks.Check{
 	ID:     "clock.sources",
 	Title:  "The node has time servers, and they respond",
-	Why:    "A time service whose servers do not respond leaves the clock uncorrected, and does not report it.",
+	Why:    "If no time server responds, the clock drifts, and the time service does not report an error.",
 	Manual: "chronyc sources     # chrony\nntpq -p             # ntpd\ntimedatectl timesync-status",
 	Remedy: checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
-		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronised"),
+		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronized"),
 		platform.SourceRFC5905.WithDetail("which replies must not be used"),
 	},
 	Probes: clockStateAndServerProbes,
@@ -78,12 +79,11 @@ var timeSourcesCheck = &checks.Check{
 
 var synchronizedCheck = &checks.Check{
 	ID:    "clock.synchronized",
-	Title: "The kernel's clock is synchronised",
-	Why: "When clocks differ, external LDAP and AD authentication fails, directory masters order changes " +
-		"wrongly, and certificates are rejected as expired or not yet valid. Outside HA it is a warning while " +
-		"the clock is right.",
+	Title: "The system clock is synchronized",
+	Why: "A drifting clock breaks Active Directory logins, LDAP replication and certificate validation. Outside the " +
+		"HA scenario, this is a warning as long as the clock is correct.",
 	Manual: "timedatectl | grep synchronized",
-	Remedy: checks.Fixf("Find out why the time service does not synchronise the clock.").RunHere("timedatectl").Repeatable(),
+	Remedy: checks.Fixf("Find out why the time service does not synchronize the clock.").RunHere("timedatectl").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes"),
 	},
@@ -93,17 +93,19 @@ var synchronizedCheck = &checks.Check{
 
 var offsetMetric = &checks.Metric{
 	Name: "clock_offset_seconds",
-	Doc:  "How far the clock of the node is ahead of the nearest time server; negative: behind.",
+	Doc:  "How far the node's clock is ahead of the nearest time server. The value is negative if the clock is behind.",
 }
 
 var offsetCheck = &checks.Check{
 	ID:    checks.ClockOffsetID,
-	Title: "The clock is right, and the same on every node",
-	Why: "LDAP replication orders changes by the masters' clocks, Kerberos rejects a difference of five " +
-		"minutes, S3 one of fifteen, and the logs of several nodes cannot be correlated.",
-	Manual:  "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # only asks",
-	Remedy:  checks.Fixf("Let the time service correct the clock. A jump in time can harm a running Carbonio, so stop it first."),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail: the manual gives no number")},
+	Title: "The clock is correct and consistent across all nodes",
+	Why: "With a wrong clock, LDAP replicates changes in the wrong order, and logs from different nodes cannot be " +
+		"correlated. Kerberos rejects a difference of 5 minutes, and S3 rejects a difference of 15 minutes.",
+	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # does not " +
+		"change the clock",
+	Remedy: checks.Fixf("Let the time service correct the clock. A jump in time can harm a running Carbonio, so stop it first."),
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail; Carbonio's documentation " +
+		"states no limit")},
 	Needs:   []*checks.Check{timeSourcesCheck},
 	Probes:  clockStateAndServerProbes,
 	Metrics: []*checks.Metric{offsetMetric},
@@ -112,8 +114,8 @@ var offsetCheck = &checks.Check{
 var rtcCheck = &checks.Check{
 	ID:    "clock.rtc",
 	Title: "The hardware clock is set to UTC",
-	Why: "In local time it is off by an hour or more when the machine boots after a change to or from daylight " +
-		"saving time. The manual demands UTC only for HA, so elsewhere it is a warning.",
+	Why: "A hardware clock in local time can be wrong by an hour at the first boot after a daylight saving time " +
+		"change. Carbonio's documentation requires UTC only for HA, so this is a warning in other scenarios.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
 	Remedy:  checks.Fixf("Keep the hardware clock in UTC.").Automate(setHardwareClockToUTC{}),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show RTC in local TZ: no")},
@@ -122,11 +124,11 @@ var rtcCheck = &checks.Check{
 
 var timezoneCheck = &checks.Check{
 	ID:    "clock.timezone",
-	Title: "The time zone is known, and the same on every node",
-	Why: "carbonio-bootstrap takes the time zone of the default class of service from the system; logs in " +
-		"different time zones are hard to compare.",
+	Title: "All nodes use the same time zone",
+	Why: "Logs in different time zones are hard to compare. In addition, carbonio-bootstrap uses the system's time " +
+		"zone for the default class of service.",
 	Manual: "timedatectl | grep 'Time zone'",
-	Remedy: checks.Fixf("Set the same time zone on every node, with timedatectl set-timezone."),
+	Remedy: checks.Fixf("Set the same time zone on every node."),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript,
 		platform.SourcePolicy.WithDetail("the same on every node"),
@@ -137,8 +139,8 @@ var timezoneCheck = &checks.Check{
 var ntpServersSetting = &checks.Setting[[]string]{
 	Key:     "policy.ntp_servers",
 	Default: []string{"ntp.ubuntu.com"},
-	Doc: "The time servers to query when the machine's own configuration has none: a name or an address, with " +
-		":port if it is not 123.",
+	Doc: "The time servers to query if the node has none configured. Each is a name or an address, followed by :port " +
+		"if the port is not 123.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Check: func(names []string) error {
 		_, err := parseServers(names)
@@ -150,8 +152,8 @@ var warnOffsetSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.clock_warn",
 	Default: platform.Duration(500 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
-	Doc: "How far a node's clock may be off, or differ from the others', before there is a warning; time " +
-		"servers that differ by no more than this agree.",
+	Doc: "The clock offset, from a time server or from another node, above which the check warns. Time servers that " +
+		"differ by no more than this are considered to agree.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Hour)),
 }
@@ -160,8 +162,8 @@ var failOffsetSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.clock_fail",
 	Default: platform.Duration(5 * time.Second),
 	Unit:    "a duration, such as 5s",
-	Doc: "How far a node's clock may be off, or differ from the others', before the check fails. Kerberos " +
-		"rejects five minutes.",
+	Doc: "The clock offset, from a time server or from another node, above which the check fails. Kerberos rejects a " +
+		"difference of 5 minutes.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(24*time.Hour)),
 }

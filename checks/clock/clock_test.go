@@ -60,7 +60,7 @@ func TestSettings(t *testing.T) {
 
 	for _, value := range values {
 		_, err := ntpServersSetting.Decode(checkstest.StrictDecoder([]byte(value)))
-		require.ErrorContains(t, err, "want a name or an address", value)
+		require.ErrorContains(t, err, "is not a name or an address", value)
 	}
 
 	for _, value := range []string{`"0s"`, `"-5s"`, `"200h"`} {

@@ -51,7 +51,7 @@ func parseServers(names []string) ([]timeServer, error) {
 
 		port, err := strconv.ParseUint(portText, 10, 16)
 		if err != nil || port == 0 || host == "" || strings.ContainsAny(host, " \t/[]") {
-			return nil, fmt.Errorf("%q: want a name or an address, optionally with a port", name)
+			return nil, fmt.Errorf("%q is not a name or an address with an optional port", name)
 		}
 		servers = append(servers, timeServer{Name: host, Port: int(port)})
 	}

@@ -122,7 +122,7 @@ func collectNodeClocks(scope checks.Scope, observations checks.Observations, tol
 		byName[view.Vantage] = nodeClock{
 			name:       view.Vantage,
 			basis:      checks.Unobserved(view.Vantage),
-			machineErr: "there is no observation of this machine",
+			machineErr: "no data was collected from this node",
 			servers:    view.Members,
 		}
 	}

@@ -54,21 +54,23 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 
 	var differences []string
 	for _, zone := range zones[1:] {
-		differences = append(differences, fmt.Sprintf("%s is in %s", strings.Join(nodesByZone[zone], ", "), zone))
+		differences = append(differences, fmt.Sprintf("%s on %s", zone, strings.Join(nodesByZone[zone], ", ")))
 	}
 
 	basis := combinedProvenance(nodes)
-	finding := timezoneCheck.Pass(basis, allNodesTargetName, "%d nodes are in %s", knownCount, common)
+	finding := timezoneCheck.Pass(basis, allNodesTargetName, "%d nodes use the time zone %s", knownCount, common)
 	switch {
 	case len(differences) > 0:
-		finding = timezoneCheck.Warn(basis, allNodesTargetName, "%s, the others in %s", strings.Join(differences, ", "),
+		finding = timezoneCheck.Warn(basis, allNodesTargetName,
+			"the time zone is %s, but %s on the other nodes", strings.Join(differences, ", "),
 			common).
 			Got("%s", strings.Join(differences, "\n")).
 			Want("%s", common).
 			WithRemedy(alignTimeZonesRemedy(nodes, common))
 	case len(unknown) > 0:
 		finding = timezoneCheck.Unknown(basis, allNodesTargetName,
-			"%d nodes are in %s; the time zone of %s is unknown", knownCount, common, strings.Join(unknown, ", "))
+			"%d nodes use the time zone %s, but the time zone of %s is unknown",
+			knownCount, common, strings.Join(unknown, ", "))
 	}
 	return []checks.Finding{finding}
 }
@@ -96,7 +98,7 @@ func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 	}
 
 	finding := offsetCheck.Warn(combinedProvenance(nodes), allNodesTargetName,
-		"the clocks cannot be compared: %d groups of nodes have no time server in common", len(groups)).
+		"the clocks cannot be compared because %d groups of nodes have no time server in common", len(groups)).
 		Got("%s", lines).
 		Want("a time server that all nodes use").
 		WithRemedy(checks.Fixf("Configure the same time servers on every node, preferably three or more."))
@@ -142,7 +144,8 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 	minSpread := spread - fastest.uncertainty - slowest.uncertainty
 
 	farthest := nodeFarthestFromMedian(offsets)
-	summary := checks.Textf("up to %v apart according to %s; %s is farthest from the others", roundDuration(spread), server, farthest)
+	summary := checks.Textf("up to %v apart according to %s, and %s differs the most",
+		roundDuration(spread), server, farthest)
 	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node,
 		formatOffset(slowest.offset))
 
@@ -164,31 +167,32 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 	var finding checks.Finding
 	switch {
 	case minSpread > l.fail:
-		finding = offsetCheck.Fail(basis, allNodesTargetName, "the clocks of the nodes are %s", summary).
+		finding = offsetCheck.Fail(basis, allNodesTargetName, "the nodes' clocks are %s", summary).
 			Got("%s", extremes).
 			Want("within %s", l.fail).
 			WithRemedy(remedy)
 	case minSpread > l.warn:
-		finding = offsetCheck.Warn(basis, allNodesTargetName, "the clocks of the nodes are %s", summary).
+		finding = offsetCheck.Warn(basis, allNodesTargetName, "the nodes' clocks are %s", summary).
 			Got("%s", extremes).
 			Want("within %s", l.warn).
 			WithRemedy(remedy)
 	case spread > l.warn:
 		finding = offsetCheck.Unknown(basis, allNodesTargetName,
-			"%s took too long to respond to compare the clocks of the nodes", server)
+			"the nodes' clocks cannot be compared because %s responded too slowly", server)
 	case len(unknown) > 0:
 		finding = offsetCheck.Unknown(basis, allNodesTargetName,
-			"the clocks of %d nodes are within %v of each other according to %s; that of %s is unknown",
-			len(offsets), roundDuration(spread), server, strings.Join(unknown, ", "))
+			"the clocks of %d nodes are within %v of each other according to %s, but the time on %s is unknown",
+			len(offsets), max(roundDuration(spread), smallestShownOffset), server, strings.Join(unknown, ", "))
 		if len(unknown) == 1 {
 			finding = finding.CausedBy(timeSourcesCheck.Ref(unknown[0]))
 		}
 	default:
 		finding = offsetCheck.Pass(basis, allNodesTargetName,
-			"the clocks of %d nodes are within %v of each other according to %s", len(offsets), roundDuration(spread), server)
+			"the clocks of %d nodes are within %v of each other according to %s",
+			len(offsets), max(roundDuration(spread), smallestShownOffset), server)
 		if len(notCompared) > 0 {
 			names := checks.TruncateErrorDetail(strings.Join(cluster.NodeNames(notCompared), ", "))
-			finding = finding.WithEvidence("not compared", "%s, which follow other sources", names)
+			finding = finding.WithEvidence("not compared", "%s (different time sources)", names)
 		}
 	}
 	return []checks.Finding{finding}

@@ -37,12 +37,12 @@ func judgeTimeService(node nodeClock) checks.Finding {
 	switch {
 	case machine.Container != "":
 		return timeServiceCheck.Skip(node.basis, node.name,
-			"in a container (%s) the clock is the host's: the time service runs there", machine.Container)
+			"this container (%s) uses the clock of its host, so the time service must run there", machine.Container)
 	case len(competing) > 1:
 		return timeServiceCheck.Warn(node.basis, node.name,
-			"%s run side by side and work against each other", strings.Join(competing, " and ")).
+			"%s are running at the same time and interfere with each other", strings.Join(competing, " and ")).
 			Got("%s", strings.Join(competing, ", ")).
-			Want("only one of them").
+			Want("one time service").
 			WithRemedy(node.keepOneServiceRemedy(competing))
 	case len(machine.Services) > 0:
 		return timeServiceCheck.Pass(node.basis, node.name, "%s is running", strings.Join(machine.Services, " with "))
@@ -58,7 +58,7 @@ func judgeTimeService(node nodeClock) checks.Finding {
 		verdict = timeServiceCheck.Warn
 	}
 	return verdict(node.basis, node.name, "no time service is running").
-		Got("no process of chronyd, systemd-timesyncd or ntpd").
+		Got("no chronyd, systemd-timesyncd or ntpd process").
 		Want("NTP service: active").
 		WithRemedy(node.startServiceRemedy())
 }
@@ -76,22 +76,22 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 		return synchronizedCheck.CouldNotCheck(node.basis, node.name,
 			"%s; %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
 	case reported == "yes", machine.Kernel != nil && isKernelSynchronized(*machine.Kernel):
-		return synchronizedCheck.Pass(node.basis, node.name, "the kernel's clock is synchronised")
+		return synchronizedCheck.Pass(node.basis, node.name, "the system clock is synchronized")
 	case judgeTimeService(node).Status == checks.Warn && len(machine.Services) == 0:
 		// A warning cannot be a root cause, so the same fault would be reported twice.
-		return synchronizedCheck.Skip(node.basis, node.name, "no time service is running, which %s reports", timeServiceCheck.ID)
+		return synchronizedCheck.Skip(node.basis, node.name, "no time service is running (see %s)", timeServiceCheck.ID)
 	}
 
 	verdict := synchronizedCheck.Fail
 	if node.mayLackSynchronization() {
 		verdict = synchronizedCheck.Warn
 	}
-	finding := verdict(node.basis, node.name, "the kernel's clock is not synchronised").
+	finding := verdict(node.basis, node.name, "the system clock is not synchronized").
 		Got("System clock synchronized: no").
 		Want("System clock synchronized: yes")
 	if machine.Container != "" {
-		return finding.WithRemedy(checks.Fixf("Start a time service on the host of the container %s. "+
-			"It may set the clock of all its containers at once.", node.name))
+		return finding.WithRemedy(checks.Fixf("Start a time service on the container's host. This may immediately " +
+			"change the time in all its containers."))
 	}
 
 	watch := checks.Fixf("Then wait until the system clock is shown as synchronized.").RunHere("timedatectl").Repeatable()

@@ -34,14 +34,15 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	limit := l.warn
 	switch {
 	case minOffset > l.fail:
-		finding = offsetCheck.Fail(basis, node.name, "the clock is %s", description)
+		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, but the limit is %s", description, l.fail)
 		limit = l.fail
 	case minOffset > l.warn:
-		finding = offsetCheck.Warn(basis, node.name, "the clock is %s", description)
+		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, but the limit is %s", description, l.warn)
 	case reply.Offset.Abs() > l.warn:
 		return offsetCheck.Unknown(basis, node.name,
-			"%s took %v to respond, too long to measure the clock by", nearest.Node(), roundDuration(reply.Delay)).
-			Got("%s, give or take %v", description, roundDuration(uncertainty))
+			"%s took %v to respond, which is too slow for an accurate measurement",
+			nearest.Node(), roundDuration(reply.Delay)).
+			Got("%s, with an uncertainty of %v", description, roundDuration(uncertainty))
 	default:
 		finding = offsetCheck.Pass(basis, node.name, "the clock is %s", description)
 	}
@@ -50,8 +51,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 		finding = finding.WithRemedy(node.stepClockRemedy())
 	}
 	return finding.WithMeasurement(offsetMetric, -reply.Offset.Seconds()).
-		Got("%s according to %s, %v away, the nearest of %d",
-			description, nearest.Node(), roundDuration(reply.Delay), len(node.trusted)).
+		Got("%s according to %s (round-trip time %v)", description, nearest.Node(), roundDuration(reply.Delay)).
 		Want("within %s", limit)
 }
 
@@ -71,7 +71,8 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 		return offsetCheck.Skip(node.basis, node.name,
 			"the clock follows %s, and no time server is configured to compare it with", refclocks)
 	case len(readings) == 0:
-		return offsetCheck.Unknown(node.basis, node.name, "no time server returned a time to compare the clock with").
+		return offsetCheck.Unknown(node.basis, node.name,
+			"the clock could not be checked because no time server returned a usable time").
 			CausedBy(lookupCauses(node.name)...)
 	case slices.Min(offsets) > l.fail:
 		return offsetCheck.Fail(basis, node.name, "the time servers disagree, and the clock is wrong according to all of them").
@@ -83,9 +84,9 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 			Got("%s", checks.JoinTexts(readings, ", "))
 	}
 
-	return offsetCheck.Warn(basis, node.name, "could not check the clock: the time servers disagree").
+	return offsetCheck.Warn(basis, node.name, "the clock could not be checked because the time servers disagree").
 		Got("%s", checks.JoinTexts(readings, ", ")).
-		WithRemedy(checks.Fixf("Configure at least three time servers, because neither of two that differ can be trusted."))
+		WithRemedy(checks.Fixf("Configure at least three time servers, so that a majority can outvote a wrong one."))
 }
 
 // hasAccurateClock reports whether the node's clock agrees with its trusted time servers.
@@ -120,10 +121,10 @@ func (l offsetLimits) reliesOnUnconfirmedServer(node nodeClock, nodes []nodeCloc
 // the clock with a second time source.
 func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeClock, nodes []nodeClock) checks.Finding {
 	server := node.trusted[0]
-	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart: either of them may be wrong",
+	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart, and either one may be wrong",
 		server.Node(), roundDuration(server.Best.Offset.Abs()))
 
-	compare := checks.Fixf("Compare the clock with one that is known to be right.").RunHere("date -u")
+	compare := checks.Fixf("Compare the clock with a reliable time source.").RunHere("date -u")
 	if i := slices.IndexFunc(nodes, l.hasAccurateClock); i >= 0 {
 		otherServer := nodes[i].trusted[0].Node()
 		finding = finding.WithEvidence("others", "%s agrees with another server, %s", nodes[i].name, otherServer)
@@ -136,8 +137,9 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 	}
 
 	return finding.WithRemedy(compare.Repeatable().Then(
-		checks.Fixf("If the clock is right, correct the time server, or replace it in %s.", node.timeSourcesFilePath()),
-		checks.Fixf(`Only if the clock is wrong, %srun "%s".`, node.stopCarbonioClause(), node.stepClockCommand()),
+		checks.Fixf("If the clock is correct, fix the time server, or replace it in %s.", node.timeSourcesFilePath()),
+		checks.Fixf("Only if the clock is wrong, %srun this command without the leading #.", node.stopCarbonioClause()).
+			RunHere("# %s", node.stepClockCommand()),
 	))
 }
 
@@ -164,12 +166,15 @@ func formatOffset(offset time.Duration) checks.Amount {
 	magnitude := roundDuration(offset.Abs())
 	switch {
 	case magnitude == 0:
-		return "within 0.1ms"
+		return "accurate to 0.1ms"
 	case offset > 0:
 		return checks.Amount(fmt.Sprintf("%v slow", magnitude))
 	}
 	return checks.Amount(fmt.Sprintf("%v fast", magnitude))
 }
+
+// smallestShownOffset is the resolution of the durations in messages.
+const smallestShownOffset = 100 * time.Microsecond
 
 // roundDuration returns the duration rounded to about three significant digits, for use in messages.
 func roundDuration(d time.Duration) time.Duration {
@@ -179,5 +184,5 @@ func roundDuration(d time.Duration) time.Duration {
 	case d.Abs() >= 10*time.Millisecond:
 		return d.Round(time.Millisecond)
 	}
-	return d.Round(100 * time.Microsecond)
+	return d.Round(smallestShownOffset)
 }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -59,7 +60,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 		case !ok:
 			findings = append(findings, timeSourcesCheck.UnknownFromProbe(server, name).CausedBy(lookupCauses(node.name)...))
 		case reason.String() != "":
-			findings = append(findings, timeSourcesCheck.Warn(server, name, "%s is unusable: %s", name, reason).
+			findings = append(findings, timeSourcesCheck.Warn(server, name, "the time server %s is unusable because %s", name, reason).
 				WithRemedy(node.unusableServerRemedy(server)))
 			reasons = append(reasons, checks.Textf("%s: %s", name, reason))
 		default:
@@ -71,7 +72,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 		name := server.Node()
 		remedy := checks.Fixf("Replace %s in %s, or correct its clock.", name, node.timeSourcesFilePath())
 		findings = append(findings, timeSourcesCheck.Warn(server, name,
-			"%s disagrees with the majority of the time servers", name).
+			"%s disagrees with most of the other time servers", name).
 			Got("according to %s the clock is %s", name, formatOffset(server.Best.Offset)).
 			WithRemedy(remedy))
 	}
@@ -88,37 +89,40 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", node.machineErr)
 	case node.usesHostClock():
 		return timeSourcesCheck.Skip(node.basis, node.name,
-			"in a container (%s) the clock is the host's: the time servers are configured there", node.machine.Container)
+			"this container (%s) uses the clock of its host, so the time servers must be configured there",
+			node.machine.Container)
 	case config.ReadErr.Code != "":
 		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", config.ReadErr)
 
 	case len(config.Servers) == 0 && refclocks != "":
 		return timeSourcesCheck.Pass(node.basis, node.name,
-			"the clock follows %s, a reference clock of this machine (%s)", refclocks, config.File)
+			"the clock follows %s, a local reference clock that is configured in %s", refclocks, config.File)
 	case len(config.Servers) == 0 && config.Denied:
 		return timeSourcesCheck.Unknown(node.basis, node.name,
 			"this user cannot read the configuration of %s", config.Service)
 	case len(config.Servers) == 0:
 		return timeSourcesCheck.Warn(node.basis, node.name, "no time server is configured").
-			Got("no server in chrony.conf, ntp.conf or timesyncd.conf, none from DHCP").
-			Want("at least one").
+			Got("no server in chrony.conf, ntp.conf or timesyncd.conf, and none from DHCP").
+			Want("at least one time server").
 			WithRemedy(node.addServerRemedy())
 
 	case len(usable) > 0:
 		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
 		return timeSourcesCheck.Pass(basis, node.name,
-			"%d of %d time servers respond: %s", len(usable), len(node.servers), strings.Join(usable, ", "))
+			"%d of %s responded: %s", len(usable), checks.Amount(english.Count(len(node.servers), "time server")),
+			strings.Join(usable, ", "))
 	case unusableCount < len(node.servers), len(node.servers) == 0:
-		return timeSourcesCheck.Unknown(node.basis, node.name, "no time server in %s is known to respond", config.File).
+		return timeSourcesCheck.Unknown(node.basis, node.name,
+			"could not determine whether any time server in %s responds", config.File).
 			CausedBy(lookupCauses(node.name)...)
 	case refclocks != "":
 		return timeSourcesCheck.Warn(node.basis, node.name,
-			"no time server responds: the clock only follows %s", refclocks).
+			"no time server responds, so the clock follows only %s", refclocks).
 			WithRemedy(node.addServerRemedy())
 	}
 
-	return timeSourcesCheck.Fail(node.basis, node.name, "none of the %d time servers in %s is usable: %s",
-		len(node.servers), config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
+	return timeSourcesCheck.Fail(node.basis, node.name, "no time server in %s is usable: %s",
+		config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
 		WithRemedy(node.addServerRemedy())
 }
 
@@ -139,29 +143,30 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 
 	verdict, consequence := timeSourcesCheck.Fail, "cannot start"
 	if slices.Contains(n.machine.Services, config.Service) {
-		verdict, consequence = timeSourcesCheck.Warn, "will not start again"
+		verdict, consequence = timeSourcesCheck.Warn, "will fail at its next start"
 	}
 
 	switch {
 	case config.SyntaxError != "":
-		return verdict(n.basis, n.name, "%s %s: it cannot read its configuration", config.Service, consequence).
+		return verdict(n.basis, n.name, "%s %s because its configuration is invalid", config.Service, consequence).
 			Got("%s", config.SyntaxError).
 			WithRemedy(n.correctSyntaxRemedy())
 	case len(config.MissingDevices) > 0 && config.NoDevices:
 		return timeSourcesCheck.Unknown(n.basis, n.name,
-			"could not check whether %s of %s exists: this root has no devices", missing, config.File)
+			"could not check whether the device %s in %s exists, because this root directory has no device files",
+			missing, config.File)
 	case len(config.MissingDevices) > 0:
-		return verdict(n.basis, n.name, "%s %s: its reference clock %s does not exist", config.Service, consequence,
+		return verdict(n.basis, n.name, "%s %s because its reference clock %s does not exist", config.Service, consequence,
 			missing).
 			Got("in %s: %s", config.File, strings.Join(config.Refclocks, ", ")).
-			Want("a device that exists (ls /dev/ptp* /dev/pps*), or time servers").
+			Want("an existing PTP or PPS device, or time servers").
 			WithRemedy(n.replaceMissingRefclocksRemedy())
 	}
 
 	return timeSourcesCheck.Warn(n.basis, n.name,
-		"%s is ignored: it is outside of the section [Time]", strings.Join(config.IgnoredLines, ", ")).
-		Got("time servers before [Time], or below another section").
-		Want("[Time], and below it the line").
+		"%s is ignored because it is outside the [Time] section", strings.Join(config.IgnoredLines, ", ")).
+		Got("time servers before [Time] or in another section").
+		Want("time servers in the [Time] section").
 		WithRemedy(n.addTimeSectionRemedy())
 }
 
@@ -178,10 +183,10 @@ func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 
 	finding := verdict(n.basis, n.name, "%s", config.Flaw.DescribeMisreading(config.FlawedFile, config.Service))
 	if config.SyntaxError != "" {
-		finding = finding.Got("%s refuses it: %s", config.Service, config.SyntaxError)
+		finding = finding.Got("%s rejects the file: %s", config.Service, config.SyntaxError)
 	}
 
-	repair := checks.Fixf("Repair the characters in %s.", config.FlawedFile).
+	repair := checks.Fixf("Remove or replace the invalid characters in %s.", config.FlawedFile).
 		Automate(fix.RepairEncoding{Path: config.FlawedFile, Problem: config.Flaw})
 	return finding.WithRemedy(repair.Then(n.restartServiceRemedy()))
 }
@@ -194,8 +199,8 @@ func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 		RunHere("chronyd -p -f %s >/dev/null", file).Repeatable()
 
 	return timeSourcesCheck.Unknown(n.basis, n.name,
-		"chronyd may refuse %s, and could not be asked", n.machine.Config.SuspectLine).
-		Want("a directive of chrony.conf(5), with no comment after it").
+		"%s may be invalid, but chronyd could not be run to validate it", n.machine.Config.SuspectLine).
+		Want("a chrony.conf(5) directive without a trailing comment").
 		WithRemedy(remedy)
 }
 
@@ -214,17 +219,17 @@ func (s timeServerResult) unusableReason() checks.Text {
 	case reply == nil:
 		return checks.Textf("it %s", s.Contact)
 	case reply.Stratum == 0:
-		return checks.Textf("it refuses to serve (kiss-o'-death %q)", reply.Kiss)
+		return checks.Textf("it refuses requests (kiss-o'-death code %q)", reply.Kiss)
 	case reply.Stratum >= 16 || reply.Leap == 3:
-		return checks.Textf("it is not synchronised itself (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
+		return checks.Textf("it is not synchronized itself (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
 	case reply.FailedTest == rejectReasonNegativeDelay:
-		return checks.Textf("its timestamps are wrong: it claims to have had the request for longer than the reply took")
+		return checks.Textf("its timestamps show a processing time that is longer than the whole round trip")
 	case reply.FailedTest == rejectReasonBeforeReferenceTime:
-		return checks.Textf("its timestamps are wrong: it sent the reply before its own reference time")
+		return checks.Textf("its reply is dated before its own reference time")
 	case reply.RootDistance >= s.maxDistance:
 		return checks.Textf("its own time may be off by %v", roundDuration(reply.RootDistance))
 	case reply.FailedTest != "":
-		return checks.Textf("its time must not be used: %s", reply.FailedTest)
+		return checks.Textf("its reply fails an NTP sanity test (%s)", reply.FailedTest)
 	}
 	return checks.Text{}
 }

@@ -135,7 +135,7 @@ func readTimeZone(host checks.Host) (string, error) {
 	if content, err := host.ReadFile("etc/timezone"); err == nil && strings.TrimSpace(content) != "" {
 		return strings.TrimSpace(content), nil
 	}
-	return "", errors.New("/etc/localtime is not a link to a zone")
+	return "", errors.New("/etc/localtime is not a link to a time zone file")
 }
 
 // readHardwareClockMode returns "LOCAL" or "UTC", according to the third line of /etc/adjtime.

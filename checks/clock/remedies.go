@@ -15,21 +15,22 @@ import (
 )
 
 // guardAgainstStep returns the remedy, whose command may step the clock. On an installed node whose time is not
-// confirmed, it returns advice instead, which names the command and its risk.
+// confirmed, it returns the command as a comment instead, and explains the risk.
 func (n nodeClock) guardAgainstStep(remedy checks.Remedy, command shell.Command) checks.Remedy {
 	if !n.isInstalled || n.hasConfirmedTime {
 		return remedy
 	}
 
-	return checks.Fixf("Compare the clock with one that is known to be right.").RunHere("date -u").Repeatable().
+	return checks.Fixf("Compare the clock with a reliable time source.").RunHere("date -u").Repeatable().
 		Then(checks.Fixf("The next command may make the clock jump, which harms LDAP replication and the databases. "+
-			`If the clocks differ, stop Carbonio on this node first. Then run "%s".`, command))
+			"If the time is wrong, stop Carbonio on this node first. Then run the command without the leading #.").
+			RunHere("# %s", command))
 }
 
 // stopCarbonioClause returns the words that precede a command which steps the clock.
 func (n nodeClock) stopCarbonioClause() string {
 	if n.isInstalled {
-		return "stop Carbonio on this node, because the clock will jump, and "
+		return "stop Carbonio on this node because the clock will jump, and then "
 	}
 	return ""
 }
@@ -85,7 +86,8 @@ func (n nodeClock) restartServiceRemedy() checks.Remedy {
 
 // keepOneServiceRemedy returns a remedy that stops all of the time services but the first.
 func (n nodeClock) keepOneServiceRemedy(services []string) checks.Remedy {
-	remedy := checks.Fixf("If no other machine gets its time from the other time services, keep only %s running.", services[0])
+	remedy := checks.Fixf("Keep only %s running, unless other machines get their time from one of the other services.",
+		services[0])
 	for _, service := range services[1:] {
 		remedy = remedy.Do(fix.DisableUnit{Unit: n.unitOf(service)})
 	}
@@ -138,7 +140,8 @@ func (n nodeClock) correctSyntaxRemedy() checks.Remedy {
 func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	file, server := n.timeSourcesFilePath(), n.publicTimeServer()
 
-	remedy := checks.Fixf("If the reference clock is gone for good and the node may use a public server, use %s instead.", server)
+	remedy := checks.Fixf("If the reference clock was removed permanently and the node may use a public server, use "+
+		"%s instead.", server)
 	for _, device := range n.machine.Config.MissingDevices {
 		remedy = remedy.RunHere(`sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
 	}
@@ -171,7 +174,8 @@ func (n nodeClock) timeSourcesFilePath() string {
 
 func (n nodeClock) unusableServerRemedy(server timeServerResult) checks.Remedy {
 	if server.ResolveErr != "" && platform.IsValidFQDN(server.Node()) {
-		return checks.Fixf("Find out why %s does not resolve, or name another server in %s.", server.Node(), n.timeSourcesFilePath()).
+		return checks.Fixf("Find out why %s does not resolve, or configure another server in %s.",
+			server.Node(), n.timeSourcesFilePath()).
 			RunHere("getent ahosts %s\ncat /etc/resolv.conf", server.Node()).Repeatable()
 	}
 	return n.addServerRemedy()
@@ -181,12 +185,13 @@ func (n nodeClock) unusableServerRemedy(server timeServerResult) checks.Remedy {
 // It returns only advice if that server is known to be unusable too.
 func (n nodeClock) addServerRemedy() checks.Remedy {
 	if n.machine.Config.Service == "" && n.machine.Config.File == "" {
-		return checks.Fixf("Install a time service, such as chrony. Its package comes with time servers.")
+		return checks.Fixf("Install a time service, such as chrony. Its default configuration includes time servers.")
 	}
 
 	public := n.publicTimeServer()
 	if slices.ContainsFunc(n.servers, func(server timeServerResult) bool { return server.Node() == public && !server.isUsable() }) {
-		return checks.Fixf("Allow outgoing 123/udp in the firewall, or name a time server that responds in %s.", n.timeSourcesFilePath())
+		return checks.Fixf("Allow outgoing 123/udp in the firewall, or configure a working time server in %s.",
+			n.timeSourcesFilePath())
 	}
 
 	unit, file := n.serviceUnitAndFile()
@@ -199,7 +204,7 @@ func (n nodeClock) addServerRemedy() checks.Remedy {
 		}
 	}
 
-	return checks.Fixf("If the node may take its time from the Internet, add the public server %s. "+
+	return checks.Fixf("If the node may get its time from the Internet, add the public server %s. "+
 		"Otherwise repair your own time servers, or allow outgoing 123/udp to them in the firewall.", public).
 		Do(addServer).
 		Then(n.restartServiceRemedy())
@@ -212,7 +217,7 @@ func alignTimeZonesRemedy(nodes []nodeClock, common string) checks.Remedy {
 	action := setTimeZone{Zone: common}
 
 	remedy := checks.Fixf("If the different time zones are not intended, set the zone to %s, or choose another one for all nodes. "+
-		"Scheduled jobs then run by the new local time.", common)
+		"Scheduled jobs will then follow the new local time.", common)
 	for _, node := range nodes {
 		if !isAligned(node) && node.timeZone() != "" {
 			remedy = remedy.DoOn(node.name, action)

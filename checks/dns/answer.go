@@ -67,7 +67,7 @@ func (a dnsAnswer) describe() string {
 	case a.Rcode != "":
 		return a.Rcode
 	case !a.gotReplyOrFailure():
-		return "not waited for"
+		return "the probe ended before a reply arrived"
 	}
 
 	failure := "the server " + a.Contact.String()
@@ -75,7 +75,7 @@ func (a dnsAnswer) describe() string {
 		failure = "timeout"
 	}
 	if a.Truncated {
-		return "the reply is truncated, and over TCP: " + failure
+		return "the reply is truncated, and the retry over TCP failed (" + failure + ")"
 	}
 	return failure
 }

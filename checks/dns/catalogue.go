@@ -20,7 +20,7 @@ var maxResolverLatencySetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.resolver_time",
 	Default: platform.Duration(200 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
-	Doc:     "A resolver with a longer median response time is a warning.",
+	Doc:     "The longest acceptable median response time of a resolver. A longer time is a warning.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Minute)),
 }
@@ -28,13 +28,13 @@ var maxResolverLatencySetting = &checks.Setting[platform.Duration]{
 var dkimSelectorSetting = &checks.Setting[string]{
 	Key:  "dkim_selector",
 	Unit: "a name",
-	Doc: "The selector of the DKIM key of the mail domain. Without it, it is read from the directory, as root " +
-		"or zextras on an MTA.",
+	Doc: "The DKIM selector of the mail domain. If it is not set, it is read from LDAP, which requires running as " +
+		"root or zextras on an MTA.",
 	Sources: []platform.Source{platform.SourceRFC6376.WithDetail("§3.1")},
 	Sample:  "2025mail",
 	Check: func(s string) error {
 		if s != "" && !platform.IsValidFQDN(s+"."+exampleDomain) {
-			return errors.New("a selector is of letters, digits, hyphens and dots")
+			return errors.New("a selector may contain only letters, digits, hyphens and dots")
 		}
 		return nil
 	},
@@ -43,8 +43,8 @@ var dkimSelectorSetting = &checks.Setting[string]{
 var senderIPsSetting = &checks.Setting[[]string]{
 	Key:  "mail_addresses",
 	Unit: "a list of addresses",
-	Doc: "The public addresses that the platform's mail leaves from, as receivers see them, where a router " +
-		"translates those of the MTAs. Without it, each MTA's own public addresses.",
+	Doc: "The public addresses from which receivers see the platform's mail arrive. Set this if the MTAs are behind " +
+		"NAT. By default, each MTA's own public addresses are used.",
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
 	},
@@ -52,7 +52,7 @@ var senderIPsSetting = &checks.Setting[[]string]{
 	Check: func(addresses []string) error {
 		for _, address := range addresses {
 			if !isAddress(address) {
-				return fmt.Errorf("%q is not an address", address)
+				return fmt.Errorf("%q is not an IP address", address)
 			}
 		}
 		return nil
@@ -65,8 +65,9 @@ const exampleDomain = "example.com"
 var resolversCheck = &checks.Check{
 	ID:    "dns.resolvers",
 	Title: "Every configured resolver responds quickly",
-	Why: "Carbonio looks up names all the time. When the first resolver is down, every lookup waits for seconds " +
-		"before the next one is tried, and mail, logins and the mesh wait with it.",
+	Why: "Mail delivery and logins depend on DNS, so they fail or slow down when a resolver does not work. If the " +
+		"first resolver is down, every lookup waits for seconds before the next one is tried. A resolver that fails " +
+		"only for external names is a failure if network.outbound needs such a name, so an air-gapped platform passes.",
 	Manual: "cat /etc/resolv.conf\nresolvectl status\ndig mbox1.example.com @10.0.0.53",
 	Remedy: checks.Fixf("Configure resolvers that respond, with %s. This command shows the current ones.", networkTool).
 		RunHere("%s", showResolvers).Repeatable(),
@@ -82,8 +83,8 @@ var resolversCheck = &checks.Check{
 var forwardLookupCheck = &checks.Check{
 	ID:    "dns.forward",
 	Title: "Every node resolves to its address on every resolver",
-	Why: "Nodes find each other by name. Postfix and carbonio-bootstrap query DNS and ignore /etc/hosts: a name " +
-		"that is only in /etc/hosts works for some programs and fails for others.",
+	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
+		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others.",
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
 	Remedy: checks.Fixf("Add an A record for the node on the DNS server."),
 	Sources: []platform.Source{
@@ -95,10 +96,9 @@ var forwardLookupCheck = &checks.Check{
 }
 
 var hostsFileAgreementCheck = &checks.Check{
-	ID:    "dns.hosts-agree",
-	Title: "/etc/hosts and DNS have the same address for every node",
-	Why: "Otherwise programs that read /etc/hosts and programs that query DNS connect to different machines " +
-		"under the same name.",
+	ID:      "dns.hosts-agree",
+	Title:   "/etc/hosts and DNS have the same address for every node",
+	Why:     "If /etc/hosts and DNS disagree, different programs connect to different machines under the same name.",
 	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
 	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
@@ -109,10 +109,10 @@ var hostsFileAgreementCheck = &checks.Check{
 var reverseLookupCheck = &checks.Check{
 	ID:    "dns.reverse",
 	Title: "Every address has a PTR record with its name",
-	Why: "Receivers refuse mail from a public address that has no name, and logs and services of the platform " +
-		"identify other nodes by their PTR records.",
+	Why: "Many mail servers reject mail from a public address that has no PTR record. The platform's logs and " +
+		"services also use PTR records to identify other nodes.",
 	Manual: "dig +short -x 203.0.113.124",
-	Remedy: checks.Fixf("Add a PTR record for the address. For a public one, ask the provider that assigned it."),
+	Remedy: checks.Fixf("Add a PTR record for the address. For a public address, ask the provider that assigned it."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: A, MX and PTR must be configured"),
 		platform.SourcePolicy.WithDetail("internal addresses"),
@@ -123,8 +123,8 @@ var reverseLookupCheck = &checks.Check{
 var mxCheck = &checks.Check{
 	ID:    "dns.mx",
 	Title: "The mail domain has an MX record that resolves to an address",
-	Why: "Without it nobody can send mail to the domain, and carbonio-bootstrap, run by hand, prints DNS ERROR " +
-		"and suspends the installation.",
+	Why: "Without a valid MX record, other servers cannot deliver mail to the domain. When run manually, " +
+		"carbonio-bootstrap also prints DNS ERROR and pauses the installation.",
 	Manual: "host -t MX example.com\nhost -t A mail.example.com",
 	Remedy: mxRemedy(exampleDomain),
 	Sources: []platform.Source{
@@ -137,11 +137,11 @@ var mxCheck = &checks.Check{
 
 var webmailNameCheck = &checks.Check{
 	ID:    checks.DNSPublicID,
-	Title: "The public name of the webmail resolves to a public address",
-	Why: "Users, mobile clients and certificates use this name; it is written into the configuration of the " +
-		"proxies.",
+	Title: "The public webmail name resolves to a public address",
+	Why: "If this name does not resolve, users and mobile clients cannot reach webmail. The name is also used in " +
+		"certificates and in the proxy configuration.",
 	Manual: "host -t A mail.example.com",
-	Remedy: checks.Fixf("On the DNS server, give the webmail's name an A record with the public address."),
+	Remedy: checks.Fixf("On the DNS server, add an A record for the webmail name with the public address."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
@@ -150,10 +150,9 @@ var webmailNameCheck = &checks.Check{
 }
 
 var spfCheck = &checks.Check{
-	ID:    "dns.spf",
-	Title: "The mail domain has one valid SPF record",
-	Why: "Receivers are more likely to treat mail as forged when its domain has no SPF record, several, or an " +
-		"invalid one.",
+	ID:     "dns.spf",
+	Title:  "The mail domain has one valid SPF record",
+	Why:    "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, duplicated or invalid.",
 	Manual: "host -t TXT example.com",
 	Remedy: spfRemedy(exampleDomain),
 	Sources: []platform.Source{
@@ -164,10 +163,9 @@ var spfCheck = &checks.Check{
 }
 
 var dmarcCheck = &checks.Check{
-	ID:    "dns.dmarc",
-	Title: "The mail domain has one valid DMARC record",
-	Why: "Without DMARC anyone can send mail in the name of the domain, and large receivers require it from " +
-		"bulk senders.",
+	ID:     "dns.dmarc",
+	Title:  "The mail domain has one valid DMARC record",
+	Why:    "Without DMARC, anyone can forge mail from the domain, and large providers may reject its bulk mail.",
 	Manual: "dig +short TXT _dmarc.example.com",
 	Remedy: dmarcRemedy(exampleDomain),
 	Sources: []platform.Source{
@@ -180,13 +178,12 @@ var dmarcCheck = &checks.Check{
 
 var dkimCheck = &checks.Check{
 	ID:    "dns.dkim",
-	Title: "The key that mail is signed with is in DNS",
-	Why: "Receivers verify the DKIM signatures with the key in DNS. Without the right one they treat signed " +
-		"mail as forged, and DMARC counts only signatures of the domain itself.",
+	Title: "The DKIM signing key is published in DNS",
+	Why: "If the DKIM key in DNS is missing or wrong, receivers cannot verify signatures and may treat mail as " +
+		"forged. DMARC accepts only signatures that match the sender's domain.",
 	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\n" +
 		"dig +short TXT SELECTOR._domainkey.example.com",
-	Remedy: checks.Fixf("Create a key on one MTA with `%s -a -d DOMAIN` as the user zextras, and add the record that it "+
-		"prints on the DNS server.", dkimKeyToolPath),
+	Remedy:     checks.Fixf("Create a DKIM key with zmdkimkeyutil on one MTA, and publish the record that it prints in DNS."),
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMTA},
 	Sources: []platform.Source{
@@ -199,11 +196,12 @@ var dkimCheck = &checks.Check{
 
 var outgoingMailCheck = &checks.Check{
 	ID:    "dns.outgoing",
-	Title: "Every address that mail leaves from has the name that the MTA gives, and SPF allows it",
-	Why: "Large receivers refuse mail from an address without a name that leads back to it, and take mail from " +
-		"an address that SPF does not allow for forged.",
+	Title: "Every sending address has a matching PTR record and is allowed by SPF",
+	Why: "Large providers reject mail from an address that has no matching PTR record or that SPF does not allow. The " +
+		"PTR record should be the MTA's HELO name, and must resolve back to the address.",
 	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
-	Remedy: checks.Fixf("Have the provider of the address set its PTR record to the MTA's HELO name, and add the address to " +
+	Remedy: checks.Fixf("Ask the provider of the address to set its PTR record to the MTA's HELO name, and add the " +
+		"address to " +
 		"the SPF record."),
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMTA},

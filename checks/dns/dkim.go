@@ -106,7 +106,7 @@ const maxDKIMKeyLength = 4096
 // That command prints the public key as a zone file record, split into several quoted strings.
 func parseProvDKIM(output, domain string) (dkimData, error) {
 	if !strings.Contains("\n"+output, "\n# name ") {
-		return dkimData{}, errors.New("carbonio prov gd printed no domain")
+		return dkimData{}, errors.New("carbonio prov gd did not return the domain")
 	}
 
 	data := dkimData{Domain: domain}
@@ -127,7 +127,7 @@ func parseProvDKIM(output, domain string) (dkimData, error) {
 	}
 
 	if len(data.Selector)+len(data.Domain) > maxDomainLength || len(data.PublicKey) > maxDKIMKeyLength {
-		return dkimData{}, errors.New("carbonio prov gd printed a key that is too long")
+		return dkimData{}, errors.New("carbonio prov gd returned a key that is too long")
 	}
 	return data, nil
 }
@@ -159,17 +159,17 @@ func findDKIMProblem(record, signingKey string) string {
 	case hasVersion && (version != "DKIM1" || !strings.HasPrefix(strings.TrimSpace(record), "v")):
 		return "does not begin with v=DKIM1"
 	case !hasKey:
-		return "has no key: p= is missing"
+		return "has no key because the p= tag is missing"
 	case publishedKey == "":
-		return "revokes the key: p= is empty"
+		return "revokes the key because the p= tag is empty"
 	case decodeErr != nil:
 		return undecodableKeyMessage
 	case signingKey != "" && publishedKey != signingKey:
-		return "has a different key than the one that mail is signed with"
+		return "contains a different key from the one that signs the mail"
 	case slices.Contains(strings.Split(tags["t"], ":"), "y"):
-		return "says that the key is only being tested (t=y): receivers treat the mail as unsigned"
+		return "is in test mode (t=y), so receivers treat the mail as unsigned"
 	case !coversMail:
-		return "is not for mail: s=" + checks.TruncateErrorDetail(tags["s"])
+		return "is not valid for mail: s=" + checks.TruncateErrorDetail(tags["s"])
 	}
 
 	switch keyType := tags["k"]; keyType {
@@ -181,7 +181,7 @@ func findDKIMProblem(record, signingKey string) string {
 		}
 		return ""
 	default:
-		return "has a key of a kind that receivers do not know: k=" + checks.TruncateErrorDetail(keyType)
+		return "has an unknown key type: k=" + checks.TruncateErrorDetail(keyType)
 	}
 }
 
@@ -200,7 +200,7 @@ func findRSAKeyProblem(der []byte) string {
 		return undecodableKeyMessage
 	}
 	if key.N.BitLen() < minRSAKeyBits {
-		return fmt.Sprintf("has a key of %d bits, and receivers want at least %d", key.N.BitLen(), minRSAKeyBits)
+		return fmt.Sprintf("has a %d-bit key, but receivers require at least %d bits", key.N.BitLen(), minRSAKeyBits)
 	}
 	return ""
 }
@@ -238,17 +238,19 @@ func judgeDKIM(scope checks.Scope, result dkimResult, strictAlignment bool) chec
 		return dkimCheck.UnknownFromProbe(result, domain).CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 
 	case data.Selector == "":
-		createKey := checks.Fixf("Create a DKIM key, and add the TXT record that this command prints on the DNS server.").
+		createKey := checks.Fixf("Create a DKIM key, and publish the TXT record that this command prints in DNS.").
 			RunHere("%s", fix.AsZextras("%s -a -d %s", dkimKeyToolPath, domain))
-		return dkimCheck.Warn(result, domain, "no DKIM key is set up for %s: its mail is not signed", domain).
+		return dkimCheck.Warn(result, domain, "%s has no DKIM key, so its mail is not signed", domain).
 			WithRemedy(createKey)
 
 	case !isDKIMAligned(data.Domain, domain, strictAlignment):
-		replaceKey := checks.Fixf("Replace the key with `%s -u -d %s` as the user zextras, and at once add the TXT record "+
-			"that it prints on the DNS server. This discards the current key, and receivers cannot verify the signatures "+
-			"until they see the new record.", dkimKeyToolPath, domain)
+		replaceKey := checks.Fixf("To replace the key, run this command without the leading #, and immediately "+
+			"publish the TXT record that it prints. It discards the current key, so receivers cannot verify "+
+			"signatures until they see the new record.").
+			RunHere("# %s", fix.AsZextras("%s -u -d %s", dkimKeyToolPath, domain))
 		return dkimCheck.Warn(result, domain,
-			"mail of %s is signed for %s, which DMARC does not count", domain, checks.TruncateErrorDetail(data.Domain)).
+			"mail from %s is signed with the domain %s, so DMARC ignores the signature",
+			domain, checks.TruncateErrorDetail(data.Domain)).
 			Want("d=%s", domain).
 			WithRemedy(replaceKey)
 	}
@@ -259,11 +261,12 @@ func judgeDKIM(scope checks.Scope, result dkimResult, strictAlignment bool) chec
 // address, and uses the first answer that holds records or states that there are none.
 func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Finding {
 	name := checks.TruncateErrorDetail(data.recordName())
-	showRecord := checks.Fixf("On the DNS server, make the record that this command prints the only one of its name.").
+	showRecord := checks.Fixf("On the DNS server, publish the record that this command prints, and remove any other "+
+		"record with that name.").
 		RunHere("%s", fix.AsZextras("carbonio prov -l gd %s DKIMPublicKey", domain)).Repeatable()
 	if data.FromSetting {
-		showRecord = checks.Fixf("On the DNS server, make the public key that mail is signed with the only TXT record of %s.",
-			data.recordName()).Then(verifyRemedy("dig +short TXT %s", data.recordName()))
+		showRecord = checks.Fixf("On the DNS server, publish the DKIM public key as the only TXT record of %s.",
+			data.recordName()).Then(verifyRemedy("TXT", data.recordName()))
 	}
 
 	lastFailure := ""
@@ -274,26 +277,26 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 			lastFailure = server + ": " + answer.describe()
 			continue
 		case len(answer.Values) == 0:
-			return dkimCheck.Warn(result, domain, "%s has no TXT record: receivers cannot verify the signatures", name).
+			return dkimCheck.Warn(result, domain, "%s has no TXT record, so receivers cannot verify the signatures", name).
 				Got("%s: %s", server, answer.describe()).
 				WithRemedy(showRecord)
 		case len(answer.Values) > 1:
 			return dkimCheck.Warn(result, domain,
-				"%s has %d TXT records: receivers may use any of them", name, len(answer.Values)).
+				"%s has %d TXT records, so receivers may use the wrong one", name, len(answer.Values)).
 				Got("%s", answer.describe()).
 				WithRemedy(showRecord)
 		}
 
 		if problem := findDKIMProblem(answer.Values[0], data.PublicKey); problem != "" {
-			return dkimCheck.Warn(result, domain, "the record of %s %s", name, problem).
+			return dkimCheck.Warn(result, domain, "the DKIM record %s %s", name, problem).
 				Got("%s", answer.Values[0]).
 				WithRemedy(showRecord)
 		}
-		return dkimCheck.Pass(result, domain, "the key %s of %s is in DNS",
+		return dkimCheck.Pass(result, domain, "the DKIM key %s for %s is published in DNS",
 			checks.TruncateErrorDetail(data.Selector), domain)
 	}
 
-	return dkimCheck.Unknown(result, domain, "the record of %s could not be looked up", name).
+	return dkimCheck.Unknown(result, domain, "the DKIM record %s could not be looked up", name).
 		Got("%s", lastFailure).
 		CausedBy(checks.ResolversRef(result.Vantage))
 }

@@ -43,7 +43,7 @@ func dmarcRecordNames(domain string) []string {
 // findDMARCProblem returns the first problem of a DMARC record, or "" if it is valid under RFC 9989.
 // It also checks the tag pct= of RFC 7489, which older receivers follow.
 func findDMARCProblem(record string) string {
-	const noValidPolicy = `has no valid policy: p= must be none, quarantine or reject`
+	const noValidPolicy = `has no valid policy (p= must be none, quarantine or reject)`
 
 	tags := map[string]string{}
 	for tag := range strings.SplitSeq(record, ";") {
@@ -62,11 +62,11 @@ func findDMARCProblem(record string) string {
 		case isInvalid && key == "p":
 			return noValidPolicy
 		case isInvalid && pattern == dmarcPolicyPattern:
-			return "has an invalid policy, for which receivers apply none at all: " + tag
+			return "has an invalid policy, so receivers apply no policy: " + tag
 		case isInvalid:
 			return "has an invalid value, which receivers ignore: " + tag
 		case isRepeated:
-			return "has two tags " + key + "="
+			return "has two " + key + "= tags"
 		}
 		tags[key] = value
 	}
@@ -81,7 +81,7 @@ func findDMARCProblem(record string) string {
 	case tags["p"] == "" && !onlyRequestsReports:
 		return noValidPolicy
 	case tags["t"] == "y" && enforces:
-		return "says that its policy is only being tested (t=y): receivers apply one level less"
+		return "is in test mode (t=y), so receivers apply a weaker policy"
 	}
 	return ""
 }

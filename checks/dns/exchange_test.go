@@ -297,7 +297,7 @@ func TestAskLateQuestion(t *testing.T) {
 	require.Equal(t, noResponseContact, answers[1].Contact)
 	require.Equal(t, "mail.example.com", answers[2].Name)
 	require.False(t, answers[2].gotReplyOrFailure())
-	require.Equal(t, "not waited for", answers[2].describe())
+	require.Equal(t, "the probe ended before a reply arrived", answers[2].describe())
 }
 
 // If a reply is truncated and the server refuses TCP, the answer reports both facts.
@@ -314,7 +314,7 @@ func TestAskTruncatedRefused(t *testing.T) {
 	answers, err := queryServer(t.Context(), network, server, []dnsQuestion{{"A", "a.example.com"}}, noFollowUps)
 	require.NoError(t, err)
 	require.Equal(t,
-		"the reply is truncated, and over TCP: the server refuses connections because nothing listens on the port",
+		"the reply is truncated, and the retry over TCP failed (the server refuses connections because nothing listens on the port)",
 		answers[0].describe())
 }
 
@@ -348,7 +348,7 @@ func TestAskFollowsAndEnds(t *testing.T) {
 	}
 
 	require.Equal(t, []string{
-		"A silent.example.com: not waited for",
+		"A silent.example.com: the probe ended before a reply arrived",
 		"MX example.com: 10 mail.example.com",
 		"A mail.example.com: 203.0.113.124",
 		"PTR 203.0.113.124: NXDOMAIN",

@@ -80,7 +80,7 @@ func (v probingNode) unanimousAnswer(
 		}
 	case conclusive[0].OmittedValues > 0:
 		finding = check.Unknown(basis, target,
-			"%s has %d more %s records than were read", name, conclusive[0].OmittedValues, recordType)
+			"%s has too many %s records, so %d of them could not be checked", name, recordType, conclusive[0].OmittedValues)
 	case firstDifferingReply(conclusive) > 0:
 		finding = check.Warn(basis, target, "the resolvers disagree about the %s record of %s", recordType, name).
 			Got("%s", formatReplies(conclusive)).
@@ -129,11 +129,12 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 	answer, basis, noAnswer := v.unanimousAnswer(mxCheck, domain, "A", name)
 	switch {
 	case name == "." && !isOnlyRecord:
-		return mxCheck.Fail(basis, domain, "%s has the null MX (RFC 7505) beside others: senders may take either", domain)
+		return mxCheck.Fail(basis, domain,
+			"%s has both a null MX (RFC 7505) and other MX records, so some senders will not deliver mail", domain)
 	case name == ".":
 		return mxCheck.Fail(basis, domain, "the MX record of %s declares that it accepts no mail (RFC 7505)", domain)
 	case isAddress(name):
-		return mxCheck.Fail(basis, domain, "the MX record of %s is the address %s, but must be a host name", domain, name)
+		return mxCheck.Fail(basis, domain, "the MX record of %s is the address %s, but it must be a hostname", domain, name)
 	case noAnswer != nil:
 		return *noAnswer
 	}
@@ -146,11 +147,11 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 			Want("an A record")
 	case len(answer.Aliases) > 0:
 		return mxCheck.Warn(basis, domain,
-			"the mail exchanger %s of %s is an alias, which some mail servers refuse", name, domain).
+			"the mail exchanger %s of %s is an alias, which some mail servers reject", name, domain).
 			Got("%s", evidence).
-			Want("an A record of its own")
+			Want("an A record instead of a CNAME")
 	case !slices.ContainsFunc(answer.Values, isPublicAddress):
-		return mxCheck.Pass(basis, domain, "%s (%s, seen from inside)", name, answer.describe())
+		return mxCheck.Pass(basis, domain, "%s (%s in internal DNS)", name, answer.describe())
 	}
 	return mxCheck.Pass(basis, domain, "%s (%s)", name, answer.describe())
 }
@@ -182,8 +183,8 @@ func (v probingNode) judgeWebmailName() checks.Finding {
 	}
 
 	const want = "a public address"
-	addRecord := checks.Fixf("On the DNS server, give %s an A record with the proxy's public address.", name).
-		Then(verifyRemedy("dig +short %s", name))
+	addRecord := checks.Fixf("On the DNS server, add an A record for %s with the proxy's public address.", name).
+		Then(verifyRemedy("A", name))
 
 	answer, basis, noAnswer := v.unanimousAnswer(webmailNameCheck, name, "A", name)
 	switch {
@@ -201,9 +202,10 @@ func (v probingNode) judgeWebmailName() checks.Finding {
 			CausedBy(v.forwardLookupCauses(name)...)
 
 	case !xslices.All(answer.Values, isPublicAddress):
-		queryPublicDNS := checks.Fixf("Query a public resolver. If it returns a public address, nothing is wrong, because "+
-			"internal DNS may serve internal addresses.").Run("dig +short %s @1.1.1.1", name)
-		return webmailNameCheck.Warn(basis, name, "from this node, %s resolves to an address that is not public", name).
+		queryPublicDNS := checks.Fixf("Look up the name on a machine outside your network. If it resolves to a public "+
+			"address there, nothing needs to change.").
+			Run("getent ahostsv4 %s", name)
+		return webmailNameCheck.Warn(basis, name, "on this node, %s resolves to an address that is not public", name).
 			Got("%s", answer.describe()).
 			Want("%s", want).
 			WithRemedy(queryPublicDNS.Repeatable())
@@ -265,7 +267,7 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 		evidence := strings.Join(records, "\n")
 		if len(records) > 1 {
 			return check.Warn(basis, domain,
-				"%s has %d %s records: receivers then ignore them all", name, len(records), kind.label).
+				"%s has %d %s records, so receivers ignore all of them", name, len(records), kind.label).
 				Got("%s", evidence).
 				Want("one record")
 		}

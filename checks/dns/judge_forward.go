@@ -41,7 +41,8 @@ func (v probingNode) judgeForwardLookup(
 	differing := firstDifferingReply(replies)
 	switch {
 	case len(wrong) > 0 && v.looksTranslated(node, wrong):
-		finding = forwardLookupCheck.Warn(basis, node.Name, "%s has a public address in DNS, but only private ones itself", node.Name).
+		finding = forwardLookupCheck.Warn(basis, node.Name,
+			"%s has a public address in DNS, but its interfaces have only private addresses", node.Name).
 			WithRemedy(natRemedy(node))
 	case len(wrong) > 0:
 		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
@@ -70,9 +71,9 @@ func (v probingNode) judgeWrongReplies(
 	switch {
 	case onlyMissing && v.resolvesFromHostsFile("A", node.Name):
 		finding = forwardLookupCheck.Warn(basis, node.Name,
-			"%s is not in DNS: it resolves only because a server on this machine reads /etc/hosts", node.Name)
+			"%s is not in DNS, and resolves only because a local resolver reads /etc/hosts", node.Name)
 	case onlyMissing && len(wrong) < replyCount && slices.ContainsFunc(v.conf.Servers, isSystemdResolvedStub):
-		finding = forwardLookupCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved asks as well", node.Name, problems)
+		finding = forwardLookupCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved also queries", node.Name, problems)
 	default:
 		finding = forwardLookupCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
 	}
@@ -89,7 +90,7 @@ func (v probingNode) judgeWrongReplies(
 	// If the expected address comes from /etc/hosts, the mistake may be there and not in DNS.
 	if !onlyMissing && node.AddressFrom == hostsPath {
 		finding = finding.CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name)).
-			WithRemedy(compareWithHostsRemedy(node, first.server))
+			WithRemedy(compareWithHostsRemedy(node))
 	}
 	return finding
 }
@@ -129,11 +130,11 @@ func (v probingNode) interfacesContradictAddress(node platform.Node) bool {
 func (r resolverReply) aRecordProblem(configured string, actual []string) string {
 	switch {
 	case r.timedOut():
-		return "does not resolve: the query times out, although others are answered"
+		return "does not resolve because the query times out, although other queries succeed"
 	case r.Rcode == "":
 		return "does not resolve: " + r.describe()
 	case !r.isConclusive():
-		return "does not resolve: the resolver answers " + r.Rcode
+		return "does not resolve because the resolver returns " + r.Rcode
 	}
 	if problem := r.addressProblem(); problem != "" {
 		return problem
@@ -144,9 +145,9 @@ func (r resolverReply) aRecordProblem(configured string, actual []string) string
 	case configured == "" && len(actual) == 0, len(r.Values) == 1 && belongsToNode(r.Values[0]):
 		return ""
 	case !slices.ContainsFunc(r.Values, belongsToNode):
-		return "resolves to a different address than the platform uses"
+		return "resolves to a different address from the one that the platform uses"
 	}
-	return "resolves to other addresses besides its own"
+	return "resolves to other addresses in addition to its own"
 }
 
 // describeARecordProblems returns the problems of a node's A record as one text.
@@ -161,7 +162,7 @@ func (v probingNode) describeARecordProblems(
 		if servers := serversByProblem[problem]; len(servers) < replyCount {
 			problems[i] += " on " + strings.Join(servers, ", ")
 		} else if recordIsMissing && inHostsFile {
-			problems[i] += "; it is only in /etc/hosts"
+			problems[i] += ", and is listed only in /etc/hosts"
 		}
 	}
 	return strings.Join(problems, "; ")
@@ -190,31 +191,32 @@ func (v probingNode) looksTranslated(node platform.Node, replies []resolverReply
 
 // natRemedy returns the advice for a node whose A record may be the public side of a NAT router.
 func natRemedy(node platform.Node) checks.Remedy {
-	return checks.Fixf("If %s is behind NAT, keep its private address in /etc/hosts. Programs that query only DNS use the "+
-		"public one, so let the nodes' resolvers return the private address (split DNS), or make sure that the nodes reach "+
-		"each other at the public one. Without NAT, correct the A record.", node.Name)
+	return checks.Fixf("If %s is behind NAT, keep its private address in /etc/hosts. Some programs query only DNS, so "+
+		"either configure the resolvers to return the private address (split DNS), or make sure that the nodes can "+
+		"reach the public address. Without NAT, correct the A record.", node.Name)
 }
 
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
 // The commands change nothing, because either source may be wrong.
-func compareWithHostsRemedy(node platform.Node, server string) checks.Remedy {
+func compareWithHostsRemedy(node platform.Node) checks.Remedy {
 	return checks.Fixf("Compare the node's address in /etc/hosts and in DNS, and correct the one that is wrong.").
-		RunHere("grep -nw %s /etc/hosts\ndig A %[1]s @%s", node.Name, server).Repeatable()
+		RunHere("grep -nw %s /etc/hosts\n%s", node.Name, lookupCommand("A", node.Name)).Repeatable()
 }
 
 // aRecordRemedy returns the remedy for a wrong reply about a node.
 // The address argument is the node's correct address, or "" if it is not known.
 func aRecordRemedy(node platform.Node, address string, reply resolverReply) checks.Remedy {
 	if !reply.isConclusive() {
-		return checks.Fixf("Find out which server is authoritative for the zone, and why it does not answer.").
-			RunHere("dig A %s @%s", node.Name, reply.server).Repeatable()
+		return checks.Fixf("Find out why %s gets no answer from the zone's authoritative server.", reply.server).
+			RunHere("%s", lookupCommand("A", node.Name)).Repeatable()
 	}
 
 	advice := checks.Fixf("On the DNS server, give %s one A record, with the address that the other nodes use.", node.Name)
 	if address != "" {
-		advice = checks.Fixf("On the DNS server, make this the only A record of the name:\n%s. IN A %s", node.Name, address)
+		advice = checks.Fixf("On the DNS server, set this as the only A record of the name.").
+			Run("# %s. IN A %s", node.Name, address)
 	}
-	return advice.Then(checks.Fixf("Then verify it.").RunHere("dig A %s @%s", node.Name, reply.server).Repeatable())
+	return advice.Then(verifyHereRemedy("A", node.Name))
 }
 
 // judgeHostsAgreement judges whether /etc/hosts and DNS give a node the same addresses.
@@ -228,7 +230,7 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	case isAddress(node.Name):
 		return hostsFileAgreementCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
 	case !hostsFileRead:
-		reason := cmp.Or(v.hostsFile.ProbeError().String(), "it was not looked at")
+		reason := cmp.Or(v.hostsFile.ProbeError().String(), "the file was not probed")
 		return hostsFileAgreementCheck.Unknown(basis, node.Name, "could not read /etc/hosts: %s", reason)
 	case len(listed) == 0:
 		return hostsFileAgreementCheck.Skip(basis, node.Name, "%s has no IPv4 address in /etc/hosts", node.Name)
@@ -254,11 +256,10 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 			CausedBy(forwardLookupCheck.Ref(node.Name))
 	}
 
-	server := withAddress[differing].server
 	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 		Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 		Want("the same address in both").
-		WithRemedy(compareWithHostsRemedy(node, server)).
+		WithRemedy(compareWithHostsRemedy(node)).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
 }
 
@@ -288,8 +289,9 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 			continue
 		}
 
-		remedy := checks.Fixf("Give the name the same A record on all resolvers. On each of these nodes, these commands "+
-			"show the answer and the resolvers.").Run("dig A %s\ncat /etc/resolv.conf", node.Name)
+		remedy := checks.Fixf("Set the same A record on all resolvers. Run these commands on each node to see its "+
+			"answer and its resolvers.").
+			Run("%s\n%s", lookupCommand("A", node.Name), showResolvers)
 		findings = append(findings, forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
 			Got("%s", strings.Join(evidence, "\n")).

@@ -211,45 +211,48 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 		}
 
 		var finding checks.Finding
-		var advice []shell.Command
+		var remedy checks.Remedy
 		report := chooseFailOrWarn(gap.check, gap.hasFailure)
 		if gap.failureReason == "" {
 			finding = report(gap.basis, gap.findingTarget(),
 				"%d of the %d nodes have no %s record in DNS", len(gap.nodeIndexes), len(j.expected), recordType).
-				Got("no record at %s", gap.servers)
-			advice = append(advice,
-				shell.Sentencef("Add these records on the DNS server. If it has them, the nodes use the wrong resolvers."))
+				Got("no record on %s", gap.servers)
+			remedy = checks.Fixf("Add these records on the DNS server. If it already has them, the nodes use the " +
+				"wrong resolvers.")
 		} else {
 			finding = report(gap.basis, gap.findingTarget(),
 				"the %s records of %d of the %d nodes cannot be looked up: %s",
 				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
-				Got("%s at %s", gap.failureReason, gap.servers)
-			advice = append(advice,
-				shell.Sentencef("Let the resolvers serve the zone of these records, or forward it to a server that does."))
+				Got("%s from %s", gap.failureReason, gap.servers)
+			remedy = checks.Fixf("Configure the resolvers to serve the zone with these records, or to forward it to a " +
+				"server that does.")
 		}
 
+		var records []shell.Command
 		for i, record := range j.expected {
 			if topology.Nodes[i].HasGuessedAddress() && recordType == "A" {
 				record.address = ""
 			}
 			if gap.nodeIndexes[i] && shell.IsPlain(record.name) && !identity.HasUnconfirmedName(j.scope.Identity(record.name)) {
-				advice = append(advice, record.zoneFileLine(recordType))
+				records = append(records, record.zoneFileLine(recordType))
 			}
 		}
 
-		remedy := checks.Fixf("%s", shell.Lines(advice...))
+		if len(records) > 0 {
+			remedy = remedy.Run("%s", shell.Lines(records...))
+		}
 		j.tally.Add(finding.Want("a record for each node").WithRemedy(remedy).AsGroup())
 	}
 }
 
-// zoneFileLine returns the A or PTR record in zone file syntax, or a hint if the address is not known.
+// zoneFileLine returns the A or PTR record in zone file syntax as a shell comment, or a hint if the address is not known.
 func (r expectedRecord) zoneFileLine(recordType string) shell.Command {
 	if !shell.IsPlain(r.address) {
-		return shell.Sentencef("%s: with the address that the other nodes reach it at", r.name)
+		return shell.Commandf("# %s (use the address at which the other nodes reach it)", r.name)
 	}
 	if recordType == "PTR" {
 		reverse, _ := toWireQuestion(dnsQuestion{"PTR", r.address})
-		return shell.Sentencef("%s IN PTR %s.", reverse.Name, r.name)
+		return shell.Commandf("# %s IN PTR %s.", reverse.Name, r.name)
 	}
-	return shell.Sentencef("%s. IN A %s", r.name, r.address)
+	return shell.Commandf("# %s. IN A %s", r.name, r.address)
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -25,24 +26,25 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 	case conf.Flaw != text.EncodingProblem{}:
 		report := chooseFailOrWarn(resolversCheck, conf.encodingHidesAllServers())
 		return report(result, resolvConfPath, "%s", conf.Flaw.DescribeMisreading(resolvConfPath, "the system")).
-			Got("it asks %s", strings.Join(conf.Servers, ", ")).
-			WithRemedy(checks.Fixf("Make %s plain text in UTF-8, without the odd characters.", resolvConfPath).
+			Got("the system queries %s", strings.Join(conf.Servers, ", ")).
+			WithRemedy(checks.Fixf("Convert %s to plain UTF-8 text without the invalid characters.", resolvConfPath).
 				Do(fix.RepairEncoding{Path: resolvConfPath, Problem: conf.Flaw}))
 
 	case len(conf.BadLines) > 0:
-		remedy := checks.Fixf("Correct the nameserver line, with %s if the file is generated.", networkTool).
+		remedy := checks.Fixf("Correct the nameserver line. If the file is generated, make the change with %s.",
+			networkTool).
 			RunHere("grep -ni nameserver %s", resolvConfPath)
 		return resolversCheck.Warn(result, resolvConfPath,
 			"%s has a nameserver line that the system ignores", resolvConfPath).
 			Got("%s", strings.Join(conf.BadLines, "\n")).
-			Want("nameserver and an address, with nothing before or glued to them").
+			Want("\"nameserver\" at the start of the line, followed by a space and one address").
 			WithRemedy(remedy.Repeatable())
 
 	case conf.NoUpstream:
 		remedy := checks.Fixf("Add the network's DNS servers with %s. This command shows the current ones.", networkTool).
 			RunHere("resolvectl status")
 		return resolversCheck.Fail(result, resolvConfPath,
-			"systemd-resolved has no DNS server to ask: it only knows what is in /etc/hosts").
+			"systemd-resolved has no DNS server configured, so it resolves only the names in /etc/hosts").
 			Got("%s: %s", upstreamResolvConfPath, resolvedNoServersComment).
 			Want("nameserver ADDRESS").
 			WithRemedy(remedy.Repeatable())
@@ -65,9 +67,9 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 		return warnOfSurplusServers(result, conf)
 
 	case len(conf.Upstream) > 0:
-		return resolversCheck.Pass(result, resolvConfPath, "systemd-resolved asks %s", strings.Join(conf.Upstream, ", "))
+		return resolversCheck.Pass(result, resolvConfPath, "systemd-resolved forwards queries to %s", strings.Join(conf.Upstream, ", "))
 	}
-	return resolversCheck.Pass(result, resolvConfPath, "the system asks %s", strings.Join(conf.Servers, ", "))
+	return resolversCheck.Pass(result, resolvConfPath, "the system queries %s", strings.Join(conf.Servers, ", "))
 }
 
 func brokenLinkRemedy(target string) checks.Remedy {
@@ -82,11 +84,11 @@ func brokenLinkRemedy(target string) checks.Remedy {
 // warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
 func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Finding {
 	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' %s`
-	remedy := checks.Fixf("Put each address on a nameserver line of its own. If the file is generated, use %s instead.",
+	remedy := checks.Fixf("Put each address on a separate nameserver line. If the file is generated, use %s instead.",
 		networkTool).RunHere(splitLines, resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
-		"%s has several addresses on a nameserver line: the system never asks %s",
+		"%s has several addresses on one nameserver line, so the system never queries %s",
 		resolvConfPath, strings.Join(servers, ", ")).
 		Want("one address on each line").
 		WithRemedy(remedy.Repeatable())
@@ -94,13 +96,13 @@ func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Fin
 
 // warnOfSurplusServers returns the warning for a resolv.conf with more servers than the C library uses.
 func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
-	remedy := checks.Fixf("Keep at most %d nameservers. If the file is generated, use %s.", maxNameservers, networkTool).
+	remedy := checks.Fixf("Keep at most %d name servers. If the file is generated, use %s.", maxNameservers, networkTool).
 		RunHere("grep -n nameserver %s", resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
-		"%s lists more than %d nameservers: the system never asks %s",
+		"%s lists more than %d name servers, so the system never queries %s",
 		resolvConfPath, maxNameservers, strings.Join(conf.SurplusServers, ", ")).
-		Got("%d nameservers", len(conf.Servers)+len(conf.SurplusServers)).
+		Got("%d name servers", len(conf.Servers)+len(conf.SurplusServers)).
 		Want("at most %d", maxNameservers).
 		WithRemedy(remedy.Repeatable())
 }
@@ -118,7 +120,7 @@ func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLa
 		return resolversCheck.Unknown(resolver, server, "no query was sent to %s", server)
 	case resolver.responds == cluster.Unknown && len(v.upstreamResolvers()) == 0:
 		return v.withNoUpstreamCause(resolversCheck.Unknown(resolver, server,
-			"%s answered from /etc/hosts only: could not check whether it can ask DNS", server))
+			"could not check whether %s can query DNS, because it answered only from /etc/hosts", server))
 	}
 	return judgeResolverLatency(resolver, maxLatency, typicalLatency)
 }
@@ -126,9 +128,9 @@ func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLa
 // failUnresponsiveResolver returns the failure for a resolver that could not answer any query that needs DNS.
 func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Finding {
 	server := resolver.Target.Name
-	remedy := checks.Fixf("Query %s. If that fails too, repair it, or configure another resolver with %s.", server, networkTool).
-		RunHere("dig %s @%s", resolver.exampleQueriedName(), server)
-	finding := resolversCheck.Fail(resolver, server, "%s %s", server, resolver.describeFailure()).
+	remedy := checks.Fixf("Repair the resolver %s, or configure another one with %s.", server, networkTool).
+		RunHere("%s", showResolvers)
+	finding := resolversCheck.Fail(resolver, server, "the resolver %s %s", server, resolver.describeFailure()).
 		Got("%s", checks.JoinTexts(resolver.describeFailureCounts(), ", ")).
 		Want("an answer").
 		WithRemedy(remedy.Repeatable())
@@ -173,12 +175,14 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 	// A slow resolver therefore still passes if it is fast for most nodes and no query had to be sent again.
 	if latency < firstRetryDelay && typicalLatency <= maxLatency {
 		return resolversCheck.Pass(basis, server, "%s responds to most nodes in %s", server, typicalLatency).
-			Got("here %s", evidence)
+			Got("on this node, %s", evidence)
 	}
 
-	remedy := checks.Fixf("Measure the resolver. If it is far away, put a nearer one first with %s.", networkTool).
-		RunHere("ping -c 3 %s\ndig %s @%[1]s", server, resolver.exampleQueriedName())
-	return resolversCheck.Warn(resolver, server, "%s responds slowly", server).
+	remedy := checks.Fixf("Measure the round-trip time to the resolver. If it is far away, configure a closer one "+
+		"first with %s.", networkTool).
+		RunHere("ping -c 3 %s", server)
+	return resolversCheck.Warn(resolver, server,
+		"the resolver %s responds in %s, but the limit is %s", server, latency, maxLatency).
 		Got("%s", evidence).
 		Want("at most %s", maxLatency).
 		WithRemedy(remedy.Repeatable())
@@ -229,7 +233,8 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 
 	switch poll.AtLeast(1) {
 	case cluster.Yes:
-		return resolversCheck.Pass(basis, v.Vantage, "%d of %d resolvers respond", len(poll.Yes), len(resolvers))
+		return resolversCheck.Pass(basis, v.Vantage, "%d of %s responded",
+			len(poll.Yes), checks.Amount(english.Count(len(resolvers), "resolver")))
 	case cluster.No:
 		finding := resolversCheck.Fail(basis, v.Vantage, "no resolver responds, so %s cannot look up names", v.Vantage)
 		return v.withNoUpstreamCause(cluster.CausedByMembers(finding, resolversCheck, resolvers))
@@ -237,7 +242,7 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 	return v.withNoUpstreamCause(resolversCheck.Unknown(basis, v.Vantage, "could not check whether a resolver responds"))
 }
 
-// exampleQueriedName returns one of the queried names for use in a message or a dig command. It prefers a name with a
+// exampleQueriedName returns one of the queried names for use in a message. It prefers a name with a
 // domain.
 func (r resolverState) exampleQueriedName() string {
 	return r.answers[max(slices.IndexFunc(r.answers, dnsAnswer.isQualified), 0)].Name
@@ -251,18 +256,20 @@ func (r resolverState) describeFailure() checks.Text {
 
 	switch {
 	case !allFailAlike:
-		return checks.Textf("answers no query")
+		return checks.Textf("does not answer any query")
 	case first.timedOut():
 		return checks.Textf("%s (waited %s)", first.Contact, r.Waited)
+	case first.Rcode == "" && first.Contact.String() != "" && !first.Truncated:
+		return checks.Textf("%s", first.Contact)
 	case first.Rcode == "":
-		return checks.Textf("cannot be queried: %s", first.describe())
+		return checks.Textf("cannot be queried because %s", first.describe())
 	case first.Rcode == "REFUSED":
 		return checks.Textf("refuses every query, including the one for %s", r.exampleQueriedName())
 	}
-	return checks.Textf("answers every query with %s", first.Rcode)
+	return checks.Textf("returns %s for every query", first.Rcode)
 }
 
-// describeFailureCounts returns how many queries failed for each reason, in texts such as "3 of 36: timeout".
+// describeFailureCounts returns how many queries failed for each reason, in texts such as "timeout for 3 of 36 queries".
 func (r resolverState) describeFailureCounts() []checks.Text {
 	counts := map[string]int{}
 	for _, answer := range r.answers {
@@ -272,6 +279,6 @@ func (r resolverState) describeFailureCounts() []checks.Text {
 	}
 
 	return xslices.Map(slices.Sorted(maps.Keys(counts)), func(reason string) checks.Text {
-		return checks.Textf("%d of %d: %s", counts[reason], len(r.answers), reason)
+		return checks.Textf("%s for %d of %d queries", reason, counts[reason], len(r.answers))
 	})
 }

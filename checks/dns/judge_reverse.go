@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/shell"
+
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -59,12 +59,12 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 	unobserved := checks.Unobserved(v.Vantage)
 	switch {
 	case !node.Address.IsValid():
-		return reverseLookupCheck.Skip(unobserved, node.Name, "no address of %s is known", node.Name)
+		return reverseLookupCheck.Skip(unobserved, node.Name, "the address of %s is unknown", node.Name)
 	case node.AddressFrom == platform.AddressFromConfiguration:
 		return reverseLookupCheck.Skip(unobserved, node.Name, "%s is an address, not a name", node.Name)
 	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
 		return reverseLookupCheck.Skip(unobserved, node.Name,
-			"%s, the address of %s in /etc/hosts, is not its own", node.Address, node.Name)
+			"/etc/hosts maps %s to %s, but the node does not have that address", node.Name, node.Address)
 	}
 
 	allowedNames := []string{node.Name}
@@ -84,7 +84,7 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 		return finding.CausedBy(forwardLookupCheck.Ref(node.Name))
 	case node.HasGuessedAddress() && v.resolvesToOtherAddress(node):
 		return reverseLookupCheck.Skip(unobserved, node.Name,
-			"%s, the ansible_host of %s, is not its address in DNS", node.Address, node.Name)
+			"the ansible_host of %s (%s) is not its address in DNS", node.Name, node.Address)
 	}
 	return finding
 }
@@ -125,24 +125,24 @@ func (v probingNode) judgePTRs(name string, addresses, allowedNames []string) ch
 // Only a public address without any record is a failure, because the Carbonio manual requires a PTR record for it.
 // For a private address, a PTR record is only our recommendation.
 func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolverReply) checks.Finding {
-	dig := shell.Commandf("dig -x %s @%s", address, reply.server)
 	if !reply.isConclusive() {
-		remedy := checks.Fixf("Find out which server is authoritative for the reverse zone, and why it does not answer.").
-			RunHere("%s", dig)
+		remedy := checks.Fixf("Find out why %s gets no answer from the reverse zone's authoritative server.", reply.server).
+			RunHere("%s", lookupCommand("PTR", address))
 		return reverseLookupCheck.Warn(basis, name,
 			"the PTR record of %s (%s) cannot be looked up: %s", address, name, reply.describe()).
 			WithRemedy(remedy.Repeatable())
 	}
 
-	where := "On the DNS server"
+	where := "On the DNS server,"
 	if isPublicAddress(address) {
-		where = "At the provider of the address"
+		where = "Ask the provider of the address to"
 	}
-	remedy := checks.Fixf("%s, set the PTR record of %s to %s.", where, address, name).
-		Then(checks.Fixf("Then verify it.").RunHere("%s", dig).Repeatable())
+	remedy := checks.Fixf("%s set the PTR record of %s to %s.", where, address, name).
+		Then(verifyHereRemedy("PTR", address))
 
 	if len(reply.Values) > 0 {
-		return reverseLookupCheck.Warn(basis, name, "the PTR record of %s (%s) is a different name", address, name).
+		return reverseLookupCheck.Warn(basis, name,
+			"the PTR record of %s is %s, but %s is expected", address, reply.Values[0], name).
 			WithRemedy(remedy)
 	}
 	return chooseFailOrWarn(reverseLookupCheck, isPublicAddress(address))(basis, name,

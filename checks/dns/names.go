@@ -34,9 +34,9 @@ func explainUnusableMailDomain(domain string) string {
 	case domain == "":
 		return "no node has a fully qualified name, so there is no mail domain"
 	case !platform.IsValidFQDN(domain):
-		return domain + " cannot be a mail domain"
+		return domain + " is not a valid mail domain"
 	case isInPrivateDomain(domain):
-		return domain + " is for internal use only: it cannot be looked up from outside"
+		return domain + " is for internal use only, so it has no public DNS records"
 	}
 	return ""
 }
@@ -68,7 +68,7 @@ func explainUnevaluatedInventoryVariable(topology platform.Topology, group platf
 		return ""
 	}
 	if variable, _ := topology.Inventory.GroupVar(group, key); variable.Opaque != "" {
-		return fmt.Sprintf("%s of the inventory is %s, which only Ansible can read", key, variable.Opaque)
+		return fmt.Sprintf("the inventory variable %s is %s, which only Ansible can evaluate", key, variable.Opaque)
 	}
 	return ""
 }

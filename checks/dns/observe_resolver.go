@@ -69,7 +69,7 @@ func observeResolver(ctx context.Context, host checks.Host, target checks.Target
 	questions := target.Ask
 	if len(questions) > maxQuestionsPerServer {
 		return resolverData{}, fmt.Errorf(
-			"%d queries are more than the %d that one server is sent", len(questions), maxQuestionsPerServer)
+			"the platform needs %d queries, but the limit for one server is %d", len(questions), maxQuestionsPerServer)
 	}
 
 	start := time.Now()

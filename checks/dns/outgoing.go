@@ -134,10 +134,11 @@ func judgeOutgoingMail(result outgoingMailResult, isSingleServer bool) []checks.
 		return []checks.Finding{outgoingMailCheck.UnknownFromProbe(result, mta)}
 	case data.Relay != "":
 		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
-			"%s sends through %s, whose address receivers see", mta, checks.TruncateErrorDetail(data.Relay))}
+			"%s sends mail through the relay %s, so receivers see the relay's address",
+			mta, checks.TruncateErrorDetail(data.Relay))}
 	case len(data.Addresses) == 0:
 		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
-			"%s has no public address of its own, and mail_addresses is not set", mta)}
+			"%s has no public address, and mail_addresses is not set", mta)}
 	}
 
 	answers := answersByQuestion{}
@@ -188,32 +189,35 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 	}
 
 	mta := result.Target.Name
-	setPTR := checks.Fixf("At the provider of the address, set the PTR record of %s to %s.", address, helo).
-		Then(verifyRemedy("dig -x %s", address))
+	setPTR := checks.Fixf("Ask the provider of the address to set the PTR record of %s to %s.", address, helo).
+		Then(verifyRemedy("PTR", address))
 	switch {
 	case len(ptrNames) == 0:
 		return outgoingMailCheck.Fail(result, address,
-			"mail leaves from %s, which has no PTR record: many servers refuse it", address).
+			"the sending address %s has no PTR record, so many servers reject its mail", address).
 			WithRemedy(setPTR)
 
 	case len(confirmed) == 0 && unresolved != "":
 		return outgoingMailCheck.Unknown(result, address,
-			"the address of %s, the name of %s, could not be looked up", unresolved, address)
+			"the PTR record of %s is %s, but that name could not be looked up", address, unresolved)
 
 	case len(confirmed) == 0:
 		return outgoingMailCheck.Fail(result, address,
-			"mail leaves from %s, whose name %s does not resolve back to it: many servers refuse it",
+			"the PTR record of the sending address %s is %s, which does not resolve back to it, so many servers "+
+				"reject its mail",
 			address, strings.Join(ptrNames, ", ")).
-			Want("an %s record of the name, with the address", recordType).
+			Want("an %s record that maps the name to the sending address", recordType).
 			WithRemedy(setPTR)
 
 	case !containsName(confirmed, helo):
 		return outgoingMailCheck.Warn(result, address,
-			"%s calls itself %s, but the name of %s is %s: some servers refuse it", mta, helo, address, confirmed[0]).
-			WithRemedy(checks.Fixf("Set the MTA's HELO name to the name of its address.").
+			"%s uses the HELO name %s, but the PTR record of %s is %s, so some servers reject its mail",
+			mta, helo, address, confirmed[0]).
+			WithRemedy(checks.Fixf("Set the MTA's HELO name to the name in the PTR record.").
 				RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaSmtpHeloName %s", mta, confirmed[0])))
 	}
-	return outgoingMailCheck.Pass(result, address, "%s is %s, as %s calls itself, and SPF allows it", address, helo, mta)
+	return outgoingMailCheck.Pass(result, address,
+		"the PTR record of %s matches the HELO name %s of %s, and SPF allows the address", address, helo, mta)
 }
 
 // judgeSenderSPF judges whether the domain's SPF record allows mail from address.
@@ -242,10 +246,11 @@ func judgeSenderSPF(result outgoingMailResult, answers answersByQuestion, addres
 	if parseAddress(address).Is6() {
 		mechanism = "ip6"
 	}
-	remedy := checks.Fixf("On the DNS server, add %s:%s to the SPF record, before its last term.", mechanism, address).
-		Then(verifyRemedy("host -t TXT %s", domain))
+	remedy := checks.Fixf("On the DNS server, add this term to the SPF record, before its last term.").
+		Run("# %s:%s", mechanism, address).
+		Then(verifyRemedy("TXT", domain))
 	return chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,
-		"mail leaves from %s, which the SPF record of %s does not allow", address, domain).
+		"the SPF record of %s does not allow the sending address %s", domain, address).
 		Got("%s", records[0]).
 		Want("%s:%s in the record", mechanism, address).
 		WithRemedy(remedy)

@@ -93,7 +93,7 @@ func TestDKIM(t *testing.T) {
 		"no key": {
 			zone:    map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("v=DKIM1; k=rsa")},
 			status:  checks.Warn,
-			message: "p= is missing",
+			message: "p= tag is missing",
 		},
 		"the wrong version": {
 			zone:    map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("v=DKIM2; ", signingKey)},
@@ -108,13 +108,13 @@ func TestDKIM(t *testing.T) {
 		"not for mail": {
 			zone:    map[string]fakedns.Answer{"s1._domainkey.example.com": splitDKIMRecord("s=tlsrpt; ", signingKey)},
 			status:  checks.Warn,
-			message: "not for mail",
+			message: "not valid for mail",
 		},
 		"short": {
 			setting: "s1",
 			zone:    map[string]fakedns.Answer{"s1._domainkey.example.com": dkimRecord("p=" + shortKey)},
 			status:  checks.Warn,
-			message: "512 bits",
+			message: "512-bit",
 		},
 		"undecodable": {
 			setting: "s1",
@@ -149,14 +149,14 @@ func TestDKIM(t *testing.T) {
 		"no key at all": {
 			provText: carbonio.Output("prov/domain"),
 			status:   checks.Warn,
-			message:  "no DKIM key is set up",
+			message:  "has no DKIM key",
 		},
 		"another domain": {
 			provText: provOutput("example.net", "s1"),
 			status:   checks.Warn,
-			message:  "is signed for example.net",
+			message:  "is signed with the domain example.net",
 		},
-		"the domain above": {provText: provOutput("com", "s1"), status: checks.Warn, message: "is signed for com"},
+		"the domain above": {provText: provOutput("com", "s1"), status: checks.Warn, message: "is signed with the domain com"},
 		"below, relaxed": {
 			provText: provOutput("mail.example.com", "s1"),
 			zone:     map[string]fakedns.Answer{"s1._domainkey.mail.example.com": splitDKIMRecord("", signingKey)},
@@ -166,12 +166,12 @@ func TestDKIM(t *testing.T) {
 			provText: provOutput("mail.example.com", "s1"),
 			zone:     map[string]fakedns.Answer{"_dmarc.example.com": records(`TXT "v=DMARC1; p=none; adkim=s"`)},
 			status:   checks.Warn,
-			message:  "DMARC does not count",
+			message:  "DMARC ignores",
 		},
 		"prov prints something": {
 			provText: "ERROR: service.FAILURE\n",
 			status:   checks.Unknown,
-			message:  "printed no domain",
+			message:  "did not return the domain",
 		},
 		"no prov": {provText: "-", status: checks.Unknown, message: "could not check"},
 	}
@@ -246,7 +246,7 @@ func TestOutgoing(t *testing.T) {
 		status      checks.Status
 		message     string
 	}{
-		"right":                  {status: checks.Pass, message: "as core.example.com calls itself"},
+		"right":                  {status: checks.Pass, message: "matches the HELO name"},
 		"its own public address": {addresses: []string{}, ownAddress: ptr, status: checks.Pass, message: ptr},
 		"a private address": {
 			addresses:  []string{},
@@ -257,7 +257,7 @@ func TestOutgoing(t *testing.T) {
 		"through a relay": {
 			relay:   "[relay.example.net]:587",
 			status:  checks.Skip,
-			message: "sends through [relay.example.net]:587",
+			message: "sends mail through the relay [relay.example.net]:587",
 		},
 		"no PTR": {
 			zone:    map[string]fakedns.Answer{fakedns.ReverseName(ptr): rcode(mdns.RcodeNameError)},
@@ -277,7 +277,7 @@ func TestOutgoing(t *testing.T) {
 		"another HELO": {
 			helo:    "mta1.example.com",
 			status:  checks.Warn,
-			message: "calls itself mta1.example.com, but the name",
+			message: "uses the HELO name mta1.example.com, but the PTR record",
 		},
 		"IPv6": {
 			addresses: ipv6Addresses,

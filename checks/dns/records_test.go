@@ -98,7 +98,7 @@ func TestSPFLimits(t *testing.T) {
 
 	tests := map[string]string{
 		lookups(maxSPFLookups) + "-all":               "",
-		lookups(maxSPFLookups+1) + "-all":             "needs 11 lookups, and receivers stop at 10",
+		lookups(maxSPFLookups+1) + "-all":             "needs 11 DNS lookups, but the limit is 10",
 		"mx:ten.example.net -all":                     "",
 		"a:many.example.net -all":                     "",
 		"ptr -all":                                    "",
@@ -111,7 +111,7 @@ func TestSPFLimits(t *testing.T) {
 		// Terms are followed up to twice the limit, and only counted after that.
 		lookups(2*maxSPFLookups-1) + "include:bad.example.net": "includes bad.example.net, " +
 			"whose record has an invalid term: ipv4",
-		lookups(2*maxSPFLookups) + "include:bad.example.net": "needs 21 lookups, and receivers stop at 10",
+		lookups(2*maxSPFLookups) + "include:bad.example.net": "needs 21 DNS lookups, but the limit is 10",
 	}
 
 	for terms, want := range tests {
@@ -167,7 +167,7 @@ func TestFindDKIMProblem(t *testing.T) {
 
 	tests := map[string]string{
 		"p=" + rsaKey(minRSAKeyBits):               "",
-		"p=" + rsaKey(minRSAKeyBits-1):             "has a key of 1023 bits, and receivers want at least 1024",
+		"p=" + rsaKey(minRSAKeyBits-1):             "has a 1023-bit key, but receivers require at least 1024 bits",
 		"s=email; p=" + rsaKey(2048):               "",
 		"s=other:*; p=" + rsaKey(2048):             "",
 		"k=rsa; v=DKIM1; p=" + rsaKey(2048):        "does not begin with v=DKIM1",
@@ -186,8 +186,8 @@ func TestPublicSuffixesAreNotAligned(t *testing.T) {
 func TestDMARCProblemMessages(t *testing.T) {
 	tests := map[string]string{
 		"v=DMARC1; p=none; pct=101":                     "has an invalid value, which receivers ignore: pct=101",
-		"v=DMARC1; p=none; sp=x":                        "has an invalid policy, for which receivers apply none at all: sp=x",
-		"v=DMARC1; sp=reject; rua=mailto:a@example.com": "has no valid policy: p= must be none, quarantine or reject",
+		"v=DMARC1; p=none; sp=x":                        "has an invalid policy, so receivers apply no policy: sp=x",
+		"v=DMARC1; sp=reject; rua=mailto:a@example.com": "has no valid policy (p= must be none, quarantine or reject)",
 	}
 
 	for record, want := range tests {

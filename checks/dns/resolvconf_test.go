@@ -28,7 +28,7 @@ func TestResolvConfWithInvisibleCharacters(t *testing.T) {
 		"# ours\r\nnameserver 10.0.0.1\r\nnameserver 10.0.0.2\r\n": "a carriage return at line 2, column 20",
 		"\ufeffnameserver 10.0.0.1\nnameserver 10.0.0.2\n":         "a byte order mark at line 1, column 1",
 		"nameserver 10.0.0.1\nnameserver\u00a010.0.0.2\n":          "a no-break space at line 2, column 11",
-		"\ufeff# ours\nnameserver 10.0.0.1 10.0.0.2 # 10.0.0.3":    "never asks 10.0.0.2",
+		"\ufeff# ours\nnameserver 10.0.0.1 10.0.0.2 # 10.0.0.3":    "never queries 10.0.0.2",
 	}
 
 	for content, want := range tests {
@@ -38,14 +38,14 @@ func TestResolvConfWithInvisibleCharacters(t *testing.T) {
 			repaired, _ := fs.ReadFile(disk.Files(), "etc/resolv.conf")
 			assert.Equal(t, 2, strings.Count(string(repaired), nameserverKeyword),
 				"running the remedy twice must be harmless")
-			assert.Equal(t, "the system asks 10.0.0.1, 10.0.0.2", judgeFiles(disk.Files()).Message.String())
+			assert.Equal(t, "the system queries 10.0.0.1, 10.0.0.2", judgeFiles(disk.Files()).Message.String())
 		}
 	}
 
 	messageTests := map[string]string{ // These cases check only the message, not the remedy.
 		"nameserver\xa010.0.0.1\n":                         "not UTF-8 (Latin-1?) at line 1, column 11",
 		"nameserver 10.0.0.1\n\u00a0nameserver 10.0.0.2\n": "a no-break space at line 2, column 1",
-		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "the system asks 10.0.0.1",
+		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "the system queries 10.0.0.1",
 	}
 
 	for content, want := range messageTests {

@@ -37,10 +37,10 @@ func (v probingNode) evaluateSPF(domain, record string) (problem checks.Text, un
 	e := spfEvaluation{vantage: v}
 	e.evaluateRecord(domain, record)
 	if e.lookups > maxSPFLookups {
-		e.recordProblem("needs %d lookups, and receivers stop at %d", e.lookups, maxSPFLookups)
+		e.recordProblem("needs %d DNS lookups, but the limit is %d", e.lookups, maxSPFLookups)
 	}
 	if e.voidLookups > maxSPFVoidLookups {
-		e.recordProblem("looks up %d names that have no address, and receivers stop at %d", e.voidLookups, maxSPFVoidLookups)
+		e.recordProblem("refers to %d names that have no address, but the limit is %d", e.voidLookups, maxSPFVoidLookups)
 	}
 
 	switch {
@@ -51,7 +51,7 @@ func (v probingNode) evaluateSPF(domain, record string) (problem checks.Text, un
 	case e.unresolved != "":
 		return checks.Text{}, e.unresolved
 	case !e.allowsSomeone && spfRejectAllPattern.MatchString(record):
-		return checks.Textf("allows nobody to send mail for the domain"), ""
+		return checks.Textf("does not allow any server to send mail for the domain"), ""
 	}
 	return checks.Text{}, ""
 }
@@ -114,7 +114,7 @@ func (e *spfEvaluation) evaluateTerm(domain string, term spfTerm) {
 	case len(reply.Values) == 0:
 		e.voidLookups++
 	case term.name == "mx" && len(reply.Values)+reply.OmittedValues > maxSPFExchangers:
-		e.recordProblem("has the term %s, and %s has more than %d MX records", term.text, target, maxSPFExchangers)
+		e.recordProblem("has the term %s, but %s has more than %d MX records", term.text, target, maxSPFExchangers)
 	}
 }
 
@@ -126,9 +126,9 @@ func (e *spfEvaluation) evaluateInclude(term spfTerm, target string, texts []str
 	case slices.Contains(e.includePath, strings.ToLower(target)):
 		e.recordProblem("includes itself: %s", strings.Join(append(slices.Clone(e.includePath), target), " → "))
 	case len(records) == 0:
-		e.recordProblem("has the term %s, and %s has no SPF record: receivers reject both", term.text, target)
+		e.recordProblem("is invalid because it has the term %s, but %s has no SPF record", term.text, target)
 	case len(records) > 1:
-		e.recordProblem("has the term %s, and %s has %d SPF records", term.text, target, len(records))
+		e.recordProblem("has the term %s, but %s has %d SPF records", term.text, target, len(records))
 	default:
 		before := e.allowAnyoneTerm
 		e.evaluateRecord(target, records[0])

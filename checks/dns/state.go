@@ -208,7 +208,8 @@ func (v probingNode) resolvesFromHostsFile(recordType, name string) bool {
 
 // localAnswerSkipReason is the message for a record that a single server's own resolver, such as dnsmasq, answers
 // without DNS. No other node needs the record, and a node cannot see past its resolver.
-const localAnswerSkipReason = "the resolver on this single server answers for %s itself, which hides what DNS has"
+const localAnswerSkipReason = "%s cannot be checked in DNS because the local resolver on this single server answers " +
+	"the query itself"
 
 // unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS, or a
 // skip if a single server answered it itself. The subject argument names the record in the message.
@@ -229,7 +230,7 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 		if v.isSingleServer && slices.ContainsFunc(v.effectiveResolvers(), mayWork) {
 			return check.Skip(checks.Combine(v.Members...), target, localAnswerSkipReason, subject)
 		}
-		finding.Message = checks.Textf("could not check %s in DNS: the answer is from /etc/hosts", subject)
+		finding.Message = checks.Textf("could not check %s in DNS because the answer comes from /etc/hosts", subject)
 	}
 
 	finding = v.withNoUpstreamCause(finding).CausedBy(checks.ExternalNamesRef(v.Vantage))

@@ -29,16 +29,16 @@ func (a OpenPorts) Remedy() checks.Remedy {
 		return checks.Fixf("Open %s to the other nodes in the firewall.", ports)
 	case a.Firewall.Program == None:
 		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. Neither ufw nor firewalld is "+
-			"active on the node, so look at its nftables rules, and then at the network or the cloud provider.", ports).
+			"active on the node, so check its nftables rules, and then any network or cloud firewall.", ports).
 			Do(ShowRules{})
 	case a.isAlreadyOpen():
-		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. The rules of %s already allow "+
-			"it, so look at the node's other rules, and then at the network or the cloud provider.",
+		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. The %s rules already allow "+
+			"this traffic, so check the node's other rules, and then any network or cloud firewall.",
 			ports, a.Firewall.Program).
 			Do(ShowRules{})
 	case a.Firewall.priorityToOpen(a.connections()) < 0:
-		return checks.Fixf("If the rule of %s that closes these ports is not meant to keep the other nodes out, open the "+
-			"ports to those nodes. The new rules take precedence over it.", a.Firewall.Program).Do(a)
+		return checks.Fixf("Unless the %s rule that closes these ports is meant to block the other nodes, open the "+
+			"ports to them. The new rules take precedence over that rule.", a.Firewall.Program).Do(a)
 	}
 	return checks.Fixf("Open the blocked ports in %s, only to the nodes that need them.%s",
 		a.Firewall.Program, a.Firewall.zoneHint()).Do(a)
@@ -123,8 +123,8 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 
 	var remedy checks.Remedy
 	if len(a.Ports) > 0 {
-		remedy = checks.Fixf("If clients are to reach this node from the Internet, open %s to everyone. If they come only "+
-			"through a VPN, a load balancer or a mail gateway, open the ports to that instead.", portTexts(a.Ports)).Do(a)
+		remedy = checks.Fixf("If clients connect from the Internet, open %s to everyone. If they connect only through "+
+			"a VPN, a load balancer or a mail gateway, open the ports only to its addresses.", portTexts(a.Ports)).Do(a)
 	}
 	if len(closedByRule) > 0 {
 		remedy = remedy.Then(checks.Fixf("Find the rule that closes %s, and delete it unless it is intended.",
@@ -184,17 +184,19 @@ func (a ClosePorts) Remedy() checks.Remedy {
 	switch {
 	case a.Firewall.Program == None:
 		return checks.Fixf("Close %s at %s in a firewall in front of the node. Neither ufw nor firewalld is active on it. "+
-			"Before you enable one, allow SSH, the ports for clients and the other nodes.", portTexts(a.Ports), a.Address)
+			"Before you enable one, allow SSH, the client ports and the other nodes.", portTexts(a.Ports), a.Address)
 	case a.repeatsUFWRule(), a.overridesChosenSource(), slices.Contains(a.Except, netip.Addr{}):
 		return a.Advice()
 	}
-	return checks.Fixf("If no administrator, monitoring or other program connects to the internal ports at %s, close them "+
-		"there, unless a firewall in front of the node does. Otherwise allow those sources first.%s", a.Address, a.Firewall.zoneHint()).Do(a)
+	return checks.Fixf("Close the internal ports at %s, unless a firewall in front of the node already blocks them. "+
+		"First allow any administrator, monitoring system or other program that connects to them.%s",
+		a.Address, a.Firewall.zoneHint()).Do(a)
 }
 
 // Advice returns a remedy that leaves the change to a person. Use it if Except may lack a node.
 func (a ClosePorts) Advice() checks.Remedy {
-	return checks.Fixf("Close %s at %s to everybody but the other nodes and the administrators.", portTexts(a.Ports), a.Address).
+	return checks.Fixf("Close %s at %s to everyone except the other nodes and the administrators.",
+		portTexts(a.Ports), a.Address).
 		Do(ShowRules{a.Firewall.Program})
 }
 

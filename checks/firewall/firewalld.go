@@ -34,7 +34,7 @@ func readFirewalld(ctx context.Context, host checks.Host) (State, error) {
 
 	state := State{Program: Firewalld}
 	if host.Machine.UID() != 0 { // polkit would ask another user for a password.
-		return state, fmt.Errorf("the rules of firewalld: %w", fs.ErrPermission)
+		return state, fmt.Errorf("cannot read the firewalld rules: %w", fs.ErrPermission)
 	}
 
 	reader := firewalldReader{

@@ -43,7 +43,7 @@ func newNodeIndex(nodes []sources) nodeIndex {
 // It is the zero value if they do not.
 func (s sources) findConflict(index nodeIndex) checks.Identity {
 	otherName := s.foreignHostname(index)
-	calledOtherwise := fmt.Sprintf("the machine checked as %s is called %s", s.name, otherName)
+	calledOtherwise := fmt.Sprintf("the machine checked as %s has the hostname %s", s.name, otherName)
 
 	if slices.ContainsFunc(s.statedAddresses(), s.isOnInterface) {
 		// The node's name leads to this machine, so it is the right one. It may be a clone that kept its old name.
@@ -63,11 +63,12 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 	switch {
 	case suspectsLogin && (reachedNode != "" || otherName != "" && lacksAddressInDNS):
 		conflict.BlamesAnsibleHost = true
-		conflict.Conflict = fmt.Sprintf("ansible_host of %s is %s, which leads to %s",
+		conflict.Conflict = fmt.Sprintf("the ansible_host of %s is %s, but that machine is %s",
 			s.name, s.ansibleHost, cmp.Or(reachedNode, otherName))
 	case suspectsLogin && lacksAddressInDNS:
 		conflict.BlamesAnsibleHost = true
-		conflict.Conflict = fmt.Sprintf("ansible_host of %s is %s, which leads to a machine without its DNS address %s",
+		conflict.Conflict = fmt.Sprintf("the ansible_host of %s is %s, but that machine does not have the node's "+
+			"DNS address %s",
 			s.name, s.ansibleHost, formatAddresses(s.inDNS))
 	case otherName != "":
 		conflict.Conflict = calledOtherwise
@@ -76,12 +77,13 @@ func (s sources) findConflict(index nodeIndex) checks.Identity {
 	case otherNode != "":
 		conflict.Conflict = fmt.Sprintf("the machine checked as %s has the address of %s", s.name, otherNode)
 	case lacksAddressInDNS:
-		conflict.Conflict = fmt.Sprintf("DNS gives %s the address %s, but the machine has %s",
+		conflict.Conflict = fmt.Sprintf("%s resolves to %s in DNS, but the machine has %s",
 			s.name, formatAddresses(s.inDNS), formatAddresses(s.onInterfaces))
 	case s.describeUnconfirmedName(index) != "":
 		conflict.Conflict = s.describeUnconfirmedName(index)
 	case s.similarNameInDNS() != "":
-		conflict.Conflict = fmt.Sprintf("%s is not in DNS, and DNS calls its machine %s", s.name, s.similarNameInDNS())
+		conflict.Conflict = fmt.Sprintf("%s is not in DNS, and the PTR record of its address is %s",
+			s.name, s.similarNameInDNS())
 	default:
 		return checks.Identity{}
 	}

@@ -107,38 +107,38 @@ func TestAddress(t *testing.T) {
 
 func TestConflicts(t *testing.T) {
 	tests := map[string]statements{
-		"ansible_host of mbox1.example.com is 10.0.0.3, which leads to mta1.example.com": {
+		"the ansible_host of mbox1.example.com is 10.0.0.3, but that machine is mta1.example.com": {
 			variables: "ansible_host=10.0.0.3",
 		},
-		"ansible_host of mbox1.example.com is 10.8.0.3, which leads to mta1.example.com": {
+		"the ansible_host of mbox1.example.com is 10.8.0.3, but that machine is mta1.example.com": {
 			variables: "ansible_host=10.8.0.3", hostname: "mta1", interfaces: "10.8.0.3",
 		},
-		"ansible_host of mbox1.example.com is 10.0.0.9, which leads to wiki.example.com": {
+		"the ansible_host of mbox1.example.com is 10.0.0.9, but that machine is wiki.example.com": {
 			variables: "ansible_host=10.0.0.9", hostname: "wiki.example.com", interfaces: "10.0.0.9", dns: "10.0.0.2",
 		},
-		"ansible_host of mbox1.example.com is 10.0.0.9, which leads to a machine without its DNS address 203.0.113.2": {
+		"the ansible_host of mbox1.example.com is 10.0.0.9, but that machine does not have the node's DNS address 203.0.113.2": {
 			variables: "ansible_host=10.0.0.9", hostname: "wiki", interfaces: "10.0.0.9", dns: "203.0.113.2",
 		},
-		"the machine checked as mbox1.example.com is called mbox1.example.net": {
+		"the machine checked as mbox1.example.com has the hostname mbox1.example.net": {
 			variables: "ansible_host=10.0.0.2", hostname: "mbox1.example.net", interfaces: "10.0.0.2", dns: "-",
 		},
-		"the machine checked as mbox1.example.com is called wiki.example.com": {
+		"the machine checked as mbox1.example.com has the hostname wiki.example.com": {
 			hostname: "localhost", static: "wiki.example.com", interfaces: "10.0.0.2",
 		},
 		"the machine checked as mbox1.example.com has the address of mta1.example.com": {
 			hostname: "mbox1.example.com", interfaces: "10.0.0.3",
 		},
-		"DNS gives mbox1.example.com the address 10.0.0.2, but the machine has 10.8.0.2": {
+		"mbox1.example.com resolves to 10.0.0.2 in DNS, but the machine has 10.8.0.2": {
 			variables: "ansible_host=10.8.0.2", hostname: "mbox1.example.com", interfaces: "10.8.0.2", dns: "10.0.0.2",
 		},
-		"mbox1.example.com is not in DNS, and DNS calls its machine mbx1.example.com": {
+		"mbox1.example.com is not in DNS, and the PTR record of its address is mbx1.example.com": {
 			variables: "ansible_host=10.0.0.2", hostname: "mbx1", interfaces: "10.0.0.2", dns: "-", ptr: "mbx1.example.com",
 			hostsFiles: "127.0.1.1",
 		},
-		"only the inventory has the name mbox1.example.com, and its machine is called mbx1": {
+		"only the inventory uses the name mbox1.example.com, but the machine is named mbx1": {
 			variables: "ansible_host=10.0.0.2", hostname: "mbx1", interfaces: "10.0.0.2", dns: "-",
 		},
-		"only the inventory has the name mbox1.example.com, and its machine is called mbox1.example.net": {
+		"only the inventory uses the name mbox1.example.com, but the machine is named mbox1.example.net": {
 			variables: "ansible_host=10.0.0.2", hostname: "mbox1", interfaces: "10.0.0.2", ptr: "mbox1.example.net",
 		},
 	}
@@ -147,7 +147,7 @@ func TestConflicts(t *testing.T) {
 		want := checks.Identity{
 			Conflict:          conflict,
 			MayBeOtherMachine: true,
-			BlamesAnsibleHost: strings.HasPrefix(conflict, "ansible_host"),
+			BlamesAnsibleHost: strings.HasPrefix(conflict, "the ansible_host"),
 		}
 		assert.Equal(t, want, resolveMbox1(t, statements, ""))
 	}

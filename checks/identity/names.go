@@ -13,7 +13,7 @@ import (
 )
 
 // unconfirmedNamePrefix starts the description of each conflict about a name that only the inventory states.
-const unconfirmedNamePrefix = "only the inventory has the name "
+const unconfirmedNamePrefix = "only the inventory uses the name "
 
 // HasUnconfirmedName reports whether the identity's conflict is that no source but the inventory has the node's name.
 func HasUnconfirmedName(identity checks.Identity) bool {
@@ -38,11 +38,11 @@ func (s sources) describeUnconfirmedName(index nodeIndex) string {
 		otherName = s.facts.Hostname
 	}
 	if otherName != "" {
-		return fmt.Sprintf("%s%s, and its machine is called %s", unconfirmedNamePrefix, s.name, otherName)
+		return fmt.Sprintf("%s%s, but the machine is named %s", unconfirmedNamePrefix, s.name, otherName)
 	}
 
 	if domain := index.likelyIntendedDomain(domainOf(s.name)); domain != "" {
-		return fmt.Sprintf("%s%s, and other nodes are in %s", unconfirmedNamePrefix, s.name, domain)
+		return fmt.Sprintf("%s%s, but other nodes are in the domain %s", unconfirmedNamePrefix, s.name, domain)
 	}
 	return ""
 }

@@ -19,31 +19,32 @@ const (
 )
 
 var (
-	rttMetric        = &checks.Metric{Name: "network_rtt_seconds", Doc: "The shortest round trip to the node."}
-	packetLossMetric = &checks.Metric{Name: "network_loss_ratio", Doc: "The share of pings that the node did not respond to."}
+	rttMetric        = &checks.Metric{Name: "network_rtt_seconds", Doc: "The shortest round-trip time to the node."}
+	packetLossMetric = &checks.Metric{Name: "network_loss_ratio", Doc: "The fraction of pings that received no reply."}
 )
 
 var pingCheck = &checks.Check{
 	ID:    checks.NetworkPingID,
-	Title: "Every node responds to every other, quickly and without loss",
-	Why: "Every Carbonio service talks to others over the network. A node that does not respond takes all its " +
-		"services with it; a slow or lossy link makes the mesh, the directory and the databases flap.",
+	Title: "All nodes reach each other quickly and without packet loss",
+	Why: "The services on an unreachable node are unavailable to the rest of the platform. A slow or lossy link makes " +
+		"Consul, LDAP and the databases unstable.",
 	Manual: "ping -c3 mbox2.example.com",
 	Remedy: checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").Run("%s", showNetworkCommands),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("ping between all pairs"),
-		platform.SourcePolicy.WithDetail("the round trip"),
+		platform.SourcePolicy.WithDetail("the round-trip time"),
 	},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe, arpProbe},
 	Metrics: []*checks.Metric{rttMetric, packetLossMetric},
 }
 
 var tracePathCheck = &checks.Check{
-	ID:      pathCheckID,
-	Title:   "The path to every node is complete",
-	Why:     "When a node does not respond, look at the last router that does.",
+	ID:    pathCheckID,
+	Title: "The network path to every node is complete",
+	Why: "If the path ends at a router, the services on the two nodes cannot connect to each other. The last " +
+		"router that responds shows where to look for the problem.",
 	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
-	Remedy:  checks.Fixf("Check the routes of this node, and of the last router that responded.").RunHere("ip route"),
+	Remedy:  checks.Fixf("Check the routes on this node and on the last router that responded.").RunHere("ip route"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("tracepath and mtr between all pairs")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
@@ -52,12 +53,12 @@ var tracePathCheck = &checks.Check{
 var mtuCheck = &checks.Check{
 	ID:    mtuCheckID,
 	Title: "Full-size packets reach every node",
-	Why: "When large packets are dropped silently, connections open and then hang with the first mail or the " +
-		"first large LDAP response. A smaller MTU that routers announce only costs speed, but is unexpected " +
-		"inside a platform.",
+	Why: "If large packets are dropped silently, connections open but hang on the first large message or LDAP " +
+		"response. The check sends packets as large as the node's interface allows. A smaller MTU that a router or an " +
+		"interface announces only reduces speed, so it is a warning, and only below policy.mtu.",
 	Manual: "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
 	Remedy: checks.Fixf(`Give every node the same MTU, and set policy.mtu if it is below 1500. ` +
-		`Let ICMP "fragmentation needed" through every firewall.`),
+		`Allow ICMP "fragmentation needed" in every firewall.`),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
@@ -66,11 +67,10 @@ var mtuCheck = &checks.Check{
 var portCheck = &checks.Check{
 	ID:    checks.NetworkPortID,
 	Title: "Every port that Carbonio uses between nodes is reachable",
-	Why: "A port that a firewall blocks is noticed much later: as a service without a leader, a replica that " +
-		"lags, mail that stays in a queue. Before the installation a port that refuses connections is fine: the " +
-		"refusal got through.",
+	Why: "A blocked port can leave a cluster without a leader, stop replication or keep mail in the queue. Before the " +
+		"installation, a refused connection passes, because it shows that no firewall is in the way.",
 	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
-	Remedy:  checks.Fixf("Open the port to the other nodes, and only to them, in every firewall between the nodes."),
+	Remedy:  checks.Fixf("Open the port in every firewall between the nodes, but only to the other nodes."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
 	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe},
@@ -78,12 +78,12 @@ var portCheck = &checks.Check{
 
 var firewallCheck = &checks.Check{
 	ID:    "network.firewall",
-	Title: "The node's own firewall lets mail and clients in",
-	Why: "A node's connection to itself passes its firewall, so a server can look healthy while no mail arrives and " +
-		"nobody can log in. The rules of ufw or firewalld must open 25, 443, submission and IMAP to some machine " +
-		"outside the platform, as far as those services are enabled. A firewall in front of the node is not seen.",
+	Title: "The node's firewall allows incoming mail and client connections",
+	Why: "If the firewall blocks these ports, no mail arrives and users cannot log in, although the server looks " +
+		"healthy. The ufw or firewalld rules must open SMTP, HTTPS, submission and IMAP to at least one machine " +
+		"outside the platform, if those services are enabled. The check cannot detect a firewall in front of the node.",
 	Manual:     "ufw status verbose   # on Ubuntu\nfirewall-cmd --list-all-zones   # on RHEL",
-	Remedy:     checks.Fixf("Open the ports for clients in the node's firewall."),
+	Remedy:     checks.Fixf("Open the client ports in the node's firewall."),
 	Sources:    []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy},
@@ -95,9 +95,9 @@ var firewallCheck = &checks.Check{
 // and [ListenFile] is set, the node listens on its unused ports for connections from the other nodes.
 var TranslationCheck = &checks.Check{
 	ID:    "network.translation",
-	Title: "Connections between nodes arrive from the address of the node that makes them",
-	Why: "PostgreSQL, the directory and Postfix's mynetworks allow addresses. Where a router puts its own in " +
-		"their place, they refuse the platform's own nodes, or trust everybody behind the router.",
+	Title: "Connections between nodes keep their source address",
+	Why: "With NAT between nodes, PostgreSQL, LDAP and Postfix either reject the platform's nodes or trust everyone " +
+		"behind the router. These services grant access by source address.",
 	Manual: "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
 	Remedy: checks.Fixf("On the router between the two nodes, exempt the platform's addresses from masquerading. " +
 		"On Linux, these commands show its rules.").Run("iptables -t nat -S POSTROUTING\nnft list ruleset"),
@@ -121,10 +121,10 @@ var gatewayCheck = &checks.Check{
 
 var outboundCheck = &checks.Check{
 	ID:    "network.outbound",
-	Title: "The repositories and services outside the platform that this node needs are reachable",
-	Why: "Without the package repositories the installation stops halfway; without the licence server a licence " +
-		"of Advanced can be neither activated nor renewed. Many providers block outgoing port 25: then no mail leaves an " +
-		"MTA that has no relay.",
+	Title: "The node reaches the repositories and external services that it needs",
+	Why: "Without these services, the node cannot install packages, renew its license or send mail to other domains. " +
+		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
+		"unless it uses a relay.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
 	Remedy: checks.Fixf("Open the port to this host in the outbound firewall, or set a proxy for apt or dnf."),
 	Sources: []platform.Source{
@@ -138,12 +138,12 @@ var outboundCheck = &checks.Check{
 
 var interfaceCheck = &checks.Check{
 	ID:    "network.interface",
-	Title: "The node's name resolves to a private address on one of its own interfaces",
-	Why: "The mesh binds to the address that the node's own name resolves to, and refuses a loopback address or " +
-		"one that is on no interface. Internal traffic must stay on private addresses.",
+	Title: "The node's name resolves to a private address on one of its interfaces",
+	Why: "Consul does not start if the node's name resolves to a loopback address, or to an address that the node " +
+		"does not have. Traffic between nodes should use private addresses.",
 	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
-	Remedy: checks.Fixf("In /etc/hosts, give the node's name the address of its internal interface, and remove the " +
-		"name from every other line.").RunHere("ip -br addr"),
+	Remedy: checks.Fixf("In /etc/hosts, map the node's name to the address of its internal interface, and remove the " +
+		"name from all other lines.").RunHere("ip -br addr"),
 	Sources: []platform.Source{
 		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
 		platform.SourceManualRequirements.WithDetail("network"),

@@ -36,23 +36,23 @@ func TestDescribeFault(t *testing.T) {
 
 	// The fault is at node n1, and explains every failed link.
 	tests := map[string]linksByPair{
-		"network.ping [n1] n1 does not respond to any node, though it reached them": {{0, 1}: silent, {2, 1}: silent},
-		"network.ping [n1:22/tcp] a firewall keeps the other nodes from reaching n1": {
+		"network.ping [n1] n1 reached the other nodes but does not respond to them": {{0, 1}: silent, {2, 1}: silent},
+		"network.ping [n1:22/tcp] a firewall prevents the other nodes from reaching n1": {
 			{0, 1}: rejected,
 			{2, 1}: rejected,
 		},
-		"network.port [firewall on n1] a firewall keeps n0 from reaching n1 on 22/tcp": {
+		"network.port [firewall on n1] a firewall prevents n0 from reaching n1 on 22/tcp": {
 			{0, 1}: noSSH,
 			{2, 1}: {passed: sshTraffic},
 		},
-		"network.ping [firewall on n1] a firewall keeps n0 from reaching n1 by ping": {
+		"network.ping [firewall on n1] a firewall prevents n0 from reaching n1 by ping": {
 			{0, 1}: {passed: sshTraffic, failed: trafficAnyPingAnswered},
 		},
-		"network.port [connections on n1] connections between n1 and the other nodes fail both ways on 22/tcp": {
+		"network.port [connections on n1] connections between n1 and the other nodes fail in both directions on 22/tcp": {
 			{0, 1}: noSSH,
 			{1, 2}: noSSH,
 		},
-		"network.port [n1:22/tcp] a firewall keeps n0 from reaching n1 on 22/tcp": {
+		"network.port [n1:22/tcp] a firewall prevents n0 from reaching n1 on 22/tcp": {
 			{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic, blocker: blockerSenderFirewall},
 		},
 	}
@@ -80,14 +80,14 @@ func TestBlockedNodeWithOnlyLostReplies(t *testing.T) {
 		{1, 0}: {failed: sshTraffic, blocker: blockerRouter},
 	})
 	finding := d.describeBlockedNode(d.nodes[0], []trafficEdge{{0, 1, sshTraffic}})
-	assert.Equal(t, "n0 does not reach n1", finding.Message.String())
+	assert.Equal(t, "n0 cannot reach n1", finding.Message.String())
 }
 
 func TestSenderIsSuspectedOnlyIfNobodyReportsTheBlock(t *testing.T) {
 	for blocker, wantSuspected := range map[packetBlocker]bool{blockerUnknown: true, blockerRouter: false} {
 		d := testDiagnosis(2, linksByPair{{0, 1}: {passed: gossipTCPTraffic, failed: sshTraffic, blocker: blocker}})
 		finding := d.describeBlockedNode(d.nodes[0], d.links.failedEdges())
-		assert.Equal(t, wantSuspected, strings.Contains(finding.Remedy.String(), "drops what it sends"))
+		assert.Equal(t, wantSuspected, strings.Contains(finding.Remedy.String(), "drops outgoing packets"))
 		assert.Equal(t, "blocked: 22/tcp", finding.Evidence["seen"].String())
 	}
 }

@@ -83,7 +83,7 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 	case program == firewall.None:
 		return firewallCheck.Skip(result, target, "neither ufw nor firewalld is active")
 	case !data.Firewall.HasRules():
-		return firewallCheck.Skip(result, target, "%s is enabled, but which rules are in force is not known", program)
+		return firewallCheck.Skip(result, target, "%s is enabled, but its active rules are unknown", program)
 	}
 
 	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
@@ -107,21 +107,21 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 	switch {
 	case len(closed) > 0:
 		return firewallCheck.Warn(result, target,
-			"%s on %s lets no machine outside the platform reach %s", program, target, formatPortRanges(closed)).
+			"%s on %s blocks %s for all machines outside the platform", program, target, formatPortRanges(closed)).
 			Got("closed: %s", strings.Join(closedServices, ", ")).
 			Want("open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy())
 	case len(uncertain) > 0:
 		return firewallCheck.Skip(result, target,
-			"the rules of %s for %s could not be interpreted", program, formatPortRanges(uncertain))
+			"the %s rules for %s could not be interpreted", program, formatPortRanges(uncertain))
 	case len(restricted) > 0:
 		return firewallCheck.Skip(result, target,
-			"%s has rules that restrict %s, which is taken to be intended", program, formatPortRanges(restricted))
+			"%s has rules that restrict %s, which is assumed to be intentional", program, formatPortRanges(restricted))
 	case len(open) == 0:
-		return firewallCheck.Skip(result, target, "nothing listens on a port for clients")
+		return firewallCheck.Skip(result, target, "no service listens on a client port")
 	}
 	return firewallCheck.Pass(result, target,
-		"%s on %s opens %s to sources outside the platform", program, target, formatPortRanges(open))
+		"%s on %s allows connections to %s from outside the platform", program, target, formatPortRanges(open))
 }
 
 // widestAccess returns the enabled port of a service to which outside machines have the widest access, and that access.

@@ -66,7 +66,7 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 		impostor += " (" + mac + ")"
 	}
 
-	findImpostor := checks.Fixf("Find the other machine that answers for %s, and give it another address.", node.Address)
+	findImpostor := checks.Fixf("Find the other machine that uses %s, and give it a different address.", node.Address)
 	if link := d.interfacesByNode[node.Name].interfaceWith(node.Address); link.Name != "" {
 		findImpostor = findImpostor.RunOn(node.Name, "arping -D -c3 -I %s %s", link.Name, node.Address)
 	} else if len(misled) > 0 { // On another node, arping finds the interface by itself.
@@ -74,8 +74,8 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 	}
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
-		"%s, the address of %s, is also that of %s", node.Address, node.Name, impostor).
-		Got("it answers in place of the node to %s", checks.Amount(d.formatOtherNodes(misled))).
+		"the address %s of %s is also used by %s", node.Address, node.Name, impostor).
+		Got("packets from %s reach the other machine", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
 		WithRemedy(findImpostor.Repeatable())
 }
@@ -91,15 +91,16 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	switch {
 	case slices.Contains(sourceNodes(edges), node.index):
 		finding = check.Fail(inferredFromAllNodes, node.Name,
-			"%s is cut off: it reaches no other node, and none reaches it", node.Name).
+			"%s cannot reach any other node, and no node can reach it", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("Check the addresses, routes and firewall rules of %s.", node.Name)))
 	case len(node.ListedIn) > 0:
 		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
-			WithRemedy(showNetwork(checks.Fixf("If it runs, check its network."))), node.Node)
+			WithRemedy(showNetwork(checks.Fixf("If it is running, check its network configuration."))), node.Node)
 	default:
 		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf(
-				"Start %s, or take it out of the inventory if it is gone. If it runs, check its network.", node.Name)))
+				"Start %s, or remove it from the inventory if it no longer exists. If it is running, check its network "+
+					"configuration.", node.Name)))
 	}
 
 	if node.Address.IsValid() {
@@ -117,15 +118,16 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 	groups := xslices.Map(members[1:], func(group []int) string { return d.formatNodes(group, maxNamesPerPartitionSide) })
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "groups of nodes",
-		"the nodes fall into %d groups that do not reach each other%s", len(groups), d.failedTrafficMessageSuffix(edges)).
+		"the network is split into %d groups of nodes that cannot reach each other%s",
+		len(groups), d.failedTrafficMessageSuffix(edges)).
 		Got("%s", strings.Join(groups, "\n")).
-		Want("one network").
+		Want("all nodes reach each other").
 		WithRemedy(d.inspectPathRemedy("the groups", edges[0]))
 }
 
 func (d *networkDiagnosis) describePlatformWideFault(edges []trafficEdge) checks.Finding {
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "all nodes",
-		"no node reaches another%s", d.failedTrafficMessageSuffix(edges)).
+		"the nodes cannot reach each other%s", d.failedTrafficMessageSuffix(edges)).
 		Got("%s", d.formatBlockedTraffic(edges)).
 		Want("a response").
 		WithRemedy(d.unblockRemedy(edges))
@@ -142,9 +144,9 @@ func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []traffi
 			"%s has no usable route to %s", node.Name, others)
 	} else {
 		finding = check.Fail(inferredFromAllNodes, checks.ServiceTarget("firewall", node.Name),
-			"the firewall of %s blocks what it sends to %s%s", node.Name, others, d.failedTrafficMessageSuffix(edges))
+			"the firewall on %s blocks outgoing traffic to %s%s", node.Name, others, d.failedTrafficMessageSuffix(edges))
 	}
-	return finding.Got("its own kernel does not send the packets").Want("a response").WithRemedy(d.unblockRemedy(edges))
+	return finding.Got("the node's kernel refuses to send the packets").Want("a response").WithRemedy(d.unblockRemedy(edges))
 }
 
 // describeMTUBlackHole returns the finding for a fault that drops large packets without an ICMP error.
@@ -163,7 +165,8 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			"large packets between groups of nodes are dropped silently").
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
-		showMTU := checks.Fixf("Give the interface of %s, its switch port and any tunnel the MTU of the other nodes.",
+		showMTU := checks.Fixf("Set the same MTU as on the other nodes for the interface of %s, its switch port and "+
+			"any tunnel.",
 			node.Name).RunOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are dropped silently",
@@ -175,7 +178,7 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	}
 
 	return finding.
-		Got("small ones get through, and no router reports it: from %s to %s, for one",
+		Got("only small packets arrive, for example from %s to %s, and no router reports an error",
 			d.nodes[example.from].Name, d.nodes[example.to].Name).
 		Want("packets of %d bytes arrive", triedBytes)
 }
@@ -187,8 +190,8 @@ func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []traffic
 		RunOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
-		"packets from and to %s are lost", node.Name).
-		Got("loss between it and %s", checks.Amount(d.formatOtherNodes(others))).
+		"some packets to and from %s are lost", node.Name).
+		Got("packet loss on the links to %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
 		WithRemedy(measureLoss.Repeatable())
 }
@@ -208,8 +211,8 @@ func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []traffi
 		return edge.from == node.index && d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
 	})
 	if mayDropOutgoing {
-		remedy = checks.Fixf("Check whether the firewall of %s drops what it sends, or the answers. "+
-			"Go on only if it does not.", node.Name).
+		remedy = checks.Fixf("Check whether the firewall on %s drops outgoing packets or their replies. Continue only "+
+			"if it does not.", node.Name).
 			DoOn(node.Name, firewall.ShowRules{}).Repeatable().
 			Then(remedy)
 	}
@@ -231,19 +234,20 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 	switch {
 	case len(otherNodes) > 1 && !answersAnyNode:
 		return check.Fail(inferredFromAllNodes, node.Name,
-			"%s does not respond to any node, though it reached them: a firewall, or it has gone down since", node.Name)
+			"%s reached the other nodes but does not respond to them, so a firewall blocks them or it has since gone down",
+			node.Name)
 	case !slices.Contains(sourceNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),
-			"a firewall keeps %s from reaching %s%s", others, node.Name, suffix)
+			"a firewall prevents %s from reaching %s%s", others, node.Name, suffix)
 	case !slices.Contains(destinationNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
-			"%s does not reach %s%s", node.Name, others, suffix)
+			"%s cannot reach %s%s", node.Name, others, suffix)
 	case len(otherNodes) == 1: // With only one other node involved, either end may be at fault.
 		pair := node.Name + " and " + others
-		return check.Fail(inferredFromAllNodes, pair, "%s do not reach each other%s", pair, suffix)
+		return check.Fail(inferredFromAllNodes, pair, "%s cannot reach each other%s", pair, suffix)
 	}
 	return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
-		"connections between %s and %s fail both ways%s", node.Name, others, suffix)
+		"connections between %s and %s fail in both directions%s", node.Name, others, suffix)
 }
 
 // firewallFindingTarget returns the name under which a problem with a node's firewall is reported. If the firewall
@@ -288,7 +292,7 @@ func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
 
 	switch {
 	case passed == 0:
-		return "nothing gets through"
+		return "all traffic is blocked"
 	case len(passed.ports()) < len(failed.ports()):
 		return "open: only " + passed.String() + "\nblocked: " + failed.String()
 	}

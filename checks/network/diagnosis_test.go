@@ -88,7 +88,7 @@ func TestNodeThatIsGone(t *testing.T) {
 	})
 	findings := onlyProblems(judgeRecording(t, others, nil))
 	require.Len(t, findings, 1)
-	require.Contains(t, findings[0].Remedy.String(), "take it out of the inventory")
+	require.Contains(t, findings[0].Remedy.String(), "remove it from the inventory")
 }
 
 func TestEdgesStayAsConsequences(t *testing.T) {

@@ -15,13 +15,14 @@ const (
 )
 
 // unknownConnectionStateFormat is the message for a recorded connection state that this version never writes.
-const unknownConnectionStateFormat = "%q is not a known outcome of a connection: the file was changed, or was written by a newer version"
+const unknownConnectionStateFormat = "the connection result %q is unknown, so the observations file was edited or " +
+	"comes from a newer version"
 
 // describePathEnd returns where and why a traceroute ended before it reached its destination.
 func describePathEnd(path checks.Path) checks.Text {
 	reason := ""
 	if path.Stop != "" && path.Stop != traceStopNoReply {
-		reason = ": " + path.Stop
+		reason = " with the error \"" + path.Stop + "\""
 	}
 
 	last := lastHop(path)
@@ -59,14 +60,14 @@ func lastHop(path checks.Path) checks.Hop {
 
 // describeLostPings returns how many pings were lost, with the ICMP error and its sender if there was one.
 func (p *platformIndex) describeLostPings(ping checks.Echo) checks.Text {
-	lost := checks.Textf("%d of %d lost", ping.Sent-ping.Received, ping.Sent)
+	lost := checks.Textf("%d of %d pings lost", ping.Sent-ping.Received, ping.Sent)
 	switch {
 	case ping.Stop == "":
 		return lost
 	case !ping.By.IsValid():
-		return checks.Textf("%s: %s according to this node's own kernel", lost, ping.Stop)
+		return checks.Textf("%s; this node's kernel reports \"%s\"", lost, ping.Stop)
 	}
-	return checks.Textf("%s: %s according to %s", lost, ping.Stop, p.icmpSenderName(ping.By))
+	return checks.Textf("%s; %s reports \"%s\"", lost, p.icmpSenderName(ping.By), ping.Stop)
 }
 
 func formatRoundTrips(ping checks.Echo) checks.Text {

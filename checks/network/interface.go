@@ -109,18 +109,19 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 			CausedBy(checks.HostsSelfRef(name))
 	case loopback >= 0:
 		finding = interfaceCheck.Fail(result, name,
-			"%s resolves to the loopback address %s, on which the mesh refuses to start", name, data.Resolved[loopback]).
+			"%s resolves to the loopback address %s, so Consul cannot start", name, data.Resolved[loopback]).
 			CausedBy(checks.HostsSelfRef(name))
 	case !local.IsValid():
 		finding = interfaceCheck.Fail(result, name,
-			"%s resolves to %s, which is on no interface of the node", name, resolved).
+			"%s resolves to %s, but the node does not have that address", name, resolved).
 			CausedBy(checks.HostsSelfRef(name))
 	case node.Address.IsValid() && !data.hasAddress(node.Address):
 		finding = interfaceCheck.Warn(result, name,
-			"the other nodes know %s as %s (%s), which is on none of its interfaces", name, node.Address, node.AddressFrom)
+			"the other nodes connect to %s at %s (%s), but it does not have that address",
+			name, node.Address, node.AddressFrom)
 	case node.Address.IsValid() && local != node.Address:
 		finding = interfaceCheck.Fail(result, name,
-			"%s resolves to %s on the node itself, while the others know it as %s (%s)",
+			"%s resolves to %s on the node itself, but the other nodes use %s (%s)",
 			name, resolved, node.Address, node.AddressFrom)
 	case !local.IsPrivate():
 		finding = interfaceCheck.Warn(result, name, "the address %s of %s is not private", local, name)
@@ -132,7 +133,7 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 
 	return finding.
 		Got("%s resolves to %s; %s", name, cmp.Or(resolved, "nothing"), data).
-		Want("the name resolves to a private address on an interface of the node").
+		Want("the name resolves to a private address on one of the node's interfaces").
 		WithRemedy(remedy)
 }
 
@@ -140,13 +141,14 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 // If the node's expected address is on none of its interfaces, it returns commands that help to find the right address.
 func hostsLineRemedy(data interfacesData, node platform.Node) checks.Remedy {
 	if !data.hasAddress(node.Address) {
-		return checks.Fixf("Give %s the address of the internal interface, in /etc/hosts and in the inventory.", node.Name).
+		return checks.Fixf("Map %s to the address of its internal interface, both in /etc/hosts and in the inventory.",
+			node.Name).
 			RunHere("ip -br addr\ngetent ahostsv4 %s", node.Name).Repeatable()
 	}
 
 	shortName, _, _ := strings.Cut(node.Name, ".")
-	return checks.Fixf(`Put the line "%[2]s %[1]s %[3]s" into /etc/hosts of %[1]s, and remove the name from every other line.`,
-		node.Name, node.Address, shortName)
+	return checks.Fixf("Add this line to /etc/hosts on %s, and remove the name from all other lines.", node.Name).
+		Run("# %s %s %s", node.Address, node.Name, shortName)
 }
 
 // formatAddresses returns the addresses in ascending order, separated by commas.

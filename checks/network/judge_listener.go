@@ -74,21 +74,21 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 	case listener.heardFrom(p.transportPort, source):
 		showWayBack := checks.Fixf("Check the route and the firewall rules for the replies to %s.", source).
 			RunOn(p.to.Name, "ip route get %s\nnft list ruleset", source)
-		return portCheck.Fail(p.basis, p.target, "packets to %s arrive, but its replies are lost (%s)", p.target, purpose).
+		return portCheck.Fail(p.basis, p.target, "packets to %s (%s) arrive, but the replies are lost", p.target, purpose).
 			Got("no response").
 			Want("a response").
 			WithRemedy(showWayBack.Repeatable())
 
 	case p.State == peer.Refused:
 		return portCheck.Fail(p.basis, p.target,
-			"a firewall refuses connections to %s, on which the node listens (%s)", p.target, purpose).
+			"a firewall refuses connections to %s (%s), although the node listens on that port", p.target, purpose).
 			Got("refused").
 			Want("open").
 			WithRemedy(p.openFirewallRemedy())
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
 		return portCheck.Fail(p.basis, p.target,
-			"%s does not respond: a firewall drops the packets (%s)", p.target, purpose).
+			"%s (%s) does not respond because a firewall drops the packets", p.target, purpose).
 			Got("no response").
 			Want("a response").
 			WithRemedy(p.openFirewallRemedy())
@@ -100,12 +100,13 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 	// The probing node got a reply, but the listener on the destination never saw a packet from its address.
 	listener.unheardNodes = append(listener.unheardNodes, p.from.Node)
 	if !listener.wasAnsweredByOtherHost(*p.portResult, source) {
-		return portCheck.Pass(p.basis, p.target, "%s is reachable, from another address (%s)", p.target, purpose)
+		return portCheck.Pass(p.basis, p.target,
+			"%s (%s) is reachable, but the source address is translated", p.target, purpose)
 	}
-	return portCheck.Fail(p.basis, p.target, "another machine answers in place of %s (%s)", p.target, purpose).
-		Got("the node listened, and nothing came").
-		Want("the node itself").
-		WithRemedy(checks.Fixf("Find the machine that answers for %s.", p.triedAddress).
+	return portCheck.Fail(p.basis, p.target, "another machine responds instead of %s (%s)", p.target, purpose).
+		Got("the node was listening, but received no connection").
+		Want("a response from the node itself").
+		WithRemedy(checks.Fixf("Find the other machine that uses the address %s.", p.triedAddress).
 			RunHere("ip route get %s\narping -c3 %[1]s", p.triedAddress).Repeatable())
 }
 
@@ -113,7 +114,8 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 // It must be called after the ports of all probing nodes have been judged.
 func (l *listenerLog) judgeAddressTranslation(scope checks.Scope, node string) checks.Finding {
 	if len(l.ports) == 0 {
-		return TranslationCheck.Skip(l.basis, node, "%s listened on no port: Carbonio is installed, or none is free", node)
+		return TranslationCheck.Skip(l.basis, node,
+			"%s opened no test port because Carbonio is installed or all ports are in use", node)
 	}
 
 	var foreignClients []string
@@ -128,9 +130,9 @@ func (l *listenerLog) judgeAddressTranslation(scope checks.Scope, node string) c
 
 	unheard := xslices.SortedUnique(l.unheardNodes)
 	if len(unheard) == 0 || len(foreignClients) == 0 {
-		return TranslationCheck.Pass(l.basis, node, "connections to %s arrive from the addresses of the nodes", node)
+		return TranslationCheck.Pass(l.basis, node, "connections to %s keep their source address", node)
 	}
-	return TranslationCheck.Warn(l.basis, node, "a router changes the address of connections to %s", node).
-		Got("%s came as %s", strings.Join(unheard, ", "), strings.Join(foreignClients, ", ")).
-		Want("the addresses of the nodes")
+	return TranslationCheck.Warn(l.basis, node, "a router changes the source address of connections to %s", node).
+		Got("connections from %s arrived from %s", strings.Join(unheard, ", "), strings.Join(foreignClients, ", ")).
+		Want("the nodes' own addresses")
 }

@@ -55,9 +55,9 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 
 	v.isIsolated = true
 	finding := pingCheck.Fail(checks.Combine(silent...), v.Node,
-		"%s reaches none of the %d other nodes: look at this node first", v.Node, len(tried)).
+		"%s cannot reach any of the %d other nodes, so the problem is probably on this node", v.Node, len(tried)).
 		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).
-		Want("a response from any of them").
+		Want("a response from at least one node").
 		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").
 			RunHere("%s", showNetworkCommands).Repeatable())
 	if xslices.All(silent, measuredPeer.hasNoRoute) {
@@ -77,8 +77,8 @@ func (v *probingNode) judgeInterfaceMTU() []checks.Finding {
 	v.smallInterfaceMTU = limited[0].MTU.Bytes
 	example := limited[0].judgeMTU()
 	finding := mtuCheck.Warn(checks.Combine(limited...), v.Node,
-		"the interface of %s to %d other nodes carries packets of at most %d bytes",
-		v.Node, len(limited), v.smallInterfaceMTU).
+		"the interface of %s has an MTU of %d bytes, but %d is expected",
+		v.Node, v.smallInterfaceMTU, minMTUSetting.Value(v.scope)).
 		Got("%s", example.Evidence["seen"]).
 		Want("%s", example.Evidence["want"]).
 		WithRemedy(example.Remedy)
@@ -101,8 +101,8 @@ func (v *probingNode) judgePeer(p *measuredPeer) {
 	if p.Target.Address == "" {
 		noAddress := pingCheck.UnknownAddress(p, p.name, p.name).WithEvidence("address", "none")
 		report(withRetirementHint(noAddress, v.nodeNamed(p.name).Node), 0)
-		report(tracePathCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
-		report(mtuCheck.Skip(p, p.name, "no address of %s is known", p.name), 0)
+		report(tracePathCheck.Skip(p, p.name, "the address of %s is unknown", p.name), 0)
+		report(mtuCheck.Skip(p, p.name, "the address of %s is unknown", p.name), 0)
 		return
 	}
 
@@ -123,7 +123,7 @@ func (v *probingNode) judgePeer(p *measuredPeer) {
 	switch {
 	case v.smallInterfaceMTU > 0 && p.isLimitedByLocalMTU():
 		report(mtuCheck.Skip(p, p.name,
-			"the interface of %s itself carries only %d bytes", p.Vantage, v.smallInterfaceMTU), 0)
+			"the interface of %s limits packets to %d bytes", p.Vantage, v.smallInterfaceMTU), 0)
 	case !p.receivesFullSizePackets() || !v.tally.CountPasses(mtuCheck, p.Proof(), 1):
 		report(p.judgeMTU(), trafficLargePacket)
 	}
@@ -153,7 +153,8 @@ func (v *probingNode) skipPathsIfUntraced() []checks.Finding {
 		return nil
 	}
 	return []checks.Finding{
-		tracePathCheck.Skip(checks.Unobserved(v.Node), v.Node, "every node responds; --trace follows the paths anyway"),
+		tracePathCheck.Skip(checks.Unobserved(v.Node), v.Node,
+			"all nodes respond, so no path was traced (use --trace to trace them)"),
 	}
 }
 
@@ -164,7 +165,7 @@ func (p measuredPeer) missingMeasurementFinding(check *checks.Check, reasons ...
 		return check.CouldNotCheck(p, p.name, "%s", reason)
 	}
 	if p.ProbeError() == (checks.ProbeError{}) {
-		return check.Unknown(p, p.name, "not checked")
+		return check.Unknown(p, p.name, "the measurement was not made")
 	}
 	return check.UnknownFromProbe(p, p.name)
 }
@@ -194,15 +195,17 @@ func (p measuredPeer) judgePing() checks.Finding {
 		return p.judgeUnansweredPings()
 
 	case ping.Received < ping.Sent:
-		return pingCheck.Warn(p, p.name, "%s does not respond to every ping", p.name).
+		return pingCheck.Warn(p, p.name, "some pings to %s are lost", p.name).
 			Got("%s", p.from.describeLostPings(ping)).
 			Want("a response to every ping").
 			WithRemedy(measureLinkRemedy(p.Target.Address))
 
 	case !p.answersPromptly():
-		return pingCheck.Warn(p, p.name, "the round trip to %s is slow", p.name).
+		maxRTT := formatMillis(time.Duration(maxRTTSetting.Value(p.from.scope)))
+		return pingCheck.Warn(p, p.name, "the round-trip time to %s is %s, but the limit is %s",
+			p.name, formatMillis(ping.Min), maxRTT).
 			Got("%s", formatRoundTrips(ping)).
-			Want("at most %s (policy)", formatMillis(time.Duration(maxRTTSetting.Value(p.from.scope)))).
+			Want("at most %s (%s)", maxRTT, maxRTTSetting.Key).
 			WithRemedy(measureLinkRemedy(p.Target.Address))
 	}
 	return pingCheck.Pass(p, p.name, "%s responds in %s", p.name, formatMillis(ping.Min)).
@@ -214,7 +217,7 @@ func (p measuredPeer) judgePing() checks.Finding {
 func (p measuredPeer) judgeWithoutPing() checks.Finding {
 	if p.answeredTrace() {
 		return pingCheck.Pass(p, p.name,
-			"%s responds in %s (to a probe of its path: this user may not ping)",
+			"%s responds to traceroute in %s (this user is not allowed to ping)",
 			p.name, formatMillis(lastHop(*p.Path).RTT))
 	}
 	signs := p.lifeSigns()
@@ -227,7 +230,7 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		reason = p.PingError.String()
 	}
 	finding := pingCheck.Fail(signs.basis, p.name,
-		"%s does not respond (no response from %s; it could not be pinged: %s)",
+		"%s does not respond on %s, and could not be pinged (%s)",
 		p.name, formatCount(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
@@ -243,38 +246,38 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 	blocker := pingBlocker(ping, p.from.self.Address, p.from.nodeNamed(p.name).Address)
 
 	signs := p.lifeSigns()
-	signOfLife := "it responds to the probes of its path"
+	signOfLife := "it responds to traceroute"
 	if signs.hasRespondingPort() {
-		signOfLife = fmt.Sprintf("its port %s responds", signs.respondingPort)
+		signOfLife = fmt.Sprintf("it responds on %s", signs.respondingPort)
 	}
 
 	var finding checks.Finding
 	switch {
 	case blocker.isOnSender() && signs.isAlive():
 		finding = pingCheck.Warn(p, p.name,
-			"this node's own kernel does not send pings to %s, though %s", p.name, signOfLife).
+			"this node's kernel refuses to send pings to %s, although %s", p.name, signOfLife).
 			WithRemedy(senderBlockRemedy(blocker, address))
 	case blocker.isOnSender():
-		finding = pingCheck.Fail(p, p.name, "this node's own kernel sends nothing to %s: %s", p.name, ping.Stop).
+		finding = pingCheck.Fail(p, p.name, "this node's kernel refuses to send packets to %s: %s", p.name, ping.Stop).
 			WithRemedy(senderBlockRemedy(blocker, address))
 		if p.hasNoRoute() {
 			finding = finding.CausedBy(checks.DefaultRouteRef(p.Vantage))
 		}
 	case signs.isAlive() && ping.Stop != "":
 		finding = pingCheck.Warn(p, p.name,
-			"ping to %s is rejected: %s according to %s, though %s",
-			p.name, ping.Stop, p.from.icmpSenderName(ping.By), signOfLife).
-			WithRemedy(checks.Fixf("In the firewall on %s, let ICMP through to %s. Path MTU discovery needs it too.",
+			"pings to %s are rejected by %s (%s), although %s",
+			p.name, p.from.icmpSenderName(ping.By), ping.Stop, signOfLife).
+			WithRemedy(checks.Fixf("In the firewall on %s, allow ICMP to %s. Path MTU discovery also needs it.",
 				p.from.icmpSenderName(ping.By), address))
 	case signs.isAlive():
-		finding = pingCheck.Warn(p, p.name, "%s blocks ping: no response, though %s", p.name, signOfLife).
+		finding = pingCheck.Warn(p, p.name, "%s does not reply to pings, although %s", p.name, signOfLife).
 			WithRemedy(allowPingRemedy().OnNode(p.name))
 	default:
 		// pathEnd describes where the trace ended. It stays empty if the trace got the same ICMP error as the pings,
 		// because the message then already names that router.
 		var pathEnd checks.Text
 		if p.Path != nil && p.Path.Stop != ping.Stop {
-			pathEnd = checks.Textf(", %s", describePathEnd(*p.Path))
+			pathEnd = checks.Textf(", and %s", describePathEnd(*p.Path))
 		}
 		finding = pingCheck.Fail(p, p.name, "%s does not respond (%s)%s", p.name, lost, pathEnd).
 			WithRemedy(unreachableNodeRemedy(p.name, address))
@@ -303,15 +306,16 @@ func (p measuredPeer) judgePath() checks.Finding {
 		finding = tracePathCheck.Warn(p, p.name, "%s responds, but %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
 	case p.answeredPing():
-		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping; its path is visible for %s", p.name, hops)
+		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping, and its path could be traced for %s", p.name, hops)
 	case !p.wasPinged() && path.Stop == traceStopNoReply:
-		finding = tracePathCheck.Unknown(p, p.name, "%s does not respond to probes, and this user may not ping", p.name)
+		finding = tracePathCheck.Unknown(p, p.name,
+			"%s does not respond to traceroute, and this user is not allowed to ping", p.name)
 	case p.lifeSigns().hasRespondingPort():
 		return tracePathCheck.Skip(p, p.name,
-			"%s responds on %s but not to probes: its path cannot be followed to the end",
+			"%s responds on %s but not to traceroute, so its path cannot be traced to the end",
 			p.name, p.lifeSigns().respondingPort)
 	default:
-		finding = tracePathCheck.Fail(p, p.name, "%s: %s", p.name, describePathEnd(path)).
+		finding = tracePathCheck.Fail(p, p.name, "%s is unreachable, and %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
 	}
 	return finding.WithEvidence("path", "%s", formatHops(path))
@@ -322,14 +326,15 @@ func (p measuredPeer) judgePath() checks.Finding {
 func (p measuredPeer) judgeMTU() checks.Finding {
 	mtu := p.MTU
 	minBytes := minMTUSetting.Value(p.from.scope)
-	want := checks.Textf("%d bytes (policy)", minBytes)
+	want := checks.Textf("%d bytes (%s)", minBytes, minMTUSetting.Key)
 
 	switch {
 	case mtu == nil && (p.MTUError != nil || !p.wasPinged()):
 		return p.missingMeasurementFinding(mtuCheck, p.MTUError, p.PingError)
 
 	case mtu == nil:
-		return mtuCheck.Unknown(p, p.name, "could not be measured: %s responds neither to ping nor to probes", p.name)
+		return mtuCheck.Unknown(p, p.name,
+			"the MTU could not be measured because %s does not respond to ping or traceroute", p.name)
 
 	case mtu.BlackHole:
 		return p.judgeLargePacketLoss()
@@ -338,7 +343,8 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 		return mtuCheck.Pass(p, p.name, "packets of %d bytes reach %s", mtu.Bytes, p.name)
 
 	case mtu.Bytes >= p.Target.Ask.largestSize():
-		return mtuCheck.Unknown(p, p.name, "packets of %d bytes reach %s; larger ones were not tried", mtu.Bytes, p.name).
+		return mtuCheck.Unknown(p, p.name,
+			"packets of %d bytes reach %s, but larger ones were not tested", mtu.Bytes, p.name).
 			Want("%s", want)
 	}
 
@@ -346,14 +352,15 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 	var remedy checks.Remedy
 	if mtu.Hop.IsValid() {
 		message = checks.Textf(
-			"the path to %s carries packets of at most %d bytes, according to %s", p.name, mtu.Bytes, mtu.Hop)
-		remedy = checks.Fixf("On %s, set the MTU of the interface towards %s to %d. If the smaller MTU is intended, "+
+			"the path MTU to %s is %d bytes at the router %s, but %d is expected", p.name, mtu.Bytes, mtu.Hop, minBytes)
+		remedy = checks.Fixf("On %s, set the MTU of the interface toward %s to %d. If the smaller MTU is intended, "+
 			"set policy.mtu to %d instead.", p.from.icmpSenderName(mtu.Hop), p.Target.Address, minBytes, mtu.Bytes)
 	} else {
-		message = checks.Textf("this node's own interface to %s carries packets of at most %d bytes", p.name, mtu.Bytes)
+		message = checks.Textf("this node's interface toward %s has an MTU of %d bytes, but %d is expected",
+			p.name, mtu.Bytes, minBytes)
 		// No command raises the MTU, because a network that cannot carry larger packets would drop them silently.
-		remedy = checks.Fixf("If the network is meant to have an MTU of %d, set policy.mtu to that. Otherwise set the MTU "+
-			"to %d in the configuration of the interface that this command shows.", mtu.Bytes, minBytes).
+		remedy = checks.Fixf("If an MTU of %d is intended, set policy.mtu to that value. Otherwise set the MTU to %d "+
+			"on the interface that this command shows.", mtu.Bytes, minBytes).
 			RunHere("ip route get %s", p.Target.Address).Repeatable()
 	}
 	return mtuCheck.Warn(p, p.name, "%s", message).Got("%d bytes", mtu.Bytes).Want("%s", want).WithRemedy(remedy)

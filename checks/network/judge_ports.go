@@ -75,16 +75,16 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 func (v *probingNode) portPassMessageFormat(result *portResult, spec *platform.Port, to *indexedNode) string {
 	if to.listener.listenedOn(result.transportPort) {
 		if result.ReachedHost() && to.listener.heardFrom(result.transportPort, v.self.Address) {
-			return "%s is reachable, as both ends saw (%s)"
+			return "%s (%s) is reachable, and both ends confirmed the connection"
 		}
 		return ""
 	}
 
 	switch {
 	case result.State == peer.Open && (result.Greeted || result.protocol == protocolUDP):
-		return "%s responds (%s)"
+		return "%s (%s) responds"
 	case result.State == peer.Open:
-		return "something listens on %s (expected: %s)"
+		return "%s (%s) accepts connections"
 	case result.State != peer.Refused:
 		return ""
 	}
@@ -95,11 +95,11 @@ func (v *probingNode) portPassMessageFormat(result *portResult, spec *platform.P
 	neitherIsInstalled := v.Phase != checks.Health && to.vantage.Phase != checks.Health
 	switch {
 	case targetIsJoining || neitherIsInstalled:
-		return "%s is reachable; nothing listens there yet (%s)"
+		return "%s (%s) is reachable, but no service listens on it yet"
 	case spec.Last != 0:
-		return "%[1]s is reachable; the sidecars take ports of the range as they need them"
+		return "%[1]s is reachable but unused, because the sidecars take ports from this range only as needed"
 	case result.idleReason != "":
-		return "%[1]s is reachable; " + result.idleReason
+		return "%[1]s is reachable but unused, because " + result.idleReason
 	}
 	return ""
 }
@@ -108,11 +108,11 @@ func (v *probingNode) portPassMessageFormat(result *portResult, spec *platform.P
 func (p probedPort) judgePort(hasData bool) checks.Finding {
 	switch {
 	case p.triedAddress == "":
-		return portCheck.Skip(p.basis, p.target, "no address of %s is known", p.to.Name)
+		return portCheck.Skip(p.basis, p.target, "the address of %s is unknown", p.to.Name)
 	case !hasData:
 		return portCheck.UnknownFromProbe(p.basis, p.target).CausedBy(checks.PingRef(p.to.Name))
 	case p.portResult == nil:
-		return portCheck.Unknown(p.basis, p.target, "%s was not probed (%s)", p.target, p.spec.Purpose)
+		return portCheck.Unknown(p.basis, p.target, "%s (%s) was not probed", p.target, p.spec.Purpose)
 	case p.ProbeError != checks.ProbeError{}:
 		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
 	}
@@ -150,7 +150,7 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 
 	showListener := checks.Fixf("Find out which program listens on port %d, and whether it hangs.", p.number).
 		RunOn(p.to.Name, "ss -ltnp 'sport = :%d'", p.number)
-	return portCheck.Warn(p.basis, p.target, "%s %s (%s)", p.target, behaviour, p.spec.Purpose).
+	return portCheck.Warn(p.basis, p.target, "%s (%s) %s", p.target, p.spec.Purpose, behaviour).
 		Got("%s", cmp.Or(p.Words, "no greeting")).
 		Want("a greeting that begins with %s", expectedGreetings[p.number]).
 		WithRemedy(showListener.Repeatable())
@@ -163,7 +163,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 		showExporters := checks.Fixf("Start the exporter for port %d, or install it if it is missing.", p.number).
 			RunOn(p.to.Name, "systemctl list-units --all '*exporter*'")
 		return portCheck.Warn(p.basis, p.target,
-			"nothing listens on %s (%s): it is not monitored", p.target, p.spec.Purpose).
+			"nothing listens on %s (%s), so its metrics are not collected", p.target, p.spec.Purpose).
 			Got("refused").
 			Want("open").
 			WithRemedy(showExporters.Repeatable())
@@ -182,7 +182,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 func (p probedPort) judgeUnreachable() checks.Finding {
 	purpose := p.spec.Purpose
 	if blocker := p.blocker(p.from.self.Address, p.to.Address); blocker.isOnSender() {
-		return portCheck.Fail(p.basis, p.target, "this node's own kernel sends nothing to %s (%s)", p.target, purpose).
+		return portCheck.Fail(p.basis, p.target, "this node's kernel refuses to send packets to %s (%s)", p.target, purpose).
 			Got("%s", p.Words).
 			WithRemedy(senderBlockRemedy(blocker, p.triedAddress))
 	}
@@ -194,33 +194,33 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 
 	case p.State == peer.NoResponse && !p.nodeIsAlive:
 		return portCheck.Fail(p.basis, p.target,
-			"%s does not respond, nor does anything else on the node (%s)", p.target, purpose).
+			"%s (%s) does not respond, and neither does any other port of the node", p.target, purpose).
 			Got("no response").
 			WithRemedy(findNode)
 
 	case p.State == peer.NoResponse:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"%s does not respond: a firewall drops the packets (%s)", p.target, purpose).
+			"%s (%s) does not respond because a firewall drops the packets", p.target, purpose).
 			Got("no response"))
 
 	case p.State == peer.Rejected && p.hasNoRoute():
 		return portCheck.Fail(p.basis, p.target,
-			"%s is unreachable: %s, according to %s (%s)", p.target, p.Words, p.from.icmpSenderName(p.By), purpose).
+			"%s (%s) is unreachable according to %s: %s", p.target, purpose, p.from.icmpSenderName(p.By), p.Words).
 			WithRemedy(findNode)
 
 	case p.State == peer.Rejected:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"a firewall on %s rejects %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
+			"a firewall on %s rejects connections to %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
 			Got("%s", p.Words))
 
 	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
 	case p.State == peer.Unreachable && p.nodeIsAlive:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"%s is rejected: %s, though the node responds (%s)", p.target, p.Words, purpose).
+			"the node responds, but connections to %s (%s) are rejected: %s", p.target, purpose, p.Words).
 			Got("%s", p.Words))
 
 	case p.State == peer.Unreachable:
-		return portCheck.Fail(p.basis, p.target, "%s is unreachable: %s (%s)", p.target, p.Words, purpose).
+		return portCheck.Fail(p.basis, p.target, "%s (%s) is unreachable: %s", p.target, purpose, p.Words).
 			WithRemedy(findNode)
 	}
 	return portCheck.Unknown(p.basis, p.target, unknownConnectionStateFormat, p.State)
@@ -231,7 +231,7 @@ func (p probedPort) withFirewallRemedy(finding checks.Finding) checks.Finding {
 	if p.from.Phase == checks.Health {
 		return finding.Want("open").WithRemedy(p.openFirewallRemedy())
 	}
-	return finding.Want("open, or refused while nothing listens").WithRemedy(p.openFirewallRemedy())
+	return finding.Want("open, or refused if no service listens yet").WithRemedy(p.openFirewallRemedy())
 }
 
 // judgeSilentUDP judges a UDP port that did not respond to an empty datagram. A listening service may ignore such a
@@ -241,17 +241,18 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 	purpose := p.spec.Purpose
 	switch {
 	case p.from.Phase == checks.Health || p.tcpTwinIsOpen:
-		return portCheck.Skip(p.basis, p.target, "no response, so the UDP port may be open or filtered (%s)", purpose)
+		return portCheck.Skip(p.basis, p.target, "%s (%s) did not respond, so it may be open or filtered", p.target, purpose)
 	case !p.nodeIsAlive:
-		return portCheck.Unknown(p.basis, p.target, "no response from %s, nor from anything else on the node", p.target)
+		return portCheck.Unknown(p.basis, p.target,
+			"%s does not respond, and neither does any other port of the node", p.target)
 	case !p.SilentAfterRetries: // ICMP rate limiting on the other node may have suppressed the error.
 		return portCheck.Skip(p.basis, p.target,
-			"%s did not respond, but a closed UDP port can only be tested reliably with fleet --listen (%s)",
+			"%s (%s) did not respond, but an unused UDP port can be tested reliably only with fleet --listen",
 			p.target, purpose)
 	}
 
 	return portCheck.Warn(p.basis, p.target,
-		"no response from %s, not even \"port unreachable\": a firewall drops the packets (%s)", p.target, purpose).
+		"%s (%s) does not return \"port unreachable\", so a firewall drops the packets", p.target, purpose).
 		Got("no response").
 		Want("port unreachable").
 		WithRemedy(p.openFirewallRemedy())
@@ -262,7 +263,7 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 // system is assumed to match the probing node's if it is not known.
 func (p probedPort) openFirewallRemedy() checks.Remedy {
 	if p.By.IsValid() && p.By.String() != p.triedAddress {
-		return checks.Fixf("In the firewall of %s, let %s reach %s on %s.", p.from.icmpSenderName(p.By),
+		return checks.Fixf("In the firewall on %s, allow connections from %s to %s on %s.", p.from.icmpSenderName(p.By),
 			cmp.Or(nodeAddress(p.from.self.Node), p.from.Node), p.triedAddress, p.spec.String())
 	}
 

@@ -75,7 +75,7 @@ func observeListener(ctx context.Context, host checks.Host, target checks.Target
 	network, canListen := host.Network.(checks.ListeningNetwork)
 	switch {
 	case !canListen:
-		return listenerData{}, errors.New("nothing can listen here")
+		return listenerData{}, errors.New("listening on test ports is not supported on this host")
 	case params.Address == "":
 		return listenerData{}, checks.ErrNoAddress
 	}

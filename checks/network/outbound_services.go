@@ -44,20 +44,20 @@ func (o Outbound) validate() error {
 	_, addressErr := netip.ParseAddr(o.Host)
 	switch {
 	case addressErr != nil && !platform.IsValidFQDN(o.Host):
-		return fmt.Errorf("host %q is neither a full name nor an address", o.Host)
+		return fmt.Errorf("host %q is not a fully qualified name or an IP address", o.Host)
 	case o.Port < 1 || o.Port > 65535:
-		return fmt.Errorf("port %d: want 1 to 65535", o.Port)
+		return fmt.Errorf("port %d is not between 1 and 65535", o.Port)
 	case len(o.Components) == 0:
-		return errors.New(`components: no node needs it; ["*"] means every node`)
+		return errors.New(`components must not be empty (use ["*"] for all nodes)`)
 	case o.OS != "" && o.OS != "ubuntu" && o.OS != "rhel":
-		return fmt.Errorf("os %q: want ubuntu, rhel or nothing", o.OS)
+		return fmt.Errorf("os is %q, but must be ubuntu, rhel or empty", o.OS)
 	case o.Edition != checks.EditionUnknown && o.Edition != checks.EditionAdvanced && o.Edition != checks.EditionCommunity:
-		return fmt.Errorf("edition %q: want advanced, community or nothing", o.Edition)
+		return fmt.Errorf("edition is %q, but must be advanced, community or empty", o.Edition)
 	}
 
 	for _, component := range o.Components {
 		if _, known := component.Info(); !known && component != platform.ComponentAny {
-			return fmt.Errorf("there is no component %q", component)
+			return fmt.Errorf("the component %q does not exist", component)
 		}
 	}
 	return nil
@@ -143,14 +143,14 @@ var defaultOutboundServices = []Outbound{
 		Host:       "archive.apache.org",
 		Port:       443,
 		Components: []platform.Component{platform.ComponentKafka},
-		Why:        "Kafka tarball (or use the offline playbook)",
+		Why:        "Kafka download, unless installed offline",
 		Sources:    []platform.Source{platform.SourceHAPlaybook},
 	},
 	{
 		Host:       "dlcdn.apache.org",
 		Port:       443,
 		Components: []platform.Component{platform.ComponentZooKeeper},
-		Why:        "ZooKeeper tarball",
+		Why:        "ZooKeeper download",
 		Until:      platform.Release25_9,
 		Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper},
 	},
@@ -159,7 +159,7 @@ var defaultOutboundServices = []Outbound{
 		Port:       443,
 		Components: []platform.Component{platform.ComponentMailstore},
 		Edition:    checks.EditionAdvanced,
-		Why:        "licence activation and renewal",
+		Why:        "license activation and renewal",
 		Sources:    []platform.Source{platform.SourceManualLicense},
 	},
 	{
@@ -173,7 +173,7 @@ var defaultOutboundServices = []Outbound{
 		Host:       "notification.zextras.io",
 		Port:       443,
 		Components: []platform.Component{platform.ComponentChats},
-		Why:        "mobile push",
+		Why:        "mobile push notifications",
 		Optional:   true,
 		Sources:    manualRequirementsSources,
 	},

@@ -95,13 +95,13 @@ func TestSettings(t *testing.T) {
 	every := []platform.Component{platform.ComponentAny}
 
 	tests := map[string]Outbound{
-		"neither a full name nor": {Host: "mirror", Port: 443, Components: every},
-		"host \"x;y\"":            {Host: "x;y", Port: 443, Components: every},
-		"port 0":                  {Host: "mirror.example.com", Components: every},
-		"port 65536":              {Host: "mirror.example.com", Port: 65536, Components: every},
-		"no node needs it":        {Host: "mirror.example.com", Port: 443},
-		"no component \"mail\"":   {Host: "mirror.example.com", Port: 443, Components: []platform.Component{"mail"}},
-		"os \"debian\"":           {Host: "mirror.example.com", Port: 443, Components: every, OS: "debian"},
+		"not a fully qualified name": {Host: "mirror", Port: 443, Components: every},
+		"host \"x;y\"":               {Host: "x;y", Port: 443, Components: every},
+		"port 0":                     {Host: "mirror.example.com", Components: every},
+		"port 65536":                 {Host: "mirror.example.com", Port: 65536, Components: every},
+		"must not be empty":          {Host: "mirror.example.com", Port: 443},
+		"component \"mail\"":         {Host: "mirror.example.com", Port: 443, Components: []platform.Component{"mail"}},
+		"os is \"debian\"":           {Host: "mirror.example.com", Port: 443, Components: every, OS: "debian"},
 	}
 
 	for invalid, outbound := range tests {

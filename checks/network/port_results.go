@@ -78,10 +78,10 @@ var (
 // expectedRefusalReasons maps a port to the reason why any healthy node may refuse connections on it.
 // The source for 636 is Carbonio's ldap.sh, and the source for 8600 is Consul's client_addr.
 var expectedRefusalReasons = map[int]string{
-	636:  "Carbonio uses port 389 of the directory, and listens here only if ldap_url says so",
-	2888: "only the ZooKeeper leader listens there",
-	8090: "the manual has it opened, and no public part of the video server listens there",
-	8600: "the mesh serves DNS on loopback unless configured otherwise",
+	636:  "LDAP uses port 389 unless ldap_url specifies this port",
+	2888: "only the ZooKeeper leader listens on it",
+	8090: "only an optional part of the video server listens on it",
+	8600: "Consul serves DNS only on loopback by default",
 }
 
 // explainExpectedRefusal returns why it is normal that the node refuses connections on the given port, or "" if it is
@@ -95,9 +95,9 @@ func (r portResults) explainExpectedRefusal(number int) string {
 
 	switch {
 	case mailstoreRuns && slices.Contains(pop3AndIMAPPorts, number):
-		return "nothing listens there: services.ports on that node says whether the protocol is switched off"
+		return "the protocol is disabled or down (see services.ports on that node)"
 	case mailstoreRuns && slices.Contains(advancedEditionPorts, number) && allAdvancedRefused:
-		return "the mailstore runs without the advanced modules, as the Community Edition does"
+		return "the mailstore runs without the Advanced modules, as in the Community Edition"
 	}
 	return expectedRefusalReasons[number]
 }

@@ -15,14 +15,14 @@ var showNetworkCommands = shell.Commandf("ip -br addr\nip route\nnft list rulese
 
 // allowPingRemedy returns the remedy for a node that ignores pings. It does not name that node.
 func allowPingRemedy() checks.Remedy {
-	return checks.Fixf("If your security policy allows it, let the node answer pings, and let ICMP through its firewall. " +
-		"Path MTU discovery needs ICMP too.").
+	return checks.Fixf("If your security policy allows it, enable ping replies on the node and allow ICMP in its " +
+		"firewall. Path MTU discovery also needs ICMP.").
 		RunHere("sysctl -w net.ipv4.icmp_echo_ignore_all=0")
 }
 
 // unreachableNodeRemedy returns commands that show the node's addresses and routes, and the path to it.
 func unreachableNodeRemedy(node, address string) checks.Remedy {
-	return checks.Fixf("Check that %s runs, and has the right address and routes.", node).
+	return checks.Fixf("Check that %s is running and has the correct address and routes.", node).
 		RunOn(node, "ip -br addr\nip route").Repeatable().
 		Then(tracePathRemedy(address))
 }
@@ -49,7 +49,7 @@ func senderBlockRemedy(blocker packetBlocker, address string) checks.Remedy {
 		return checks.Fixf("Add the missing route to %s, or delete the route that blocks it.", address).
 			RunHere("ip route show table all match %s\nip rule", address).Repeatable()
 	}
-	return checks.Fixf("Find the firewall rule that blocks what this node sends to %s, and change it.", address).
+	return checks.Fixf("Find and change the firewall rule that blocks outgoing traffic to %s.", address).
 		Do(firewall.ShowRules{}).Repeatable()
 }
 
@@ -88,7 +88,7 @@ func (d *networkDiagnosis) unblockRemedy(edges []trafficEdge) checks.Remedy {
 // at what is between the endpoints, which the first argument names as text. It also traces the route between the two
 // nodes in the second argument.
 func (d *networkDiagnosis) inspectPathRemedy(endpoints string, example trafficEdge) checks.Remedy {
-	remedy := checks.Fixf("Check what is between %s: a switch, a VLAN, a router or its firewall.", endpoints)
+	remedy := checks.Fixf("Check the switches, VLANs, routers and firewalls between %s.", endpoints)
 	if address := nodeAddress(d.nodes[example.to].Node); address != "" {
 		remedy = remedy.Then(tracePathRemedy(address).OnNode(d.nodes[example.from].Name))
 	}

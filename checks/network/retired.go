@@ -18,7 +18,7 @@ func withRetirementHint(finding checks.Finding, node platform.Node) checks.Findi
 	}
 
 	sources := xslices.Map(node.ListedIn, func(source platform.DiscoverySource) string { return string(source) })
-	finding.Message = checks.Textf("%s; it is down, or retired and still listed in %s",
+	finding.Message = checks.Textf("%s; it is either down, or retired but still listed in %s",
 		finding.Message, strings.Join(sources, ", "))
 
 	return finding.WithRemedy(checks.Fixf("Start %s. If it is retired, make sure that no account or service depends "+

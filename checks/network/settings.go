@@ -12,7 +12,8 @@ var maxRTTSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.ping_rtt",
 	Default: platform.Duration(10 * time.Millisecond),
 	Unit:    "a duration, such as 10ms",
-	Doc:     "A longer round trip between two nodes is a warning; 0 turns this off.",
+	Doc: "The longest acceptable round-trip time between two nodes. A longer time is a warning, and 0 " +
+		"disables the limit.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(0, platform.Duration(time.Minute)),
 }
@@ -21,24 +22,23 @@ var minMTUSetting = &checks.Setting[int]{
 	Key:     "policy.mtu",
 	Default: 1500,
 	Unit:    "bytes",
-	Doc:     "A smaller path MTU between two nodes is a warning.",
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("that of Ethernet")},
+	Doc:     "The smallest acceptable path MTU between two nodes. A smaller MTU is a warning.",
+	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the Ethernet MTU")},
 	Within:  checks.Clamped(576, 65535),
 }
 
 var alwaysTraceSetting = &checks.Setting[bool]{
 	Flag: "trace",
-	Doc:  "Follow the path to every node, not only to those that do not respond.",
+	Doc:  "Trace the path to every node, not only to those that do not respond.",
 }
 
 var outboundSetting = &checks.Setting[[]Outbound]{
 	Key:     "policy.outbound",
 	Default: defaultOutboundServices,
-	Doc: `What a node must reach outside the platform. components: ["*"] means every node; os is ubuntu or rhel; ` +
-		`edition is advanced or community; ` +
-		`optional: true turns a failure into a warning. A list given here replaces the built-in one. Where the lists ` +
-		`of apt or dnf take Carbonio from a mirror, that is asked in place of repo.zextras.io and the key server; ` +
-		`an MTA with a relay does not need the built-in server on port 25.`,
+	Doc: `The external services that nodes must reach. A list given here replaces the built-in list. In each entry, ` +
+		`components: ["*"] selects all nodes, os is ubuntu or rhel, edition is advanced or community, and ` +
+		`optional: true turns a failure into a warning. If apt or dnf uses a mirror, the mirror is checked instead ` +
+		`of the built-in repository. An MTA with a relay does not need the built-in server on port 25.`,
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceManualRequirements.WithDetail("network"),

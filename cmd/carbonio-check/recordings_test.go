@@ -127,7 +127,7 @@ func TestRecordingSwapped(t *testing.T) {
 	assert.NotContains(t, recording.hosts, "proxy1.example.com")
 	assert.Empty(t, recording.changesWith("/etc/hosts"))
 
-	assert.Contains(t, recording.screen, "ansible_host of files1.example.com is 10.77.0.14, which leads to proxy1.example.com")
+	assert.Contains(t, recording.screen, "the ansible_host of files1.example.com is 10.77.0.14, but that machine is proxy1.example.com")
 	assert.NotContains(t, recording.screen, "set-hostname")
 	assert.NotContains(t, recording.screen, "in /etc/hosts and in the inventory")
 }
