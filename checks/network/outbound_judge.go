@@ -28,7 +28,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		result, wasProbed := results[service.String()]
 		if !wasProbed {
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
-				"%s was not checked from this node (%s)", service, service.Why))
+				"%s (%s) was not probed from this node", service, service.Why))
 			continue
 		}
 
@@ -42,7 +42,8 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		for _, finding := range judgeServiceOrMirrors(result, service) {
 			if mayBeUnneeded && finding.Status == checks.Warn {
 				finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf(
-					"Only %s needs this. For the other edition, set edition in the configuration.", service.Edition.Title())))
+					"Only %s needs this service. If you install the other edition, set edition in the configuration file.",
+					service.Edition.Title())))
 			}
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)
@@ -61,7 +62,7 @@ func judgeServiceOrMirrors(result checks.LocalResult[outboundData], service Outb
 		return []checks.Finding{outboundCheck.UnknownFromProbe(result, target)}
 	case data.RelaySetting != "":
 		return []checks.Finding{outboundCheck.Skip(result, target,
-			"this MTA sends through a relay (%s)", data.RelaySetting)}
+			"this MTA sends mail through a relay (%s)", data.RelaySetting)}
 	case data.MirrorListPath == "":
 		return []checks.Finding{judgeServiceConnection(result.Origin, data, service)}
 	}
@@ -86,13 +87,13 @@ func judgeMirror(origin checks.Origin, mirror mirrorData, replaced Outbound) che
 	finding := judgeServiceConnection(origin, mirror.Connection, Outbound{
 		Host:     cmp.Or(host, mirror.Address),
 		Port:     port,
-		Why:      replaced.Why + ", by " + mirror.File,
+		Why:      replaced.Why + ", configured in " + mirror.File,
 		Optional: replaced.Optional,
 		Sources:  replaced.Sources,
 	})
 	if len(finding.Remedy) > 0 && mirror.Connection.Proxy == "" && mirror.Address != zextrasRepositoryAddress {
 		finding = finding.WithRemedy(checks.Fixf(
-			"Check that the mirror runs and that this node may reach it, or correct its address in %s.", mirror.File))
+			"Check that the mirror is running and reachable from this node, or correct its address in %s.", mirror.File))
 	}
 	return finding
 }
@@ -103,17 +104,17 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	target := service.String()
 	problem := data.Contact.String()
 	if data.LookupError != "" {
-		problem = "is unreachable: its name does not resolve"
+		problem = "is unreachable because its name does not resolve"
 	}
 
 	switch {
 	case data.State == peer.Open && data.Proxy != "":
 		return outboundCheck.Pass(origin, target, "%s (%s) is reachable through the proxy %s", target, service.Why, data.Proxy)
 	case data.State == peer.Open:
-		return outboundCheck.Pass(origin, target, "%s is reachable (%s)", target, service.Why)
+		return outboundCheck.Pass(origin, target, "%s (%s) is reachable", target, service.Why)
 	case data.LookupTimedOut:
 		finding := outboundCheck.Unknown(origin, target,
-			"could not check whether %s is reachable because no name server responds (%s)", target, service.Why).
+			"could not check whether %s (%s) is reachable because no name server responds", target, service.Why).
 			CausedBy(checks.ResolversRef(origin.Vantage))
 		if data.Proxy == "" && !service.Optional {
 			finding.Whole = checks.ExternalNamesRef(origin.Vantage)
@@ -130,9 +131,9 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 			"%s (%s) is not reachable, either directly or through the proxy %s", target, service.Why, data.Proxy)
 		finding.Whole = checks.PackageProxyRef(origin.Vantage)
 	case service.Optional:
-		finding = outboundCheck.Warn(origin, target, "%s %s (%s)", target, problem, service.Why)
+		finding = outboundCheck.Warn(origin, target, "%s (%s) %s", target, service.Why, problem)
 	default:
-		finding = outboundCheck.Fail(origin, target, "%s %s (%s)", target, problem, service.Why)
+		finding = outboundCheck.Fail(origin, target, "%s (%s) %s", target, service.Why, problem)
 	}
 	if data.Proxy == "" && data.LookupError != "" {
 		finding = finding.CausedBy(checks.ResolversRef(origin.Vantage))
@@ -152,16 +153,18 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 		return checks.Fixf("Make sure that the proxy works, and that it allows this node to connect to %s.", service)
 	case data.LookupError != "":
 		showResolvers := shell.PerOS(shell.Commandf("resolvectl status"), shell.Commandf("nmcli device show"))
-		return checks.Fixf("Configure name servers in %s that resolve public names too.", networkTool).
+		return checks.Fixf("In %s, configure name servers that can resolve public names.", networkTool).
 			RunHere("getent ahosts %s\ncat /etc/resolv.conf\n%s", service.Host, showResolvers).Repeatable()
 	case service.Port == smtpPort:
-		return checks.Fixf("Have outgoing port 25 opened, in the firewall and by the provider. " +
-			"If mail is to leave through a relay, waive this until zimbraMtaRelayHost is set.")
+		return checks.Fixf("Open outgoing port 25 in the firewall, and ask your provider to unblock it. If mail will " +
+			"be sent through a relay, waive this check until zimbraMtaRelayHost is set.")
 	}
 
-	proxySetting := shell.PerOS(
-		shell.Sentencef(`Acquire::https::Proxy "http://HOST:PORT"; in /etc/apt/apt.conf.d/95proxy`),
-		shell.Sentencef("proxy=http://HOST:PORT in /etc/dnf/dnf.conf"))
-	return checks.Fixf("Open %d/tcp to %s in the outbound firewall, or set a proxy with %s.",
-		service.Port, service.Host, proxySetting)
+	proxyFile := shell.PerOS(shell.Sentencef("/etc/apt/apt.conf.d/95proxy"), shell.Sentencef("/etc/dnf/dnf.conf"))
+	proxyLine := shell.PerOS(
+		shell.Commandf(`# Acquire::https::Proxy "http://HOST:PORT";`),
+		shell.Commandf("# proxy=http://HOST:PORT"))
+	return checks.Fixf("Open %d/tcp to %s in the outbound firewall, or configure a proxy in %s with a line like this.",
+		service.Port, service.Host, proxyFile).
+		RunHere("%s", proxyLine)
 }
