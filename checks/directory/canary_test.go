@@ -129,9 +129,9 @@ func TestCanaryNotEverybodyAsked(t *testing.T) {
 
 	findings := l.runCanary(t, generousTimeout)
 	require.Contains(t, renderFindingsOf(findings, canaryCheck)[0],
-		"unknown "+firstMaster+": could not check whether the change made on "+firstMaster+" arrived on "+secondMaster+
+		"unknown "+firstMaster+": could not check whether the test entry written on "+firstMaster+" reached "+secondMaster+
 			": the server refuses connections")
-	require.Contains(t, renderFindingsOf(findings, canaryCheck)[1], "unknown "+secondMaster+": nothing was written")
+	require.Contains(t, renderFindingsOf(findings, canaryCheck)[1], "unknown "+secondMaster+": the test entry could not be written")
 }
 
 func TestCanaryWithoutLogin(t *testing.T) {

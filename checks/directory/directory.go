@@ -53,21 +53,22 @@ const (
 )
 
 var loginSetting = checks.LoginSetting("logins.directory",
-	"The login for cn=config and cn=monitor of the directory servers, and for the entries that --canary writes. Not needed when run as root or zextras on a directory server: the login for cn=config is then read from Carbonio's local configuration.",
+	"The LDAP login for reading cn=config, cn=monitor and the entries, and for writing the --canary test "+
+		"entries. It is not needed if you run as root or zextras on an LDAP server, because the cn=config login is "+
+		"then read from Carbonio's local configuration.",
 	"{user: cn=config, password: {file: /root/ldap.password}}", platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"))
 
 var canarySetting = &checks.Setting[bool]{
 	Flag: "canary",
-	Doc: "Write a small entry on each directory master, check that it arrives on every other server, and delete " +
-		"it again.",
+	Doc:  "Write a test entry on each LDAP master, check that it reaches every other server, and then delete it.",
 }
 
 var lagWarnSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_lag_warn",
 	Default: platform.Duration(30 * time.Second),
 	Unit:    "a duration, such as 30s",
-	Doc: "How far a directory server that is receiving changes may be behind another one before there is a " +
-		"warning. One that receives none while others have more fails at once.",
+	Doc: "Warn if an LDAP server is receiving changes but is further behind another server than this. A server that " +
+		"is behind and receives no changes always fails the check.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
@@ -76,7 +77,7 @@ var lagFailSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_lag_fail",
 	Default: platform.Duration(5 * time.Minute),
 	Unit:    "a duration, such as 5m",
-	Doc:     "How far a directory server that is receiving changes may be behind another one before the check fails.",
+	Doc:     "Fail if an LDAP server is receiving changes but is further behind another server than this.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
@@ -85,8 +86,8 @@ var futureCSNToleranceSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_ahead",
 	Default: platform.Duration(5 * time.Second),
 	Unit:    "a duration, such as 5s",
-	Doc: "How far in the future the last change of the directory may be dated, by the clock of the node that " +
-		"looks.",
+	Doc: "Fail if the latest LDAP change is dated further in the future than this, according to the clock of the " +
+		"node that runs the check.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(24*time.Hour)),
 }
@@ -101,18 +102,18 @@ var minEntryAgeSetting = &checks.Setting[platform.Duration]{
 }
 
 var (
-	databaseUsageWarnSetting = newDatabaseUsageSetting("policy.directory_used_warn", 80, "there is a warning")
-	databaseUsageFailSetting = newDatabaseUsageSetting("policy.directory_used_fail", 98, "the check fails")
+	databaseUsageWarnSetting = newDatabaseUsageSetting("policy.directory_used_warn", 80, "Warn")
+	databaseUsageFailSetting = newDatabaseUsageSetting("policy.directory_used_fail", 98, "Fail")
 )
 
 // newDatabaseUsageSetting returns a setting for how full an LDAP database may be.
-// The argument consequence becomes the end of the setting's description.
+// The argument consequence becomes the start of the setting's description.
 func newDatabaseUsageSetting(key string, defaultPercent float64, consequence string) *checks.Setting[float64] {
 	return &checks.Setting[float64]{
 		Key:     key,
 		Default: defaultPercent,
-		Unit:    "per cent",
-		Doc:     "How much of its maximum size (olcDbMaxSize) a database of a directory server may use before " + consequence + ".",
+		Unit:    "percent",
+		Doc:     consequence + " if an LDAP database uses this percentage of its maximum size (olcDbMaxSize).",
 		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Between(0.0, 100),
 	}
@@ -133,7 +134,7 @@ var (
 
 // needsRootReason is the message that explains why a probe must run as root.
 // Root is not needed if the setting logins.directory provides the LDAP login.
-const needsRootReason = "the login of the directory is read from Carbonio's local configuration"
+const needsRootReason = "the LDAP login is read from Carbonio's local configuration"
 
 // serversProbe reads all LDAP servers in one probe, because they can only be compared at the same moment.
 // Its timeout leaves room for zmlocalconfig, which starts a JVM.
@@ -186,14 +187,14 @@ var serversProbeList = []checks.AnyProbe{serversProbe}
 
 var reachableCheck = &checks.Check{
 	ID:    checks.DirectoryReachableID,
-	Title: "Every directory server responds on port 389 and offers StartTLS",
-	Why: "Every Carbonio service looks up users and mail routes in the directory, and service-discover asks it " +
-		"whenever it starts: without a response it exits and is started again, every 15 seconds, until there is " +
-		"one. Replication between the servers requires StartTLS.",
+	Title: "Every LDAP server responds on port 389 and offers StartTLS",
+	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
+		"starts, and restarts every 15 seconds until LDAP responds. Replication between the LDAP servers requires " +
+		"StartTLS.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
 		"openssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\n" +
 		"openssl s_client -connect svc1.example.com:636 </dev/null",
-	Remedy: checks.Fixf("Check on that server whether slapd runs, and read its log.").Run("pgrep -a slapd\n%s", showLogCommand),
+	Remedy: checks.Fixf("Check whether slapd is running on that server, and read its log.").Run("pgrep -a slapd\n%s", showLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network"),
 		platform.SourceCoreUtilsRepo.WithDetail("ldap.sh: 389 and ldapi, and 636 only where ldap_url says so"),
@@ -205,9 +206,10 @@ var reachableCheck = &checks.Check{
 
 var passwordsCheck = &checks.Check{
 	ID:    checks.DirectoryPasswordsID,
-	Title: "The directory accepts the passwords that each node has for it",
-	Why: "Every node keeps its own copy of them. One that was restored from an older backup, or forgotten when " +
-		"they were changed, works until its services connect again, and then fails alone.",
+	Title: "LDAP accepts the passwords that are stored on each node",
+	Why: "With an outdated LDAP password, a node's services fail the next time they connect to LDAP. Each node " +
+		"stores a copy of the passwords, which becomes outdated if the node is restored from an old backup or " +
+		"missed during a password change.",
 	Manual: "su - zextras -c 'zmlocalconfig -s zimbra_ldap_password ldap_postfix_password ldap_amavis_password ldap_nginx_password ldap_replication_password'\n" +
 		"ldapwhoami -x -ZZ -H ldap://svc1.example.com -D uid=zimbra,cn=admins,cn=zimbra -W",
 	Remedy: setPasswordsRemedy("zimbra_ldap_password"),
@@ -221,12 +223,12 @@ var passwordsCheck = &checks.Check{
 
 var serverIDCheck = &checks.Check{
 	ID:    "directory.serverid",
-	Title: "Every master has its own server ID",
-	Why: "The ID says which master made a change. A master assumes that it made every change with its own ID, " +
-		"and never fetches those: when two masters share an ID, entries are lost permanently while everything " +
-		"else looks healthy.",
+	Title: "Every LDAP master has a unique server ID",
+	Why: "If two masters share a server ID, changes are lost permanently although everything looks healthy. The ID " +
+		"identifies the master that made a change, and a master never fetches changes that carry its own ID.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
-	Remedy: checks.Fixf("Export every master with zmslapcat. Then give each its own olcServerID in cn=config, and restart the one that changed."),
+	Remedy: checks.Fixf("Export every master with zmslapcat. Then give each master a unique olcServerID in " +
+		"cn=config, and restart the one that changed."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),
 		platform.SourceOpenLDAPDocs.WithDetail("multi-provider"),
@@ -239,11 +241,12 @@ var serverIDCheck = &checks.Check{
 
 var syncAgreementsCheck = &checks.Check{
 	ID:    "directory.agreements",
-	Title: "Each master replicates from every other master, each replica from a master",
-	Why: "An agreement works in one direction. If one is missing, changes made on the other side never arrive " +
-		"here, and nothing reports an error.",
+	Title: "Each LDAP master replicates from all other masters, and each replica from a master",
+	Why: "If a replication agreement is missing, changes from the other server never arrive, and no error is " +
+		"logged. Each agreement works in one direction only.",
 	Manual: "su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'   # on each master",
-	Remedy: checks.Fixf("On that server, add the missing agreement with zmldapenable-mmr, under a rid that zmldapmmrtool -q does not list."),
+	Remedy: checks.Fixf("On that server, add the missing replication agreement with zmldapenable-mmr, using a rid " +
+		"that is not in use yet."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster"),
 		platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl"),
@@ -256,11 +259,11 @@ var syncAgreementsCheck = &checks.Check{
 
 var writableCheck = &checks.Check{
 	ID:    "directory.writable",
-	Title: "No master is set to read-only",
-	Why: "A read-only master responds and replicates, so nothing looks wrong until the other master is lost: " +
-		"then nobody can change a password, and no account can be created or moved.",
+	Title: "No LDAP master is set to read-only",
+	Why: "If only a read-only master is left, nobody can change a password, and no account can be created or moved. " +
+		"Such a master still responds and replicates, so the problem stays hidden until the other master fails.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
-	Remedy: checks.Fixf("In cn=config of that server, set olcReadOnly to FALSE and delete olcRestrict."),
+	Remedy: checks.Fixf("In that server's cn=config, set olcReadOnly to FALSE and delete olcRestrict."),
 	Sources: []platform.Source{
 		platform.SourceOpenLDAPDocs.WithDetail("slapd-config: olcReadOnly, olcRestrict"),
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),
@@ -274,11 +277,12 @@ var writableCheck = &checks.Check{
 
 var databaseSpaceCheck = &checks.Check{
 	ID:    "directory.space",
-	Title: "No database of a directory server is full",
-	Why: "A server whose entries fill their database accepts no changes and gets none from others. One whose " +
-		"log of changes is full accepts them, and no other server ever gets them.",
+	Title: "No LDAP database is full",
+	Why: "A server with a full LDAP database cannot store changes or pass them on, so password and account changes " +
+		"fail or are lost. If the main database is full, the server accepts no changes from clients or other " +
+		"servers. If the access log is full, the server accepts changes, but they never reach the other servers.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(olmMDBPagesMax=*)' namingContexts olmMDBPagesMax olmMDBPagesUsed olmMDBPagesFree",
-	Remedy: checks.Fixf("In cn=config of that server, raise olcDbMaxSize of the database."),
+	Remedy: checks.Fixf("In that server's cn=config, increase the database's olcDbMaxSize."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: maxsize; slapd-monitor: olmMDBPages"),
@@ -291,14 +295,15 @@ var databaseSpaceCheck = &checks.Check{
 
 var futureCSNCheck = &checks.Check{
 	ID:    "directory.clock",
-	Title: "No change is dated in the future",
-	Why: "Servers order changes by the time of the master that made them. After a change that a wrong clock " +
-		"dated in the future, the next ones of that master have earlier numbers, and the other servers ignore " +
-		"them.",
+	Title: "No LDAP change is dated in the future",
+	Why: "After a master has dated a change in the future, the other servers ignore its later changes. LDAP orders " +
+		"changes by the clock of the master that made them, so the later changes look older once the clock is " +
+		"corrected.",
 	Manual: "date -u; ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -s base -b '' contextCSN",
-	Remedy: checks.Fixf("Correct the clock of every master first.").
+	Remedy: checks.Fixf("First correct the clock on every master.").
 		Run("timedatectl").
-		Then(checks.Fixf("Then check as root on a directory server, to get the commands that give the master a new server ID.").
+		Then(checks.Fixf(
+			"Then run the checks as root on an LDAP server, to get the commands that give the master a new server ID.").
 			Run("carbonio-check directory")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
@@ -312,14 +317,15 @@ var futureCSNCheck = &checks.Check{
 
 var lagMetric = &checks.Metric{
 	Name: "directory_lag_seconds",
-	Doc:  "How much older the last change of the server is than the last that any server has.",
+	Doc:  "How far the LDAP server's latest change is behind the latest change on any server.",
 }
 
 var csnCheck = &checks.Check{
 	ID:    "directory.csn",
-	Title: "Every server has every change that any other server has",
-	Why: "A server that is behind routes mail to the old mailstore and rejects new passwords. A second or two " +
-		"is normal, so a server that lags is read again before it counts.",
+	Title: "Every LDAP server has received the latest change from every master",
+	Why: "An LDAP server that is behind routes mail to the old mailstore and rejects new passwords. A delay of a " +
+		"second or two is normal, so a server that is behind is queried again before it is reported. This check " +
+		"compares only the latest changes (contextCSN); directory.contents compares the entries.",
 	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
 	Remedy: checks.Fixf("Read the replication log on the server that is behind.").Run("%s", showSyncreplLogCommand),
@@ -337,16 +343,18 @@ var csnCheck = &checks.Check{
 
 var entryCountMetric = &checks.Metric{
 	Name: "directory_entries",
-	Doc:  "The entries of the directory, on the server that holds most.",
+	Doc:  "The number of LDAP entries on the server that has the most.",
 }
 
 var entryCountCheck = &checks.Check{
 	ID:    "directory.entries",
-	Title: "All servers hold the same number of entries",
-	Why: "Servers can agree on the last change and still hold different data: after a duplicate server ID, or " +
-		"an initial copy that was interrupted. This does not repair itself.",
+	Title: "All LDAP servers have the same number of entries",
+	Why: "Accounts and settings that are missing on one LDAP server do not work for the clients of that server. " +
+		"Entries can be missing although the servers agree on the latest change, for example after a duplicate " +
+		"server ID or an interrupted initial copy. Replication does not repair this.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(namingContexts=)' olmMDBEntries   # on each server",
-	Remedy: checks.Fixf("Check as root on a directory server, to get the commands that restore the missing entries.").
+	Remedy: checks.Fixf(
+		"Run the checks as root on an LDAP server, to get the commands that restore the missing entries.").
 		Run("carbonio-check directory"),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
@@ -379,11 +387,11 @@ var contentsCheck = &checks.Check{
 
 var replicationLinksCheck = &checks.Check{
 	ID:    "directory.monitor",
-	Title: "Every replication link is up",
-	Why: "While nothing is written, a link that is down looks like one that is idle: the next change does not " +
-		"arrive.",
+	Title: "Every LDAP replication connection is up",
+	Why: "While a replication connection is down, new passwords and accounts do not reach that server. As long as " +
+		"nothing changes, a broken connection looks the same as an idle one.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
-	Remedy:     checks.Fixf("Read the replication log on the server whose link is down.").Run("%s", showSyncreplLogCommand),
+	Remedy:     checks.Fixf("Read the replication log on the server whose connection is down.").Run("%s", showSyncreplLogCommand),
 	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -393,12 +401,13 @@ var replicationLinksCheck = &checks.Check{
 
 var replicationToolsCheck = &checks.Check{
 	ID:    "directory.tools",
-	Title: "Carbonio's own tools report the directory in sync",
-	Why: "They read the local configuration that Carbonio itself uses, so they show when it names the wrong " +
-		"servers. Their exit status means nothing: it is 0 even when servers are out of sync.",
+	Title: "Carbonio's replication tools report that LDAP is in sync",
+	Why: "If these tools report a problem, LDAP is out of sync or Carbonio is configured with the wrong LDAP " +
+		"servers. zmreplchk and zmldapmmrtool read the same local configuration as Carbonio. Their exit status is 0 " +
+		"even if the servers are out of sync, so their output is checked instead.",
 	Manual: "su - zextras -c /opt/zextras/libexec/zmreplchk\n" +
 		"su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
-	Remedy: checks.Fixf("Check that the local configuration names every master, and the node's own first.").
+	Remedy: checks.Fixf("Check that the local configuration lists every master, with this node first.").
 		RunHere("%s", fix.AsZextras("zmlocalconfig ldap_master_url ldap_url")).
 		Repeatable(),
 	Sources: []platform.Source{
@@ -412,8 +421,9 @@ var replicationToolsCheck = &checks.Check{
 
 var canaryCheck = &checks.Check{
 	ID:    "directory.canary",
-	Title: "What is written on one master arrives on every server",
-	Why:   "It is the only proof that replication works now, and it shows how long a change takes.",
+	Title: "A test entry that is written on one LDAP master reaches every server",
+	Why: "If the test entry does not arrive, new passwords and accounts do not reach that server either. Only " +
+		"this test proves that replication works right now, and it also measures how long a change takes.",
 	Manual: "ldapadd -x -ZZ -H ldap://svc1.example.com -D cn=config -W <<EOF\n" +
 		"dn: cn=canary,cn=zimbra\n" +
 		"objectClass: organizationalRole\n" +
@@ -434,11 +444,12 @@ var canaryCheck = &checks.Check{
 }
 
 var failureToleranceCheck = &checks.Check{
-	ID:     "directory.tolerance",
-	Title:  "The directory can lose one more server",
-	Why:    "Clients use the first server that responds, so one must be up; only a master accepts changes.",
+	ID:    "directory.tolerance",
+	Title: "LDAP keeps working if one more server fails",
+	Why: "If the last LDAP server fails, Carbonio stops, and if the last master fails, accounts and passwords " +
+		"cannot be changed. Clients use the first server that responds, but only a master accepts changes.",
 	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done",
-	Remedy: checks.Fixf("Check as root on a directory server, to find out which server cannot take over and why.").
+	Remedy: checks.Fixf("Run the checks as root on an LDAP server, to find out which server cannot take over and why.").
 		Run("carbonio-check directory"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,

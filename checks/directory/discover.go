@@ -132,10 +132,10 @@ func (s *ldapSession) readServers() ([]ListedServer, error) {
 
 	result, err := s.conn.Search(request)
 	if err != nil {
-		return nil, fmt.Errorf("the servers cannot be read: %s", describeResultCode(err))
+		return nil, fmt.Errorf("the server entries cannot be read: %s", describeResultCode(err))
 	}
 	if len(result.Entries) == 0 {
-		return nil, errors.New("it lists no server that this login may read")
+		return nil, errors.New("this login cannot read any server entry")
 	}
 
 	var servers []ListedServer
@@ -160,7 +160,7 @@ func (s *ldapSession) readMailDomains() ([]string, error) {
 
 	result, err := s.conn.Search(request)
 	if err != nil && !ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) && !isNoSuchObject(err) {
-		return nil, fmt.Errorf("the domains cannot be read: %s", describeResultCode(err))
+		return nil, fmt.Errorf("the domain entries cannot be read: %s", describeResultCode(err))
 	}
 
 	var domains []string

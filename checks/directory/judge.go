@@ -86,10 +86,10 @@ func (d directoryState) judgeReplication() []checks.Finding {
 func unknownServerList(scope checks.Scope, check *checks.Check, basis checks.Basis, target string) checks.Finding {
 	isLDAPGap := func(gap platform.DiscoveryGap) bool { return gap.Source == platform.DiscoveredInLDAP }
 	if discovery := scope.Topology.Discovery; discovery != nil && slices.ContainsFunc(discovery.Gaps, isLDAPGap) {
-		return check.Unknown(basis, target, "it is unknown which nodes run a directory server, because LDAP could not be read").
+		return check.Unknown(basis, target, "the list of LDAP servers is unknown, because LDAP could not be read").
 			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 	}
-	return cluster.UnknownWithoutInventory(check, basis, target, "a directory server")
+	return cluster.UnknownWithoutInventory(check, basis, target, "an LDAP server")
 }
 
 // skipAsOnlyServerOfKind returns a skipped finding with the message "the platform has only one <description>". If the
@@ -104,7 +104,7 @@ func (d directoryState) skipAsOnlyServerOfKind(
 }
 
 func (d directoryState) skipForSingleServer(check *checks.Check, server *serverState) checks.Finding {
-	return d.skipAsOnlyServerOfKind(check, server, "directory server: nothing is replicated")
+	return d.skipAsOnlyServerOfKind(check, server, "LDAP server, so nothing is replicated")
 }
 
 // unknownForServer returns the finding for a check whose data could not be read from the server. If the connection to

@@ -15,7 +15,8 @@ import (
 // judgeAgreements checks that a master replicates from every other master, and a replica from at least one.
 func (d directoryState) judgeAgreements(server *serverState) checks.Finding {
 	if d.isOnlyMaster(server) {
-		return d.skipAsOnlyServerOfKind(syncAgreementsCheck, server, "master: it replicates from no other")
+		return d.skipAsOnlyServerOfKind(syncAgreementsCheck, server,
+			"master, so it does not replicate from another server")
 	}
 	if server.Config == nil {
 		return d.unknownForServer(syncAgreementsCheck, server, server.ConfigError)
@@ -48,25 +49,26 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case server.Replica && len(providers) == 0 && mayHaveUnknownMaster:
 		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case server.Replica && len(providers) == 0:
-		return syncAgreementsCheck.Fail(d, node, "%s replicates from no master", node).
-			Want("an agreement with a master").
+		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from any master", node).
+			Want("a replication agreement with a master").
 			WithRemedy(checks.Fixf("Make %s a replica of the master in its local configuration.", node).
 				RunOn(node, "%s", fix.AsZextras("/opt/zextras/libexec/zmldapenablereplica")))
 	case server.isMaster() && len(missing) > 0:
 		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from %s", node, formatNodes(missing)).
-			Want("an agreement with each other master").
+			Want("a replication agreement with every other master").
 			WithRemedy(config.addAgreementsRemedy(node, missing))
 	case duplicateRID != "":
 		remedy := checks.Fixf("Give one of the two agreements an unused rid.").
 			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
-		return syncAgreementsCheck.Fail(d, node, "%s has two agreements with rid %s", node, duplicateRID).
-			Want("a different rid for each").
+		return syncAgreementsCheck.Fail(d, node, "%s has two replication agreements with rid %s", node, duplicateRID).
+			Want("a unique rid for each agreement").
 			WithRemedy(remedy)
 	case server.isMaster() && !config.MultiMaster:
-		remedy := modifyConfigRemedy(checks.Fixf("Let %s accept changes. Enter the LDAP root password when asked.", node),
+		remedy := modifyConfigRemedy(checks.Fixf(
+			"Allow %s to accept changes. Enter the LDAP root password when prompted.", node),
 			node, replaceAttributeLDIF(mainDatabaseDN, "olcMirrorMode", "TRUE"))
 		return syncAgreementsCheck.Fail(d, node,
-			"%s accepts no changes: it replicates, but olcMirrorMode is not set", node).
+			"%s does not accept changes, because olcMirrorMode is not set", node).
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(remedy)
 	case mayHaveUnknownMaster:
@@ -82,14 +84,15 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 // failure instead. The report then shows this failure as the cause of the broken connection.
 func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpected []syncAgreement) checks.Finding {
 	var providers []string
-	remedy := checks.Fixf("List the agreements of %s.", server.Name).
+	remedy := checks.Fixf("List the replication agreements on %s.", server.Name).
 		RunOn(server.Name, "%s", fix.AsZextras("%s -q", zmldapmmrtoolPath)).
 		Repeatable()
 	for _, agreement := range unexpected {
 		providers = append(providers, agreement.Provider)
 
 		// The deletion is only advice, because the provider may be a master that the inventory lacks.
-		advice := checks.Fixf("If %s is no longer a master, delete the agreement. Its changes then stop arriving:\n%s",
+		advice := checks.Fixf(
+			"If %s is no longer a master, delete the agreement, which stops replication from it:\n%s",
 			agreement.Provider, changeAgreementCommand("-d", agreement.RID, shell.Command{}))
 		remedy = remedy.Then(advice.Or(nil))
 	}
@@ -100,7 +103,7 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 		verdict = syncAgreementsCheck.Fail
 	}
 
-	return verdict(d, server.Name, "%s replicates from servers that are not other masters of this platform: %s",
+	return verdict(d, server.Name, "%s replicates from servers that are not among this platform's other masters: %s",
 		server.Name, strings.Join(providers, ", ")).
 		WithRemedy(remedy)
 }
@@ -131,7 +134,7 @@ func (c replicationConfig) unusedRIDs(count int) []int {
 
 // addAgreementsRemedy returns the commands that give a node an agreement with each of the masters.
 func (c replicationConfig) addAgreementsRemedy(node string, masters []*serverState) checks.Remedy {
-	remedy := checks.Fixf("Add an agreement with %s.", cluster.NodeNames(masters))
+	remedy := checks.Fixf("Add a replication agreement with %s.", cluster.NodeNames(masters))
 	for i, rid := range c.unusedRIDs(len(masters)) {
 		remedy = remedy.RunOn(node, "%s",
 			fix.AsZextras("/opt/zextras/libexec/zmldapenable-mmr -r %d -m ldap://%s:389/", rid, masters[i].Name))

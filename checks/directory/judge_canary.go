@@ -41,20 +41,20 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 	node := write.Node
 	switch {
 	case isProbeErrorSet(write.CleanupError):
-		return canaryCheck.Fail(result, node, "the entry written on %s could not be removed", node).
+		return canaryCheck.Fail(result, node, "the test entry on %s could not be deleted", node).
 			Got("%s", write.CleanupError).
 			WithEvidence("entry", "%s", checks.Amount(write.DN)).
 			WithRemedy(deleteCanaryRemedy(write))
 	case isProbeErrorSet(result.ProbeError()):
 		return canaryCheck.UnknownFromProbe(result, node)
 	case slices.Contains(writeRefusalCodes, write.ResultCode):
-		return canaryCheck.Fail(result, node, "%s refuses changes", node).
+		return canaryCheck.Fail(result, node, "%s rejected the test entry", node).
 			Got("%s", write.WriteError).
-			Want("the change is accepted").
+			Want("a successful write").
 			CausedBy(writableCheck.Ref(node), syncAgreementsCheck.Ref(node)).
 			CausedBy(outOfSpaceCauses(node)...)
 	case isProbeErrorSet(write.WriteError):
-		return canaryCheck.Unknown(result, node, "nothing was written on %s: %s", node, write.WriteError)
+		return canaryCheck.Unknown(result, node, "the test entry could not be written on %s: %s", node, write.WriteError)
 	case len(write.Arrivals) == 0:
 		return canaryCheck.Skip(result, node, "there is no other server to replicate to")
 	}
@@ -77,13 +77,13 @@ var canaryDNPattern = regexp.MustCompile(`^cn=` + canaryNamePrefix + `[a-z0-9]+,
 // deleteCanaryRemedy returns the command that deletes a test entry that was left behind. The DN may come from another
 // node's observations, so the command is given only for a DN that a test entry can have.
 func deleteCanaryRemedy(write canaryWrite) checks.Remedy {
-	advice := checks.Fixf("Delete the entries below %s whose names start with %s, which are only test entries.",
+	advice := checks.Fixf("Delete the test entries below %s, whose names start with %s.",
 		canaryParentDN, canaryNamePrefix)
 	if !canaryDNPattern.MatchString(write.DN) {
 		return advice
 	}
 
-	return checks.Fixf("Delete the test entry. Enter the LDAP root password when asked.").
+	return checks.Fixf("Delete the test entry. Enter the LDAP root password when prompted.").
 		RunOn(write.Node, "%s %s", ldapClientCommand("ldapdelete", write.Node), write.DN).
 		Or(advice)
 }
@@ -98,13 +98,13 @@ func judgeCanaryArrivals(
 	switch {
 	case len(missed) > 0 && xslices.All(missed, func(a canaryArrival) bool { return a.ReceivedOthers }):
 		finding := canaryCheck.Warn(result, node,
-			"%s had not received what was written on %s after %s, but was receiving changes",
+			"%s had not received the test entry from %s after %s, but was receiving other changes",
 			formatNodes(missed), node, roundToTenthOfSecond(write.Waited))
 		return cluster.CausedByMembers(finding, csnCheck, missed).
-			WithRemedy(checks.Fixf("Repeat the test when less is being written.").Run("carbonio-check directory --canary"))
+			WithRemedy(checks.Fixf("Repeat the test when LDAP is less busy.").Run("carbonio-check directory --canary"))
 
 	case len(missed) > 0:
-		finding := canaryCheck.Fail(result, node, "what was written on %s did not arrive on %s within %s",
+		finding := canaryCheck.Fail(result, node, "the test entry written on %s did not reach %s within %s",
 			node, formatNodes(missed), roundToTenthOfSecond(write.Waited))
 		finding = cluster.CausedByMembers(finding, syncAgreementsCheck, missed)
 		finding = cluster.CausedByMembers(finding, replicationLinksCheck, missed)
@@ -112,18 +112,18 @@ func judgeCanaryArrivals(
 		for _, arrival := range missed {
 			finding = finding.CausedBy(checks.DataDiskRef(checks.LDAPData, arrival.Name))
 		}
-		remedy := checks.Fixf("Read the replication log where the entry did not arrive.")
+		remedy := checks.Fixf("Read the replication log on each server that did not receive the entry.")
 		return finding.WithRemedy(cluster.RunOnMembers(remedy, missed, showSyncreplLogCommand).Repeatable())
 
 	case len(arrivals.Unseen) > 0:
 		first := arrivals.Unseen[0]
 		finding := canaryCheck.Unknown(result, node,
-			"could not check whether the change made on %s arrived on %s: %s", node, first.Name, first.QueryError)
+			"could not check whether the test entry written on %s reached %s: %s", node, first.Name, first.QueryError)
 		return cluster.CausedByMembers(finding, reachableCheck, arrivals.Unseen)
 	}
 
 	slowest := slices.Max(xslices.Map(arrivals.Yes, canaryArrival.roundedDelay))
-	return canaryCheck.Pass(result, node, "what is written on %s arrives everywhere within %s", node, slowest)
+	return canaryCheck.Pass(result, node, "the test entry written on %s reached every server within %s", node, slowest)
 }
 
 func (a canaryArrival) hasArrived() cluster.Tristate {

@@ -18,19 +18,19 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	if len(readable) == 0 {
 		first := d.Members[0]
 		unknown := futureCSNCheck.Unknown(d, directoryTarget,
-			"no last change could be read: %s", first.reasonForMissingData(first.Last.CSNError))
+			"the latest change could not be read from any server: %s", first.reasonForMissingData(first.Last.CSNError))
 		return cluster.CausedByMembers(unknown, reachableCheck, d.Members)
 	}
 	if xslices.All(readable, func(server *serverState) bool { return len(server.Last.CSNs) == 0 }) {
 		if len(d.Members) == 1 {
 			return d.skipForSingleServer(futureCSNCheck, d.Members[0])
 		}
-		return futureCSNCheck.Unknown(d, directoryTarget, "no server shows a contextCSN")
+		return futureCSNCheck.Unknown(d, directoryTarget, "no LDAP server returns a contextCSN")
 	}
 
 	future := d.futureCSNs(readable)
 	if len(future) == 0 {
-		return futureCSNCheck.Pass(d, directoryTarget, "no change is dated in the future")
+		return futureCSNCheck.Pass(d, directoryTarget, "no LDAP change is dated in the future")
 	}
 
 	// A change that is dated in the future affects only the masters that still use the server ID of that change.
@@ -44,7 +44,7 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	})
 	if len(affected) == 0 && allIDsKnown {
 		return futureCSNCheck.Pass(d, directoryTarget,
-			"no master has the server ID of a change that is dated in the future")
+			"a change is dated in the future, but no master uses its server ID anymore")
 	}
 	return d.reportFutureCSNs(future, affected, readable[0].Last.At)
 }
@@ -83,18 +83,19 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 	for _, master := range affected {
 		causes = append(causes, checks.ClockOffsetRef(master.Name))
 		remedy = remedy.Then(
-			checks.Fixf("Correct the clock of %s first.", master.Name).RunOn(master.Name, "timedatectl"),
+			checks.Fixf("First correct the clock on %s.", master.Name).RunOn(master.Name, "timedatectl"),
 			d.newServerIDRemedy(master),
-			checks.Fixf("Check again. The check directory.entries shows how to restore the entries that did not arrive.").
+			checks.Fixf("Run the checks again. If entries are missing, directory.entries shows how to restore them.").
 				RunOn(master.Name, "carbonio-check directory"),
 		)
 	}
 
 	return futureCSNCheck.Fail(d, directoryTarget,
-		"the last change of server ID %s is dated in the future: until then, others ignore what is changed there",
+		"the latest change from server ID %s is dated in the future, so other servers ignore that master's new "+
+			"changes until then",
 		strings.Join(ids, ", ")).
 		Got("%s", evidence).
-		Want("at the latest %s UTC", checks.Amount(now.UTC().Format(time.DateTime))).
+		Want("no later than %s UTC", checks.Amount(now.UTC().Format(time.DateTime))).
 		WithRemedy(remedy).
 		CausedBy(causes...)
 }

@@ -29,7 +29,8 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		if !d.willCatchUpOnReconnect(server, lagGaps) {
 			return d.judgeLaggingServer(server, lagGaps)
 		}
-		return csnCheck.Warn(d, node, "%s lacks changes of a server that was restarted, until it connects to it again", node).
+		return csnCheck.Warn(d, node,
+			"%s is missing changes from a restarted server, and will receive them when it reconnects", node).
 			Got("%s", csns.format()).
 			Want("%s", target.format()).
 			WithMeasurement(lagMetric, d.maxLag(csns).Seconds()).
@@ -38,7 +39,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	if len(gaps) > 0 {
 		return csnCheck.Warn(d, node,
-			"%s has no changes of server ID %s: %s made them when it was set up, or they were never replicated",
+			"%s has no changes from server ID %s, which %s either made during its setup or never replicated",
 			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name).
 			Got("%s", csns.format()).
 			Want("%s", target.format()).
@@ -47,15 +48,15 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {
 		finding := csnCheck.Unknown(d, node,
-			"%s has every change that was seen; those of %s are unknown", node, formatNodes(unread))
+			"%s has all known changes, but %s could not be queried", node, formatNodes(unread))
 		return cluster.CausedByMembers(finding, reachableCheck, unread).Got("%s", csns.format())
 	}
 
 	if len(target) == 0 {
-		return csnCheck.Pass(d, node, "nothing has been written since the masters got their server IDs").
+		return csnCheck.Pass(d, node, "nothing has been written since the masters were given their server IDs").
 			Got("%s", checks.Amount(strings.Join(server.Last.CSNs, "\n")))
 	}
-	return csnCheck.Pass(d, node, "%s has received the latest change of every master", node).
+	return csnCheck.Pass(d, node, "%s has received the latest change from every master", node).
 		Got("%s", csns.format()).
 		WithMeasurement(lagMetric, 0)
 }
@@ -65,18 +66,19 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 	node := server.Name
 	switch {
 	case server.isInSyncreplRefresh():
-		return csnCheck.Warn(d, node, "%s is still fetching its entries", node).
+		return csnCheck.Warn(d, node, "%s is still copying the entries from another server", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
 			WithRemedy(showSyncreplLogRemedy(node))
 	case server.hasNeverSynced():
-		return csnCheck.Fail(d, node, "%s does not replicate: it has no contextCSN", node).
+		return csnCheck.Fail(d, node, "%s has no contextCSN, so it has never replicated", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(checks.DataDiskRef(checks.LDAPData, node))
 	}
-	return csnCheck.Unknown(d, node, "%s shows no contextCSN: it does not replicate, or reading it is not allowed", node)
+	return csnCheck.Unknown(d, node,
+		"%s returns no contextCSN, so either it does not replicate or this login cannot read the attribute", node)
 }
 
 // willCatchUpOnReconnect reports whether the server can get all of its missing changes over replication links that are
@@ -103,7 +105,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	// A brief replication lag is normal, so the server is judged only if its first and last read are far enough apart.
 	waited := server.Last.At.Sub(server.First.At)
 	if waited < maxConvergenceWait/2 {
-		reason := newProbeError("it lacks changes that others have, and could not be read again")
+		reason := newProbeError("the server is missing changes, and could not be queried a second time")
 		return d.unknownForServer(csnCheck, server, reason)
 	}
 
@@ -115,13 +117,15 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	var finding checks.Finding
 	switch {
 	case isStuck && diverged != nil:
-		finding = csnCheck.Fail(d, node, "%s and %s have diverged: each lacks changes of the other, even after %s",
+		finding = csnCheck.Fail(d, node,
+			"%s and %s have diverged, and each is still missing changes from the other after %s",
 			node, diverged.Name, roundToTenthOfSecond(waited))
 	case isStuck:
 		finding = csnCheck.Fail(d, node,
-			"%s lacks changes that others have, even after %s", node, roundToTenthOfSecond(waited))
+			"%s is still missing changes from other servers after %s", node, roundToTenthOfSecond(waited))
 	case lag <= time.Duration(lagWarnSetting.Value(d.scope)):
-		finding = csnCheck.Pass(d, node, "%s is receiving changes, %s behind", node, roundToTenthOfSecond(lag))
+		finding = csnCheck.Pass(d, node, "%s is receiving changes, and is about %s behind", node,
+			roundToTenthOfSecond(max(lag, 100*time.Millisecond)))
 	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
 		finding = csnCheck.Warn(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
 	default:
@@ -147,7 +151,7 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 	var distances checks.TextLines
 	for _, other := range d.Members {
 		if distance := d.describeCSNDifference(csns, other); distance != "" {
-			distances = append(distances, checks.Textf("to %s: %s", other.Name, distance))
+			distances = append(distances, checks.Textf("compared to %s: %s", other.Name, distance))
 			finding = finding.CausedBy(reachableCheck.Ref(other.Name))
 		}
 	}
@@ -202,9 +206,9 @@ func (d directoryState) describeCSNDifference(csns csnVector, other *serverState
 		case csn == otherCSN:
 			continue
 		case csn == "":
-			differences = append(differences, "has nothing of server ID "+formatServerID(serverID))
+			differences = append(differences, "has no changes from server ID "+formatServerID(serverID))
 		case otherCSN == "":
-			differences = append(differences, "is the only one with changes of server ID "+formatServerID(serverID))
+			differences = append(differences, "is the only one with changes from server ID "+formatServerID(serverID))
 		default:
 			offset := csnTime(csn).Sub(csnTime(otherCSN)).Round(time.Millisecond)
 			differences = append(differences,

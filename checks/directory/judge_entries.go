@@ -28,7 +28,7 @@ func (d directoryState) judgeEntryCounts() checks.Finding {
 	})
 	if !areComparable {
 		return entryCountCheck.Skip(d, directoryTarget,
-			"the servers differ in their last changes, or are receiving some, so their numbers of entries may differ too")
+			"the entry counts cannot be compared, because some changes have not reached every server yet")
 	}
 
 	finding := d.compareEntryCounts(counted, uncounted)
@@ -50,8 +50,8 @@ func (d directoryState) judgeEntryCounts() checks.Finding {
 func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) checks.Finding {
 	if withGlue := xslices.Filter(counted, func(s *serverState) bool { return len(s.GlueEntries) > 0 }); len(withGlue) > 0 {
 		return entryCountCheck.Fail(d, directoryTarget,
-			"%s lacks parent entries: it has only placeholders for them", formatNodes(withGlue)).
-			Want("the entries themselves").
+			"some parent entries are missing on %s, and were replaced by placeholders", formatNodes(withGlue)).
+			Want("no placeholders (glue entries)").
 			WithEvidence("placeholders", "%s", strings.Join(withGlue[0].GlueEntries, "\n")).
 			WithRemedy(d.restoreEntriesRemedy(withGlue))
 	}
@@ -67,20 +67,21 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 	switch {
 	case slices.ContainsFunc(incomplete, lacksEntries):
 		return entryCountCheck.Fail(d, directoryTarget,
-			"the servers agree on their last changes but hold different numbers of entries").
+			"the LDAP servers have between %d and %d entries, although they agree on their latest changes",
+			slices.Min(xslices.Map(counted, (*serverState).approximateEntryCount)), highest).
 			Want("the same number of entries").
 			WithRemedy(d.restoreEntriesRemedy(incomplete))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
-			"the number of entries on %s may include one that holds only the last changes: the numbers cannot be compared",
+			"the entry counts cannot be compared, because the count on %s may include an internal entry",
 			formatNodes(inexact))
 	case len(uncounted) > 0:
 		server := uncounted[0]
 		reason := server.reasonForMissingData(server.LoginError, server.Last.MonitorError, server.Last.CSNError)
 		return entryCountCheck.Unknown(d, directoryTarget,
-			"the entries of %s could not be counted: %s", server.Name, reason)
+			"the entries on %s could not be counted: %s", server.Name, reason)
 	}
-	return entryCountCheck.Pass(d, directoryTarget, "all %d servers hold the same number of entries", len(d.Members))
+	return entryCountCheck.Pass(d, directoryTarget, "all %d LDAP servers have the same number of entries", len(d.Members))
 }
 
 // approximateEntryCount returns the server's entry count, which may include the root entry.

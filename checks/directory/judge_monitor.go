@@ -21,7 +21,8 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 	case d.knowsAllServers && len(d.Members) == 1:
 		return d.skipForSingleServer(replicationLinksCheck, server)
 	case d.knowsAllServers && d.isOnlyMaster(server):
-		return d.skipAsOnlyServerOfKind(replicationLinksCheck, server, "master: it replicates from no other")
+		return d.skipAsOnlyServerOfKind(replicationLinksCheck, server,
+			"master, so it does not replicate from another server")
 	case server.isResponding() != cluster.Yes:
 		return d.unknownForServer(replicationLinksCheck, server)
 	case !server.hasMonitorData():
@@ -36,10 +37,11 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 		return unknownServerList(d.scope, replicationLinksCheck, d, server.Name)
 	}
 	if server.Config != nil && len(server.Config.Agreements) == 0 {
-		return replicationLinksCheck.Fail(d, server.Name, "%s has no replication link", server.Name).
+		return replicationLinksCheck.Fail(d, server.Name, "%s has no replication connection", server.Name).
 			CausedBy(syncAgreementsCheck.Ref(server.Name))
 	}
-	return d.unknownForServer(replicationLinksCheck, server, newProbeError("cn=monitor lists no link"))
+	return d.unknownForServer(replicationLinksCheck, server, newProbeError(
+		"cn=monitor lists no replication connection"))
 }
 
 // judgeLinks sorts a server's links by their condition, and returns the finding for the worst condition.
@@ -67,25 +69,25 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(broken) > 0:
-		finding = replicationLinksCheck.Fail(d, node, "%s is not connected to %s", node, strings.Join(broken, ", ")).
+		finding = replicationLinksCheck.Fail(d, node, "the replication connection from %s to %s is down", node, strings.Join(broken, ", ")).
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
 			CausedBy(outOfSpaceCauses(node)...)
 	case len(neverStarted) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s does not replicate from %s yet: each has only changes of its own, from when it was set up",
+			"%s does not replicate from %s yet, because nothing has been written since they were set up",
 			node, strings.Join(neverStarted, ", ")).
 			WithRemedy(runCanaryRemedy)
 	case len(refreshing) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s is still fetching data from %s", node, strings.Join(refreshing, ", "))
+			"%s is still copying data from %s", node, strings.Join(refreshing, ", "))
 	case len(awaitingReconnect) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s has not tried to connect to %s since that server was restarted",
+			"%s has not yet reconnected to %s, which was restarted",
 			node, strings.Join(awaitingReconnect, ", ")).
 			WithRemedy(waitForReconnectRemedy)
 	default:
-		return replicationLinksCheck.Pass(d, node, "%s is connected to every server it replicates from", node)
+		return replicationLinksCheck.Pass(d, node, "all replication connections on %s are up", node)
 	}
 	return finding.Want("connected, Persist")
 }
@@ -140,7 +142,7 @@ func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
 
 // describe returns a line such as "ldap://srv2:389/ connected, Persist, last contact 2026-11-22 00:48:58".
 func (l replicationLink) describe() checks.Text {
-	state := checks.Textf("not connected, next try %s", formatLDAPTime(l.NextConnect))
+	state := checks.Textf("not connected, next attempt %s", formatLDAPTime(l.NextConnect))
 	if l.Connected {
 		state = checks.Textf("connected")
 	}

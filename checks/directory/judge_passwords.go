@@ -23,11 +23,11 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 	}
 
 	if len(data.Accepted)+len(data.Refused) == 0 {
-		return passwordsCheck.Skip(result, node, "the local configuration of %s has no password for the directory", node)
+		return passwordsCheck.Skip(result, node, "the local configuration on %s has no LDAP password", node)
 	}
 	if len(data.Refused) == 0 {
 		return passwordsCheck.Pass(result, node,
-			"the directory accepts the passwords of %s: %s", node, strings.Join(data.Accepted, ", "))
+			"LDAP accepts the passwords stored on %s: %s", node, strings.Join(data.Accepted, ", "))
 	}
 
 	account := mostImportantAccount(data.Refused)
@@ -36,9 +36,9 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 		verdict = passwordsCheck.Warn
 	}
 	return verdict(result, node,
-		"the directory refuses %s of %s: %s", strings.Join(data.Refused, ", "), node, account.impact).
-		Got("invalid credentials (49), from %s", data.Master).
-		Want("the login is accepted").
+		"LDAP rejects the %s stored on %s, so %s", strings.Join(data.Refused, ", "), node, account.impact).
+		Got("invalid credentials (error 49) from %s", data.Master).
+		Want("a successful login").
 		WithRemedy(setPasswordsRemedy(data.Refused...))
 }
 
@@ -51,16 +51,16 @@ func mostImportantAccount(passwordKeys []string) serviceAccount {
 			return account
 		}
 	}
-	return serviceAccount{impact: "its services cannot log in"}
+	return serviceAccount{impact: "the node's services cannot log in"}
 }
 
 // setPasswordsRemedy returns the steps that set the passwords in a node's local configuration. The command that prompts
 // for the passwords comes last, and is one loop. If the user pasted more commands after a prompt, the prompt would read
 // them as the password.
 func setPasswordsRemedy(passwordKeys ...string) checks.Remedy {
-	showPasswords := checks.Fixf("Look up the right passwords on the master on which they were last changed:\n%s",
+	showPasswords := checks.Fixf("Look up the correct passwords on the master where they were last changed:\n%s",
 		fix.AsZextras("zmlocalconfig -s %s", passwordKeys))
-	setPasswords := checks.Fixf("Enter them when asked, and then restart Carbonio on the node.").
+	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio on the node.").
 		RunHere("%s", fix.AsZextras(
 			`for key in %s; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done`,
 			passwordKeys))

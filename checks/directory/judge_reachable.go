@@ -20,11 +20,11 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	case server.isResponding() == cluster.Unknown:
 		return d.unknownForServer(reachableCheck, server)
 	case contact.State == peer.ConnectionBroken:
-		return reachableCheck.Fail(d, node, "%s does not speak LDAP correctly on port 389", node).Got("%s", contact.Words)
+		return reachableCheck.Fail(d, node, "%s does not return a valid LDAP response on port 389", node).Got("%s", contact.Words)
 	case server.Descriptors.isExhausted():
 		return d.reportExhaustedDescriptors(server)
 	case contact.State != peer.Open:
-		return reachableCheck.Fail(d, node, "%s %s", node, contact).
+		return reachableCheck.Fail(d, node, "the LDAP server on %s %s", node, contact).
 			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
 			Want("LDAP on 389/tcp").
 			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp"), checks.UnitRef("carbonio-openldap", node)).
@@ -52,10 +52,11 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 func (d directoryState) reportCertificateFault(
 	node string, certificate *peer.Certificate, fault peer.CertificateFault,
 ) checks.Finding {
-	finding := reachableCheck.Warn(d, node, "other servers may reject the certificate of %s", node)
+	finding := reachableCheck.Warn(d, node, "other servers may reject the LDAP certificate on %s", node)
 	if fault == peer.Expired || fault == peer.NotYetValid {
 		finding = reachableCheck.Fail(d, node,
-			"the certificate of %s is not valid now: replication over TLS stops at the next connection", node).
+			"the LDAP certificate on %s is expired or not yet valid, so replication will stop at the next "+
+				"reconnection", node).
 			WithRemedy(renewCertificateRemedy(node))
 	}
 	if fault == peer.NameMismatch {
@@ -71,8 +72,9 @@ func (d directoryState) reportCertificateFault(
 // renewCertificateRemedy returns the advice for a certificate that is not valid now. It has no command to paste, because
 // zmcertmgr deploys to all of the node's services, and a self-signed certificate would replace a commercial one.
 func renewCertificateRemedy(node string) checks.Remedy {
-	return checks.Fixf("Check the clock, then renew the certificate of %s and deploy it with zmcertmgr.", node).
-		Then(checks.Fixf("Only if the node uses a self-signed certificate, this replaces it for all of its services:\n%s",
+	return checks.Fixf("Check the clock, then renew the certificate on %s and deploy it with zmcertmgr.", node).
+		Then(checks.Fixf(
+			"If the node uses a self-signed certificate, this command replaces it for all services on the node:\n%s",
 			fix.AsZextras("zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self")))
 }
 
@@ -86,13 +88,13 @@ func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 		pass = pass.WithEvidence("certificate", "valid until %s", checks.Amount(certificate.Until.Format(time.DateOnly)))
 	}
 
-	const unusedPortFormat = "%s; Carbonio does not use it"
+	const unusedPortFormat = "%s (Carbonio does not use this port)"
 	ldaps := server.LDAPS
 	switch {
 	case isProbeErrorSet(ldaps.ProbeError):
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.ProbeError)
 	case ldaps.Contact.State == peer.HungUp || ldaps.Contact.State == peer.ConnectionBroken:
-		return reachableCheck.Warn(d, node, "%s listens on port 636 but does not speak TLS there", node).
+		return reachableCheck.Warn(d, node, "%s listens on port 636, but the TLS handshake fails", node).
 			Got("%s", ldaps.Contact)
 	case ldaps.Certificate == nil:
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.Contact)

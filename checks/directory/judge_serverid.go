@@ -28,7 +28,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	if len(ids) != 1 || ids[0] == unsetServerID {
 		return serverIDCheck.Fail(d, node, "%s has no valid server ID", node).
 			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
-			Want("one olcServerID, 1 or higher, that no other master has").
+			Want("one unique olcServerID of 1 or higher").
 			WithRemedy(d.newServerIDAndMergeRemedy(server))
 	}
 	id := ids[0]
@@ -44,10 +44,10 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	}
 	if len(sameID.Unseen) > 0 {
 		finding := serverIDCheck.Unknown(d, node,
-			"%s has server ID %s; that of %s is unknown", node, formatServerID(id), formatNodes(sameID.Unseen))
+			"%s has server ID %s, but the ID of %s is unknown", node, formatServerID(id), formatNodes(sameID.Unseen))
 		return cluster.CausedByMembers(finding, reachableCheck, sameID.Unseen)
 	}
-	return serverIDCheck.Pass(d, node, "%s has server ID %s, and no other master has it", node, formatServerID(id))
+	return serverIDCheck.Pass(d, node, "%s has the unique server ID %s", node, formatServerID(id))
 }
 
 // reportDuplicateServerID returns the failure for a master that has the same server ID as another master. Each of the
@@ -55,9 +55,9 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 // comes first in the inventory keeps the ID.
 func (d directoryState) reportDuplicateServerID(server, other *serverState, id string) checks.Finding {
 	finding := serverIDCheck.Fail(d, server.Name,
-		"%s and %s have the same server ID: each loses changes of the other", server.Name, other.Name).
+		"%s and %s have the same server ID, so each ignores the other's changes", server.Name, other.Name).
 		Got("%s", formatServerID(id)).
-		Want("a different server ID for each")
+		Want("a unique server ID for each master")
 
 	toRenumber := server
 	if slices.Index(d.Members, server) < slices.Index(d.Members, other) {
@@ -89,11 +89,11 @@ func (d directoryState) newServerIDRemedy(master *serverState) checks.Remedy {
 		id += len(d.Members)
 	}
 	remedy := modifyConfigRemedy(
-		checks.Fixf("Give %s the server ID %d. Enter the LDAP root password when asked.", master.Name, id),
+		checks.Fixf("Give %s the server ID %d. Enter the LDAP root password when prompted.", master.Name, id),
 		master.Name, replaceAttributeLDIF(shell.Commandf("cn=config"), "olcServerID", id))
 
 	if unread := xslices.Filter(d.masters(), func(m *serverState) bool { return m.Config == nil }); len(unread) > 0 {
-		return checks.Fixf("Make sure first that %s does not have ID %d.", cluster.NodeNames(unread), id).Then(remedy)
+		return checks.Fixf("First make sure that %s does not have ID %d.", cluster.NodeNames(unread), id).Then(remedy)
 	}
 	return remedy
 }

@@ -12,9 +12,9 @@ func (u databaseUsage) isMainDatabase() bool { return u.Suffix == "" }
 
 func (u databaseUsage) displayName() string {
 	if u.isMainDatabase() {
-		return "the main database"
+		return "the main LDAP database"
 	}
-	return "the database " + u.Suffix
+	return "the LDAP database " + u.Suffix
 }
 
 // availablePages returns the pages that slapd can still use. slapd cannot yet reuse the pages that its last few changes
@@ -54,7 +54,7 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	}
 	if len(server.Last.Databases) == 0 {
 		return d.unknownForServer(databaseSpaceCheck, server,
-			newProbeError("cn=monitor does not list the size of any database"))
+			newProbeError("cn=monitor does not report any database size"))
 	}
 
 	var evidence checks.TextLines
@@ -73,15 +73,15 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	switch {
 	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase():
 		finding = databaseSpaceCheck.Fail(d, node,
-			"%s of %s is full: changes made there reach no other server", fullest.displayName(), node)
+			"%s on %s is full, so changes made there do not reach the other servers", fullest.displayName(), node)
 	case d.isDatabaseFull(fullest):
 		finding = databaseSpaceCheck.Fail(d, node,
-			"%s of %s is full: it accepts no changes, and none arrive from others", fullest.displayName(), node)
+			"%s on %s is full, so it cannot store any changes", fullest.displayName(), node)
 	case fullest.usedPercent() >= warnPercent:
 		finding = databaseSpaceCheck.Warn(d, node,
-			"%s of %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())
+			"%s on %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())
 	default:
-		return databaseSpaceCheck.Pass(d, node, "the databases of %s have room", node).Got("%s", evidence)
+		return databaseSpaceCheck.Pass(d, node, "the LDAP databases on %s have enough free space", node).Got("%s", evidence)
 	}
 
 	return finding.
@@ -99,10 +99,12 @@ func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy
 		dn = mainDatabaseDN
 	}
 
-	showDisk := checks.Fixf("Check that the disk has room for a larger database.").RunOn(node, "df -h /opt/zextras/data/ldap")
-	double := modifyConfigRemedy(checks.Fixf("Double the database's maximum size. Enter the LDAP root password when asked."),
+	showDisk := checks.Fixf("Check that the disk has enough space for a larger database.").RunOn(node, "df -h /opt/zextras/data/ldap")
+	double := modifyConfigRemedy(checks.Fixf(
+		"Double the database's maximum size. Enter the LDAP root password when prompted."),
 		node, replaceAttributeLDIF(dn, "olcDbMaxSize", 2*pageBytes*database.Max))
-	checkAgain := checks.Fixf("Check again, because changes made while it was full may be missing on other servers.").
+	checkAgain := checks.Fixf(
+		"Run the checks again, because changes made while the database was full may be missing on other servers.").
 		RunOn(node, "carbonio-check directory")
 	return showDisk.Then(double, checkAgain)
 }

@@ -22,7 +22,7 @@ func (d directoryState) judgeFailureTolerance() (checks.Finding, []checks.Cluste
 			return cluster.CausedByMembers(unknown, reachableCheck, d.Members), nil
 		}
 		return failureToleranceCheck.Skip(d, directoryTarget,
-			"there is only one directory server: none can be lost"), clusters
+			"there is only one LDAP server, so there is no redundancy"), clusters
 	}
 
 	evidence, remedy := d.describeAvailability(readers)
@@ -73,7 +73,7 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 func (d directoryState) describeAvailability(readers cluster.PollResult[*serverState]) (checks.Text, checks.Remedy) {
 	responding := cluster.Poll(d.Members, (*serverState).isResponding)
 	respondingMasters := xslices.Filter(responding.Yes, (*serverState).isMaster)
-	facts := []checks.Text{checks.Textf("%d of %d servers respond, %d of %d masters",
+	facts := []checks.Text{checks.Textf("responding: %d of %d servers, %d of %d masters",
 		len(responding.Yes), len(d.Members), len(respondingMasters), len(d.masters()))}
 
 	var remedy checks.Remedy
@@ -105,35 +105,36 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	case !d.knowsAllServers:
 		return unknownServerList(d.scope, failureToleranceCheck, d, directoryTarget)
 	case readers.None() == cluster.Yes:
-		finding := failureToleranceCheck.Fail(d, directoryTarget, "no directory server responds")
+		finding := failureToleranceCheck.Fail(d, directoryTarget, "no LDAP server responds")
 		return d.markOutageIfNoneServes(finding, d.serversFromAllVantages)
 	case writers.AtLeast(1) == cluster.No:
 		finding := failureToleranceCheck.Fail(d, directoryTarget,
-			"no master accepts changes: the directory can only be read")
+			"no LDAP master accepts changes, so LDAP is read-only")
 		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
 	case hasSpareReader == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
-			"only one directory server is left: losing it stops everything")
+			"only one LDAP server is working, so Carbonio will stop if it fails")
 	case hasEnoughWriters == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
-			"only one master accepts changes: without it the directory can only be read")
+			"only one LDAP master accepts changes, so LDAP will become read-only if it fails")
 	case hasSpareReader == cluster.Unknown || hasEnoughWriters == cluster.Unknown:
 		return failureToleranceCheck.Unknown(d, directoryTarget,
-			"not every server could be checked: %s", formatNodes(readers.Unseen))
+			"some LDAP servers could not be checked: %s", formatNodes(readers.Unseen))
 	}
 
 	spare := len(readers.Yes) - 1
 	if masterCount == 1 {
 		return failureToleranceCheck.Pass(d, directoryTarget,
-			"%d of %d servers can be lost; without the only master the directory can only be read", spare, len(d.Members))
+			"LDAP can lose %d of its %d servers, but becomes read-only if the only master fails", spare, len(d.Members))
 	}
 	if slices.ContainsFunc(writers.Yes, func(m *serverState) bool { return d.stateWithReadableConfig(m).Config == nil }) {
 		return failureToleranceCheck.Pass(d, directoryTarget,
-			"%d of %d servers can be lost; a login is needed to check that each master accepts changes",
+			"LDAP can lose %d of its %d servers, but without a login it is unknown whether each master accepts "+
+				"changes",
 			spare, len(d.Members))
 	}
 	return failureToleranceCheck.Pass(d, directoryTarget,
-		"%d of %d servers can be lost; changes need one of %d masters", spare, len(d.Members), len(writers.Yes))
+		"LDAP can lose %d of its %d servers, and accepts changes as long as one of %d masters works", spare, len(d.Members), len(writers.Yes))
 }
 
 // markOutageIfNoneServes marks the finding as an outage if none of the given LDAP servers can serve reads. Otherwise it

@@ -27,7 +27,7 @@ func judgeReplicationTools(scope checks.Scope, result replicationToolsResult, is
 	switch {
 	case len(expected.Members) < 2 && isServerListComplete && knowsAllServers(scope, replicates):
 		return []checks.Finding{replicationToolsCheck.Skip(result, replchkTarget,
-			"the platform has only one directory server: nothing is replicated")}
+			"the platform has only one LDAP server, so nothing is replicated")}
 	case !hasData:
 		return []checks.Finding{replicationToolsCheck.UnknownFromProbe(result, replchkTarget)}
 	case len(expected.Members) < 2:
@@ -45,7 +45,7 @@ func judgeReplicationTools(scope checks.Scope, result replicationToolsResult, is
 func judgeReplchk(result replicationToolsResult, data replicationToolsData, expected directorySnapshot) checks.Finding {
 	output := data.Replchk
 	if isProbeErrorSet(output.RunError) {
-		return replicationToolsCheck.Unknown(result, replchkTarget, "zmreplchk did not run: %s", output.RunError)
+		return replicationToolsCheck.Unknown(result, replchkTarget, "zmreplchk could not be run: %s", output.RunError)
 	}
 	if output.FailureMessage != "" {
 		return replicationToolsCheck.Fail(result, replchkTarget, "zmreplchk could not query the servers").
@@ -63,7 +63,7 @@ func judgeReplchk(result replicationToolsResult, data replicationToolsData, expe
 		// If ldap_master_url names only one master, zmreplchk prints no master at all.
 		if i < 0 && server.isMaster() && len(expected.masters()) > 1 {
 			return replicationToolsCheck.Fail(result, replchkTarget,
-				"zmreplchk does not know the master %s", server.Name).
+				"zmreplchk does not list the master %s", server.Name).
 				Got("%s", evidence).
 				Want("every master in ldap_master_url")
 		}
@@ -104,7 +104,7 @@ func judgeReplchkCodes(
 
 	if len(failing) > 0 {
 		finding := replicationToolsCheck.Fail(result, replchkTarget,
-			"zmreplchk reports %s: %s", ldapURLHost(failing[0].URL), failing[0].statusText()).
+			"zmreplchk reports a problem with %s: %s", ldapURLHost(failing[0].URL), failing[0].statusText()).
 			Want("Code: 0 Status: In Sync")
 		for _, status := range failing {
 			if server := expected.serverAtURL(status.URL); server != nil {
@@ -117,9 +117,9 @@ func judgeReplchkCodes(
 	// A server that is catching up passes here. The check directory.csn judges whether its lag is too large.
 	if len(catchingUp) > 0 {
 		return replicationToolsCheck.Pass(result, replchkTarget,
-			"zmreplchk reports %s behind, and receiving changes", ldapURLHost(catchingUp[0].URL))
+			"zmreplchk reports that %s is behind but is receiving changes", ldapURLHost(catchingUp[0].URL))
 	}
-	return replicationToolsCheck.Pass(result, replchkTarget, "zmreplchk reports every server in sync")
+	return replicationToolsCheck.Pass(result, replchkTarget, "zmreplchk reports that all servers are in sync")
 }
 
 // statusText returns the server's status as zmreplchk printed it. For a server that is out of sync, zmreplchk prints
@@ -168,7 +168,7 @@ func judgeMMRTool(
 
 	switch {
 	case isProbeErrorSet(output.RunError):
-		return replicationToolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool did not run: %s", output.RunError)
+		return replicationToolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool could not be run: %s", output.RunError)
 	case output.FailureMessage != "":
 		return replicationToolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool could not read the configuration").
 			Got("%s", output.FailureMessage)
@@ -176,7 +176,7 @@ func judgeMMRTool(
 		return replicationToolsCheck.Fail(result, mmrToolTarget,
 			"zmldapmmrtool reports no multi-master configuration on this node").
 			Got("%s", report.Error).
-			Want("Master Server ID, and an agreement with each other master").
+			Want("a Master Server ID and a replication agreement with every other master").
 			CausedBy(serverIDCheck.Ref(node), syncAgreementsCheck.Ref(node))
 	case report.ServerID == "":
 		return replicationToolsCheck.Unknown(result, mmrToolTarget,
@@ -193,12 +193,12 @@ func judgeMMRTool(
 
 	if len(missing) > 0 {
 		return replicationToolsCheck.Fail(result, mmrToolTarget,
-			"zmldapmmrtool reports no agreement with %s", formatNodes(missing)).
+			"zmldapmmrtool reports no replication agreement with %s", formatNodes(missing)).
 			Got("%s", evidence).
-			Want("an agreement with each other master").
+			Want("a replication agreement with every other master").
 			CausedBy(syncAgreementsCheck.Ref(node))
 	}
 	return replicationToolsCheck.Pass(result, mmrToolTarget,
-		"zmldapmmrtool reports server ID %s and an agreement with each other master", report.ServerID).
+		"zmldapmmrtool reports server ID %s and a replication agreement with every other master", report.ServerID).
 		Got("%s", evidence)
 }

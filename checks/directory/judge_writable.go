@@ -20,7 +20,7 @@ import (
 func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 	node := server.Name
 	if server.Replica {
-		return writableCheck.Skip(d, node, "%s is a replica, which accepts no changes by design", node)
+		return writableCheck.Skip(d, node, "%s is a replica, which is read-only by design", node)
 	}
 	if server.Config == nil {
 		return d.unknownForServer(writableCheck, server, server.ConfigError)
@@ -30,7 +30,7 @@ func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 	if len(restrictions) == 0 {
 		return writableCheck.Pass(d, node, "%s is not set to read-only", node)
 	}
-	return writableCheck.Fail(d, node, "%s accepts no changes: it is set to read-only", node).
+	return writableCheck.Fail(d, node, "%s is set to read-only, so it does not accept changes", node).
 		Got("%s", strings.Join(restrictions, "\n")).
 		Want("neither olcReadOnly nor olcRestrict").
 		WithRemedy(d.allowWritesRemedy(server))
@@ -77,19 +77,21 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 
 	node := server.Name
 	if len(changes) == 0 {
-		return checks.Fixf("Restart slapd, because a restriction that was set through cn=monitor lasts until then.").
+		return checks.Fixf("Restart slapd to remove the restriction, which was set through cn=monitor.").
 			RunOn(node, "%s", d.slapdServiceCommand(server, "restart"))
 	}
 
 	ldif := shell.Join("\n\n", changes...)
 	if !configIsLocked {
 		return modifyConfigRemedy(
-			checks.Fixf("Remove the restriction, unless it was set on purpose. Enter the LDAP root password when asked."),
+			checks.Fixf(
+				"Remove the restriction, unless it was set on purpose. Enter the LDAP root password when prompted."),
 			node, ldif)
 	}
 
 	modifyOffline := fix.AsUser("zextras", "/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config")
-	return checks.Fixf("Remove the restriction, unless it was set on purpose. It locks cn=config too, so slapd must stop meanwhile.").
+	return checks.Fixf("Remove the restriction, unless it was set on purpose. The commands stop slapd briefly, "+
+		"because the restriction also locks cn=config.").
 		RunOn(node, "%s\n%s <<'EOF'\n%s\nEOF\n%s",
 			d.slapdServiceCommand(server, "stop"), modifyOffline, ldif, d.slapdServiceCommand(server, "start"))
 }

@@ -20,7 +20,7 @@ func loadCredentials(host checks.Host, params serversParams) (ldapCredentials, e
 	if params.Login.User != "" {
 		password, err := host.Secret(params.Login.Password)
 		if err != nil {
-			return ldapCredentials{}, fmt.Errorf("the password of %s: %w", params.Login.User, err)
+			return ldapCredentials{}, fmt.Errorf("the password for %s cannot be read: %w", params.Login.User, err)
 		}
 		return ldapCredentials{user: params.Login.User, password: password}, nil
 	}
@@ -29,7 +29,7 @@ func loadCredentials(host checks.Host, params serversParams) (ldapCredentials, e
 		return loadRootCredentials(host)
 	}
 	return ldapCredentials{}, errors.New(
-		"no login is known: set logins.directory in the configuration, or run as root on a directory server")
+		"no LDAP login is available, so set logins.directory or run as root on an LDAP server")
 }
 
 // loadRootCredentials returns the login of rootDN from Carbonio's local configuration. It uses the same keys as zmreplchk.
@@ -65,16 +65,17 @@ func (s *serverState) logIn(loadLogin func() (ldapCredentials, error)) {
 // Passwords may be sent only after this verification has succeeded.
 func (s *serverState) verifyIdentity() error {
 	if s.Unconfirmed {
-		return errors.New("the password was not sent: no file on this node names the server; add it to /etc/hosts")
+		return errors.New(
+			"the password was not sent, because the server is not listed in /etc/hosts or another local file")
 	}
 
 	certificate := s.LDAP.Certificate
 	if certificate == nil {
-		return errors.New("the password was not sent: the connection is not encrypted")
+		return errors.New("the password was not sent, because the connection is not encrypted")
 	}
 
 	if now := time.Now(); s.certificateFault(certificate, now) != "" {
-		return errors.New("the password was not sent: the certificate " + certificate.DescribeFault(now, s.Name))
+		return errors.New("the password was not sent, because the certificate " + certificate.DescribeFault(now, s.Name))
 	}
 	return nil
 }

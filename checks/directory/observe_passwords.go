@@ -38,25 +38,25 @@ var serviceAccounts = []serviceAccount{
 		passwordKey: "zimbra_ldap_password",
 		dn:          "uid=zimbra,cn=admins,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentAny},
-		impact:      "its services and its mesh agent will not start again",
+		impact:      "the node's services and its Consul agent will fail at their next start",
 	},
 	{
 		passwordKey: "ldap_postfix_password",
 		dn:          "uid=zmpostfix,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentMTA},
-		impact:      "Postfix cannot look up recipients with it",
+		impact:      "Postfix cannot look up recipients",
 	},
 	{
 		passwordKey: "ldap_amavis_password",
 		dn:          "uid=zmamavis,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentMTA},
-		impact:      "amavis cannot look up recipients with it",
+		impact:      "amavis cannot look up recipients",
 	},
 	{
 		passwordKey: "ldap_nginx_password",
 		dn:          "uid=zmnginx,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentProxy},
-		impact:      "nginx cannot log in on behalf of users with it",
+		impact:      "nginx cannot log in on behalf of users",
 		isMinor:     true,
 	},
 	{
@@ -65,7 +65,7 @@ var serviceAccounts = []serviceAccount{
 		passwordKey: "ldap_replication_password",
 		dn:          "uid=zmreplica,cn=admins,cn=zimbra",
 		usedBy:      serverComponents,
-		impact:      "a replication agreement that is made or changed there will not work",
+		impact:      "new or changed replication agreements on that node will not work",
 		isMinor:     true,
 	},
 }
@@ -108,7 +108,7 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 		}
 		firstErr = cmp.Or(firstErr, fmt.Errorf("%s: %w", master.Name, err))
 	}
-	return passwordData{}, cmp.Or(ctx.Err(), firstErr, errors.New("no directory master is known"))
+	return passwordData{}, cmp.Or(ctx.Err(), firstErr, errors.New("no LDAP master is known"))
 }
 
 // readLocalPasswords returns the LDAP passwords of the node's components from Carbonio's local configuration, keyed by

@@ -215,14 +215,14 @@ func TestLogins(t *testing.T) {
 			change: func(l *testPlatform) {
 				l.scope.Topology.Nodes[0].ListedIn = []platform.DiscoverySource{platform.DiscoveredInLDAP}
 			},
-			wantReason: "the password was not sent: no file on this node names the server; add it to /etc/hosts",
+			wantReason: "the password was not sent, because the server is not listed in /etc/hosts or another local file",
 		},
 		"that cannot be fetched": {
 			change: func(l *testPlatform) {
 				loginSetting.Set(l.scope.Settings, platform.Login{User: rootDN, Password: platform.SecretRef{Env: "X"}})
 				l.host.Secret = func(platform.SecretRef) (string, error) { return "", errors.New("X is not set") }
 			},
-			wantReason: "the password of cn=config: X is not set",
+			wantReason: "the password for cn=config cannot be read: X is not set",
 		},
 		"of the master first": {
 			change:     local(localConfig("ldap_root_password", "old", "ldap_master_root_password", rootPassword)),
@@ -237,10 +237,10 @@ func TestLogins(t *testing.T) {
 			change:     local(localConfig("ldap_port", "389")),
 			wantReason: "the local configuration has no ldap_root_password",
 		},
-		"of a broken file": {change: local(localConfig("ldap_root_password", "wr0ng<")), wantReason: "cannot be read"},
+		"of a broken file": {change: local(localConfig("ldap_root_password", "wr0ng<")), wantReason: "XML syntax error"},
 		"nowhere": {
 			change:     func(l *testPlatform) { l.scope.Vantages[0].Node = "mbox1.example.com" },
-			wantReason: "no login is known",
+			wantReason: "no LDAP login is available",
 		},
 	}
 
@@ -286,15 +286,15 @@ func TestHostile(t *testing.T) {
 		"hangs up": {serve: func(net.Conn) {}, want: "closes them without a response"},
 		"hangs up in the handshake": {
 			serve: func(c net.Conn) { replyOnce(c, startTLSAccepted) },
-			want:  "closes them without a response\n  seen: TLS handshake: ",
+			want:  "closes them without a response\n  seen: the TLS handshake failed: ",
 		},
 		"claims two gigabytes": {
 			serve: func(c net.Conn) { flood(c, []byte{0x30, 0x84, 0x7f, 0xff, 0xff, 0xff}, make([]byte, 4096)) },
-			want:  "does not speak LDAP correctly",
+			want:  "does not return a valid LDAP response",
 		},
 		"never ends a string": {
 			serve: func(c net.Conn) { flood(c, []byte{0x30, 0x80, 0x04, 0x83, 0x0f, 0xff, 0xff}, make([]byte, 4096)) },
-			want:  "does not speak LDAP correctly",
+			want:  "does not return a valid LDAP response",
 		},
 		"nests without end": {
 			serve: func(c net.Conn) { flood(c, nil, []byte(strings.Repeat("\x30\x80", 2048))) },
@@ -302,11 +302,11 @@ func TestHostile(t *testing.T) {
 		},
 		"answers what nobody asked": {
 			serve: func(c net.Conn) { flood(c, nil, unsolicitedResponse()) },
-			want:  "is for another request",
+			want:  "belongs to another request",
 		},
 		"speaks something else": {
 			serve: func(c net.Conn) { flood(c, []byte("220 smtp.example.com ESMTP\r\n"), []byte("500 what\r\n")) },
-			want:  "does not speak LDAP correctly",
+			want:  "does not return a valid LDAP response",
 		},
 	}
 
@@ -454,8 +454,8 @@ func TestLDAPS(t *testing.T) {
 		want  string
 	}{
 		"nobody":   {nil, "636: refuses connections"},
-		"not TLS":  {func(c net.Conn) { _, _ = io.WriteString(c, "220 hello\r\n") }, "does not speak TLS there"},
-		"hangs up": {func(net.Conn) {}, "does not speak TLS there"},
+		"not TLS":  {func(c net.Conn) { _, _ = io.WriteString(c, "220 hello\r\n") }, "the TLS handshake fails"},
+		"hangs up": {func(net.Conn) {}, "the TLS handshake fails"},
 	}
 
 	for name, test := range tests {

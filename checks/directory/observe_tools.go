@@ -110,7 +110,7 @@ func runReplicationTool[T any](
 	exitErr, exited := errors.AsType[*checks.ExitError](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), exited && (exitErr.Code == 126 || exitErr.Code == 127):
-		output.RunError = newProbeError("it is not installed")
+		output.RunError = newProbeError("the program is not installed")
 	case exited:
 		output.FailureMessage = cmp.Or(exitErr.Stderr, exitErr.Error())
 	case err != nil:

@@ -60,14 +60,14 @@ func TestPasswords(t *testing.T) {
 			certified:   secondMaster,
 			noInventory: false,
 			want:        checks.Fail,
-			wantText:    "refuses ldap_postfix_password of",
+			wantText:    "rejects the ldap_postfix_password stored on",
 		},
 		"that of nginx is old": {
 			node:        platform.ComponentProxy,
 			certified:   secondMaster,
 			noInventory: false,
 			want:        checks.Warn,
-			wantText:    "refuses ldap_nginx_password of",
+			wantText:    "rejects the ldap_nginx_password stored on",
 		},
 		"another server answers": {
 			node:        platform.ComponentMailstore,

@@ -16,8 +16,8 @@ var (
 	// Errors of the database, such as a full disk, begin with mdb_.
 	showSyncreplLogCommand = shell.Commandf("journalctl -t slapd | grep -E 'syncrep|slap_client|mdb_'")
 
-	waitForReconnectRemedy = checks.Fixf("Check again in a minute, because the server connects by itself.")
-	runCanaryRemedy        = checks.Fixf("Write a test entry on each master, and check that it arrives everywhere.").
+	waitForReconnectRemedy = checks.Fixf("Check again in a minute, because the server reconnects automatically.")
+	runCanaryRemedy        = checks.Fixf("Write a test entry on each master, and check that it reaches every server.").
 				Run("carbonio-check directory --canary")
 )
 
@@ -44,16 +44,18 @@ var (
 )
 
 func showSyncreplLogRemedy(node string) checks.Remedy {
-	return checks.Fixf("Read the replication log of %s.", node).RunOn(node, "%s", showSyncreplLogCommand).Repeatable()
+	return checks.Fixf("Read the replication log on %s.", node).RunOn(node, "%s", showSyncreplLogCommand).Repeatable()
 }
 
 // diagnoseLinkRemedy returns the command that shows a server's replication log, and explains its usual errors.
 // The reason why a server receives no changes appears only in that log.
 func diagnoseLinkRemedy(node string) checks.Remedy {
 	return showSyncreplLogRemedy(node).Then(
-		checks.Fixf(`A line with "slap_client_connect" means a wrong password (49), or a certificate or network fault.`),
-		checks.Fixf(`With "Size limit exceeded", the other server needs olcSizeLimit: unlimited in %s.`, mainDatabaseDN),
-		checks.Fixf(`With "mods check" or an undefined attribute, this server lacks a part of the other server's schema.`),
+		checks.Fixf(`A line with "slap_client_connect" indicates a wrong password (error 49), or a certificate or `+
+			"network problem."),
+		checks.Fixf(`If the log shows "Size limit exceeded", set olcSizeLimit to unlimited in %s on the other server.`, mainDatabaseDN),
+		checks.Fixf(`If the log shows "mods check" or an undefined attribute, this server is missing part of the `+
+			"other server's schema."),
 	)
 }
 
@@ -86,11 +88,11 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, "restart"))
 	}
 
-	showStatus := checks.Fixf("Look at the state and the log of slapd on %s.", server.Name).
+	showStatus := checks.Fixf("Check the status and the log of slapd on %s.", server.Name).
 		RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "status"), showLogCommand).
 		Repeatable()
 	if !contact.ReachedHost() && server.Address.IsValid() {
-		return checks.Fixf("Test the route to %s, because the network may be at fault.", server.Name).
+		return checks.Fixf("Test the route to %s, because the problem may be in the network.", server.Name).
 			RunHere("ip route get %s\nping -c 3 %[1]s", server.Address.WithZone("")).
 			Repeatable().
 			Then(showStatus)
@@ -122,7 +124,7 @@ var (
 // repair steps, because a repair can delete entries. When a server resynchronizes with another server, it deletes every
 // entry that the other server lacks.
 func exportEntriesRemedy(servers []*serverState) checks.Remedy {
-	remedy := checks.Fixf("First export the entries of every server, because the next steps can delete some.")
+	remedy := checks.Fixf("First export the entries on every server, because the next steps can delete entries.")
 	commands := shell.Commandf("install -d -o zextras -g zextras -m 700 %s &&\n%s",
 		ldifMergeDir, fix.AsZextras("/opt/zextras/libexec/zmslapcat %s", ldifMergeDir))
 	return cluster.RunOnMembers(remedy, servers, commands)
@@ -156,16 +158,16 @@ func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) ch
 			d.slapdServiceCommand(server, "start"),
 		)
 		remedy = remedy.Then(checks.Fixf(
-			"Reload %s with the entries of all servers. The commands fetch the other exports, stop slapd, merge the "+
-				"newest copy of each entry, move the old database aside, load the result and start slapd. "+
-				"Go on only when this server runs again.", server.Name).
+			"Reload %s with the entries from all servers. The commands fetch the other exports, stop slapd, merge "+
+				"the newest version of each entry, move the old database aside, load the result and start slapd. Continue "+
+				"only when this server is running again.", server.Name).
 			RunOn(server.Name, "%s", shell.Join(" &&\n", commands...)))
 	}
 
 	return remedy.Then(
-		checks.Fixf(`Read the lines that start with "adding". An entry that was deleted or renamed on only one server, `+
-			"or meanwhile, is back, and must be deleted again."),
-		checks.Fixf("Once the checks pass, remove %s and %s.before-* on each server, because they hold passwords.",
+		checks.Fixf(`Review the lines that start with "adding". Entries that were deleted or renamed on only one `+
+			"server, or during this procedure, have been restored, so delete them again."),
+		checks.Fixf("Once the checks pass, remove %s and %s.before-* on each server, because they contain passwords.",
 			ldifMergeDir, mainDatabaseDir),
 	)
 }

@@ -65,8 +65,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: c lacks changes that others have, even after 3s; to a: has nothing of server ID 2\n" +
-					"to b: has nothing of server ID 2",
+				"fail c: c is still missing changes from other servers after 3s; compared to a: has no changes from server ID 2\n" +
+					"compared to b: has no changes from server ID 2",
 			},
 		},
 		"older": {
@@ -78,8 +78,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: c lacks changes that others have, even after 3s; to a: -7.205s for server ID 2\n" +
-					"to b: -7.205s for server ID 2",
+				"fail c: c is still missing changes from other servers after 3s; compared to a: -7.205s for server ID 2\n" +
+					"compared to b: -7.205s for server ID 2",
 			},
 		},
 		"parted": {
@@ -88,10 +88,10 @@ func TestJudgeCSN(t *testing.T) {
 				serverWithCSNs("b", csn2, "20261122004840.000000Z#000000#001#000000"),
 			},
 			want: []string{
-				"fail a: a and b have diverged: each lacks changes of the other, " +
-					"even after 3s; to b: +17.149s for server ID 1, -7.205s for server ID 2",
-				"fail b: b and a have diverged: each lacks changes of the other, " +
-					"even after 3s; to a: -17.149s for server ID 1, +7.205s for server ID 2",
+				"fail a: a and b have diverged, and each is still missing changes from the other " +
+					"after 3s; compared to b: +17.149s for server ID 1, -7.205s for server ID 2",
+				"fail b: b and a have diverged, and each is still missing changes from the other " +
+					"after 3s; compared to a: -17.149s for server ID 1, +7.205s for server ID 2",
 			},
 		},
 		"an ID that nobody wrote under": {
@@ -101,7 +101,7 @@ func TestJudgeCSN(t *testing.T) {
 		"only its own": {
 			members: []*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1, csn2)},
 			want: []string{
-				"warn a: a has no changes of server ID 2: b made them when it was set up, or they were never replicated; ",
+				"warn a: a has no changes from server ID 2, which b either made during its setup or never replicated; ",
 				"pass b",
 			},
 		},
@@ -115,7 +115,7 @@ func TestJudgeCSN(t *testing.T) {
 		},
 		"not replicated": {
 			members: []*serverState{serverWithCSNs("a", csn1, csn2), serverWithCSNs("b")},
-			want:    []string{"pass a", "fail b: b does not replicate: it has no contextCSN; "},
+			want:    []string{"pass a", "fail b: b has no contextCSN, so it has never replicated; "},
 		},
 		"nonsense": {
 			members: []*serverState{
@@ -190,7 +190,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"with itself": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c", "a"), MultiMaster: true},
-			want:   "warn a replicates from servers that are not other masters of this platform: ldap://a:389/",
+			want:   "warn a replicates from servers that are not among this platform's other masters: ldap://a:389/",
 			remedy: "\n# su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -d -o 102'",
 		},
 		"with a replica": {
@@ -205,7 +205,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"twice": {
 			config: replicationConfig{Agreements: append(agreementsTo("b"), agreementsTo("c")...), MultiMaster: true},
-			want:   "fail a has two agreements with rid 100",
+			want:   "fail a has two replication agreements with rid 100",
 			remedy: "zmldapmmrtool -u -o 100 -r 101'",
 		},
 		"a trick": {
@@ -218,7 +218,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"read only": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c")},
-			want:   "fail a accepts no changes: it replicates, but olcMirrorMode is not set",
+			want:   "fail a does not accept changes, because olcMirrorMode is not set",
 			remedy: "olcMirrorMode: TRUE\n",
 		},
 	}
@@ -264,8 +264,8 @@ func TestServerIDRemedy(t *testing.T) {
 		"one hidden": {
 			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "1"), serverWithCSNs("c")},
 			want: []string{
-				"# Make sure first that c does not have ID 2. # on b olcServerID: 2",
-				"# Make sure first that c does not have ID 2. # on b olcServerID: 2",
+				"# First make sure that c does not have ID 2. # on b olcServerID: 2",
+				"# First make sure that c does not have ID 2. # on b olcServerID: 2",
 				"",
 			},
 		},
@@ -285,7 +285,7 @@ func TestServerIDRemedy(t *testing.T) {
 				})
 
 				for line := range strings.Lines(renumbering.String()) {
-					if strings.HasPrefix(line, "# on ") || strings.HasPrefix(line, "# Make sure") ||
+					if strings.HasPrefix(line, "# on ") || strings.HasPrefix(line, "# First make sure") ||
 						strings.HasPrefix(line, "olcServerID: ") {
 						got = append(got, strings.TrimSpace(line))
 					}

@@ -170,10 +170,10 @@ func (s *ldapSession) requestStartTLS() error {
 
 	response, err := ber.ReadPacket(s.socket)
 	if err != nil {
-		return fmt.Errorf("the response to StartTLS: %w", err)
+		return fmt.Errorf("no valid response to StartTLS: %w", err)
 	}
 	if len(response.Children) < 2 || response.Children[0].Value != int64(1) {
-		return errors.New("the response to StartTLS is for another request")
+		return errors.New("the response to StartTLS belongs to another request")
 	}
 	return ldap.GetLDAPError(response)
 }
@@ -187,7 +187,7 @@ func (s *ldapSession) handshakeTLS(serverName string, roots *x509.CertPool) (net
 	}
 	conn := tls.Client(s.socket, config)
 	if err := conn.HandshakeContext(s.deadlineCtx); err != nil {
-		return nil, nil, fmt.Errorf("TLS handshake: %w", err)
+		return nil, nil, fmt.Errorf("the TLS handshake failed: %w", err)
 	}
 
 	certificate := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, serverName, roots)

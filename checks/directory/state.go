@@ -14,7 +14,7 @@ import (
 type serversResult = checks.ProbeResult[serversParams, directorySnapshot]
 
 // nothingReadError is the fallback reason for missing data. It is used if the probe recorded no error of its own.
-var nothingReadError = newProbeError("nothing was read")
+var nothingReadError = newProbeError("no data was read")
 
 // A directoryState is the state of all LDAP servers as observed from one node.
 type directoryState struct {

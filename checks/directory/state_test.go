@@ -34,38 +34,38 @@ func TestEntries(t *testing.T) {
 	}{
 		"the same": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, &yes)},
-			want:    "pass all 2 servers",
+			want:    "pass all 2 LDAP servers",
 		},
 		"one without the root": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &no)},
-			want:    "pass all 2 servers",
+			want:    "pass all 2 LDAP servers",
 		},
 		"one is lost": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &yes)},
-			want:    "fail the servers agree",
+			want:    "fail the LDAP servers have between",
 		},
 		"behind the root": {
 			members: []*serverState{serverWithEntries("a", 9, &no), serverWithEntries("b", 9, &yes)},
-			want:    "fail the servers agree",
+			want:    "fail the LDAP servers have between",
 		},
 		"nobody knows": {
 			members: []*serverState{serverWithEntries("a", 9, nil), serverWithEntries("b", 8, nil)},
-			want:    "unknown the number of entries on a, b",
+			want:    "unknown the entry counts cannot be compared, because the count on a, b",
 		},
 		"equal, perhaps": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, nil)},
-			want:    "unknown the number of entries on b",
+			want:    "unknown the entry counts cannot be compared, because the count on b",
 		},
 		"two are lost": {
 			members: []*serverState{serverWithEntries("a", 10, nil), serverWithEntries("b", 8, nil)},
-			want:    "fail the servers agree",
+			want:    "fail the LDAP servers have between",
 		},
 		"a placeholder": {
 			members: []*serverState{
 				serverWithEntries("a", 9, &yes),
 				serverWithEntries("b", 9, &yes, "ou=people,dc=example,dc=com"),
 			},
-			want: "fail b lacks parent entries",
+			want: "fail some parent entries are missing on b",
 		},
 	}
 
@@ -144,7 +144,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(50, "002")},
 				[]string{csnAt(98, "001"), csnAt(50, "002")}),
-			want: "pass b is receiving changes, 5s behind",
+			want: "pass b is receiving changes, and is about 5s behind",
 		},
 		"by much": {
 			ahead: ahead(103),
@@ -162,13 +162,13 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(98, "001"), csnAt(50, "002")},
 				[]string{csnAt(98, "001"), csnAt(50, "002")}),
-			want: "fail b lacks changes that others have, even after 3s",
+			want: "fail b is still missing changes from other servers after 3s",
 		},
 		"with others' changes": {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(40, "002")},
 				[]string{csnAt(98, "001"), csnAt(40, "002")}),
-			want: "fail b lacks changes that others have, even after 3s",
+			want: "fail b is still missing changes from other servers after 3s",
 		},
 		"what it lacked arrived": {
 			ahead: ahead(103),
@@ -203,7 +203,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 
 	state := stateWithInventory(t, ahead(103), fetching)
 	require.Contains(t, state.judgeCSN(state.Members[1], state.newestCSNsAtFirstRead()).Message.String(),
-		"b is receiving changes, 5s behind")
+		"b is receiving changes, and is about 5s behind")
 
 	fetching.Last.CSNs = nil
 	state = stateWithInventory(t, ahead(103), fetching)
@@ -259,7 +259,7 @@ func TestReadOnly(t *testing.T) {
 		"writable " + secondMaster:     checks.Fail,
 		"tolerance " + directoryTarget: checks.Fail,
 	}, problemStatuses(findings), checkstest.RenderFindings(findings))
-	require.Contains(t, renderFindingsOf(findings, failureToleranceCheck)[0], "only one master accepts changes")
+	require.Contains(t, renderFindingsOf(findings, failureToleranceCheck)[0], "only one LDAP master accepts changes")
 	require.Contains(t, checkstest.RenderFindings(findings),
 		"dn: olcdatabase={3}mdb,cn=config\n    changetype: modify\n    delete: olcReadOnly")
 	require.NotContains(t, checkstest.RenderFindings(findings), "slapmodify")
@@ -323,7 +323,7 @@ func TestFull(t *testing.T) {
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
 	require.Contains(t, renderFindingsOf(findings, databaseSpaceCheck)[0],
-		"cn=accesslog of "+firstMaster+" is full: changes made there reach no other server")
+		"cn=accesslog on "+firstMaster+" is full, so changes made there do not reach the other servers")
 
 	for _, finding := range findings {
 		if finding.Check == csnCheck && finding.Target == secondMaster {
@@ -370,7 +370,7 @@ func TestFuture(t *testing.T) {
 
 	finding := state.judgeFutureCSNs()
 	require.Equal(t, checks.Fail, finding.Status)
-	require.Contains(t, finding.Message.String(), "the last change of server ID 2 is dated in the future")
+	require.Contains(t, finding.Message.String(), "the latest change from server ID 2 is dated in the future")
 	require.Contains(t, finding.Remedy.String(), "# on b\n")
 	require.NotContains(t, finding.Remedy.String(), "# on a\n")
 	require.Contains(t, finding.Remedy.String(), "olcServerID: 4\n", "an ID without changes")
@@ -417,27 +417,27 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 	}{
 		"both": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false), "a")},
-			want:    "pass 1 of 2 servers can be lost",
+			want:    "pass LDAP can lose 1 of its 2 servers",
 		},
 		"a stranger": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false))},
-			want:    "fail only one directory server is left",
+			want:    "fail only one LDAP server is working",
 		},
 		"of another platform": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false), "old")},
-			want:    "fail only one directory server is left",
+			want:    "fail only one LDAP server is working",
 		},
 		"an empty one": {
 			members: []*serverState{from(upServer("a", false), "b"), empty},
-			want:    "fail only one directory server is left",
+			want:    "fail only one LDAP server is working",
 		},
 		"the only master": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true), "a")},
-			want:    "pass 1 of 2 servers can be lost",
+			want:    "pass LDAP can lose 1 of its 2 servers",
 		},
 		"a replica of nobody": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true))},
-			want:    "fail only one directory server is left",
+			want:    "fail only one LDAP server is working",
 		},
 	}
 

@@ -62,7 +62,7 @@ var errFilteredByACL = &agentError{
 	Status: http.StatusForbidden,
 	Reason: checks.ProbeError{
 		Code:  checks.CodePermissionDenied,
-		Words: "the agent leaves out what its token may not read",
+		Words: "the Consul agent hides data that its token is not allowed to read",
 	},
 }
 
@@ -174,7 +174,7 @@ func (c consulClient) getOnce(ctx context.Context, path, token string, into any)
 	response, err := c.Get(ctx, "http://"+agentAddress+path, header)
 	if err != nil {
 		if c.token != "" && strings.Contains(err.Error(), c.token) {
-			return fmt.Errorf("%s: the response cannot be read, and reflects the token", path)
+			return fmt.Errorf("the response to %s is unreadable and contains the token", path)
 		}
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -195,7 +195,7 @@ func (c consulClient) getOnce(ctx context.Context, path, token string, into any)
 		err = response.DecodeJSON(into)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: not an answer from Consul: %w", path, err)
+		return fmt.Errorf("the response to %s is not from Consul: %w", path, err)
 	}
 	return c.redactToken(into)
 }
@@ -217,7 +217,7 @@ func decodeHealthChecks(body []byte, into *[]healthCheck) error {
 
 		*into = append(*into, check)
 		if len(*into) > maxHealthChecks {
-			return fmt.Errorf("it lists more than %d health checks", maxHealthChecks)
+			return fmt.Errorf("the list has more than %d health checks", maxHealthChecks)
 		}
 	}
 

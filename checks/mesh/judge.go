@@ -64,7 +64,7 @@ func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []ch
 func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr checks.ProbeError) checks.Finding {
 	if requestErr == (checks.ProbeError{}) {
 		return check.Unknown(s, wholeMeshTargetName,
-			"not asked: the mesh has no leader").CausedBy(leaderCheck.Ref(wholeMeshTargetName))
+			"not checked, because Consul has no leader").CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	}
 
 	cause := leaderCheck.Ref(wholeMeshTargetName)
@@ -86,9 +86,9 @@ func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 	}
 
 	if len(scripts) > 0 {
-		return pendingSetupsCheck.Warn(result, node, "setup scripts waiting to be run on this node: %d", len(scripts)).
+		return pendingSetupsCheck.Warn(result, node, "this node has %s", formatCount(len(scripts), "pending setup script")).
 			Got("%s", strings.Join(scripts, ", ")).
 			Want("none")
 	}
-	return pendingSetupsCheck.Pass(result, node, "no setup script is waiting on this node")
+	return pendingSetupsCheck.Pass(result, node, "this node has no pending setup scripts")
 }

@@ -11,7 +11,7 @@ import (
 )
 
 var diagnoseRateLimitRemedy = checks.Fixf(
-	"Find the program that holds the most connections to the agent. By default, all programs of a node share 200.").
+	"Find the program that has the most connections to the agent. By default, the limit is 200 for the whole node.").
 	RunHere("ss -tnp state established 'dport = :8500'\n" +
 		"grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover").
 	Repeatable()
@@ -25,44 +25,45 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 
 	switch {
 	case s.Contact.State == peer.AcceptsButSilent:
-		finding = agentCheck.Fail(s, node, "the mesh agent of this node %s", s.Contact).
+		finding = agentCheck.Fail(s, node, "the Consul agent %s", s.Contact).
 			Got("no response on %s", agentAddress).
 			Want("a response").
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
-			WithRemedy(checks.Fixf("Restart the mesh agent, which hangs.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
-		return finding, "the mesh agent of this node does not respond"
+			WithRemedy(checks.Fixf("Restart the Consul agent, because it is hanging.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
+		return finding, "the Consul agent does not respond"
 
 	case s.Contact != peer.Contact{}:
 		finding = agentCheck.Fail(s, node,
-			"the mesh agent of this node is not running: nothing listens on %s", agentAddress).
+			"the Consul agent is not running (nothing listens on %s)", agentAddress).
 			Got("connection refused").
 			Want("a response").
 			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node))
-		return finding, "the mesh agent of this node does not run"
+		return finding, "the Consul agent is not running"
 
 	case !ok:
 		return agentCheck.UnknownFromProbe(s, node), "could not check: " + s.ProbeError().String()
 
 	case isRateLimited:
-		finding = agentCheck.Fail(s, node, "the mesh agent of this node turns requests away: a limit is reached").
+		finding = agentCheck.Fail(s, node,
+			"the Consul agent rejects requests, because its connection or rate limit is reached").
 			Got("%s", rateLimitErr).
 			Want("a response").
 			WithRemedy(diagnoseRateLimitRemedy)
-		return finding, "the mesh agent of this node turns requests away"
+		return finding, "the Consul agent rejects requests"
 
 	case !s.looksLikeConsul():
 		finding = agentCheck.Unknown(s, node,
-			"what responds on %s does not seem to be a mesh agent: %s", agentAddress, s.Leader.Err)
-		return finding, "no mesh agent has responded"
+			"the program on %s does not seem to be a Consul agent: %s", agentAddress, s.Leader.Err)
+		return finding, "no Consul agent responded"
 
 	case s.isCutOff() && len(s.Members.Value) <= 1 && s.nodeIDConflict.Member != "":
-		return s.judgeNodeIDConflict(), "the mesh cannot be checked from this node"
+		return s.judgeNodeIDConflict(), "Consul cannot be checked from this node"
 	case s.isCutOff():
-		return s.judgeCutOffAgent(), "the mesh cannot be checked from this node"
+		return s.judgeCutOffAgent(), "Consul cannot be checked from this node"
 	case s.AgentTokenUnknown:
 		return s.judgeUnknownAgentToken(), ""
 	}
-	return agentCheck.Pass(s, node, "the mesh agent of this node responds"), ""
+	return agentCheck.Pass(s, node, "the Consul agent responds"), ""
 }
 
 // looksLikeConsul reports whether any reply is one that only Consul gives. An HTTP error or a redirect proves
@@ -131,13 +132,13 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case s.seesOnlyItself() && len(s.Members.Value) <= 1:
-		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node has joined no other member")
+		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent has not joined the cluster")
 	case s.hasFailingRPCs():
 		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent is running, but its requests to the Consul servers fail")
 	case s.reachesNoServer():
-		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node reaches no mesh server")
+		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent cannot reach any Consul server")
 	default:
-		finding = agentCheck.Fail(s, s.Vantage, "the mesh agent of this node does not reach most of the mesh servers")
+		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent cannot reach a majority of the Consul servers")
 	}
 
 	finding = finding.CausedBy(certificateCheck.Ref(s.Vantage), checks.CertificateExpiryRef(consulCAPath))
@@ -164,17 +165,17 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 		}
 	}
 
-	remedy := checks.Fixf("Read the agent's log, and check its address. " +
-		"The agent needs a valid certificate, the gossip key, and access to 8300/tcp, 8301/tcp and 8301/udp on the servers.").
+	remedy := checks.Fixf("Check the agent's log and address. The agent needs a valid certificate, the gossip key, " +
+		"and access to 8300/tcp, 8301/tcp and 8301/udp on the servers.").
 		RunHere(agentLogCommand + "\n" + showAdvertisedAddressCommand).
 		Repeatable()
 	if !s.summary.someNodeSeesLeader {
-		remedy = remedy.Then(checks.Fixf(`Run "carbonio-check mesh" on the mesh servers too, because they may be down.`))
+		remedy = remedy.Then(checks.Fixf("Check the Consul servers too, because they may be down.").Run("carbonio-check mesh").Repeatable())
 	}
 
 	return finding.
-		Got("%s", cmp.Or(strings.Join(lines, "\n"), "no other mesh server")).
-		Want("contact with the mesh servers").
+		Got("%s", cmp.Or(strings.Join(lines, "\n"), "no other Consul server")).
+		Want("a connection to the Consul servers").
 		WithRemedy(remedy)
 }
 
@@ -204,13 +205,13 @@ func (s meshState) judgeUnknownAgentToken() checks.Finding {
 	}
 	policy := cmp.Or(s.preferredMemberOfNode(s.Vantage).Name, rolePrefix+strings.ReplaceAll(s.Vantage, ".", "-"))
 
-	remedy := checks.Fixf("Give the agent a new token. "+
-		`First put the administration token into CONSUL_HTTP_TOKEN, as "carbonio-check explain mesh.token" shows.`).
+	remedy := checks.Fixf("Give the agent a new token. First put the administration token into CONSUL_HTTP_TOKEN, "+
+		"as described for the check mesh.token.").
 		RunHere(`token=$(consul acl token create -policy-name %s | awk '/^SecretID/ {print $2}')
 consul acl set-agent-token default "${token:?}"`, policy)
 
 	return agentCheck.Fail(s, s.Vantage,
-		"the mesh does not know the token of this node's agent: it refuses every request that has none of its own").
+		"Consul does not recognize this agent's default token, so it rejects all requests that rely on that token").
 		Got("ACL not found").
 		Want("a token with the policy %s", policy).
 		WithRemedy(remedy)
@@ -240,5 +241,6 @@ func (s meshState) findingsWithoutAgent(reason string) []checks.Finding {
 	if _, ok := s.Data(); !ok {
 		return append(findings, adminTokenCheck.UnknownFromProbe(s, s.Vantage))
 	}
-	return append(findings, adminTokenCheck.Skip(s, s.Vantage, "the token cannot be tried through this agent"))
+	return append(findings, adminTokenCheck.Skip(s, s.Vantage,
+		"the token cannot be tested, because the Consul agent does not work"))
 }

@@ -20,12 +20,13 @@ func (s meshState) judgeAutopilot() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case health.lacksHealthData():
-		finding = autopilotCheck.Warn(s, wholeMeshTargetName, "autopilot knows no healthy server yet: its leader is new").
+		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
+			"Consul's autopilot has no health data yet, because a new leader was just elected").
 			WithRemedy(s.electionLogRemedy())
 
 	case len(s.unhealthy) > 0:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
-			"autopilot reports %s as unhealthy", joinServerNames(s.unhealthy)).
+			"Consul's autopilot reports %s as unhealthy", joinServerNames(s.unhealthy)).
 			WithRemedy(s.unhealthyServersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.unhealthy)
 		for _, server := range s.unhealthy {
@@ -36,22 +37,23 @@ func (s meshState) judgeAutopilot() checks.Finding {
 
 	case len(health.Servers) == 1 && len(s.servers) <= 1:
 		return autopilotCheck.Pass(s, wholeMeshTargetName,
-			"the mesh reports itself healthy; there is only one server: none can be lost").
+			"Consul is healthy, but it has only one server, so there is no redundancy").
 			Got("%s", got)
 
 	case len(s.awaitingVote) > 0 && health.Healthy:
 		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
-			"the mesh has %s and can lose none before %s has its vote", serverCount, joinServerNames(s.awaitingVote)).
+			"Consul has %s, but no redundancy until %s becomes a voting member", serverCount, joinServerNames(s.awaitingVote)).
 			WithRemedy(s.awaitVoteRemedy())
 
 	case !health.Healthy || health.FailureTolerance < 1:
-		finding = autopilotCheck.Fail(s, wholeMeshTargetName, "the mesh has %s and can lose none", serverCount).
+		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
+			"Consul has %s, but no redundancy is left", serverCount).
 			WithRemedy(s.listPeersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.classifyVotersByHealth().No).
 			CausedBy(raftPeersCheck.Ref(wholeMeshTargetName))
 
 	default:
-		return autopilotCheck.Pass(s, wholeMeshTargetName, "the mesh reports itself healthy").Got("%s", got)
+		return autopilotCheck.Pass(s, wholeMeshTargetName, "Consul's autopilot reports all servers as healthy").Got("%s", got)
 	}
 	return finding.Got("%s", got).Want("%s", "Healthy: true, FailureTolerance: 1 or more")
 }
@@ -60,11 +62,11 @@ func (s meshState) judgeAutopilot() checks.Finding {
 func (s meshState) judgeMissingAutopilotReport() checks.Finding {
 	if s.Token.OnlyOnServers {
 		return autopilotCheck.Skip(s, wholeMeshTargetName,
-			"reported only to holders of the administration token: the mesh servers")
+			"this check needs the administration token, which is stored only on the Consul servers")
 	}
 	if s.Token.Err != (checks.ProbeError{}) {
 		return autopilotCheck.Unknown(s, wholeMeshTargetName,
-			"reported only to holders of the administration token: %s", s.Token.Err)
+			"this check needs the Consul administration token, which was not found: %s", s.Token.Err)
 	}
 	return s.unknownForFailedRequest(autopilotCheck, s.Autopilot.Err).CausedBy(adminTokenCheck.Ref(s.Vantage))
 }
@@ -92,24 +94,25 @@ func (s meshState) unhealthyServersRemedy() checks.Remedy {
 // judgeAdminToken returns a finding on whether the administration token was found and Consul accepted it for reading
 // the autopilot report.
 func (s meshState) judgeAdminToken() checks.Finding {
-	const consequence = "votes and autopilot stay unknown"
+	const consequence = "the health of the Consul servers is not checked"
 	source := s.Token.From
 	requestErr := s.Autopilot.Err
 
 	switch {
 	case s.Token.OnlyOnServers:
-		return adminTokenCheck.Skip(s, s.Vantage, "the mesh servers hold the token, and the configuration has none")
+		return adminTokenCheck.Skip(s, s.Vantage,
+			"the token is stored only on the Consul servers, and logins.mesh_token is not set")
 	case s.Token.Err != checks.ProbeError{}:
 		return adminTokenCheck.Unknown(s, s.Vantage, "no token was found, so %s: %s", consequence, s.Token.Err)
 	case requestErr.Code == codeForbidden:
-		return adminTokenCheck.Fail(s, s.Vantage, "the mesh rejects the token from %s, so %s", source, consequence).
+		return adminTokenCheck.Fail(s, s.Vantage, "Consul rejects the token from %s, so %s", source, consequence).
 			Got("%s", requestErr).
-			Want("a token of this mesh with operator:read")
+			Want("a valid token with the permission operator:read")
 	case s.Autopilot.Value != nil:
-		return adminTokenCheck.Pass(s, s.Vantage, "the mesh accepts the token from %s", source)
+		return adminTokenCheck.Pass(s, s.Vantage, "Consul accepts the token from %s", source)
 	}
 
-	reason := cmp.Or(requestErr.String(), "the mesh has no leader")
-	return adminTokenCheck.Unknown(s, s.Vantage, "the token from %s could not be tried: %s", source, reason).
+	reason := cmp.Or(requestErr.String(), "Consul has no leader")
+	return adminTokenCheck.Unknown(s, s.Vantage, "the token from %s could not be tested: %s", source, reason).
 		CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 }

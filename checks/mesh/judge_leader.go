@@ -35,7 +35,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		// election.
 		if !s.hasDifferentPeers(other) {
 			return leaderCheck.Warn(s, wholeMeshTargetName,
-				"this node and %s report different leaders: the leader is changing", other.Vantage).
+				"this node and %s report different Consul leaders, probably because an election is in progress", other.Vantage).
 				Got("%s", leaders).
 				Want("one leader").
 				WithRemedy(s.electionLogRemedy())
@@ -48,10 +48,10 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 			continue
 		}
 
-		remedy := checks.Fixf("Find out why this node's mesh has not joined the other one.").
+		remedy := checks.Fixf("Find out why this node's Consul cluster has not joined the other one.").
 			RunHere("consul members\n" + inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName,
-			"there are two meshes: this node and %s report different leaders and different peers",
+			"Consul has split into two clusters, and this node is not in the same one as %s",
 			strings.Join(otherMesh, ", ")).
 			Got("%s", leaders).
 			Want("one leader").
@@ -59,7 +59,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 	}
 
 	return leaderCheck.Pass(s, wholeMeshTargetName,
-		"the mesh has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
+		"Consul has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
 }
 
 // judgeMissingLeader returns the failure for a node that sees no leader.
@@ -67,15 +67,15 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 func (s meshState) judgeMissingLeader() checks.Finding {
 	reply, _ := s.findNoLeaderReply()
 	if s.summary.someNodeSeesLeader {
-		remedy := checks.Fixf("Find out why this node does not reach the leader on ports 8300 and 8301.").
+		remedy := checks.Fixf("Find out why this node cannot reach the leader on ports 8300 and 8301.").
 			RunHere(inspectAgentCommand)
-		return leaderCheck.Fail(s, wholeMeshTargetName, "this node sees no leader, although others do").
+		return leaderCheck.Fail(s, wholeMeshTargetName, "this node sees no Consul leader, but other nodes do").
 			Got("%s", reply).
 			Want(`"IP:8300"`).
 			WithRemedy(remedy.Repeatable())
 	}
 
-	finding := leaderCheck.Fail(s, wholeMeshTargetName, "the mesh has no leader").
+	finding := leaderCheck.Fail(s, wholeMeshTargetName, "Consul has no leader").
 		Got("%s", reply).
 		Want(`"IP:8300"`).
 		WithRemedy(runOnServers(diagnoseElectionAdvice, s.servers, inspectAgentCommand).Repeatable()).
@@ -93,13 +93,13 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 	requestErr := s.Services.Err
 
 	finding := leaderCheck.Unknown(s, wholeMeshTargetName,
-		"%s is named as the leader, but did not answer a request", leader)
+		"%s is the Consul leader, but it did not respond to a request", leader)
 	if requestErr.Code == codeLeaderNotInGossip || requestErr.Code == codeNoServer {
 		remedy := checks.Fixf("Find out why the leader does not respond on ports 8300 and 8301.").
 			RunOn(serverName(leader).host(), inspectAgentCommand)
 		finding = leaderCheck.Fail(s, wholeMeshTargetName,
-			"%s is named as the leader, but requests do not reach it", leader).
-			Want("a response of the leader").
+			"%s is the Consul leader, but requests do not reach it", leader).
+			Want("a response from the leader").
 			WithRemedy(remedy.Repeatable())
 	}
 	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader))

@@ -50,7 +50,7 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 // judgeStaleMember returns the warning for a failed member whose node has rejoined under another name.
 func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
 	return membersCheck.Warn(s, member.Name,
-		"%s is stale: its node is alive in the mesh under another name", member.Name).
+		"the Consul member %s is stale, because its node has rejoined under another name", member.Name).
 		Got("%s", formatMemberStatus(member.Status)).
 		Want("%s", formatMemberStatus(memberStatusLeft)).
 		WithRemedy(s.forceLeaveRemedy(member.Name))
@@ -65,9 +65,9 @@ func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Findi
 	}
 
 	return membersCheck.Warn(s, member.Name,
-		"%s is %s in the mesh, but not in the inventory", member.Name, formatMemberStatus(member.Status)).
+		`%s has the status "%s" in Consul, but is not in the inventory`, member.Name, formatMemberStatus(member.Status)).
 		Got("%s %s", member.Name, member.Addr).
-		Want("only nodes of the inventory").
+		Want("only nodes from the inventory").
 		WithRemedy(remedy)
 }
 
@@ -88,7 +88,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 
 	switch {
 	case !isAlive && addressProblem != "":
-		finding := membersCheck.Fail(s, name, "%s is %s in the mesh, at %s, which is %s",
+		finding := membersCheck.Fail(s, name, `%s has the status "%s" in Consul, and uses the address %s, which is %s`,
 			name, formatMemberStatus(member.Status), member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member).
 			CausedBy(unreachableNodeCauses(name)...).
@@ -96,33 +96,33 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 	case !isAlive:
 		return s.judgeDeadMember(name, member, witnesses).CausedBy(unreachableNodeCauses(name)...)
 	case addressIsHarmful:
-		finding := membersCheck.Fail(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
+		finding := membersCheck.Fail(s, name, "Consul lists %s with the address %s, which is %s", name, member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
 
 	case failures[member.Name] >= minFlappingFailures:
-		remedy := checks.Fixf("Look for a blocked 8301/udp, high load or address translation.").
+		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
 			RunOn(name, grepRecentLogCommand+"E 'probe|refute'")
 		return membersCheck.Warn(s, name,
-			"%s is flapping: it was lost %d times within the last hour", name, failures[member.Name]).
-			Got("alive now, lost %d times", failures[member.Name]).
-			Want("alive all the time").
+			"%s dropped out of Consul %d times in the last hour", name, failures[member.Name]).
+			Got("alive now, failed %d times", failures[member.Name]).
+			Want("no failures").
 			WithRemedy(remedy.Repeatable())
 
 	case s.knowsAllServers() && member.isServer() != node.Has(platform.ComponentMesh):
 		return s.judgeWrongRole(node, member)
 
 	case s.hasUnexpectedAddress(node, member):
-		finding := membersCheck.Warn(s, name, "%s is in the mesh at %s, which is %s", name, member.Addr, addressProblem)
+		finding := membersCheck.Warn(s, name, "Consul lists %s with the address %s, which is %s", name, member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member)
 	}
-	return membersCheck.Pass(s, name, "%s is alive in the mesh", name)
+	return membersCheck.Pass(s, name, "%s is a live member of Consul", name)
 }
 
 // judgeWrongRole returns the failure for a node that runs as a server but should be a client agent, or the reverse.
 func (s meshState) judgeWrongRole(node platform.Node, member gossipMember) checks.Finding {
 	wantRole := formatServerOrAgent(node.Has(platform.ComponentMesh))
 	finding := membersCheck.Fail(s, node.Name,
-		"%s runs as %s, but is %s in %s", node.Name, formatServerOrAgent(member.isServer()), wantRole, s.topologySource()).
+		"%s runs as %s, but is listed as %s in %s", node.Name, formatServerOrAgent(member.isServer()), wantRole, s.topologySource()).
 		Got("%s", member.Name).
 		Want("%s", wantRole)
 
@@ -138,13 +138,14 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	// Every server in LDAP has a mesh agent. A node that only Kafka or HAProxy names may have none.
 	isInLDAP := slices.Contains(s.scope.Node(node).ListedIn, platform.DiscoveredInLDAP)
 	if !s.hasInventory() && !isInLDAP {
-		return membersCheck.Skip(s, node, "not in the mesh, and there is no inventory to say whether it should be")
+		return membersCheck.Skip(s, node,
+			"the node is not a Consul member, and without an inventory it is unknown whether it should be")
 	}
 	if s.scope.IsJoining(node) {
-		return membersCheck.Skip(s, node, "%s is joining the platform: Carbonio is not installed there yet", node)
+		return membersCheck.Skip(s, node, "%s is being added to the platform, and Carbonio is not installed there yet", node)
 	}
 
-	remedy := checks.Fixf("Find out whether the node's mesh agent runs and was set up.").
+	remedy := checks.Fixf("Check whether the node's Consul agent is set up and running.").
 		RunOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
 
 	// A server in LDAP whose name does not even resolve may be retired, which the check hosts.nodes reports.
@@ -152,8 +153,8 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	if isInLDAP && !s.scope.Node(node).Address.IsValid() {
 		causes = append(causes, checks.HostsEntryRef(node))
 	}
-	return membersCheck.Fail(s, node, "%s is not in the mesh", node).
-		Got("no member").
+	return membersCheck.Fail(s, node, "%s is not a member of Consul", node).
+		Got("not listed").
 		Want("alive").
 		CausedBy(causes...).
 		WithRemedy(remedy.Repeatable())
@@ -162,13 +163,13 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 // judgeDeadMember returns the failure for a node whose Consul member is not alive.
 func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses []meshState) checks.Finding {
 	status := formatMemberStatus(member.Status)
-	finding := membersCheck.Fail(s, node, "%s is %s in the mesh", node, status).Got("%s", status).Want("alive")
+	finding := membersCheck.Fail(s, node, `%s has the status "%s" in Consul`, node, status).Got("%s", status).Want("alive")
 
 	dissenters := xslices.Filter(witnesses, func(other meshState) bool {
 		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive
 	})
 	if len(dissenters) > 0 {
-		remedy := checks.Fixf("Find out why only some members reach the node. "+gossipPortsHint).
+		remedy := checks.Fixf("Find out why only some members can reach the node. "+gossipPortsHint).
 			RunOn(node, grepRecentLogCommand+" probe")
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
@@ -179,10 +180,10 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
 	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.classifyVotersByHealth().Yes) < s.quorum()
 	if member.isServer() && lacksQuorum {
-		return finding.WithRemedy(checks.Fixf("Start the mesh server. "+gossipPortsHint).RunOn(node, startAgentCommand))
+		return finding.WithRemedy(checks.Fixf("Start the Consul server. "+gossipPortsHint).RunOn(node, startAgentCommand))
 	}
 
-	restart := checks.Fixf("Restart the node's mesh agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
+	restart := checks.Fixf("Restart the node's Consul agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
 	checkAddress := checks.Fixf("If it does not rejoin, check that it advertises its own address.").
 		RunOn(node, showAdvertisedAddressCommand)
 	return finding.WithRemedy(restart.Then(checkAddress))
@@ -201,12 +202,12 @@ func unreachableNodeCauses(node string) []checks.FindingRef {
 // withMemberAddressRemedy adds to the finding the member's address, and commands that show where that address is
 // configured.
 func withMemberAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
-	remedy := checks.Fixf("Make the node's name and the agent's configuration give only the node's own address, "+
-		"and then restart service-discover. These commands show both.").
+	remedy := checks.Fixf("Make sure that the hostname and the agent's configuration both use the node's real "+
+		"address, and then restart service-discover.").
 		RunOn(finding.Target, "getent ahosts $(hostname -f)\n"+showAdvertisedAddressCommand)
 	return finding.
 		Got("%s %s", member.Name, member.Addr).
-		Want("the address of the node").
+		Want("the node's address").
 		WithRemedy(remedy.Repeatable())
 }
 
@@ -224,7 +225,7 @@ func (s meshState) describeWrongAddress(node platform.Node, member gossipMember)
 		return problem
 	}
 	if s.hasUnexpectedAddress(node, member) {
-		return "not its address " + node.Address.String()
+		return "not the node's address " + node.Address.String()
 	}
 	return ""
 }
@@ -246,12 +247,12 @@ func (s meshState) describeUnusableAddress(node platform.Node, member gossipMemb
 		return ""
 	}
 	if address.IsLoopback() || address.IsUnspecified() || address.IsLinkLocalUnicast() {
-		return "another machine to each of the others"
+		return "not reachable from other nodes"
 	}
 
 	for _, other := range s.Members.Value {
 		if other.Addr == member.Addr && other.Status == memberStatusAlive && s.nodeOfMember(other.Name) != node.Name {
-			return "the address of " + s.nodeOfMember(other.Name) + " as well"
+			return "also the address of " + s.nodeOfMember(other.Name)
 		}
 	}
 	return ""
@@ -267,7 +268,7 @@ func (s meshState) judgeFlapping() []checks.Finding {
 	failures, ok := s.journal.Data()
 	if !ok {
 		return []checks.Finding{membersCheck.Unknown(s, wholeMeshTargetName,
-			"could not check whether a node is flapping: %s", s.journal.ProbeError())}
+			"could not check whether nodes drop out of Consul repeatedly: %s", s.journal.ProbeError())}
 	}
 
 	for _, count := range failures {
@@ -275,13 +276,14 @@ func (s meshState) judgeFlapping() []checks.Finding {
 			return nil
 		}
 	}
-	return []checks.Finding{membersCheck.Pass(s.journal, wholeMeshTargetName, "no node is flapping")}
+	return []checks.Finding{membersCheck.Pass(s.journal, wholeMeshTargetName,
+		"no node dropped out of Consul repeatedly in the last hour")}
 }
 
 // forceLeaveRemedy returns the command that makes the mesh forget a member.
 func (s meshState) forceLeaveRemedy(memberName string) checks.Remedy {
-	advice := checks.Fixf("Remove the dead member from the mesh.")
-	fallback := checks.Fixf(`Find the dead member in the list, and remove it with "consul force-leave".`)
+	advice := checks.Fixf("Remove the failed member from Consul.")
+	fallback := checks.Fixf("Find the failed member in the list, and remove it with Consul's force-leave command.")
 
 	return s.runWithAdminToken(advice, "consul force-leave %s", memberName).
 		Or(s.runWithAdminToken(fallback, "consul members").Repeatable())
@@ -294,16 +296,16 @@ func formatMemberStatus(status int) string {
 	case memberStatusLeaving:
 		return "leaving"
 	case memberStatusLeft:
-		return "gone (left)"
+		return "left"
 	case memberStatusFailed:
-		return "dead (failed)"
+		return "failed"
 	}
 	return fmt.Sprintf("in state %d", status)
 }
 
 func formatServerOrAgent(isServer bool) string {
 	if isServer {
-		return "a mesh server"
+		return "a Consul server"
 	}
-	return "an agent"
+	return "a client agent"
 }

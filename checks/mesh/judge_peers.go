@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -28,7 +27,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 	switch {
 	case !s.hasInventory() && len(missing)+len(foreign) == 0 && len(peers) != 1 && len(peers) != 3:
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
-			"the mesh has %s: Carbonio uses 1 or 3 mesh servers", formatCount(len(peers), "peer")).
+			"Consul has %s, but Carbonio uses 1 or 3 servers", formatCount(len(peers), "Raft peer")).
 			Got("%s", peerList).
 			WithRemedy(s.listPeersRemedy())
 
@@ -42,9 +41,8 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 	case len(missing)+len(foreign) > 0:
 		finding := raftPeersCheck.Fail(s, wholeMeshTargetName,
-			"the peers are not the mesh servers of %s: missing: %s; not in %s: %s",
-			s.topologySource(), cmp.Or(joinServerNames(missing), "none"),
-			s.topologySource(), cmp.Or(joinServerNames(foreign), "none"))
+			"the Raft peers do not match the Consul servers in %s: %s",
+			s.topologySource(), describePeerMismatch(missing, foreign))
 		if !s.hasInventory() {
 			finding = cluster.CausedByMembers(finding, membersCheck, foreign)
 		}
@@ -54,19 +52,20 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			WithRemedy(s.fixPeersRemedy(missing, foreign))
 
 	case len(s.nonVoters) > len(s.awaitingVote):
-		advice := checks.Fixf("Find out why autopilot does not give the server a vote.")
+		advice := checks.Fixf("Find out why autopilot does not make the server a voting member.")
 		remedy := s.runWithAdminToken(advice, "consul operator autopilot get-config\n"+listPeersCommand)
-		return raftPeersCheck.Fail(s, wholeMeshTargetName, "without a vote: %s", joinServerNames(s.nonVoters)).
+		return raftPeersCheck.Fail(s, wholeMeshTargetName,
+			"the voting members of Consul do not include %s", joinServerNames(s.nonVoters)).
 			Got("%s", peerList).
-			Want("every peer with a vote").
+			Want("all peers are voting members").
 			WithRemedy(remedy.Repeatable())
 
 	case len(s.awaitingVote) > 0:
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
-			"%s came back a moment ago, and gets its vote when it has been stable for ten seconds",
+			"%s has just rejoined, and will become a voting member after ten seconds of stable operation",
 			joinServerNames(s.awaitingVote)).
 			Got("%s", peerList).
-			Want("every peer with a vote").
+			Want("all peers are voting members").
 			WithRemedy(s.awaitVoteRemedy())
 	}
 
@@ -74,7 +73,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		hasSameLeader := s.Leader.Value != "" && other.Leader.Value == s.Leader.Value
 		if hasSameLeader && s.hasDifferentPeers(other) {
 			return raftPeersCheck.Warn(s, wholeMeshTargetName,
-				"this node and %s report different peers of one leader", other.Vantage).
+				"this node and %s agree on the Consul leader, but list different peers", other.Vantage).
 				Got("%s: %s; %s: %s",
 					s.Vantage, strings.Join(s.Peers.Value, ", "), other.Vantage, strings.Join(other.Peers.Value, ", ")).
 				Want("the same peers").
@@ -82,7 +81,15 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		}
 	}
 	return raftPeersCheck.Pass(s, wholeMeshTargetName,
-		"the mesh has %s", formatCount(len(peers), "peer")).Got("%s", peerList)
+		"Consul has %s", formatCount(len(peers), "Raft peer")).Got("%s", peerList)
+}
+
+// describePeerMismatch returns a list such as "svc3.example.com (missing), mbox1.example.com (unexpected)".
+func describePeerMismatch(missing, foreign []serverName) string {
+	labeled := func(servers []serverName, label string) []string {
+		return xslices.Map(servers, func(server serverName) string { return server.Node() + " (" + label + ")" })
+	}
+	return strings.Join(slices.Concat(labeled(missing, "missing"), labeled(foreign, "unexpected")), ", ")
 }
 
 // fixPeersRemedy returns the remedy for missing servers, and for Raft peers that should not be servers.
@@ -95,14 +102,17 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 	for _, server := range foreign {
 		switch {
 		case server.host() != server.Node():
-			advice := checks.Fixf("Find out which server had the address %s. Only if it will never return, remove it with "+
-				`"consul operator raft remove-peer -address=%[1]s".`, server)
-			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).Repeatable())
+			advice := checks.Fixf("Find out which server had the address %s.", server)
+			removal := checks.Fixf("Only if that server is gone permanently, remove it from the peers:\n"+
+				"consul operator raft remove-peer -address=%s", server)
+			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).Repeatable(), removal)
 		case !s.hasInventory():
 			remedy = remedy.Then(checkLDAPEntryRemedy(server.Node()))
 		default:
-			remedy = remedy.Then(checks.Fixf("Add %s to [serviceDiscoverServers] in the inventory. "+
-				`If it should not be a server, run "consul leave" there, which takes its services out of the mesh too.`, server))
+			remedy = remedy.Then(
+				checks.Fixf("Add %s to [serviceDiscoverServers] in the inventory.", server),
+				checks.Fixf("If it should not be a server, run this there instead, which also deregisters its services:\n"+
+					"consul leave"))
 		}
 	}
 	return remedy

@@ -33,7 +33,8 @@ func (s meshState) judgeReplication() []checks.Finding {
 // skipReplication returns the finding for a node that did not run the replication probe.
 func (s meshState) skipReplication() checks.Finding {
 	return replicationCheck.Skip(s, wholeMeshTargetName,
-		"Consul replication is checked only on servers that have peers, and was not checked on this node")
+		"replication was not checked from this node, because that needs the administration token and several Consul "+
+			"servers")
 }
 
 func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {

@@ -52,7 +52,7 @@ func (s meshState) judgeServices() []checks.Finding {
 		switch {
 		case xslices.All(ownFailures(instance, failing), s.isPending):
 			findings = append(findings, serviceHealthCheck.Unknown(s, instance.String(),
-				"the health check of %s has not run yet: check again in a minute", instance))
+				"the health check for %s has not run yet, so check again in a minute", instance))
 		case s.isDisabledVirusScanner(instance, failing[instance]):
 			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
 				"the virus scanner is not enabled on %s", instance.node))
@@ -67,8 +67,8 @@ func (s meshState) judgeServices() []checks.Finding {
 	// so the empty list is trusted only if the probe could read that report.
 	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
 		hidden := serviceHealthCheck.Unknown(s, wholeMeshTargetName,
-			"the agent shows no check of any service: it may not be allowed to read them").
-			Got("%s of nodes", formatCount(health.Count, "check"))
+			"the Consul agent lists no service health checks, possibly because its token is not allowed to read them").
+			Got("only %s for nodes", formatCount(health.Count, "check"))
 		return append(findings, hidden)
 	}
 
@@ -76,8 +76,8 @@ func (s meshState) judgeServices() []checks.Finding {
 		return findings
 	}
 	return []checks.Finding{
-		serviceHealthCheck.Pass(s, wholeMeshTargetName, "no health check is critical").
-			Got("%s of %s are passing",
+		serviceHealthCheck.Pass(s, wholeMeshTargetName, "no Consul health check is critical").
+			Got("%s passing for %s",
 				formatCount(health.Count, "check"), formatCount(len(health.NodesByService), "service")),
 	}
 }
@@ -120,7 +120,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	for _, check := range failing {
 		if serviceID, inMaintenance := check.serviceInMaintenance(); inMaintenance {
 			return serviceHealthCheck.Fail(s, instance.String(), "%s is in maintenance mode", instance).
-				Got("%s", cmp.Or(check.Notes, check.Output, "without a reason")).
+				Got("%s", cmp.Or(check.Notes, check.Output, "no reason given")).
 				Want("passing").
 				WithRemedy(endMaintenanceRemedy(instance.node, serviceID))
 		}
@@ -134,7 +134,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	lines := xslices.Map(failing, func(check healthCheck) string {
 		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
 	})
-	finding := newFinding(s, instance.String(), "a health check of %s is in state %s", instance, status).
+	finding := newFinding(s, instance.String(), "a health check for %s has the status %s", instance, status).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
@@ -152,7 +152,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
 		if strings.Contains(failing[0].Output, ": 503 ") {
 			finding = serviceHealthCheck.Warn(s, instance.String(),
-				"PostgreSQL on %s does not have the role with which Patroni last registered it", instance.node).
+				"the role of PostgreSQL on %s differs from the one that Patroni registered in Consul", instance.node).
 				Got("%s", lines[0]).
 				Want("passing").
 				WithRemedy(finding.Remedy)
@@ -170,12 +170,12 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 // endMaintenanceRemedy returns the command that ends maintenance mode for a service, or for the whole node if
 // serviceID is empty.
 func endMaintenanceRemedy(node, serviceID string) checks.Remedy {
-	advice := checks.Fixf("End maintenance mode, if the work is finished.")
+	advice := checks.Fixf("End maintenance mode if the work is finished.")
 	if serviceID == "" {
 		return advice.RunOn(node, "consul maint -disable")
 	}
 	return advice.RunOn(node, "consul maint -disable -service=%s", serviceID).
-		Or(checks.Fixf("List what is in maintenance mode.").RunOn(node, "consul maint").Repeatable())
+		Or(checks.Fixf("List the services that are in maintenance mode.").RunOn(node, "consul maint").Repeatable())
 }
 
 // isSidecarAlias reports whether this is a sidecar's alias check, which fails whenever the service's check does.
@@ -233,8 +233,8 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 			}
 
 			sidecar := serviceInstance{service: service + sidecarSuffix, node: s.nodeOfMember(memberName)}
-			remedy := checks.Fixf("Run the pending setups, which register the sidecar. "+
-				"The command asks for the cluster credential password.").
+			remedy := checks.Fixf("Run the pending setup scripts, which register the sidecar. The command prompts "+
+				"for the cluster credential password.").
 				RunOn(sidecar.node, "pending-setups -a")
 			finding := serviceHealthCheck.Warn(s, sidecar.String(),
 				"%s has no sidecar on %s, but has one on other nodes", service, sidecar.node).

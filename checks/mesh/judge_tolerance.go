@@ -88,14 +88,14 @@ func (s meshState) serverCluster() checks.Cluster {
 // judgeFailureTolerance returns a finding on whether the mesh keeps its quorum if one more server is lost.
 func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding {
 	if reply, leaderless := s.findNoLeaderReply(); leaderless {
-		return failureToleranceCheck.Fail(s, wholeMeshTargetName, "the mesh has stopped").
+		return failureToleranceCheck.Fail(s, wholeMeshTargetName, "Consul has stopped working").
 			Got("%s", reply).
 			CausedBy(leaderCheck.Ref(wholeMeshTargetName)).
 			AsOutage()
 	}
 
 	tolerance, _ := cluster.FailureTolerance(servers)
-	got := checks.Textf("%d of %d servers work, %d needed", len(servers.Able), len(servers.Members), servers.Needs)
+	got := checks.Textf("%d of %d servers working, %d needed", len(servers.Able), len(servers.Members), servers.Needs)
 	if servers.Needs > s.quorum() {
 		got = checks.Textf("%s (FailureTolerance: %d, according to autopilot)", got, s.summary.failureTolerance)
 	}
@@ -103,7 +103,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 	switch {
 	case s.isLeaderUnresponsive():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
-			"the leader did not answer: it is unknown how many servers can be lost").
+			"the redundancy is unknown, because the Consul leader did not respond").
 			CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	case !s.Members.succeeded():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
@@ -120,26 +120,26 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 
 	case len(s.summary.unhealthy) > 0 && s.Autopilot.Value == nil:
 		return failureToleranceCheck.Skip(s, wholeMeshTargetName,
-			"judged on the mesh servers: only they see who is alive but not healthy")
+			"only the Consul servers can check redundancy now, because a server is unhealthy")
 	case len(servers.Members) == 0:
-		return failureToleranceCheck.Skip(s, wholeMeshTargetName, "no mesh server is known")
+		return failureToleranceCheck.Skip(s, wholeMeshTargetName, "no Consul server is known")
 	case len(servers.Members) == 1 && servers.Needs == 1:
 		return failureToleranceCheck.Skip(s, wholeMeshTargetName,
-			"there is only one mesh server: none can be lost").Got("%s", got)
+			"there is only one Consul server, so there is no redundancy").Got("%s", got)
 
 	case tolerance >= 1:
 		return failureToleranceCheck.Pass(s, wholeMeshTargetName,
-			"the mesh can lose %d more of its %d servers", tolerance, len(servers.Members)).
+			"Consul can lose %d more of its %d servers", tolerance, len(servers.Members)).
 			Got("%s", got)
 	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
 		return failureToleranceCheck.Warn(s, wholeMeshTargetName,
-			"the mesh can lose no server before %s has its vote", joinServerNames(s.awaitingVote)).
+			"Consul has no redundancy until %s becomes a voting member", joinServerNames(s.awaitingVote)).
 			Got("%s", got).
 			WithRemedy(s.awaitVoteRemedy())
 	}
 
 	notWorking := s.classifyVotersByHealth().No
-	finding := failureToleranceCheck.Fail(s, wholeMeshTargetName, "the mesh will stop if one more server is lost").
+	finding := failureToleranceCheck.Fail(s, wholeMeshTargetName, "Consul will stop working if one more server fails").
 		Got("%s", got).
 		WithRemedy(s.inspectFailedServersRemedy())
 	finding = cluster.CausedByMembers(finding, replicationCheck, s.summary.stalled)

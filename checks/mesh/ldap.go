@@ -21,7 +21,7 @@ type consulDaemonMode struct {
 
 var consulDaemonModePattern = regexp.MustCompile(`(?m)^ExecStart=\S*/service-discoverd (agent|server)\b`)
 
-var removeServerFromLDAPRemedy = checks.Fixf("Remove this node from the mesh servers in LDAP, and start its agent.").
+var removeServerFromLDAPRemedy = checks.Fixf("Remove this node from the Consul servers in LDAP, and start its agent.").
 	RunHere("%s", fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover")).
 	Do(fix.StartUnit{Unit: agentUnit})
 
@@ -63,19 +63,20 @@ func judgeLDAPServerEntry(scope checks.Scope, result checks.ProbeResult[consulDa
 	switch {
 	case isAgent && isListed:
 		return ldapServerEntryCheck.Fail(result, node,
-			"the directory lists %s as a mesh server, but it has only an agent: service-discover will not start there again",
+			"LDAP lists %s as a Consul server, but it is a client agent, so service-discover will fail at its next "+
+				"start",
 			node).
 			Got("zimbraServiceEnabled: %s", enabledText).
 			Want("no service-discover").
 			WithRemedy(removeServerFromLDAPRemedy)
 	case isAgent:
 		return ldapServerEntryCheck.Pass(result, node,
-			"%s has a mesh agent, and the directory does not list it as a server", node)
+			"%s is a Consul client agent, and LDAP does not list it as a server", node)
 	case !isListed:
 		return ldapServerEntryCheck.Fail(result, node,
-			"the directory does not list %s as a mesh server: service-discover will not start there again", node).
+			"LDAP does not list %s as a Consul server, so service-discover will fail at its next start", node).
 			Got("zimbraServiceEnabled: %s", enabledText).
 			Want("zimbraServiceEnabled: service-discover")
 	}
-	return ldapServerEntryCheck.Pass(result, node, "the directory lists %s as a mesh server", node)
+	return ldapServerEntryCheck.Pass(result, node, "LDAP lists %s as a Consul server", node)
 }

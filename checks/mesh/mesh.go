@@ -58,7 +58,8 @@ const (
 )
 
 var meshTokenSetting = checks.SecretSetting("logins.mesh_token",
-	"Where the administration token of the mesh is: a file or an environment variable. Not needed when run as root on a mesh server, which holds the token.",
+	"The file or environment variable that contains the Consul administration token. It is not needed if you "+
+		"run as root on a Consul server, because the token is stored there.",
 	"{file: /root/mesh.token}", platform.SourceManualTroubleshooting.WithDetail("mesh"))
 
 var certificateWarnSetting = &checks.Setting[int]{
@@ -132,11 +133,11 @@ var (
 
 var agentCheck = &checks.Check{
 	ID:    checks.MeshAgentID,
-	Title: "The mesh agent of this node responds, and reaches the mesh",
-	Why: "Every service of the node finds the others through its own agent. Without it they cannot reach the " +
-		"others, and the others cannot find them.",
+	Title: "The local Consul agent responds and reaches the Consul servers",
+	Why: "Without a working Consul agent, the services on this node and those on other nodes cannot find each " +
+		"other. Carbonio calls the agent service-discover.",
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
-	Remedy: checks.Fixf("Start the mesh agent, and read its log. It does not start while LDAP is down.").
+	Remedy: checks.Fixf("Start the Consul agent and read its log. The agent cannot start while LDAP is down.").
 		RunHere(startAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
@@ -146,7 +147,7 @@ var agentCheck = &checks.Check{
 var certificateCheck = &checks.Check{
 	ID:    "mesh.certificate",
 	Title: "The Consul agent's certificate is valid and does not expire soon",
-	Why: "With an expired certificate, the agent cannot connect to the Consul servers, so the node's services cannot " +
+	Why: "With an expired certificate, the agent cannot reach the Consul servers, so the node's services cannot " +
 		"find other services. Existing connections keep working, so the problem may appear only after a restart.",
 	Manual: "grep cert_file /etc/zextras/service-discover/*.json\n" +
 		"openssl x509 -noout -dates -in /var/lib/service-discover/dc1-*-consul-0.pem",
@@ -158,9 +159,9 @@ var certificateCheck = &checks.Check{
 
 var leaderCheck = &checks.Check{
 	ID:    checks.MeshLeaderID,
-	Title: "The mesh has a leader, the same for every node",
-	Why: "Without a leader nothing can be registered or looked up, no database leader is elected, and " +
-		"Carbonio's services stop one by one. Two leaders mean two separate meshes.",
+	Title: "All nodes see the same Consul leader",
+	Why: "Without a Consul leader, services cannot find each other and PostgreSQL cannot elect a leader, so " +
+		"Carbonio stops working. Two different leaders mean that Consul has split into two clusters.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
 	Remedy: diagnoseElectionAdvice.Run(inspectAgentCommand),
 	Sources: []platform.Source{
@@ -173,12 +174,13 @@ var leaderCheck = &checks.Check{
 
 var raftPeersCheck = &checks.Check{
 	ID:    "mesh.peers",
-	Title: "Every mesh server is a peer with a vote, and no other node is",
-	Why: "The peers elect the leader. A server that is missing or has no vote does not count when another one " +
-		"fails; a peer that will not come back still counts towards the majority.",
+	Title: "The voting members of Consul are exactly the Consul servers",
+	Why: "A missing or extra voting member reduces redundancy, so one more failed server may stop Consul. A server " +
+		"without a vote cannot replace a failed one, and a removed server that is still a Raft peer counts toward " +
+		"the quorum.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/peers\n" +
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
-	Remedy: checks.Fixf("Read the log on the server that is missing or has no vote.").Run(inspectAgentCommand),
+	Remedy: checks.Fixf("Read the log on the server that is missing or is not a voting member.").Run(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("three for quorum"),
 		platform.SourceInstallPlaybook.WithDetail("consul_checks"),
@@ -189,11 +191,11 @@ var raftPeersCheck = &checks.Check{
 
 var membersCheck = &checks.Check{
 	ID:    checks.MeshMembersID,
-	Title: "Every node of the inventory is alive in the mesh, and no other node is in it",
-	Why: "Services on a node that is not alive in the mesh cannot be found. A flapping node takes its services " +
-		"with it each time.",
+	Title: "All nodes are live members of Consul, and there are no other members",
+	Why: "Other nodes cannot find the services on a node that is not a live member of Consul. If a node is flapping " +
+		"(repeatedly leaving and rejoining), its services are unavailable each time it leaves.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
-	Remedy:  checks.Fixf("Read the log on the node that is not alive. " + gossipPortsHint).Run(inspectAgentCommand),
+	Remedy:  checks.Fixf("Read the log on the node that Consul does not list as alive. " + gossipPortsHint).Run(inspectAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
@@ -214,9 +216,10 @@ var replicationCheck = &checks.Check{
 }
 
 var autopilotCheck = &checks.Check{
-	ID:     "mesh.autopilot",
-	Title:  "The mesh reports itself healthy, and can lose a server",
-	Why:    "Autopilot is the mesh's own view of its servers: alive, caught up with the leader, stable.",
+	ID:    "mesh.autopilot",
+	Title: "Consul's autopilot reports that all servers are healthy and that one may fail",
+	Why: "An unhealthy Consul server cannot replace a failed one, so the next failure may stop Consul. Autopilot " +
+		"is Consul's built-in monitor, which checks that each server is alive, stable and up to date.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
 	Remedy: checks.Fixf("Read the log on the unhealthy server.").Run(inspectAgentCommand),
 	Sources: []platform.Source{
@@ -229,11 +232,11 @@ var autopilotCheck = &checks.Check{
 
 var serviceHealthCheck = &checks.Check{
 	ID:    "mesh.services",
-	Title: "No health check in the mesh is critical",
-	Why: "The mesh sends no traffic to a service whose check is critical, whatever systemctl says: the service " +
-		"is as good as stopped.",
+	Title: "No Consul health check is critical",
+	Why: "Consul sends no traffic to a service with a critical health check, so the service is unavailable even if " +
+		"it is running.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/health/state/critical",
-	Remedy: checks.Fixf("Look for a stopped unit on the node of the service.").Run(listUnitsCommand),
+	Remedy: checks.Fixf("Look for a stopped systemd unit on the node that runs the service.").Run(listUnitsCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceCoreRepo.WithDetail("the .hcl files of the services"),
@@ -245,11 +248,11 @@ var serviceHealthCheck = &checks.Check{
 
 var failureToleranceCheck = &checks.Check{
 	ID:    "mesh.tolerance",
-	Title: "The mesh can lose one more server",
-	Why: "The mesh works while more than half of its servers do. Without it PostgreSQL accepts no writes after " +
-		"30 seconds, and services cannot find each other.",
+	Title: "Consul keeps working if one more server fails",
+	Why: "If Consul stops, services cannot find each other, and PostgreSQL stops accepting writes after 30 seconds. " +
+		"Consul works as long as more than half of its servers work.",
 	Manual: "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
-	Remedy: checks.Fixf("Start service-discover on the mesh server that is down.").Run(startAgentCommand),
+	Remedy: checks.Fixf("Start service-discover on the Consul server that is down.").Run(startAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
@@ -261,12 +264,12 @@ var failureToleranceCheck = &checks.Check{
 
 var adminTokenCheck = &checks.Check{
 	ID:    "mesh.token",
-	Title: "The mesh's administration token is found and accepted",
-	Why: "Only with this token does the mesh report which servers have a vote and what autopilot says about " +
-		"them. Members and services are visible without it, because each agent has its own token.",
+	Title: "The Consul administration token is available and valid",
+	Why: "Without this token, the voting rights and the health of the Consul servers cannot be checked. Members and " +
+		"services are still checked, because each agent has a separate token.",
 	Manual: "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
-	Remedy: checks.Fixf("Run carbonio-check as root on a mesh server, which holds the token, " +
-		"or name a file with the token under logins.mesh_token in the configuration."),
+	Remedy: checks.Fixf(
+		"Run carbonio-check as root on a Consul server, or set logins.mesh_token to a file that contains the token."),
 	Sources: []platform.Source{
 		platform.SourceManualTroubleshooting.WithDetail("mesh"),
 		platform.SourceServiceDiscoverRepo,
@@ -277,12 +280,12 @@ var adminTokenCheck = &checks.Check{
 
 var ldapServerEntryCheck = &checks.Check{
 	ID:    checks.MeshLDAPID,
-	Title: "The directory lists this node as a mesh server if it is one, and otherwise not",
-	Why: "service-discover asks the directory at every start, and does not start on a server that is not listed " +
-		"there, nor on an agent that is: the next reboot takes the node out of the mesh. Setting up a second " +
-		"directory master is known to remove the entry.",
+	Title: "LDAP lists this node as a Consul server only if it is one",
+	Why: "If the node's LDAP entry is wrong, service-discover does not start, so the node drops out of Consul at " +
+		"the next reboot. The entry must list service-discover on a Consul server, and must not list it on any " +
+		"other node. Setting up a second LDAP master is known to remove it from the entry.",
 	Manual: "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
-	Remedy: checks.Fixf("List this node as a mesh server in LDAP.").RunHere("%s", fix.AsZextras(
+	Remedy: checks.Fixf("List this node as a Consul server in LDAP.").RunHere("%s", fix.AsZextras(
 		"zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover")),
 	Sources: []platform.Source{
 		platform.SourceManualRedundantStatus,
@@ -295,11 +298,11 @@ var ldapServerEntryCheck = &checks.Check{
 
 var pendingSetupsCheck = &checks.Check{
 	ID:    "mesh.pending",
-	Title: "No setup script is waiting to be run",
-	Why: "A package that was installed or upgraded leaves its registration in the mesh to a script. Until that " +
-		"has run, the service has no credentials, cannot be found, or keeps its old settings.",
+	Title: "No setup scripts are pending",
+	Why: "Until its setup script has run, a new or upgraded service may have no credentials, be unreachable or keep " +
+		"old settings. Carbonio's packages use these scripts to register their services in Consul.",
 	Manual: "ls /etc/zextras/pending-setups.d",
-	Remedy: checks.Fixf("Run the waiting scripts. The command asks for the cluster credential password.").
+	Remedy: checks.Fixf("Run the pending setup scripts. The command prompts for the cluster credential password.").
 		RunHere("pending-setups -a"),
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"),

@@ -261,5 +261,6 @@ func fetchList[T any](ctx context.Context, client consulClient, path string, lim
 }
 
 func tooManyEntriesError(count, limit int) checks.ProbeError {
-	return checks.ProbeError{Code: checks.CodeTooLarge, Words: fmt.Sprintf("%d entries, more than %d", count, limit)}
+	return checks.ProbeError{Code: checks.CodeTooLarge, Words: fmt.Sprintf(
+		"the response has %d entries, but the limit is %d", count, limit)}
 }

@@ -223,7 +223,7 @@ func TestObserveRefusals(t *testing.T) {
 	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "HTTP 302: elsewhere"}, report.Peers.Err)
 	require.Equal(t, checks.ProbeError{
 		Code:  checks.CodeOther,
-		Words: "/v1/agent/members?segment=_all: not an answer from Consul: it is not the expected JSON",
+		Words: "the response to /v1/agent/members?segment=_all is not from Consul: it is not the expected JSON",
 	}, report.Members.Err)
 	require.Equal(t, checks.ProbeError{Code: codeNoLeader, Words: "HTTP 500: No cluster leader"}, report.Services.Err)
 
@@ -263,7 +263,7 @@ func TestObserveReflected(t *testing.T) {
 // A few megabytes of empty objects must not expand to gigabytes. A list above the limits is rejected, and one below
 // them takes about a hundred megabytes at most.
 func TestSlowObserveMany(t *testing.T) {
-	tests := map[int]string{1 << 20: "more than 200000 values", 90_000: "90000 entries, more than 5000"}
+	tests := map[int]string{1 << 20: "more than 200000 values", 90_000: "the response has 90000 entries, but the limit is 5000"}
 	for entries, wantErr := range tests {
 		many := "[" + strings.Repeat("{},", entries-1) + "{}]"
 		bodies := healthyBodiesWith(map[string]string{

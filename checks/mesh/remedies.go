@@ -25,11 +25,12 @@ const (
 	exportAdminTokenCommand = "export CONSUL_HTTP_TOKEN=$(gpg -qdo - " + credentialsPath +
 		" | tar xOf - " + aclSecretFileName + " | jq .SecretID -r)"
 
-	gossipPortsHint = "8301/tcp and 8301/udp must be open in both directions, without address translation."
+	gossipPortsHint = "Ports 8301/tcp and 8301/udp must be open in both directions, without NAT."
 )
 
 var diagnoseElectionAdvice = checks.Fixf(
-	"Find out why no leader is elected. Most mesh servers must run, and reach each other on ports 8300 and 8301.")
+	"Find out why no leader is elected. A majority of the Consul servers must be running and reach each other " +
+		"on ports 8300 and 8301.")
 
 // runOnServers returns the advice followed by the same commands for each server, or nil if there is no server.
 func runOnServers(advice checks.Remedy, servers []serverName, commands shell.Format) checks.Remedy {
@@ -59,8 +60,8 @@ func (s meshState) runWithAdminToken(advice checks.Remedy, format shell.Format, 
 // recoverServersRemedy returns commands that restart the dead servers, and that inspect those that are alive.
 // A server that is alive may have rejoined a moment ago, and then recovers by itself.
 func recoverServersRemedy(dead, alive []serverName) checks.Remedy {
-	restart := checks.Fixf("Restart service-discover on the server that has dropped out of the mesh.")
-	inspect := checks.Fixf("Find out why a server that is alive does not follow the leader.")
+	restart := checks.Fixf("Restart service-discover on the server that has dropped out of Consul.")
+	inspect := checks.Fixf("Find out why the server is running but does not keep up with the leader.")
 
 	return runOnServers(restart, dead, restartAgentCommand).
 		Then(runOnServers(inspect, alive, inspectAgentCommand).Repeatable())
@@ -74,19 +75,19 @@ func (s meshState) listPeersRemedy() checks.Remedy {
 
 // awaitVoteRemedy returns the command that shows whether a server that has just rejoined has got its vote.
 func (s meshState) awaitVoteRemedy() checks.Remedy {
-	advice := checks.Fixf("Wait a minute, and confirm that every server is a voter.")
+	advice := checks.Fixf("Wait a minute, and then confirm that every server is a voter.")
 	return s.runWithAdminToken(advice, listPeersCommand).Repeatable()
 }
 
 // electionLogRemedy returns the command that shows the recent elections on each server.
 func (s meshState) electionLogRemedy() checks.Remedy {
-	advice := checks.Fixf("Check again in a minute. If the leader keeps changing, read the logs of the elections.")
+	advice := checks.Fixf("Check again in a minute. If the leader keeps changing, look for elections in the logs.")
 	return runOnServers(advice, s.servers, grepRecentLogCommand+" leader").Repeatable()
 }
 
 // checkLDAPEntryRemedy returns the command that shows how to correct a node's LDAP entry.
 func checkLDAPEntryRemedy(node string) checks.Remedy {
-	return checks.Fixf("Correct the node's entry in LDAP. This check prints the command.").
+	return checks.Fixf("Correct the node's LDAP entry with the command that the following check prints.").
 		RunOn(node, "carbonio-check mesh.ldap").
 		Repeatable()
 }

@@ -95,7 +95,7 @@ func extractSecretID(archive io.Reader) (string, error) {
 		var acl struct{ SecretID string }
 		err = json.NewDecoder(io.LimitReader(files, maxACLSecretBytes)).Decode(&acl)
 		if err != nil || acl.SecretID == "" || strings.Trim(acl.SecretID, uuidCharacters) != "" {
-			return "", fmt.Errorf("%s in %s holds no SecretID", aclSecretFileName, credentialsPath)
+			return "", fmt.Errorf("%s in %s contains no SecretID", aclSecretFileName, credentialsPath)
 		}
 		return acl.SecretID, nil
 	}

@@ -116,12 +116,12 @@ func TestFindToken(t *testing.T) {
 		"no secret": {
 			host:   hostWithGPGOutput(files, archive(aclSecretFileName, "{}")),
 			params: server,
-			want:   failure(aclSecretFileName + " in " + credentialsPath + " holds no SecretID"),
+			want:   failure(aclSecretFileName + " in " + credentialsPath + " contains no SecretID"),
 		},
 		"header injection": {
 			host:   hostWithGPGOutput(files, archive(aclSecretFileName, `{"SecretID":"a\r\nHost: b"}`)),
 			params: server,
-			want:   failure(aclSecretFileName + " in " + credentialsPath + " holds no SecretID"),
+			want:   failure(aclSecretFileName + " in " + credentialsPath + " contains no SecretID"),
 		},
 		"valid archive": {
 			host:   hostWithGPGOutput(files, archive("./"+aclSecretFileName, `{"SecretID":"`+testAdminToken+`"}`)),

@@ -49,7 +49,7 @@ func TestOneFaultOfASingleServerIsOneCause(t *testing.T) {
 			}
 
 			assert.Equal(t, []string{want}, causes)
-			assert.NotContains(t, output.String(), "without an inventory it is unknown which nodes run a directory server")
+			assert.NotContains(t, output.String(), "without an inventory it is unknown which nodes run an LDAP server")
 		})
 	}
 }
