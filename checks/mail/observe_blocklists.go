@@ -75,7 +75,7 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 	data := parseBlocklists(parameters)
 	if len(data.Lists) > maxBlocklists {
 		data.Lists = data.Lists[:maxBlocklists]
-		err = errors.New("Postfix uses too many blocklists to query them all")
+		err = errors.New("there are too many blocklists to query them all")
 	}
 
 	var sendingAddresses []netip.Addr
