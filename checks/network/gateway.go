@@ -7,12 +7,10 @@ package network
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
@@ -46,13 +44,14 @@ func observeDefaultRoute(
 	ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams],
 ) (defaultRouteData, error) {
 	conn, err := host.Network.Dial(ctx, protocolUDP, routeLookupAddress)
-	switch {
-	case err == nil:
+	if err == nil {
 		conn.Close()
-	case errors.Is(err, syscall.ENETUNREACH):
-		return defaultRouteData{IsMissing: true}, nil
-	case checks.IsResourceExhausted(err), ctx.Err() != nil:
-		return defaultRouteData{}, err
+	}
+
+	// Other refusals come from a route that blocks only this address, such as a filter for reserved networks.
+	contact, err := peer.ClassifyDialError(ctx, err)
+	if err != nil || contact.Words == noRouteWords {
+		return defaultRouteData{IsMissing: err == nil}, err
 	}
 
 	// The errors are ignored, because the tables only add details. A router's table may exceed the size limit.
