@@ -60,9 +60,9 @@ var (
 
 var ansibleCheck = &checks.Check{
 	ID:    "control.ansible",
-	Title: "The control node has the complete Ansible, in a version that the playbooks support",
-	Why: "With an older version, or with ansible-core alone, the playbooks stop half way, or run to their end " +
-		"and leave out what they had no module for.",
+	Title: "The control node has a supported version of the full Ansible package",
+	Why: "With an old Ansible or with ansible-core alone, Carbonio's playbooks stop halfway or skip tasks whose modules " +
+		"are missing.",
 	Manual:  "ansible --version; ansible-community --version",
 	Remedy:  installAnsibleRemedy("python3"),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
@@ -71,10 +71,10 @@ var ansibleCheck = &checks.Check{
 
 var collectionsCheck = &checks.Check{
 	ID:    "control.collections",
-	Title: "Ansible uses the Carbonio collections of the release that is to be installed",
-	Why: "A collection installs the packages and writes the configuration of its own release, while the " +
-		"repository offers the newest packages. Of several copies, Ansible uses the first in its search path, " +
-		"however old it is.",
+	Title: "The Carbonio collections match the release that will be installed",
+	Why: "A collection for a different release writes a configuration that does not match the installed packages. The " +
+		"repository always provides the newest packages. If a collection is installed more than once, Ansible uses the " +
+		"first copy in its search path, even if it is older.",
 	Manual: "ansible-galaxy collection list | grep -E '^#|zxbot|community.postgresql|community.general|ansible.posix|ansible.utils'",
 	Remedy: installCollectionRemedy(installerCollectionName, platform.Release{}),
 	Sources: []platform.Source{
@@ -87,23 +87,24 @@ var collectionsCheck = &checks.Check{
 
 var sshCheck = &checks.Check{
 	ID:    "control.ssh",
-	Title: "The control node can log in to every node as root, without a prompt",
-	Why: "Ansible does everything through SSH. A node that asks for a password, or has an unknown host key, " +
-		"drops out of the run, and the others are configured without it. The keys are those of the user who " +
-		"runs carbonio-check: run it as the user who runs the playbooks.",
+	Title: "The control node can log in to every node over SSH without a prompt",
+	Why: "Ansible skips a node that it cannot log in to, and configures the other nodes without it. A password prompt or " +
+		"an unknown host key is enough to cause this. The check uses the SSH keys of the current user, so run it as " +
+		"the user who runs the playbooks.",
 	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Fixf("Log in to the node from the control node with ssh -v -o BatchMode=yes, which shows where the login fails."),
+	Remedy:  checks.Fixf("Log in to the node from the control node with verbose SSH output, to see where the login fails."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe, loginProbe},
 }
 
 // FleetNodesCheck is the check control.nodes, which reports the nodes on which "carbonio-check fleet" could not run.
 var FleetNodesCheck = &checks.Check{
-	ID:      checks.ControlNodesID,
-	Title:   "carbonio-check fleet could run its checks on every node",
-	Why:     "A node that does not report is missing from the verdict on the platform.",
-	Manual:  "ansible all -i carbonio-inventory -u root -m ping",
-	Remedy:  checks.Fixf("Run ansible -m ping -vvv for the node on the control node, which shows where Ansible fails."),
+	ID:     checks.ControlNodesID,
+	Title:  "The fleet command can run its checks on every node",
+	Why:    "Problems on a node that could not be checked are missing from the report.",
+	Manual: "ansible all -i carbonio-inventory -u root -m ping",
+	Remedy: checks.Fixf("On the control node, run Ansible's ping module for this node with verbose output, to see where " +
+		"Ansible fails."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Needs:   []*checks.Check{sshCheck},
 	Probes:  []checks.AnyProbe{fleetVisitProbe},
@@ -118,19 +119,18 @@ func installAnsibleRemedy(ubuntuPython string) checks.Remedy {
 		shell.Commandf("apt-get install -y %s-venv\n%[1]s -m venv /usr/local/lib/ansible", ubuntuPython),
 		shell.Commandf("dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible"),
 	)
-	return checks.Fixf("Install the complete Ansible 9 in a virtual environment of its own.").RunHere(`%s
+	return checks.Fixf("Install the full Ansible 9 package in a separate virtual environment.").RunHere(`%s
 /usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr
 ln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/`, createEnvironment)
 }
 
 var inventoryCheck = &checks.Check{
 	ID:    "control.inventory",
-	Title: "Ansible finds the same hosts in the inventory as carbonio-check",
-	Why: "All other checks rest on carbonio-check's own reading of the inventory. Where the Ansible of the " +
-		"control node refuses the file, or reads it differently, the playbooks install another platform than " +
-		"the one that was checked.",
+	Title: "Ansible and carbonio-check find the same hosts in the inventory",
+	Why: "If Ansible rejects the inventory or reads it differently, the installation will not match the platform that was " +
+		"checked. All other checks depend on how carbonio-check reads the inventory.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
-	Remedy:  checks.Fixf("Run ansible-inventory --graph on the control node, and correct the line that its warnings name."),
+	Remedy:  checks.Fixf("Run ansible-inventory on the control node, and correct the inventory line that it warns about."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup},
 	Probes:  []checks.AnyProbe{controllerProbe, inventoryProbe},
 }

@@ -162,11 +162,11 @@ func TestOtherMachinesAreSkipped(t *testing.T) {
 				node.files["home/ansible/.ansible/collections/ansible_collections/zxbot/carbonio_install/MANIFEST.json"] = ""
 				node.removeDir("root/.ansible")
 			},
-			want: "the playbooks are run by ansible: run carbonio-check control as this user",
+			want: "the Carbonio collections belong to ansible, so run the control checks as that user",
 		},
 		"not the user who runs the playbooks": {
 			change: func(node *fakeControlNode, _ *checks.Scope) { node.uid = 1000 },
-			want:   "ansible has no Carbonio collections: run carbonio-check control as the user who runs the playbooks",
+			want:   "ansible has no Carbonio collections, so run the control checks as the user who runs the playbooks",
 		},
 	}
 

@@ -169,7 +169,7 @@ func queryAnsibleVersions(ctx context.Context, host checks.Host, program, home s
 	}
 	interpreter := pythonFromShebang(script)
 	if interpreter == "" {
-		return ansibleVersions{}, errors.New(program + " does not name the Python that runs it")
+		return ansibleVersions{}, errors.New(program + " does not specify its Python interpreter")
 	}
 
 	output, err := host.Run(ctx, "env", "HOME="+home, interpreter, "-B", "-c", printVersionsPythonScript)

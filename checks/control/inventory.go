@@ -148,7 +148,7 @@ func (m controllerResult) judgeInventory(results map[string]inventoryResult) che
 	case !m.hasData():
 		return inventoryCheck.UnknownFromProbe(m, m.Vantage)
 	case m.skipReason != "" || inventory == nil:
-		return inventoryCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory given: -i FILE"))
+		return inventoryCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory was given with -i"))
 	case !wasRun:
 		return inventoryCheck.Skip(m, inventory.File, "ansible-inventory was not run")
 	case !ok:
@@ -163,7 +163,7 @@ func (m controllerResult) judgeInventory(results map[string]inventoryResult) che
 	}
 
 	options := xslices.Map(result.Target.Ask, func(file string) shell.Command { return shell.Commandf("-i %s", file) })
-	remedy := checks.Fixf("Correct the line of the inventory that Ansible's warnings name.").
+	remedy := checks.Fixf("Correct the inventory line that Ansible warns about.").
 		RunHere("ansible-inventory --graph %s", shell.Join(" ", options...))
 	verdict := verdictForPlaybookBlocker(m.scope, m.Vantage, inventoryCheck)
 	return verdict(result, inventory.File, "%s", difference).WithRemedy(remedy.Repeatable())
@@ -173,7 +173,7 @@ func (m controllerResult) judgeInventory(results map[string]inventoryResult) che
 // carbonio-check parsed. It returns "" if they agree.
 func (a ansibleInventory) firstDifference(inventory *platform.Inventory) string {
 	if a.Refused {
-		return "Ansible refuses the inventory"
+		return "Ansible rejects the inventory"
 	}
 
 	for _, group := range comparedInventoryGroups {
@@ -192,7 +192,7 @@ func (a ansibleInventory) firstDifference(inventory *platform.Inventory) string 
 
 		for _, name := range a.Groups[group] {
 			if !ours[name] {
-				return "Ansible finds " + strconv.Quote(name) + " in [" + group + "], and carbonio-check does not"
+				return "Ansible finds " + strconv.Quote(name) + " in [" + group + "], but carbonio-check does not"
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func TestInventoryIsComparedWithAnsible(t *testing.T) {
 			wantStatus: checks.Fail,
 		},
 		`finds "mta" in [mtaServers]`: {output: sampleGraphOutput + "  |  |--mta\n", wantStatus: checks.Fail},
-		"refuses": {
+		"rejects": {
 			err: &checks.ExitError{
 				Code:   1,
 				Stderr: "hunter2 ERROR! Completely failed to parse inventory source /srv/x",

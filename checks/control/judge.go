@@ -83,7 +83,7 @@ func (m controllerResult) explainMissingLogins() []checks.Finding {
 	case !m.hasData():
 		return []checks.Finding{sshCheck.UnknownFromProbe(m, m.Vantage)}
 	case m.skipReason != "" || m.scope.Topology.Inventory == nil:
-		return []checks.Finding{sshCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory given: -i FILE"))}
+		return []checks.Finding{sshCheck.Skip(m, m.Vantage, "%s", cmp.Or(m.skipReason, "no inventory was given with -i"))}
 	}
 	return nil
 }
@@ -145,14 +145,14 @@ func (d controllerData) notControlNodeReason(scope checks.Scope, vantage string)
 	case len(d.Collections) > 0 && !d.NoPersonalCollections:
 		return ""
 	case len(d.OtherUsers) > 0:
-		return fmt.Sprintf("the playbooks are run by %s: run carbonio-check control as this user", strings.Join(d.OtherUsers, " or "))
+		return fmt.Sprintf("the Carbonio collections belong to %s, so run the control checks as that user", strings.Join(d.OtherUsers, " or "))
 	case d.Program == "" || scope.Topology.Inventory == nil:
 		return notControlNodeMessage
 	case isPlatformNode && scope.Vantage(vantage).Phase == checks.Health:
 		// A running Carbonio node may have Ansible installed for another purpose.
 		return notControlNodeMessage
 	case d.NoPersonalCollections:
-		return fmt.Sprintf("%s has no Carbonio collections: run carbonio-check control as the user who runs the playbooks", d.User)
+		return fmt.Sprintf("%s has no Carbonio collections, so run the control checks as the user who runs the playbooks", d.User)
 	}
 	return ""
 }
@@ -189,14 +189,14 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	switch {
 	case m.Program == "":
 		return ansibleCheck.Warn(m, m.Vantage,
-			"%s is not in the search path of %s, which has the Carbonio collections", ansiblePlaybookProgram, m.User).
-			Want("installed, or its virtual environment activated").
+			"%s is not in the PATH of the user %s, who has the Carbonio collections", ansiblePlaybookProgram, m.User).
+			Want("Ansible installed, or its virtual environment activated").
 			WithRemedy(reinstall)
 	case m.VersionErr.Code != "":
 		return ansibleCheck.Unknown(m, m.Vantage, "could not determine the version of %s: %s", m.Program, m.VersionErr)
 	case coreVersion == "":
 		return ansibleCheck.Unknown(m, m.Vantage,
-			"could not determine the version of %s: %s does not report it", m.Program, ansible.Interpreter)
+			"could not determine the version of %s because %s does not report it", m.Program, ansible.Interpreter)
 
 	case compareVersions(ansible.Python, minPythonVersion) < 0:
 		return blocked(m, m.Vantage, "Ansible runs with Python %s, which is too old", ansible.Python).
@@ -214,20 +214,20 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			Want("%s to 2.16", minAnsibleCoreVersion).
 			WithRemedy(reinstall)
 	case lacksNetaddr && m.needsNetaddrPackage():
-		return blocked(m, m.Vantage, "the virtual environment of Ansible has no netaddr: the playbook stops").
+		return blocked(m, m.Vantage, "netaddr is missing from Ansible's virtual environment, so Carbonio's installer will stop").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("ansible_controller_dependencies")).
 			WithRemedy(installNetaddr)
 
 	case ansible.Bundle == "":
-		return ansibleCheck.Warn(m, m.Vantage, "only ansible-core is installed: the playbooks may lack modules").
+		return ansibleCheck.Warn(m, m.Vantage, "only ansible-core is installed, so modules that the playbooks need may be missing").
 			Got("ansible-core %s", ansible.Core).
-			Want("the package ansible, which contains the collections too").
+			Want("the full ansible package, which includes the collections").
 			WithRemedy(reinstall)
 	case lacksNetaddr:
 		return ansibleCheck.Warn(m, m.Vantage,
-			"the virtual environment of Ansible has no netaddr: the playbooks need it from 26.6 on").
+			"netaddr is missing from Ansible's virtual environment, and the playbooks need it from 26.6 on").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceHAPlaybook.WithDetail("ansible_controller_dependencies")).

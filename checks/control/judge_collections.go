@@ -121,12 +121,12 @@ func (m controllerResult) judgeCollection(
 
 	switch {
 	case active.Name == "":
-		return collectionsCheck.Fail(m, name, "the Ansible collection %s is missing for %s", name, m.User).
+		return collectionsCheck.Fail(m, name, "the Ansible collection %s is not installed for the user %s", name, m.User).
 			WithRemedy(installCollectionRemedy(name, expected))
 	case err != nil:
 		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
 	case !expected.IsZero() && (release.Year != expected.Year || release.Month != expected.Month):
-		return mismatchVerdict(m, name, "%s is for Carbonio %s, not %s", name, release.Series(), expected.Series()).
+		return mismatchVerdict(m, name, "the installed collection %s is for Carbonio %s, but the release is %s", name, release.Series(), expected.Series()).
 			Got("%s in %s", active.Version, active.Path).
 			Want("%s.x", expected.Series()).
 			WithRemedy(installCollectionRemedy(name, expected))
@@ -167,7 +167,7 @@ func installCollectionRemedy(name string, release platform.Release) checks.Remed
 // version has replaced it in the meantime. The copy is hidden and not deleted, because it may hold someone's changes.
 func (c collection) removeRemedy() checks.Remedy {
 	hiddenPath := path.Join(path.Dir(c.Path), "."+path.Base(c.Path)+"-"+c.Version)
-	return checks.Fixf("Move the older copy out of Ansible's way, if it is still version %s.", c.Version).
+	return checks.Fixf("Move the older copy out of Ansible's search path, if it is still version %s.", c.Version).
 		RunHere("! grep -qswF %s %s/MANIFEST.json %[2]s/galaxy.yml || mv -T %[2]s %s", c.Version, c.Path, hiddenPath)
 }
 
@@ -186,7 +186,7 @@ func (m controllerResult) judgeDependency(name, minVersion string) checks.Findin
 	active, _ := m.findCollectionCopies(name)
 	switch {
 	case active.Name == "":
-		return problem("the collection %s is not installed, and the Carbonio playbooks need it", name)
+		return problem("the collection %s is not installed, but the Carbonio playbooks need it", name)
 	case active.Version == "":
 		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
 	case minVersion != anyVersion && compareVersions(active.Version, minVersion) < 0:

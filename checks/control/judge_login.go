@@ -26,44 +26,44 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 	case outcome.State == loginSucceeded:
 		return sshCheck.Pass(result, node, "%s can log in to %s without a password", params.User, node)
 	case outcome.State == loginDoneByAnsible:
-		return sshCheck.Pass(result, node, "Ansible has logged in to %s, with %s", node, unsupported)
+		return sshCheck.Pass(result, node, "Ansible logged in to %s using %s", node, unsupported)
 	case outcome.State == loginAnsibleTimedOut:
-		return sshCheck.Skip(result, node, "not tried: %s did not answer Ansible (%s)", node, FleetNodesCheck.ID)
+		return sshCheck.Skip(result, node, "the login was not tested because %s did not respond to Ansible (see %s)", node, FleetNodesCheck.ID)
 	case len(params.Unsupported) > 0:
 		return sshCheck.Unknown(result, node,
-			"Ansible logs in to %s with %s, which carbonio-check does not use", node, unsupported).
+			"could not test the login to %s because Ansible uses %s, which carbonio-check does not support", node, unsupported).
 			Got("%s", outcome.Message)
 	}
 
 	switch outcome.State {
 	case loginNameNotFound:
-		remedy := checks.Fixf("Give %s a record in DNS, or a line in /etc/hosts of the control node.", params.Host).
+		remedy := checks.Fixf("Add %s to DNS or to /etc/hosts on the control node.", params.Host).
 			RunHere("getent ahosts %s", params.Host)
 		return sshCheck.Fail(result, node, "%s does not resolve on %s", params.Host, result.Vantage).
 			Got("%s", outcome.Message).
 			CausedBy(checks.AddressRefs(node)...).
 			WithRemedy(remedy.Repeatable())
 	case loginUnreachable:
-		return sshCheck.Fail(result, node, "there is no SSH connection to %s", node).
+		return sshCheck.Fail(result, node, "the control node cannot connect to %s over SSH", node).
 			Got("%s", outcome.Message).
 			CausedBy(checks.PortRef(node, port, "tcp"), checks.PingRef(node)).
 			WithRemedy(inspectSSHServerRemedy(node))
 	case loginDisconnected:
-		return sshCheck.Fail(result, node, "the SSH server of %s ends the connection", node).
+		return sshCheck.Fail(result, node, "the SSH server on %s closes the connection", node).
 			Got("%s", outcome.Message).
 			CausedBy(checks.PortRef(node, port, "tcp")).
 			WithRemedy(inspectSSHServerRemedy(node))
 
 	case loginCommandRefused:
-		return keyVerdict(result, node, "%s can log in to %s, but not run commands there", params.User, node).
+		return keyVerdict(result, node, "%s can log in to %s, but cannot run commands there", params.User, node).
 			Got("%s", outcome.Message).
 			WithRemedy(restrictedLoginRemedy(result, outcome, working))
 	case loginDNSUnavailable:
-		return sshCheck.Unknown(result, node, "no name server responds for %s", params.Host).
+		return sshCheck.Unknown(result, node, "could not resolve %s because no name server responds", params.Host).
 			Got("%s", outcome.Message).
 			CausedBy(checks.ResolversRef(result.Vantage))
 	case loginOtherError:
-		return sshCheck.Unknown(result, node, "ssh could not be used to log in to %s", node).Got("%s", outcome.Message)
+		return sshCheck.Unknown(result, node, "ssh failed with an unexpected error while logging in to %s", node).Got("%s", outcome.Message)
 	default:
 		return judgeSSHKeyProblem(result, outcome, keyVerdict)
 	}
@@ -76,22 +76,22 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdic
 
 	switch outcome.State {
 	case loginHostKeyChanged:
-		return verdict(result, node, "%s presents a changed host key", node).
+		return verdict(result, node, "the SSH host key of %s has changed", node).
 			Got("%s", outcome.Message).
-			Want("the key in known_hosts, unless the node was installed again").
+			Want("the key in known_hosts, unless the node was reinstalled").
 			WithRemedy(forgetHostKeyRemedy(params).Then(acceptHostKeyRemedy(params)))
 	case loginHostKeyUnknown:
-		return verdict(result, node, "the host key of %s is not known: Ansible asks whether to accept it", node).
+		return verdict(result, node, "the SSH host key of %s is unknown, so Ansible will wait for a confirmation", node).
 			Got("%s", outcome.Message).
 			WithRemedy(acceptHostKeyRemedy(params))
 
 	case loginTooManyKeys:
-		return verdict(result, node, "ssh offers %s more keys than it allows attempts", node).
+		return verdict(result, node, "%s closes the connection because ssh offers too many keys", node).
 			Got("%s", outcome.Message).
 			Want("only the key for this node").
 			WithRemedy(tryEachSSHKeyRemedy(params))
 	case loginKeyRefused:
-		return verdict(result, node, "%s accepts no SSH key for %s", node, params.User).
+		return verdict(result, node, "%s does not accept any of your SSH keys for the user %s", node, params.User).
 			Got("%s", outcome.Message).
 			WithRemedy(refusedKeyRemedy(node, params, outcome))
 	}

@@ -53,15 +53,15 @@ func (o loginOutcome) hasExpiredPassword() bool {
 // restrictedLoginRemedy returns the remedy for a node that accepts the key, but does not run the command.
 func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working workingLogin) checks.Remedy {
 	node, params := result.Target.Name, result.Target.Ask
-	allowRoot := checks.Fixf("Remove the command with which the cloud image blocks root's SSH key.")
+	allowRoot := checks.Fixf("Remove the cloud image's forced command that blocks root's SSH key.")
 
 	switch {
 	case outcome.hasExpiredPassword():
-		return checks.Fixf("Log in once by hand, and change the expired password of %s.", params.User).
+		return checks.Fixf("Log in manually, and change the expired password of the user %s.", params.User).
 			RunHere("ssh %s", params.sshDestination())
 	case !outcome.isBlockedByCloudInit():
-		return checks.Fixf("Remove the forced command for %s on %s, from ~/.ssh/authorized_keys or from ForceCommand in "+
-			"sshd's configuration, or correct that user's login shell.", params.User, node)
+		return checks.Fixf("Remove the forced command for %s on %s, or correct that user's login shell. The command is "+
+			"either in ~/.ssh/authorized_keys or in the ForceCommand option of sshd.", params.User, node)
 	case slices.Contains(working.nodes, node):
 		return working.visit.ansibleRemedy(allowRoot, strings.Join(working.nodes, ","),
 			`-b -m replace -a 'path=/root/.ssh/authorized_keys regexp="^no-port-forwarding.*exit 142. " backup=true'`)
@@ -72,15 +72,15 @@ func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working wor
 		Then(useAnotherUserRemedy)
 }
 
-var useAnotherUserRemedy = checks.Fixf("If root must not log in, set ansible_user and ansible_become=true in the " +
-	"inventory. For one run, use carbonio-check fleet -- --user NAME --become.")
+var useAnotherUserRemedy = checks.Fixf("If root logins are not allowed, set ansible_user and ansible_become in the " +
+	"inventory. For a single run, pass Ansible's --user and --become options to the fleet command.")
 
 // refusedKeyRemedy returns the remedy for a node that accepts none of the user's keys.
 func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) checks.Remedy {
 	// ssh-copy-id logs in with a password. By default sshd offers that to root too, but never accepts it.
 	offersPassword := strings.Contains(outcome.Message, "password") || strings.Contains(outcome.Message, "keyboard-interactive")
 	if offersPassword && params.User != rootUser {
-		return checks.Fixf("Copy your public key to the node, with the password of %s.", params.User).
+		return checks.Fixf("Copy your public key to the node. You will need the password of the user %s.", params.User).
 			RunHere("ssh-copy-id %s", params.sshDestination())
 	}
 
@@ -89,7 +89,7 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 		return addKey
 	}
 	return addKey.Then(
-		checks.Fixf("PermitRootLogin must allow keys there.").RunOn(node, "sshd -T | grep permitrootlogin").Repeatable(),
+		checks.Fixf("Check that the node's PermitRootLogin option allows key logins.").RunOn(node, "sshd -T | grep permitrootlogin").Repeatable(),
 		useAnotherUserRemedy,
 	)
 }
@@ -97,18 +97,18 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 // inspectSSHServerRemedy returns a remedy that shows the state and the log of the node's SSH server.
 func inspectSSHServerRemedy(node string) checks.Remedy {
 	unit := shell.PerOS(shell.Commandf("ssh"), shell.Commandf("sshd"))
-	return checks.Fixf("Find out from the node's console why its SSH server does not serve the control node.").
+	return checks.Fixf("On the node's console, find out why its SSH server does not accept connections from the control node.").
 		RunOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit).
 		Repeatable()
 }
 
 func acceptHostKeyRemedy(params loginParams) checks.Remedy {
-	return checks.Fixf("Log in once, and compare the fingerprint with the node's before you accept it.").
+	return checks.Fixf("Log in once, and verify the node's fingerprint before you accept it.").
 		RunHere("ssh %s true", params.sshDestination())
 }
 
 func forgetHostKeyRemedy(params loginParams) checks.Remedy {
-	sentence := checks.Fixf("Forget the old host key, but only if the node was installed again.")
+	sentence := checks.Fixf("Remove the old host key, but only if the node was reinstalled.")
 	if params.hasOwnPort() {
 		return sentence.RunHere("ssh-keygen -R '[%s]:%d'", params.Host, params.Port)
 	}
@@ -119,7 +119,7 @@ func forgetHostKeyRemedy(params loginParams) checks.Remedy {
 // The remedy's ssh command ignores ~/.ssh/config. Otherwise ssh would offer every IdentityFile from that file in
 // addition to the key being tried (ssh_config(5)).
 func tryEachSSHKeyRemedy(params loginParams) checks.Remedy {
-	return checks.Fixf("Find the key that the node accepts, and put the lines that this prints at the top of ~/.ssh/config.").
+	return checks.Fixf("Run these commands to find the key that the node accepts, and add their output to the top of ~/.ssh/config.").
 		RunHere(`for key in ~/.ssh/*.pub; do
   ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true 2>/dev/null || continue
   printf 'Host %[3]s\n  IdentitiesOnly yes\n  IdentityFile %%s\nHost *\n' "${key%%.pub}"

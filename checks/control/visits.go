@@ -63,7 +63,7 @@ var oldPythonErrorPattern = regexp.MustCompile(`future feature annotations is no
 func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams]) checks.Finding {
 	node := result.Target.Name
 	if _, ok := result.Data(); ok {
-		return FleetNodesCheck.Pass(result, node, "checked from %s", node)
+		return FleetNodesCheck.Pass(result, node, "the checks ran on %s", node)
 	}
 
 	// Observations from carbonio-check 0.2.0 do not record Ansible's login options, so the usual options are assumed
@@ -76,26 +76,27 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 	finding := FleetNodesCheck.UnknownFromProbe(result, node)
 	switch {
 	case oldPythonErrorPattern.MatchString(visit.Why):
-		return FleetNodesCheck.Unknown(result, node, "the Python of %s is too old for the Ansible of the control node", node).
+		return FleetNodesCheck.Unknown(result, node, "Python on %s is too old for the control node's Ansible version", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			Want("ansible-core %s to 2.16, which works with the Python 3.6 of RHEL 8", minAnsibleCoreVersion).
 			WithRemedy(installAnsibleRemedy("python3"))
 	case strings.Contains(visit.Why, "No python interpreters found"):
-		return FleetNodesCheck.Unknown(result, node, "%s has no Python, which Ansible needs", node).
+		return FleetNodesCheck.Unknown(result, node, "Python is not installed on %s, but Ansible needs it", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			WithRemedy(checks.Fixf("Install Python 3.").
 				DoOn(node, fix.InstallPackage{Name: "python3"}))
 
 	case strings.Contains(visit.Why, "Platform unknown on host"):
 		// Ansible could not parse the output of its Python discovery on the node.
-		remedy := checks.Fixf("Remove what prints at login from ~/.bashrc on the node, or set ansible_python_interpreter.").
-			Then(visit.ansibleRemedy(checks.Fixf("This shows the text."), node, "-m raw -a true"))
+		remedy := checks.Fixf("Remove the commands that print text at login from ~/.bashrc on the node, or set " +
+			"ansible_python_interpreter.").
+			Then(visit.ansibleRemedy(checks.Fixf("This command shows the printed text."), node, "-m raw -a true"))
 		return FleetNodesCheck.Unknown(result, node,
-			"Ansible cannot find the Python of %s, as happens when the shell prints something at login", node).
+			"Ansible cannot find Python on %s, probably because the shell prints text at login", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			WithRemedy(remedy)
 	case visit.Silent > 0:
-		finding = FleetNodesCheck.Unknown(result, node, "%s did not answer for %s, in the task %q", node, visit.Silent,
+		finding = FleetNodesCheck.Unknown(result, node, "%s did not respond for %s during the task %q", node, visit.Silent,
 			visit.Task)
 	}
 
@@ -115,7 +116,7 @@ func (v Visit) ansibleRemedy(sentence checks.Remedy, hosts string, moduleArgs sh
 
 	remedy := sentence.RunHere("%s", command)
 	if len(v.Withheld) > 0 {
-		return remedy.Then(checks.Fixf("Add %s to that command, as in this run.", v.Withheld))
+		return remedy.Then(checks.Fixf("Add the options that you used for this run (%s) to that command.", v.Withheld))
 	}
 	return remedy
 }

@@ -69,7 +69,7 @@ func (a WriteFile) Automation() checks.Automation {
 		Preconditions: []checks.Precondition{{
 			Path:     a.Path,
 			Pattern:  `\A(` + regexp.QuoteMeta(content) + `)?\Z`,
-			Expected: "it does not exist, or is already as wanted",
+			Expected: "the file does not exist, or already has the correct content",
 		}},
 	}
 }
@@ -110,6 +110,6 @@ func (a RepairEncoding) Automation() checks.Automation {
 	for _, character := range characters {
 		fmt.Fprintf(&class, `\U%08x`, character)
 	}
-	task := ReplaceTask("Replace odd characters", a.Path, "["+class.String()+"]", replacement)
+	task := ReplaceTask("Replace unexpected characters", a.Path, "["+class.String()+"]", replacement)
 	return checks.Automation{Tasks: []checks.Task{task}}
 }

@@ -28,7 +28,7 @@ func (a ReplaceLine) Automation() checks.Automation {
 		Preconditions: []checks.Precondition{{
 			Path:     a.Path,
 			Pattern:  EntryPattern(a.Old) + "|" + EntryPattern(a.New),
-			Expected: "it has the line " + a.Old + ", or already " + a.New,
+			Expected: "the file has the line " + a.Old + ", or already " + a.New,
 		}},
 	}
 }
@@ -48,7 +48,7 @@ func (a CommentOutLine) Automation() checks.Automation {
 		Preconditions: []checks.Precondition{{
 			Path:     a.Path,
 			Pattern:  `^[ \t#]*` + wordsPattern(a.Line, `[ \t]+`) + endOfEntryPattern,
-			Expected: "it has the line " + a.Line + ", perhaps as a comment",
+			Expected: "the file has the line " + a.Line + ", possibly commented out",
 		}},
 	}
 }
@@ -78,7 +78,7 @@ func (a AddLine) Automation() checks.Automation {
 			Path:         a.Path,
 			Pattern:      `^(?!` + regexp.QuoteMeta(a.Line) + `$)([^#\n]*[ \t])?` + regexp.QuoteMeta(a.Key) + `(\s|$)`,
 			MustNotMatch: true,
-			Expected:     "it has no other line for " + a.Key,
+			Expected:     "the file has no other line for " + a.Key,
 		}},
 	}
 }

@@ -59,7 +59,7 @@ func (a addEntries) Automation() checks.Automation {
 	var automation checks.Automation
 	for _, entry := range a.entries {
 		task := fix.AddLine{Path: hostsPath, Line: entry.String()}.Automation().Tasks[0]
-		task.Name = "Give a name its address in " + hostsPath
+		task.Name = "Set the address of a name in " + hostsPath
 		if a.isFileMissing {
 			task.Args["create"] = checks.TaskFlag(true)
 			task.Args["mode"] = checks.TaskText("0644")
@@ -81,7 +81,7 @@ func (e hostsEntry) hasNoRivalPrecondition() checks.Precondition {
 		Pattern: `(?i)^(?!` + regexp.QuoteMeta(e.String()) + `[ \t\r]*(#|$))[ \t]*(?!127\.)[\d.]+[ \t]([^#\n]*[ \t])?` +
 			regexp.QuoteMeta(e.names[0]) + `(\s|#|$)`,
 		MustNotMatch: true,
-		Expected:     "it has no line for " + e.names[0] + ", or already " + e.String(),
+		Expected:     "the file has no line for " + e.names[0] + ", or already " + e.String(),
 	}
 }
 
@@ -135,7 +135,7 @@ func commentOutBareAddress(address string) substitution {
 // address to a line of its own.
 func moveLocalhostComment(address string) substitution {
 	return substitution{
-		task:        "Move a comment to a line of its own",
+		task:        "Move a comment to a separate line",
 		path:        hostsPath,
 		pattern:     `^(\s*` + regexp.QuoteMeta(address) + `\s[^#]*)(#.*localhost.*)`,
 		replacement: `\1\n\2`,

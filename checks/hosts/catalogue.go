@@ -14,15 +14,15 @@ var allChecks = []*checks.Check{
 
 var syntaxCheck = &checks.Check{
 	ID:    "hosts.syntax",
-	Title: "The system reads every line of /etc/hosts",
-	Why: "A line that does not begin with an address is silently ignored: its names do not exist. The manual's " +
-		"HA page itself prints `core.example.com 10.176.134.101`; hosts(5) requires the address first.",
+	Title: "Every line in /etc/hosts is valid",
+	Why: "The system silently ignores a malformed line, so the names on that line do not resolve. The address must come " +
+		"first on each line. The HA page of Carbonio's documentation shows the name first, which is wrong.",
 	Manual: "grep -nvE '^[[:space:]]*(#|$|[0-9a-fA-F.:]+[[:space:]]+[[:alnum:]])' /etc/hosts",
-	Remedy: checks.Fixf("Write the line as ADDRESS FQDN SHORTNAME, such as `172.16.0.10 srv1.example.com srv1`."),
+	Remedy: checks.Fixf("Write the address first on the line, followed by the full name and the short name."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceManPages.WithDetail("hosts(5)"),
-		platform.SourceManualScenarioHA.WithDetail("prints the line reversed"),
+		platform.SourceManualScenarioHA.WithDetail("shows the line in the wrong order"),
 	},
 	Probes: fileAndIdentityProbes,
 	Lines:  true,
@@ -30,13 +30,14 @@ var syntaxCheck = &checks.Check{
 
 var localhostCheck = &checks.Check{
 	ID:    "hosts.localhost",
-	Title: "localhost is 127.0.0.1, listed once, and not ::1",
-	Why: "The playbook of 25.12 and later stops unless exactly one line has the word localhost, and localhost " +
-		"on ::1 disrupts services. Before 26.6 zmconfigd does not start on a mailstore without `127.0.0.1 " +
-		"localhost`. The package carbonio-core puts localhost back on the ::1 line: check again after the " +
-		"installation.",
+	Title: "localhost is listed once, with the address 127.0.0.1 and not ::1",
+	Why: "Wrong localhost lines can stop Carbonio's installer and disrupt its services. From 25.12 on, the installer " +
+		"requires exactly one line with the word localhost. Services can fail if localhost is also on the ::1 line. " +
+		"Before 26.6, zmconfigd does not start on a mailstore unless localhost has the address 127.0.0.1. The package " +
+		"carbonio-core adds localhost to the ::1 line again, so repeat this check after the installation.",
 	Manual: `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # exactly 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
-	Remedy: checks.Fixf("Keep only `127.0.0.1 localhost`. If IPv6 must stay, its line is `::1 ip6-localhost ip6-loopback`."),
+	Remedy: checks.Fixf("Keep localhost only on the line for 127.0.0.1. The line for ::1 can keep the names ip6-localhost " +
+		"and ip6-loopback."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceInstallPlaybook.WithDetail("hosts_check.yml"),
@@ -48,12 +49,13 @@ var localhostCheck = &checks.Check{
 
 var ownHostnameCheck = &checks.Check{
 	ID:    "hosts.self",
-	Title: "The node's own name comes first on the line of its own address",
-	Why: "The mesh and carbonio-bootstrap refuse a host name that resolves to a loopback address, as it does " +
-		"with the 127.0.1.1 line of Debian and Ubuntu. `hostname -f` returns the first name on the line: if " +
-		"that is the short name, certificates, the mesh and Kafka take the wrong name.",
+	Title: "/etc/hosts maps the node's full name to its real address",
+	Why: "Carbonio cannot be set up correctly unless the node's full host name resolves to its real address. Consul and " +
+		"carbonio-bootstrap reject a loopback address, such as the 127.0.1.1 that Debian and Ubuntu use by default. " +
+		"The full name must also come first on its line. Otherwise certificates, Consul and Kafka use the short name.",
 	Manual: "hostname -f\ngetent ahostsv4 $(hostname -f)\nip -br address",
-	Remedy: checks.Fixf("Write the node's own line as ADDRESS FQDN SHORTNAME, and remove its name from every 127.x line."),
+	Remedy: checks.Fixf("List the node with its real address, full name and short name, and remove its names from all " +
+		"loopback lines."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
@@ -64,21 +66,20 @@ var ownHostnameCheck = &checks.Check{
 }
 
 var nodeEntriesCheck = &checks.Check{
-	ID:    "hosts.nodes",
-	Title: "Every node of the platform is listed with its address",
-	Why: "Every node must know the name and the address of every other; a missing or wrong line breaks the " +
-		"mesh, the directory, the database and mail to that node.",
+	ID:      "hosts.nodes",
+	Title:   "/etc/hosts lists every node with its correct address",
+	Why:     "If a node's line is missing or wrong, Consul, LDAP, database and mail connections to that node fail.",
 	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",
-	Remedy:  checks.Fixf("Add the line ADDRESS FQDN SHORTNAME to /etc/hosts."),
+	Remedy:  checks.Fixf("Add a line with the node's address, full name and short name to /etc/hosts."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualPreliminaries},
 	Probes:  fileAndIdentityProbes,
 }
 
 var duplicatesCheck = &checks.Check{
 	ID:    "hosts.duplicates",
-	Title: "No name has two addresses, and no two nodes share one",
-	Why: "When a name has two addresses, most programs take the first in the file and some take either: some " +
-		"connections go to the wrong machine.",
+	Title: "Each name has one address, and each node has a different address",
+	Why: "If a name has two addresses, some connections go to the wrong machine. Most programs use the first address in " +
+		"the file, but some use either one.",
 	Manual: "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
 	Remedy: checks.Fixf("Keep one line for each node in /etc/hosts, and comment out the others."),
 	Sources: []platform.Source{
@@ -90,10 +91,10 @@ var duplicatesCheck = &checks.Check{
 
 var ipv6Check = &checks.Check{
 	ID:      "hosts.ipv6",
-	Title:   "/etc/hosts has no IPv6 addresses except the stock ones",
-	Why:     "Carbonio's services find each other over IPv4; nothing listens on an IPv6 address.",
+	Title:   "/etc/hosts has no IPv6 addresses except the default ones",
+	Why:     "Carbonio's services communicate over IPv4, so connections to a node's IPv6 address fail.",
 	Manual:  "grep -nE '^[[:space:]]*[0-9a-fA-F]*:' /etc/hosts",
-	Remedy:  checks.Fixf("Comment out the line. The line `::1 ip6-localhost ip6-loopback` may stay."),
+	Remedy:  checks.Fixf("Comment out the line. The default line with ip6-localhost and ip6-loopback can stay."),
 	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualIPv6},
 	Probes:  fileAndIdentityProbes,
 	Lines:   true,
@@ -101,21 +102,21 @@ var ipv6Check = &checks.Check{
 
 var crossNodeAgreementCheck = &checks.Check{
 	ID:      "hosts.agree",
-	Title:   "All nodes have the same address for each node",
-	Why:     "Nodes that disagree about an address split the platform: a service is up for some and down for others.",
+	Title:   "The hosts files of all nodes have the same address for each node",
+	Why:     "If the nodes have different addresses for the same name, some of them cannot reach the services on that node.",
 	Manual:  "ansible all -i inventory -m command -a 'getent ahostsv4 mbox1.example.com'",
-	Remedy:  checks.Fixf("Put the same line ADDRESS FQDN SHORTNAME into /etc/hosts on every node."),
+	Remedy:  checks.Fixf("Use the same line for this node in /etc/hosts on every node."),
 	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualScenarioHA},
 	Probes:  fileAndIdentityProbes,
 }
 
 var lookupOrderCheck = &checks.Check{
 	ID:    "hosts.precedence",
-	Title: "The system reads /etc/hosts first, and then asks DNS",
-	Why: "The hosts: line of /etc/nsswitch.conf decides where names are looked up. Without `files`, or with DNS " +
-		"before it, no line in /etc/hosts has any effect; without `dns`, nothing else resolves.",
+	Title: "Name lookups use /etc/hosts first, and then DNS",
+	Why: "With the wrong lookup order, the system ignores /etc/hosts or cannot resolve any other names. The hosts line in " +
+		"/etc/nsswitch.conf sets the order. It must list both files and dns, and files must come first.",
 	Manual: "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
-	Remedy: checks.Fixf("In /etc/nsswitch.conf, put files before dns, as in `hosts: files dns`."),
+	Remedy: checks.Fixf("On the hosts line in /etc/nsswitch.conf, put files before dns."),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("nsswitch.conf(5)"),
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
@@ -126,11 +127,12 @@ var lookupOrderCheck = &checks.Check{
 var rewrittenAtBootCheck = &checks.Check{
 	ID:    "hosts.managed",
 	Title: "Neither cloud-init nor Proxmox overwrites /etc/hosts",
-	Why: "With manage_etc_hosts, cloud-init writes /etc/hosts from its template at every boot, or puts the " +
-		"node's own name on 127.0.1.1: what was corrected by hand is lost after the next reboot. Proxmox does " +
-		"the same to the lines of localhost and of the own name in its containers.",
+	Why: "Your changes to /etc/hosts are lost at the next reboot if cloud-init or Proxmox manages the file. With " +
+		"manage_etc_hosts, cloud-init either rewrites the file from a template or maps the host name to 127.0.1.1. In " +
+		"a container, Proxmox rewrites the lines for localhost and the host name.",
 	Manual: "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
-	Remedy: checks.Fixf("Set `manage_etc_hosts: false` where it is set now: in the machine's user data, or in /etc/cloud."),
+	Remedy: checks.Fixf("Set manage_etc_hosts to false where it is currently set, either in the machine's user data or in " +
+		"/etc/cloud."),
 	Sources: []platform.Source{
 		platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"),
 		platform.SourceProxmoxContainerRepo,

@@ -175,26 +175,26 @@ func readCloudInitTemplate(host checks.Host) (templatePath, template string, err
 func (r bootRewriteConfig) stopCloudInitRemedy() checks.Remedy {
 	switch {
 	case r.SettingFile == "":
-		return checks.Fixf("Switch off the module of cloud-init that changes /etc/hosts at every boot.").
+		return checks.Fixf("Disable the cloud-init module that changes /etc/hosts at every boot.").
 			Automate(commentOutHostsModule)
 
 	case isOverriddenByDropIn(r.SettingFile):
-		return checks.Fixf("Keep cloud-init from changing /etc/hosts at every boot.").
+		return checks.Fixf("Stop cloud-init from changing /etc/hosts at every boot.").
 			Automate(fix.WriteFile{Path: cloudInitDropInPath, Lines: []string{"manage_etc_hosts: false"}})
 
 	case xslices.All(r.Stages, cloudInitStage.canBeReplaced):
 		lines := xslices.Map(r.Stages, cloudInitStage.withoutHostsModule)
-		return checks.Fixf("Keep cloud-init from changing /etc/hosts at every boot, with a list of its modules that lacks " +
-			"update_etc_hosts.").Automate(fix.WriteFile{Path: cloudInitDropInPath, Lines: lines})
+		return checks.Fixf("Stop cloud-init from changing /etc/hosts at every boot, by removing update_etc_hosts from its " +
+			"list of modules.").Automate(fix.WriteFile{Path: cloudInitDropInPath, Lines: lines})
 	}
-	return checks.Fixf("Set `manage_etc_hosts: false` in the machine's user data at its provider, or cloud-init changes "+
-		"/etc/hosts at every boot. The current value is in %s.", r.SettingFile)
+	return checks.Fixf("Set manage_etc_hosts to false in the machine's user data at your hosting provider. Otherwise "+
+		"cloud-init changes /etc/hosts at every boot. The current value is in %s.", r.SettingFile)
 }
 
 // commentOutHostsModule is the action for observations of 0.3.0 and earlier, which lack the list of modules that a
 // drop-in would need.
 var commentOutHostsModule = substitution{
-	task:        "Switch off cloud-init's module for /etc/hosts",
+	task:        "Disable cloud-init's module for /etc/hosts",
 	path:        cloudInitConfigPath,
 	pattern:     `^(\s*-\s*update[_-]etc[_-]hosts)`,
 	replacement: `#\1`,

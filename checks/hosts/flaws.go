@@ -71,8 +71,8 @@ func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.
 
 	remedy := repairEncodingRemedy(hostsPath, flaw)
 	if !hidesNeededName && !slices.Contains(visibleFields(line), "localhost") {
-		remedy = checks.Fixf("If the line is still needed and its address is right, type it again in an editor. " +
-			"Otherwise comment it out.")
+		remedy = checks.Fixf("If the line is still needed and its address is correct, retype it in an editor. Otherwise " +
+			"comment it out.")
 	}
 
 	report := chooseFailOrWarn(syntaxCheck, hidesNeededName)

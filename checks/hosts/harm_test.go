@@ -103,9 +103,9 @@ func TestAConfirmedPeerMayBeAddedOnAnInstalledNode(t *testing.T) {
 
 func TestTheLookupOrderKeepsWhatIsNotTheFault(t *testing.T) {
 	tests := map[string]string{
-		"dns mdns4_minimal [NOTFOUND=return] files": "`hosts: files dns mdns4_minimal [NOTFOUND=return]`.",
-		"myhostname dns [!UNAVAIL=return] files":    "`hosts: files dns [!UNAVAIL=return] myhostname`.",
-		"files [NOTFOUND=return] dns":               "`hosts: files dns`. This drops the action in brackets after files,",
+		"dns mdns4_minimal [NOTFOUND=return] files": `"files dns mdns4_minimal [NOTFOUND=return]".`,
+		"myhostname dns [!UNAVAIL=return] files":    `"files dns [!UNAVAIL=return] myhostname".`,
+		"files [NOTFOUND=return] dns":               `"files dns". This removes the action in brackets after files,`,
 	}
 
 	for services, want := range tests {

@@ -20,7 +20,8 @@ func (fleet allHostsFiles) judgeAgreement(topology platform.Topology) []checks.F
 		return nil
 	case 1:
 		return []checks.Finding{
-			crossNodeAgreementCheck.Skip(checks.Unobserved(""), hostsPath, "only one node's file was seen: nothing to compare"),
+			crossNodeAgreementCheck.Skip(checks.Unobserved(""), hostsPath,
+				"only one node's /etc/hosts was read, so there is nothing to compare"),
 		}
 	}
 
@@ -53,25 +54,26 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 			return fmt.Sprintf("%s on %s", address, formatList(vantagesByAddress[address]))
 		})
 		finding := crossNodeAgreementCheck.Fail(basis, node.Name,
-			"the nodes disagree about the address of %s: %s", node.Name, formatList(addresses)).
+			"the nodes have different addresses for %s: %s", node.Name, formatList(addresses)).
 			Got("%s", strings.Join(evidence, "\n"))
 
 		actual := fleet.interfaceAddresses[strings.ToLower(node.Name)]
 		if remedy := fleet.correctAllFilesRemedy(node, actual); len(remedy) > 0 {
 			return finding.Want("%s", formatList(xslices.Filter(actual, netip.Addr.IsGlobalUnicast))).WithRemedy(remedy)
 		}
-		showAddresses := checks.Fixf("Find out which address is the node's, and correct /etc/hosts where it has another.").
+		showAddresses := checks.Fixf("Find out the node's correct address, and update /etc/hosts on the nodes that have a "+
+			"different one.").
 			RunOn(node.Name, "ip -br -4 address").Repeatable()
 		return finding.Want("the same address on every node").WithRemedy(showAddresses)
 
 	case len(fleet.unreadableOn) > 0:
 		return crossNodeAgreementCheck.Unknown(basis, node.Name,
-			"the files that were read agree about %s, but the file of %s could not be read",
+			"the hosts files that were read have the same address for %s, but the file on %s could not be read",
 			node.Name, formatList(fleet.unreadableOn))
 
 	case len(addresses) == 0:
-		return crossNodeAgreementCheck.Skip(basis, node.Name, "no node has %s in its %s", node.Name, hostsPath)
+		return crossNodeAgreementCheck.Skip(basis, node.Name, "%s is not listed in %s on any node", node.Name, hostsPath)
 	}
 	return crossNodeAgreementCheck.Pass(basis, node.Name,
-		"%s is %s on every node that lists it (%d)", node.Name, addresses[0], len(vantagesByAddress[addresses[0]]))
+		"%s has the address %s on every node that lists it (%d in total)", node.Name, addresses[0], len(vantagesByAddress[addresses[0]]))
 }

@@ -17,7 +17,7 @@ func (f nodeHostsFile) judgeDuplicates() []checks.Finding {
 		problems = append(f.judgeAmbiguousNames(), f.judgeSharedAddresses()...)
 		f.hasNoDuplicates = len(problems) == 0
 	}
-	return f.problemsOrPass(duplicatesCheck, problems, "no name has two addresses, and no two nodes share one")
+	return f.problemsOrPass(duplicatesCheck, problems, "each name has one address, and each node has a different address")
 }
 
 // judgeAmbiguousNames returns a finding for each name with several IPv4 addresses. The finding is a failure for a
@@ -94,13 +94,13 @@ func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 			// has the wrong address.
 			causes := xslices.Map(nodes, nodeEntriesCheck.Ref)
 			findings = append(findings, duplicatesCheck.Fail(f, address.String(),
-				"%s is the address of %d nodes: %s", address, len(nodes), formatList(nodes)).
+				"the address %s is assigned to %d nodes: %s", address, len(nodes), formatList(nodes)).
 				WithRemedy(manualEditRemedy(nodeLine)).
 				CausedBy(causes...))
 		} else if firstLine.Line != nodeLine.Line {
 			merged := f.newEntry(address, slices.Concat(nodeLine.Names, firstLine.Names)...).String()
 			findings = append(findings, duplicatesCheck.Warn(f, address.String(),
-				"%s resolves to %s: its line comes before the line of %s",
+				"%s resolves to %s, because that line comes before the line for %s",
 				address, truncateText(firstLine.Names[0]), nodes[0]).
 				Got("%s before %s", lineLocation(firstLine), lineLocation(nodeLine)).
 				Want("%s", truncateText(merged)).

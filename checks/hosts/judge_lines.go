@@ -30,14 +30,14 @@ func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 			problems = append(problems, f.judgeMalformedLine(line))
 		}
 	}
-	return f.problemsOrPass(syntaxCheck, problems, "the system reads all lines (%d)", len(f.lines))
+	return f.problemsOrPass(syntaxCheck, problems, "all lines in /etc/hosts are valid (%d in total)", len(f.lines))
 }
 
 var syntaxProblemMessages = map[string]string{
-	platform.HostsProblemReversed:   "the name comes before the address: the system ignores the line",
-	platform.HostsProblemNotAddress: "the line does not begin with an address: the system ignores it",
-	platform.HostsProblemNoName:     "there is no name after the address: the system ignores the line",
-	platform.HostsProblemBadName:    "one of the names is not a valid host name and cannot be looked up",
+	platform.HostsProblemReversed:   "the system ignores this line because the name comes before the address",
+	platform.HostsProblemNotAddress: "the system ignores this line because it does not start with an address",
+	platform.HostsProblemNoName:     "the system ignores this line because there is no name after the address",
+	platform.HostsProblemBadName:    "a name on this line is not a valid host name, so it cannot be resolved",
 }
 
 // judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant
@@ -48,13 +48,13 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 		return finding
 	}
 
-	want := "an address, the full name, the short name"
+	want := "the address, followed by the full name and the short name"
 	remedy := manualEditRemedy(line)
 	switch line.Problem {
 	case platform.HostsProblemReversed:
 		want, remedy = f.reversedLineRemedy(line)
 	case platform.HostsProblemBadName:
-		want = "names of letters, digits, hyphens and dots, not ending in a dot"
+		want = "names that contain only letters, digits, hyphens and dots, and do not end with a dot"
 	}
 
 	serious := line.Problem == platform.HostsProblemReversed || slices.ContainsFunc(line.Names, f.isNodeName)
@@ -82,7 +82,7 @@ func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 
 	serious, problems := f.localhostProblems(missing, counted)
 	if len(problems) == 0 {
-		return localhostCheck.Pass(f, "localhost", "localhost is 127.0.0.1 only")
+		return localhostCheck.Pass(f, "localhost", "localhost resolves only to 127.0.0.1")
 	}
 
 	remedy := f.localhostRemedy(counted)
@@ -115,19 +115,19 @@ func (f nodeHostsFile) localhostProblems(
 
 	if missing {
 		breaksZmconfigd := f.scope.Node(f.Vantage).Has(platform.ComponentMailstore) && vantage.Release.Before(platform.Release26_6)
-		addProblem(breaksZmconfigd, checks.Textf("there is no line `127.0.0.1 localhost`"),
-			", without which zmconfigd does not start on a mailstore")
+		addProblem(breaksZmconfigd, checks.Textf("/etc/hosts does not map localhost to 127.0.0.1"),
+			", so zmconfigd will not start on this mailstore")
 	}
 	if slices.ContainsFunc(counted, func(line platform.HostsLine) bool { return line.IsUsedByResolver() && line.Address.Is6() }) {
-		addProblem(true, checks.Textf("localhost is on an IPv6 line"), "")
+		addProblem(true, checks.Textf("/etc/hosts maps localhost to an IPv6 address"), "")
 	}
 	if len(counted) == 0 && playbookWantsOne && vantage.Phase == checks.Preinstall {
-		problem := checks.Textf("the playbook stops unless a line has localhost as a word of its own, in lower case")
+		problem := checks.Textf("Carbonio's installer will stop because no line has localhost as a separate, lowercase word")
 		addProblem(true, problem, "")
 	}
 	if len(counted) > 1 {
-		addProblem(playbookWantsOne, checks.Textf("%d lines have localhost", len(counted)),
-			", and the playbook allows only one")
+		addProblem(playbookWantsOne, checks.Textf("%d lines contain localhost", len(counted)),
+			", but Carbonio's installer allows only one")
 	}
 	return serious, problems
 }
@@ -139,7 +139,7 @@ func (f nodeHostsFile) judgeIPv6() []checks.Finding {
 			problems = append(problems, f.judgeIPv6Line(line))
 		}
 	}
-	return f.problemsOrPass(ipv6Check, problems, "only the stock ip6-… names have IPv6 addresses")
+	return f.problemsOrPass(ipv6Check, problems, "only the default ip6-* names have IPv6 addresses")
 }
 
 // judgeIPv6Line returns a failure if the IPv6 line names a node or localhost, and a warning otherwise.

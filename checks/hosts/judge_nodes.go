@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-const guessedAddressNote = "guessed from ansible_host: do not use it if it is on a management network"
+const guessedAddressNote = "taken from ansible_host; do not use this address if it is on a management network"
 
 // judgeNodes judges whether one /etc/hosts resolves every node correctly, and returns the findings. On a large
 // platform, passes are not returned but added directly to tally. The argument addressless maps each node without any
@@ -68,10 +69,10 @@ func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []ne
 func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
 	lines := f.lookup(node.Name)
 	if len(lines) == 0 && !f.needsLine(node) {
-		return nodeEntriesCheck.Skip(f, node.Name, "%s is not in %s, but is known to be at %s", node.Name, hostsPath, node.Address)
+		return nodeEntriesCheck.Skip(f, node.Name, "%s is not in %s, but its address is known to be %s", node.Name, hostsPath, node.Address)
 	}
 	if len(lines) == 0 {
-		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is not in %s", node.Name, hostsPath).
+		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is missing from %s", node.Name, hostsPath).
 			Want("%s", truncateText(f.expectedLine(node))).
 			WithRemedy(f.addNodesRemedy(node))
 		if f.isAddressGuessed(node) {
@@ -126,33 +127,33 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 
 	switch {
 	case address.IsLoopback() || address.IsUnspecified() || address.IsMulticast():
-		return f.failWrongAddress(node, line, fmt.Sprintf("%s cannot be the address of %s", address, node.Name))
+		return f.failWrongAddress(node, line, fmt.Sprintf("%s is not a valid address for %s", address, node.Name))
 
 	case len(actual) > 0 && !slices.Contains(actual, address):
 		return f.failWrongAddress(node, line,
-			fmt.Sprintf("%s is not an address of %s, which has %s", address, node.Name, formatList(actual)))
+			fmt.Sprintf("/etc/hosts has the address %s for %s, but that node has %s", address, node.Name, formatList(actual)))
 
 	case len(actual) == 0 && inInventory && address != node.Address:
 		return f.failWrongAddress(node, line,
-			fmt.Sprintf("%s is %s here and %s in the inventory", node.Name, address, node.Address))
+			fmt.Sprintf("%s has the address %s in /etc/hosts, but %s in the inventory", node.Name, address, node.Address))
 
 	// Only the lines of other nodes are tested for the order of their names.
 	// The check hosts.self covers this node's line. A discovery may know a node only by its short name.
 	case !f.isOwningNode(node.Name) && strings.Contains(node.Name, ".") && !strings.EqualFold(line.Names[0], node.Name):
 		want := f.entryWithNameFirst(line, node.Name)
 		return nodeEntriesCheck.Warn(f, node.Name,
-			"%s comes before the full name %s on the line of %s", truncateText(line.Names[0]), node.Name, address).
+			"%s comes before the full name %s on the line for %s", truncateText(line.Names[0]), node.Name, address).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(want.String())).
 			WithRemedy(f.replaceLineRemedy(line, want))
 
 	case len(actual) > 0:
-		return nodeEntriesCheck.Pass(f, node.Name, "%s is one of its addresses", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "the node is listed with %s, which is one of its addresses", address)
 
 	case inInventory:
-		return nodeEntriesCheck.Pass(f, node.Name, "%s is its address in the inventory", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "the node is listed with %s, which matches the inventory", address)
 	}
-	return nodeEntriesCheck.Pass(f, node.Name, "%s is listed", address)
+	return nodeEntriesCheck.Pass(f, node.Name, "the node is listed with the address %s", address)
 }
 
 // failWrongAddress returns the failure for a line that gives node the wrong address.
@@ -196,7 +197,7 @@ func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Findi
 
 	names := xslices.Map(missing, func(node platform.Node) string { return node.Name })
 	finding := nodeEntriesCheck.Fail(f, checks.ServiceTarget(hostsPath, f.Vantage),
-		"%s on %s lacks %d other nodes", hostsPath, f.Vantage, len(names)).
+		"%s on %s is missing %d other nodes", hostsPath, f.Vantage, len(names)).
 		Got("no line for %s", formatList(names)).
 		Want("a line for each node").
 		WithRemedy(f.addNodesRemedy(unlisted...))
@@ -221,11 +222,11 @@ func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map
 			continue
 		}
 
-		remedy := checks.Fixf("Take the node out of the inventory if it is gone. Otherwise add it to DNS, and to " +
+		remedy := checks.Fixf("If the node no longer exists, remove it from the inventory. Otherwise add it to DNS and to " +
 			"/etc/hosts on each node.")
 		findings[node.Name] = nodeEntriesCheck.Fail(checks.Combine(fleet.files...), node.Name,
 			"%s is in the inventory, but no node has an address for it", node.Name).
-			Got("no line in %s on %d nodes", hostsPath, len(fleet.files)).
+			Got("no line in %s on %s", hostsPath, checks.Amount(english.Count(len(fleet.files), "node"))).
 			Want("a line on each node, and a record in DNS").
 			WithRemedy(remedy).
 			AsGroup()

@@ -88,9 +88,10 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 	}
 	if order.MalformedLine > 0 {
 		return lookupOrderCheck.Fail(result, nsswitchPath,
-			"line %s of %s is malformed: because of it the system looks up nothing at all",
+			"line %s of %s is malformed, so all lookups fail",
 			strconv.Itoa(order.MalformedLine), nsswitchPath).
-			WithRemedy(checks.Fixf("Correct the brackets on that line of %s. They hold STATUS=ACTION, as in [NOTFOUND=return].",
+			WithRemedy(checks.Fixf("Correct the brackets on that line of %s. They must contain a status, an equals sign "+
+				"and an action; see nsswitch.conf(5).",
 				nsswitchPath))
 	}
 
@@ -98,16 +99,16 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 	var problem string
 	switch {
 	case !hostsFileWins(hypotheticalHostname{}):
-		problem = "the system does not find names in " + hostsPath
+		problem = "name lookups do not use " + hostsPath
 	case !queriesDNS:
-		problem = "the system does not ask DNS for names that are not in " + hostsPath
+		problem = "the system does not query DNS for names that are not in " + hostsPath
 	case !hostsFileBeatsDNS:
-		problem = "the system asks DNS before it reads " + hostsPath
+		problem = "the system queries DNS before it reads " + hostsPath
 	case !hostsFileWins(hypotheticalHostname{inDNS: true, isLocalNode: true}):
 		serious = false
-		problem = "myhostname answers for the node's own name before " + hostsPath + " is read"
+		problem = "the myhostname module resolves the node's host name before " + hostsPath + " is read"
 	default:
-		return lookupOrderCheck.Pass(result, nsswitchPath, "the system reads %s first, and then asks DNS", hostsPath).
+		return lookupOrderCheck.Pass(result, nsswitchPath, "the system reads %s first, and then queries DNS", hostsPath).
 			Got("%s", order.describe())
 	}
 
@@ -159,13 +160,14 @@ func (o nssLookupOrder) filesFirstRemedy(isDotLocal bool) checks.Remedy {
 
 	var note shell.Command
 	if len(lostActions) > 0 {
-		note = shell.Sentencef(" This drops the action in brackets after %s, which would end the lookup before DNS.", lostActions)
+		note = shell.Sentencef(" This removes the action in brackets after %s, which would stop the lookup before it reaches DNS.", lostActions)
 	}
-	remedy := checks.Fixf("Change the line for hosts in %s to `hosts: %s`.%s%s", nsswitchPath, wanted, note,
+	remedy := checks.Fixf("Change the lookup order on the hosts line in %s to \"%s\".%s%s", nsswitchPath, wanted, note,
 		shell.PerOS(shell.Command{}, shell.Sentencef(" If authselect manages the file, change its profile too.")))
 
 	if !isUnderstood {
-		return remedy.Then(checks.Fixf("The present line has a word that is no valid service. Add it again if it was meant as one."))
+		return remedy.Then(checks.Fixf("The current line has a word that is not a valid service name. If it was a typo, " +
+			"add the correct name afterwards."))
 	}
 	observedNames := xslices.Map(observed, func(service nssService) string { return service.Name })
 	return remedy.Automate(nameChange{AutomatableAction: setLookupOrder(observedNames, wanted, hasComment)})
@@ -239,7 +241,7 @@ func setLookupOrder(observed []string, wanted string, hasComment bool) substitut
 			Path: nsswitchPath,
 			Pattern: `^[ \t]*hosts[: \t]+(` + strings.Join(observed, separator) + "|" + regexp.QuoteMeta(wanted) +
 				`)[ \t\r]*(\[.*?\][ \t\r]*)?(#|$)`,
-			Expected: "its services for hosts are " + strings.Join(observed, " ") + ", or already " + wanted,
+			Expected: "the hosts line lists " + strings.Join(observed, " ") + ", or already " + wanted,
 		}},
 	}
 	if hasComment {

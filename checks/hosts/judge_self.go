@@ -23,7 +23,7 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 
 	switch {
 	case isLocalhostName(name):
-		return ownHostnameCheck.Fail(f, name, "this node has no proper host name: it is called %s", name).
+		return ownHostnameCheck.Fail(f, name, "this node is called %s, which is not a usable host name", name).
 			WithRemedy(f.renameMachineRemedy())
 
 	case identity.BlamesAnsibleHost, identity.MayBeOtherMachine && !slices.ContainsFunc(lines, isNonLoopbackIPv4Line):
@@ -31,20 +31,20 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 
 	case len(loopbackLines) > 0:
 		return ownHostnameCheck.Fail(f, name,
-			"the node's own name has the loopback address %s, which the mesh and carbonio-bootstrap refuse",
+			"/etc/hosts maps the host name to the loopback address %s, but Carbonio needs the real IP address",
 			loopbackLines[0].Address).
 			Got("%s", formatLines(loopbackLines[0])).
 			Want("%s", want).
 			WithRemedy(f.addOwnHostnameRemedy())
 
 	case len(lines) == 0:
-		finding := ownHostnameCheck.Fail(f, name, "the node's own name is not in %s", hostsPath).
+		finding := ownHostnameCheck.Fail(f, name, "the node's host name is missing from %s", hostsPath).
 			Want("%s", want).
 			WithRemedy(f.addOwnHostnameRemedy())
 		return f.withSyntaxCauses(finding, name)
 
 	case len(ipv4Lines) == 0:
-		return ownHostnameCheck.Fail(f, name, "the node's own name has no IPv4 address").
+		return ownHostnameCheck.Fail(f, name, "the node's host name has no IPv4 address in /etc/hosts").
 			Got("%s", formatLines(lines[0])).
 			Want("%s", want).
 			WithRemedy(f.dropIPv6Remedy(lines[0], name)).
@@ -76,7 +76,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 
 	case !isLocalAddress && len(f.Addresses) > 0:
 		return ownHostnameCheck.Fail(f, name,
-			"%s is not an address of this node, which has %s", address, formatList(f.Addresses)).
+			"/etc/hosts maps the host name to %s, but this node has %s", address, formatList(f.Addresses)).
 			Got("%s", formatLines(line)).
 			Want("%s", want).
 			WithRemedy(f.correctAddressRemedy(f.owningNode(), line)).
@@ -85,7 +85,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 	case !strings.EqualFold(line.Names[0], name):
 		entry := f.entryWithNameFirst(line, name)
 		return ownHostnameCheck.Fail(f, name,
-			"%s comes before the node's full name, so `hostname -f` returns it", truncateText(line.Names[0])).
+			"%s comes before the node's full name in /etc/hosts, so the system uses it as the full name", truncateText(line.Names[0])).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(entry.String())).
 			WithRemedy(f.replaceLineRemedy(line, entry))
@@ -93,7 +93,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 	case line.Names[0] != name:
 		entry := f.newEntry(address, append([]string{name}, otherNamesOnLine(line, name)...)...)
 		return ownHostnameCheck.Fail(f, name,
-			"`hostname -f` returns %s, and the playbook compares it with %s letter by letter",
+			"the system reports the full name %s, but Carbonio's installer requires exactly %s",
 			truncateText(line.Names[0]), name).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(entry.String())).
@@ -101,17 +101,17 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 
 	case f.machineError.Code != "" || len(f.Addresses) == 0:
 		reason := cmp.Or(f.machineError.String(), "no interface is up")
-		return ownHostnameCheck.Unknown(f, name, "could not check the line of %s: %s", name, reason)
+		return ownHostnameCheck.Unknown(f, name, "could not check the line for %s: %s", name, reason)
 
 	case f.isRenamedAtBoot():
 		return ownHostnameCheck.Warn(f, name,
-			"after a reboot this node is called %s, which is not the name on its line in %s",
+			"after a reboot, this node will be called %s, which does not match its line in %s",
 			f.StaticHostname, hostsPath).
 			Got("/etc/hostname: %s", f.StaticHostname).
 			Want("%s", name).
 			WithRemedy(fix.HostnameRemedy(f.scope, name, f.Hostname))
 	}
-	return ownHostnameCheck.Pass(f, name, "%s is %s, an address of this node", name, address)
+	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which is an address of this node", name, address)
 }
 
 // otherNodeWithThisAddress returns the name of another node whose address is on an interface of the probed node, or ""
@@ -147,7 +147,7 @@ func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Findin
 
 	return ownHostnameCheck.Fail(f, f.Vantage, "this machine has the name of %s, but the address of %s", f.Vantage, other).
 		Got("%s", formatList(f.Addresses)).
-		Want("the name and the address of one node").
+		Want("the name and the address of the same node").
 		WithRemedy(remedy).
 		CausedBy(crossNodeAgreementCheck.Ref(f.Vantage))
 }

@@ -45,7 +45,7 @@ func TestNodeThatOnlyTheInventoryKnows(t *testing.T) {
 	})
 
 	require.Equal(t, 1, len(failed), checkstest.RenderFindings(failed))
-	require.Contains(t, failed[0].Remedy.String(), "Take the node out of the inventory")
+	require.Contains(t, failed[0].Remedy.String(), "remove it from the inventory")
 }
 
 // Without an inventory, every line in the node's domain counts as a node. A finding for each would take 40 MB.

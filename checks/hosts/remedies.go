@@ -108,14 +108,14 @@ func addressText(line platform.HostsLine) string {
 // manualEditRemedy returns the advice to correct line in an editor. It quotes the line only if that is safe to paste.
 func manualEditRemedy(line platform.HostsLine) checks.Remedy {
 	if !isPlainEntry(entryText(line)) {
-		return checks.Fixf("Correct this line of /etc/hosts in an editor.")
+		return checks.Fixf("Correct this line in /etc/hosts with an editor.")
 	}
-	return checks.Fixf("Correct the line `%s` of /etc/hosts in an editor.", entryText(line))
+	return checks.Fixf("Correct the line \"%s\" in /etc/hosts with an editor.", entryText(line))
 }
 
 // repairEncodingRemedy returns the remedy for odd characters in a file. The system may read more lines afterwards.
 func repairEncodingRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
-	return checks.Fixf("Make %s plain text in UTF-8, without the odd characters.", path).
+	return checks.Fixf("Convert %s to plain UTF-8 text, and remove the unexpected characters.", path).
 		Automate(nameChange{AutomatableAction: fix.RepairEncoding{Path: path, Problem: flaw}})
 }
 
@@ -126,7 +126,7 @@ func (f nodeHostsFile) replaceLineRemedy(line platform.HostsLine, entry hostsEnt
 	}
 
 	action := fix.ReplaceLine{Path: hostsPath, Old: entryText(line), New: entry.String()}
-	return checks.Fixf("Change the line in /etc/hosts to `%s`.", entry).
+	return checks.Fixf("Correct the line for %s in /etc/hosts.", entry.names[0]).
 		Automate(nameChange{AutomatableAction: action, addresses: f.nodeAddresses(entry)})
 }
 
@@ -173,8 +173,9 @@ func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
 			if strings.EqualFold(line.Names[0], platform.ShortHostname(node.Name)) {
 				completions = completions.Then(f.replaceLineRemedy(line, f.entryWithNameFirst(line, node.Name)))
 			} else {
-				questions = questions.Then(checks.Fixf("The address %s has a line with other names in /etc/hosts. If they "+
-					"belong to %s, put that name first on the line. Otherwise correct the line.", entry.address, node.Name))
+				questions = questions.Then(checks.Fixf(
+					"/etc/hosts already has a line for %s with other names. If they belong to %s, put that name first "+
+						"on the line. Otherwise correct the line.", entry.address, node.Name))
 			}
 		case f.scope.Identity(node.Name).IsConfirmed:
 			confirmed = append(confirmed, entry)
@@ -194,7 +195,7 @@ func (f nodeHostsFile) appendRemedy(entries []hostsEntry) checks.Remedy {
 
 	sentence := checks.Fixf("Add the missing nodes to /etc/hosts.")
 	if len(entries) == 1 {
-		sentence = checks.Fixf("Give %s its address in /etc/hosts.", entries[0].names[0])
+		sentence = checks.Fixf("Add %s to /etc/hosts with its address.", entries[0].names[0])
 	}
 	return sentence.Automate(nameChange{AutomatableAction: f.addEntries(entries...), addresses: f.nodeAddresses(entries...)})
 }
@@ -206,14 +207,14 @@ func (f nodeHostsFile) findAddressesRemedy(nodes []platform.Node) checks.Remedy 
 		return nil
 	case len(nodes) > 1:
 		names := xslices.Map(nodes, func(node platform.Node) string { return node.Name })
-		return checks.Fixf("Add the line ADDRESS FQDN SHORTNAME to /etc/hosts for each of %s. Use the address at which the "+
-			"nodes reach each other, which `ip -br -4 address` shows on each of them.", formatList(names))
+		return checks.Fixf("Add a line with the address, full name and short name to /etc/hosts for each of these nodes: "+
+			"%s. Use the addresses at which the nodes reach each other.", formatList(names))
 	case f.scope.Identity(nodes[0].Name).MayBeOtherMachine:
 		return fix.IdentityConflictRemedy(f.scope, nodes[0].Name)
 	}
 
-	return checks.Fixf("Add the line `%s` to /etc/hosts, with the address at which the nodes reach each other. "+
-		"This command shows the candidates.", f.expectedEntry(nodes[0])).
+	return checks.Fixf("Add a line with the address, full name and short name of %s to /etc/hosts. Use the address at "+
+		"which the other nodes reach it. This command lists its addresses.", nodes[0].Name).
 		RunOn(nodes[0].Name, "ip -br -4 address").Repeatable()
 }
 
@@ -228,11 +229,11 @@ func (f nodeHostsFile) correctAddressRemedy(node platform.Node, line platform.Ho
 	case isLoopbackLine(line) && f.isOwningNode(node.Name):
 		return f.addOwnHostnameRemedy()
 	case !identity.Address.IsValid() && !line.Address.IsGlobalUnicast():
-		return checks.Fixf("In /etc/hosts, give %s the address at which the nodes reach each other. This command shows the "+
-			"candidates.", node.Name).RunOn(node.Name, "ip -br -4 address").Repeatable()
+		return checks.Fixf("In /etc/hosts, map %s to the address at which the other nodes reach it. This command lists its "+
+			"addresses.", node.Name).RunOn(node.Name, "ip -br -4 address").Repeatable()
 	case !identity.Address.IsValid() || identity.Address == line.Address:
-		return checks.Fixf("Find out which address %s should have. If that is %s, restore it on the node, where an interface "+
-			"may be down. Otherwise correct the line in /etc/hosts.", node.Name, line.Address).
+		return checks.Fixf("Find out which address %s should have. If it is %s, restore that address on the node, where an "+
+			"interface may be down. Otherwise correct the line in /etc/hosts.", node.Name, line.Address).
 			RunOn(node.Name, "ip -br -4 address").Repeatable()
 	case len(otherNamesOnLine(line, node.Name)) > 0:
 		return checks.Fixf("In /etc/hosts, move %s to a line with the address %s. Move the other names of its line too "+
@@ -284,7 +285,7 @@ func (f nodeHostsFile) keepOneLineRemedy(name string) checks.Remedy {
 	if !rightLineIsKnown || len(wrong) > maxListedItems || slices.ContainsFunc(wrong, mayBeNeeded) {
 		return duplicatesCheck.Remedy
 	}
-	return commentOutRemedy(checks.Fixf("In /etc/hosts, keep only the line that gives %s the address %s.",
+	return commentOutRemedy(checks.Fixf("In /etc/hosts, keep only the line that maps %s to %s.",
 		name, identity.Address), wrong...)
 }
 
@@ -300,9 +301,9 @@ func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) chec
 	}
 
 	node := f.scope.Node(f.nodeNames[normalizeName(name)])
-	drop := commentOutRemedy(checks.Fixf("Comment out the IPv6 line of %s in /etc/hosts.", node.Name), line)
+	drop := commentOutRemedy(checks.Fixf("Comment out the IPv6 line for %s in /etc/hosts.", node.Name), line)
 	if len(otherNamesOnLine(line, node.Name)) > 0 {
-		drop = checks.Fixf("Remove %s and its short name from the IPv6 line in /etc/hosts, in an editor.", node.Name)
+		drop = checks.Fixf("Remove %s and its short name from the IPv6 line in /etc/hosts with an editor.", node.Name)
 	}
 
 	switch {
@@ -332,10 +333,10 @@ func (f nodeHostsFile) reversedLineRemedy(line platform.HostsLine) (want string,
 		return "no such line", manualEditRemedy(line)
 	case isForeign:
 		// The line would start to override DNS with an address that nothing confirms.
-		return entry.String(), checks.Fixf("If the line is still needed and its address is right, put the address first. " +
+		return entry.String(), checks.Fixf("If the line is still needed and its address is correct, put the address first. " +
 			"Otherwise comment it out.")
 	case isListed || hasForbiddenAddress:
-		return "no such line", commentOutRemedy(checks.Fixf("Comment out the line in /etc/hosts, which is not needed."), line)
+		return "no such line", commentOutRemedy(checks.Fixf("Comment out this unnecessary line in /etc/hosts."), line)
 	}
 
 	if address := f.scope.Identity(name).Address; address.IsValid() {

@@ -21,9 +21,9 @@ var localhostEntry = hostsEntry{address: netip.AddrFrom4([4]byte{127, 0, 0, 1}),
 // node, it suggests that node's name.
 func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
 	if name := f.otherNodeWithThisAddress(); name != "" {
-		return checks.Fixf("If this machine is %s, give it that name with `hostnamectl set-hostname %[1]s`.", name)
+		return checks.Fixf("If this machine is %s, set that host name with hostnamectl.", name)
 	}
-	return checks.Fixf("Give the node its full name with hostnamectl set-hostname NAME.DOMAIN.")
+	return checks.Fixf("Use hostnamectl to set a full host name that includes the domain.")
 }
 
 // addOwnHostnameRemedy returns a remedy that sets the host name, gives the node one line in /etc/hosts, and removes its
@@ -39,9 +39,8 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 	case isLocalhostName(node.Name):
 		return f.renameMachineRemedy()
 	case !platform.IsValidFQDN(node.Name):
-		fullName := platform.ShortHostname(node.Name) + ".DOMAIN"
-		return checks.Fixf("Give the node its full name with hostnamectl set-hostname %s. Then make `%s` its only line in "+
-			"/etc/hosts.", fullName, f.newEntry(entry.address, fullName))
+		return checks.Fixf("Use hostnamectl to add the domain to the host name %s. Then list the node once in /etc/hosts, "+
+			"with its address, full name and short name.", platform.ShortHostname(node.Name))
 	case hasOtherName && !fix.MayRename(f.scope, node.Name):
 		// The machine's current name must keep its line until a person has decided which name is right.
 		return fix.HostnameRemedy(f.scope, node.Name, f.Hostname)
@@ -92,13 +91,13 @@ func (f nodeHostsFile) ownLoopbackLines() []platform.HostsLine {
 
 // leaveLoopbackTask is the name of all tasks that take the node's names off a loopback address. With one name, the
 // playbook merges them into one task.
-const leaveLoopbackTask = "Take the node's own name off the loopback address"
+const leaveLoopbackTask = "Remove the host name from the loopback address"
 
 // moveSelfFromLoopbackRemedy returns the remedy that replaces a loopback line, which has only the node's own names,
 // with the node's entry.
 func (f nodeHostsFile) moveSelfFromLoopbackRemedy(line platform.HostsLine, entry hostsEntry) checks.Remedy {
 	action := fix.ReplaceLine{Path: hostsPath, Old: entryText(line), New: entry.String()}
-	return checks.Fixf("In /etc/hosts, replace the node's loopback line with `%s`.", entry).
+	return checks.Fixf("In /etc/hosts, replace the node's loopback address with %s.", entry.address).
 		Automate(nameChange{AutomatableAction: action, addresses: f.nodeAddresses(entry), task: leaveLoopbackTask})
 }
 
@@ -109,7 +108,7 @@ func (f nodeHostsFile) removeSelfFromLoopbackRemedy(lines []platform.HostsLine) 
 		return nil
 	}
 
-	remedy := checks.Fixf("Remove the node's own names from the loopback addresses in /etc/hosts.")
+	remedy := checks.Fixf("Remove the node's names from the loopback lines in /etc/hosts.")
 	for _, line := range lines {
 		if !isPlainEntry(entryText(line)) {
 			return manualEditRemedy(line)
@@ -158,7 +157,7 @@ func (f nodeHostsFile) localhostRemedy(counted []platform.HostsLine) checks.Reme
 		}
 	}
 
-	remedy := checks.Fixf("In /etc/hosts, give localhost the address 127.0.0.1, and have the word on no other line.")
+	remedy := checks.Fixf("In /etc/hosts, map localhost to 127.0.0.1, and remove that name from all other lines.")
 	if kept.Line == 0 {
 		remedy = remedy.Automate(f.addEntries(localhostEntry))
 	}
@@ -188,7 +187,8 @@ func (f nodeHostsFile) localhostRemedy(counted []platform.HostsLine) checks.Reme
 // withdrawLocalhostRemedy returns the remedy that takes the name localhost away from an address other than 127.0.0.1.
 // That changes how the name resolves, so it is no task on an installed node.
 func (f nodeHostsFile) withdrawLocalhostRemedy(line platform.HostsLine) checks.Remedy {
-	remedy := checks.Fixf("Remove only the name localhost from the line of %s, because the installer allows it on one line.",
+	remedy := checks.Fixf("Remove only the name localhost from the line for %s, because the installer allows that name on "+
+		"only one line.",
 		line.Address)
 	for _, action := range f.removeLocalhost(line, platform.HostsLine{}) {
 		remedy = remedy.Automate(nameChange{AutomatableAction: action})

@@ -84,7 +84,7 @@ func (r bootRewriteConfig) stopRewritingRemedy() checks.Remedy {
 	case "":
 		return nil
 	case rewriteModeProxmox:
-		return checks.Fixf("Keep Proxmox from changing /etc/hosts at every start of the container.").
+		return checks.Fixf("Stop Proxmox from changing /etc/hosts whenever the container starts.").
 			Automate(fix.WriteFile{Path: proxmoxIgnorePath, Lines: []string{"Proxmox leaves /etc/hosts alone."}})
 	}
 	return r.stopCloudInitRemedy()
@@ -108,10 +108,10 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	case !ok:
 		return rewrittenAtBootCheck.UnknownFromProbe(result, hostsPath)
 	case rewriter.Mode == "":
-		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init leaves it alone")
+		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init does not change /etc/hosts")
 	case rewriter.Mode == rewriteModeProxmox:
 		return rewrittenAtBootCheck.Warn(result, hostsPath,
-			"at every start of the container Proxmox rewrites the lines between BEGIN PVE and END PVE").
+			"Proxmox rewrites the lines between BEGIN PVE and END PVE whenever the container starts").
 			Want("%s", proxmoxIgnorePath).
 			WithSources(platform.SourceProxmoxContainerRepo).
 			WithRemedy(rewriter.stopRewritingRemedy())
@@ -119,7 +119,8 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 
 	i := slices.IndexFunc(fleet.files, func(file nodeHostsFile) bool { return file.Vantage == result.Vantage })
 	if i < 0 {
-		return rewrittenAtBootCheck.Unknown(result, hostsPath, "cloud-init changes it at every boot, and it could not be read")
+		return rewrittenAtBootCheck.Unknown(result, hostsPath,
+			"cloud-init changes /etc/hosts at every boot, but the current file could not be read")
 	}
 
 	var finding checks.Finding
@@ -127,12 +128,12 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	switch {
 	case rewriter.Mode == rewriteModeLoopbackLine, len(lost) == 0 && rewriter.templatePutsSelfOnLoopback():
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
-			"at every boot cloud-init puts the node's own name on a loopback address")
+			"cloud-init maps the host name to a loopback address at every boot")
 	case len(lost) > 0:
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
-			"at every boot cloud-init overwrites it, and its template lacks the lines of %s", formatList(lost))
+			"cloud-init overwrites /etc/hosts at every boot, and its template is missing %s", formatList(lost))
 	default:
-		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes it from a template with the lines of all nodes")
+		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}
 	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.stopRewritingRemedy())
 }

@@ -51,7 +51,7 @@ func (m aptManager) Repositories(ctx context.Context) ([]Repository, error) {
 	}
 
 	if err == nil && len(repositories) == 0 {
-		err = errors.New("the package manager lists no repository: has apt-get update ever run?")
+		err = errors.New("the package manager lists no repositories, probably because its package lists were never downloaded")
 	}
 	return repositories, err
 }

@@ -103,7 +103,7 @@ func (m dnfManager) NeedsReboot(ctx context.Context) (bool, error) {
 
 		installTime, err := strconv.ParseInt(value, 10, 64)
 		if err != nil {
-			return false, fmt.Errorf("rpm reports no time of installation for %s", name)
+			return false, fmt.Errorf("rpm reports no installation time for %s", name)
 		}
 		lastUpdate = max(lastUpdate, installTime)
 	}
@@ -128,7 +128,7 @@ func readBootTime(host checks.Host) (int64, error) {
 	var kernelBootTime int64
 	_, afterKey, _ := strings.Cut(stat, "\nbtime ")
 	if _, err := fmt.Sscan(afterKey, &kernelBootTime); err != nil {
-		return 0, errors.New("/proc/stat has no time of the boot")
+		return 0, errors.New("/proc/stat does not contain the boot time")
 	}
 
 	// /proc may hide the processes of other users. The kernel's time must then do.

@@ -86,10 +86,10 @@ func List(ctx context.Context, host checks.Host) ([]Package, error) {
 		packages, err = queryRPM(ctx, host)
 	}
 	if err == nil && len(packages) == 0 {
-		err = errors.New("neither dpkg nor rpm lists any")
+		err = errors.New("neither dpkg nor rpm lists any packages")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("installed packages: %w", err)
+		return nil, fmt.Errorf("could not list the installed packages: %w", err)
 	}
 
 	slices.SortStableFunc(packages, func(a, b Package) int {

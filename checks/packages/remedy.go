@@ -11,16 +11,16 @@ import (
 // RemoveOldKernelsRemedy returns the remedy for a full /boot. Both apt and dnf keep the running kernel.
 func RemoveOldKernelsRemedy(os checks.OS) checks.Remedy {
 	if os.Family() == "rhel" {
-		return checks.Fixf("If you need no older kernel to fall back on, remove the old kernels. dnf asks first.").
+		return checks.Fixf("Remove the old kernels, unless you need one as a fallback. dnf prompts for confirmation first.").
 			RunHere("dnf remove --oldinstallonly")
 	}
-	return checks.Fixf("If you need no older kernel to fall back on, remove the old kernels. " +
-		"apt also removes other packages that it considers unused, so agree only if nothing on its list is needed.").
+	return checks.Fixf("Remove the old kernels, unless you need one as a fallback. apt also removes other packages that it " +
+		"considers unused, so review its list before you confirm.").
 		RunHere("apt-get autoremove\ndpkg --configure -a")
 }
 
 // FinishInstallationRemedy is the remedy for the packages that [Manager.Incomplete] returns.
-var FinishInstallationRemedy = checks.Fixf("Finish the interrupted installation. Read the list of changes before you agree.").
+var FinishInstallationRemedy = checks.Fixf("Finish the interrupted installation. Review the list of changes before you confirm.").
 	RunHere("%s", shell.PerOS(
 		shell.Commandf("dpkg --configure -a\napt-get -f install"),
 		shell.Commandf("dnf check --duplicates\ndnf remove --duplicates")))
@@ -50,8 +50,8 @@ func ReleaseRemedy(held []Package) checks.Remedy {
 		if filter := (hold{p.HeldBy, p.HeldIn}); p.HeldBy != "" && p.HeldBy != HeldByVersionLock && !slices.Contains(filters, filter) {
 			filters = append(filters, filter)
 			remedy = remedy.Then(checks.Fixf(
-				"If these packages may be upgraded, change the option %s in %s right before the upgrade, "+
-					"so that it no longer hides them.", p.HeldBy, p.HeldIn))
+				"To allow these packages to be upgraded, change the option %s in %s right before the upgrade, so that it "+
+					"no longer hides them.", p.HeldBy, p.HeldIn))
 		}
 	}
 	return remedy

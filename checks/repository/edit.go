@@ -58,7 +58,7 @@ func (s substitution) Automation() checks.Automation {
 		automation.Preconditions = []checks.Precondition{{
 			Path:     s.path,
 			Pattern:  pythonPattern(s.pattern + "|" + s.resultPattern),
-			Expected: "its entry is as it was observed, or already corrected",
+			Expected: "the entry is unchanged since the check, or already corrected",
 		}}
 	}
 	return automation
@@ -341,7 +341,7 @@ func (a commentOutCopy) Automation() checks.Automation {
 	automation.Preconditions = append(automation.Preconditions, checks.Precondition{
 		Path:     a.original.File,
 		Pattern:  pythonPattern(linePattern(a.original.Raw)),
-		Expected: "it still has the entry that is to stay",
+		Expected: "the entry to keep is still in the file",
 	})
 	return automation
 }

@@ -127,8 +127,9 @@ func (n nodeSources) guard(action checks.Action) checks.Action {
 
 // foreignEntryAdvice returns a sentence about a foreign entry, with the condition under which it applies.
 func foreignEntryAdvice(sentence checks.Remedy) checks.Remedy {
-	return checks.Fixf("Do the following only if it is right for this repository, whose URL is not the vendor's own.").Then(sentence)
+	return checks.Fixf("This repository does not use the vendor's URL, so first check that the following applies to it.").Then(sentence)
 }
 
 // foreignKeyAdvice is the remedy for the key of a foreign entry.
-var foreignKeyAdvice = checks.Fixf("If the entry is for a mirror, ask its operator which key signs it, and give the entry that key.")
+var foreignKeyAdvice = checks.Fixf("If the entry is for a mirror, find out which key signs the mirror, and use that key in " +
+	"the entry.")

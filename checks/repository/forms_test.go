@@ -53,22 +53,22 @@ func TestTyposAreReportedAndFixed(t *testing.T) {
 			good:  jammyLine,
 			right: "https",
 			wrong: "htpps",
-			want:  "no method for a URL that begins with htpps",
+			want:  "URL scheme htpps",
 		},
-		{file: zextrasList, good: jammyLine, right: url, wrong: "<" + url + ">", want: "begins with <https"},
-		{file: zextrasList, good: jammyLine, right: url, wrong: "'" + url + "'", want: "begins with 'https"},
+		{file: zextrasList, good: jammyLine, right: url, wrong: "<" + url + ">", want: "URL scheme <https"},
+		{file: zextrasList, good: jammyLine, right: url, wrong: "'" + url + "'", want: "URL scheme 'https"},
 		{file: zextrasList, good: jammyLine, right: "://", wrong: ":/", want: "is not a URL"},
-		{file: zextrasList, good: jammyLine, right: "ubuntu", wrong: "debian", want: "is not where the manual has"},
-		{file: zextrasList, good: jammyLine, right: "ubuntu", wrong: "ubuntu,", want: "is not where the manual has"},
+		{file: zextrasList, good: jammyLine, right: "ubuntu", wrong: "debian", want: "is not the documented URL"},
+		{file: zextrasList, good: jammyLine, right: "ubuntu", wrong: "ubuntu,", want: "is not the documented URL"},
 		{
 			file:  zextrasList,
 			good:  jammyLine,
 			right: "ubuntu",
 			wrong: "ubuntu/dists/jammy",
-			want:  "is not where the manual has",
+			want:  "is not the documented URL",
 		},
-		{file: zextrasList, good: jammyLine, right: "/ubuntu", wrong: "", want: "is not where the manual has"},
-		{file: zextrasList, good: jammyLine, right: "jammy main", wrong: "focal main # ours", want: "the suite is not"},
+		{file: zextrasList, good: jammyLine, right: "/ubuntu", wrong: "", want: "is not the documented URL"},
+		{file: zextrasList, good: jammyLine, right: "jammy main", wrong: "focal main # ours", want: "but this system needs"},
 		{
 			file:  zextrasList,
 			good:  jammyLine,
@@ -83,10 +83,10 @@ func TestTyposAreReportedAndFixed(t *testing.T) {
 			good:  jammyLine,
 			right: "main",
 			wrong: "main\necho 'deb [a] ^*\\&' | tee $(x)",
-			want:  "but with echo",
+			want:  "starts with echo",
 		},
-		{file: stanzas, good: oneStanza, right: "https", wrong: "htpps", want: "begins with htpps"},
-		{file: stanzas, good: oneStanza, right: "jammy", wrong: "focal  noble", want: "the suite is not"},
+		{file: stanzas, good: oneStanza, right: "https", wrong: "htpps", want: "URL scheme htpps"},
+		{file: stanzas, good: oneStanza, right: "jammy", wrong: "focal  noble", want: "but this system needs"},
 		{
 			file:  stanzas,
 			good:  oneStanza,
@@ -101,9 +101,9 @@ func TestTyposAreReportedAndFixed(t *testing.T) {
 			wrong: "\u00a0jammy",
 			want:  "a no-break space at line 3, column 8",
 		},
-		{file: zextrasRepo, good: rhel9Repo, right: "https", wrong: "htpps", want: "a protocol that dnf knows"},
+		{file: zextrasRepo, good: rhel9Repo, right: "https", wrong: "htpps", want: "a protocol that dnf supports"},
 		{file: zextrasRepo, good: rhel9Repo, right: "https://", wrong: "", want: "is not a URL"},
-		{file: zextrasRepo, good: rhel9Repo, right: "rhel9", wrong: "rhel9 # ours", want: "no comment after a value"},
+		{file: zextrasRepo, good: rhel9Repo, right: "rhel9", wrong: "rhel9 # ours", want: "a comment after a value"},
 		{
 			file:  zextrasRepo,
 			good:  rhel9Repo,
@@ -111,7 +111,7 @@ func TestTyposAreReportedAndFixed(t *testing.T) {
 			wrong: "rhel9\u00a0",
 			want:  "a no-break space at line 4, column 46",
 		},
-		{file: zextrasRepo, good: rhel9Repo, right: "rhel9", wrong: "rocky9", want: "is not where the manual has"},
+		{file: zextrasRepo, good: rhel9Repo, right: "rhel9", wrong: "rocky9", want: "is not the documented URL"},
 	}
 
 	for _, test := range tests {
@@ -227,7 +227,7 @@ func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 		)
 
 		assert.NotContains(t, string(checkstest.Observe(t, configurationModule, singleNodeScope(jammy), host)[0].Data), "~")
-		assert.Contains(t, checkstest.RenderFindings(problemFindings(t, jammy, host)), "it has the encoding UTF-")
+		assert.Contains(t, checkstest.RenderFindings(problemFindings(t, jammy, host)), "the file has the encoding UTF-")
 	}
 }
 

@@ -131,7 +131,7 @@ func (a installKey) Automation() checks.Automation {
 	script := shell.Commandf(installKeyScript, a.path, a.vendor.fingerprint, a.vendor.keyURL, a.converter())
 
 	return checks.Automation{Tasks: []checks.Task{{
-		Name:   "Install the signing key of " + a.vendor.name + " if its fingerprint is right",
+		Name:   "Install the signing key of " + a.vendor.name + " after checking its fingerprint",
 		Module: "ansible.builtin.shell",
 		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText(script.String())},
 		Keywords: map[string]checks.TaskValue{

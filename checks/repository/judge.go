@@ -40,7 +40,7 @@ func (n nodeSources) judgeNode() []checks.Finding {
 	}
 	if n.node.OS.ID == "" {
 		return xslices.Map(configurationChecks, func(check *checks.Check) checks.Finding {
-			return check.Unknown(n, target, "the operating system is unknown, and therefore which files matter")
+			return check.Unknown(n, target, "the operating system is unknown, so the repository files could not be checked")
 		})
 	}
 	if !n.isUbuntuOrRHEL() {
@@ -84,9 +84,9 @@ func (n nodeSources) noCarbonioEntryFinding(check *checks.Check) checks.Finding 
 		return check.Unknown(n, n.standardPath, "%s", n.incompleteReason)
 	}
 	if n.CarbonioMirror != "" {
-		return check.Skip(n, n.CarbonioMirror, "the entry of this mirror is not examined")
+		return check.Skip(n, n.CarbonioMirror, "this check does not apply to a mirror with a custom name")
 	}
-	return check.Skip(n, n.standardPath, "no Carbonio entry is in use")
+	return check.Skip(n, n.standardPath, "no Carbonio repository is enabled")
 }
 
 // maxListedNames is the number of nodes, files or channels that a finding lists by name.

@@ -24,23 +24,23 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 
 	switch {
 	case slices.Contains(channels, channelRC):
-		return channelCheck.Warn(n, entry.String(), "RC is not for production").
+		return channelCheck.Warn(n, entry.String(), "the node uses the RC channel, which is not suitable for production").
 			Got("%s", urls).
-			Want("the release channel").
+			Want("the RELEASE channel").
 			WithRemedy(n.propose(
-				checks.Fixf("If this node is not meant to test release candidates, replace rc with release in the URL in %s. "+
-					"Installed packages keep their versions.", entry.File),
+				checks.Fixf("Unless this node tests release candidates, change the channel in %s from rc to "+
+					"release. Installed packages keep their versions.", entry.File),
 				n.replaceURLSegment(entry, channelRC, channelRelease)))
 
 	case len(unknownChannels) > 0:
-		return channelCheck.Warn(n, entry.String(), "%s is neither RELEASE nor RC", truncateQuotedText(unknownChannels[0])).
+		return channelCheck.Warn(n, entry.String(), "the channel %s is neither RELEASE nor RC", truncateQuotedText(unknownChannels[0])).
 			Got("%s", urls).
-			Want("the release channel")
+			Want("the RELEASE channel")
 
 	case slices.Contains(channels, channelRelease):
 		return channelCheck.Pass(n, entry.String(), "RELEASE")
 	}
-	return channelCheck.Skip(n, entry.String(), "the URL names no channel").Got("%s", urls)
+	return channelCheck.Skip(n, entry.String(), "the repository URL does not include a channel").Got("%s", urls)
 }
 
 // channelsInUse returns the distinct channels of the node's Carbonio entries, sorted.
@@ -94,18 +94,18 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 	switch {
 	case len(channels) > 1:
 		finding = mixedChannelsVerdict(channels)(n, n.Vantage,
-			"the node takes Carbonio from %d channels: %s", len(channels), listNames(channels))
+			"the node installs Carbonio from %d channels: %s", len(channels), listNames(channels))
 	case len(suites) > 1:
-		finding = mixedChannelsCheck.Fail(n, n.Vantage, "the node takes Carbonio from %d suites", len(suites)).
+		finding = mixedChannelsCheck.Fail(n, n.Vantage, "the node installs Carbonio from %d different suites", len(suites)).
 			CausedBy(wrongSuiteRefs...)
 	case len(repositories) < len(n.carbonioEntries):
 		finding = mixedChannelsCheck.Warn(n, n.Vantage,
-			"the same repository is configured more than once: the package manager warns at every update")
+			"the same repository is configured more than once, so the package manager prints a warning at every update")
 	case n.incompleteReason != "":
 		return mixedChannelsCheck.Unknown(n, n.Vantage,
-			"one channel was seen, %s, but %s", listNames(channels), n.incompleteReason)
+			"only the channel %s was found, but %s", listNames(channels), n.incompleteReason)
 	default:
-		return mixedChannelsCheck.Pass(n, n.Vantage, "one channel: %s", listNames(channels))
+		return mixedChannelsCheck.Pass(n, n.Vantage, "the node uses only one channel (%s)", listNames(channels))
 	}
 
 	return finding.
@@ -144,7 +144,8 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(scope.Vantages) < 2:
-		finding = mixedChannelsCheck.Skip(checks.Unobserved(""), allNodesTarget, "checked from one node only")
+		finding = mixedChannelsCheck.Skip(checks.Unobserved(""), allNodesTarget,
+			"only one node was checked, so there is nothing to compare")
 
 	case nodesWithChannel < 2:
 		finding = mixedChannelsCheck.Unknown(basis, allNodesTarget, "could not check the channel of every node").
@@ -153,13 +154,13 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 
 	case len(labels) == 1 && len(unobserved) > 0:
 		finding = mixedChannelsCheck.Unknown(basis, allNodesTarget,
-			"%d nodes take Carbonio from one channel, %s; could not check the others", nodesWithChannel, labels[0]).
+			"%d nodes use the same channel (%s), but the other nodes could not be checked", nodesWithChannel, labels[0]).
 			WithEvidence("unseen", "%s", listNames(unobserved)).
 			CausedBy(unreachableRefs...)
 
 	case len(labels) == 1:
 		finding = mixedChannelsCheck.Pass(basis, allNodesTarget,
-			"all %d nodes take Carbonio from one channel: %s", nodesWithChannel, labels[0])
+			"all %d nodes use the same channel (%s)", nodesWithChannel, labels[0])
 
 	default:
 		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
@@ -195,7 +196,7 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 	})
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
-		"not all nodes take Carbonio from %s: %s", labels[0], strings.Join(outliers, "; ")).
+		"some nodes use a different channel than %s: %s", labels[0], strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(evidence, "\n")).
-		Want("one channel on all nodes")
+		Want("the same channel on all nodes")
 }

@@ -30,7 +30,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 
 	for _, file := range config.DeniedPaths {
 		findings = append(findings, syntaxCheck.Unknown(n, file,
-			"user %d cannot read it, and one malformed line stops apt: run carbonio-check as root", n.UID))
+			"user %d cannot read this configuration file, so run carbonio-check as root to check it", n.UID))
 	}
 	if len(findings) == 0 {
 		findings = n.judgeManagerQueryProblems(generalTarget, config)
@@ -39,7 +39,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 	for _, file := range config.Flawed {
 		if !hasError[file.Path] {
 			findings = append(findings, syntaxCheck.Warn(n, file.Path,
-				"it has %s, so %s may ignore what it says", file.Flaw.String(), n.managerName()).
+				"the file has %s, so %s may ignore its settings", file.Flaw.String(), n.managerName()).
 				WithRemedy(n.repairEncodingRemedy(file.Path, file.Flaw)))
 		}
 	}
@@ -51,7 +51,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 func (n nodeSources) judgeManagerQueryProblems(target string, config managerConfigReport) []checks.Finding {
 	if config.QueryErr.Code != "" {
 		return []checks.Finding{syntaxCheck.Unknown(n, target,
-			"only %s can judge it, and could not be asked: %s", n.managerName(), config.QueryErr)}
+			"could not run %s to validate its configuration: %s", n.managerName(), config.QueryErr)}
 	}
 
 	warnings := xslices.Filter(config.Warnings, func(warning string) bool { return !n.isAboutFaultyEntry(warning) })
@@ -59,7 +59,7 @@ func (n nodeSources) judgeManagerQueryProblems(target string, config managerConf
 		return nil
 	}
 
-	finding := syntaxCheck.Warn(n, target, "dnf ignores a part of it").
+	finding := syntaxCheck.Warn(n, target, "dnf ignores part of its configuration").
 		WithEvidence("dnf", "%s", strings.Join(warnings, "\n")).
 		WithRemedy(n.showConfigErrorsRemedy())
 	return []checks.Finding{finding}
@@ -83,25 +83,25 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 			pattern:     missingSemicolonRegexp,
 			replacement: `\1;`,
 		}
-		return syntaxCheck.Fail(n, target, "a line does not end with a semicolon, and apt therefore ends with an error").
+		return syntaxCheck.Fail(n, target, "apt fails because a line in this file does not end with a semicolon").
 			WithEvidence("apt", "%s", configErr.Message).
 			WithRemedy(n.automate(checks.Fixf("End each option in %s with a semicolon.", file), addSemicolon))
 	}
 
 	if configErr.Flaw != (text.EncodingProblem{}) {
-		return syntaxCheck.Fail(n, target, "it has %s, and %s ends with an error", configErr.Flaw.String(), manager).
+		return syntaxCheck.Fail(n, target, "the file has %s, so %s fails", configErr.Flaw.String(), manager).
 			WithEvidence(manager, "%s", configErr.Message).
 			WithRemedy(n.repairEncodingRemedy(file, configErr.Flaw))
 	}
 
-	return syntaxCheck.Fail(n, target, "%s ends with an error", manager).
+	return syntaxCheck.Fail(n, target, "%s fails because of an error in its configuration", manager).
 		Got("%s", configErr.Message).
 		WithRemedy(n.showConfigErrorsRemedy())
 }
 
 // showConfigErrorsRemedy returns the remedy for a mistake in the configuration that only a person can correct.
 func (s packageSystem) showConfigErrorsRemedy() checks.Remedy {
-	sentence := checks.Fixf("Correct what %s reports, and repeat this until it reports nothing.", s.managerName())
+	sentence := checks.Fixf("Correct the errors that %s reports, and repeat this command until there are none.", s.managerName())
 	if s.usesApt {
 		return sentence.RunHere("apt-get update --print-uris >/dev/null\napt-cache policy >/dev/null")
 	}

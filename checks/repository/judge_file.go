@@ -13,28 +13,29 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 	switch {
 	case file.ReadErr.Code == checks.CodePermissionDenied:
 		return sourceFileCheck.Unknown(n, file.Path,
-			"user %d cannot read it: run carbonio-check as root, as Ansible does", n.UID)
+			"user %d cannot read this file, so run carbonio-check as root to check it", n.UID)
 
 	case file.ReadErr.Code == checks.CodeOverloaded, file.ReadErr.Code == checks.CodeTooLarge:
 		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
 
 	case file.ReadErr.Code != "":
-		return sourceFileCheck.Fail(n, file.Path, "it cannot be read, and the playbook will write one for RELEASE instead").
+		return sourceFileCheck.Fail(n, file.Path,
+			"the file cannot be read, so Carbonio's installer will use the RELEASE channel instead").
 			Got("%s", file.ReadErr).
 			Want("a regular file").
 			WithRemedy(n.unreadableFileRemedy(file.Path))
 
 	case isEmpty && len(n.carbonioEntries) > 0:
-		return sourceFileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.carbonioEntries[0].File)
+		return sourceFileCheck.Skip(n, file.Path, "the file is empty, and %s is used instead", n.carbonioEntries[0].File)
 
 	case isEmpty && n.CarbonioMirror != "":
-		return sourceFileCheck.Skip(n, file.Path, "it is empty; %s is in use", n.CarbonioMirror)
+		return sourceFileCheck.Skip(n, file.Path, "the file is empty, and %s is used instead", n.CarbonioMirror)
 
 	case isEmpty:
-		return sourceFileCheck.Fail(n, file.Path, "it is empty, and the playbook will write one for RELEASE instead").
+		return sourceFileCheck.Fail(n, file.Path, "the file is empty, so Carbonio's installer will use the RELEASE channel instead").
 			WithRemedy(n.addCarbonioRemedy())
 	}
-	return sourceFileCheck.Pass(n, file.Path, "it exists and is readable")
+	return sourceFileCheck.Pass(n, file.Path, "the repository file exists and is readable")
 }
 
 // judgeMissingFile returns the finding for a node without a source file for Carbonio.
@@ -45,13 +46,14 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 	}
 
 	if n.CarbonioMirror != "" {
-		return sourceFileCheck.Pass(n, n.CarbonioMirror, "a source in it offers Carbonio's packages")
+		return sourceFileCheck.Pass(n, n.CarbonioMirror, "a repository in this file provides Carbonio's packages")
 	}
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,
-		"no Carbonio repository is configured: the playbook will choose RELEASE")
+		"no Carbonio repository is configured, so the installer will use the RELEASE channel")
 	if n.node.Phase == checks.Health {
-		finding = sourceFileCheck.Warn(n, n.standardPath, "no Carbonio repository is configured: the node gets no updates")
+		finding = sourceFileCheck.Warn(n, n.standardPath,
+			"no Carbonio repository is configured, so the node gets no Carbonio updates")
 	}
 
 	if len(n.IgnoredPaths) > 0 {
@@ -63,7 +65,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 
 // unreadableFileRemedy returns the remedy for a source file that is no regular file, such as a directory.
 func (n nodeSources) unreadableFileRemedy(file string) checks.Remedy {
-	remedy := checks.Fixf("Move %s out of the way, unless it is a regular file.", file).
+	remedy := checks.Fixf("Rename %s if it is not a regular file.", file).
 		RunHere("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".bad")
 
 	if len(n.carbonioEntries) == 0 && n.isSupportedRelease() {

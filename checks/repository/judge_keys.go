@@ -32,7 +32,7 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 
 			if key == embeddedKeyMarker && entry.embedsWrongKey() {
 				findings = append(findings,
-					signingKeyCheck.Warn(n, entry.String(), "the key in the entry is not the one that the manual names").
+					signingKeyCheck.Warn(n, entry.String(), "the key in the repository entry is not Zextras' documented signing key").
 						Want("key %s", zextrasKeyID).
 						WithRemedy(n.replaceFileRemedy(entry.File)))
 			}
@@ -49,7 +49,7 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 		findings = append(findings, n.noCarbonioEntryFinding(signingKeyCheck))
 	case len(findings) == 0:
 		findings = append(findings,
-			signingKeyCheck.Pass(n, n.carbonioEntries[0].String(), "the entry contains its key, or says where to get it"))
+			signingKeyCheck.Pass(n, n.carbonioEntries[0].String(), "the repository entry contains its signing key or the key's URL"))
 	}
 	return findings
 }
@@ -67,24 +67,26 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 
 	switch {
 	case entry.Unsigned && n.usesApt:
-		return signingKeyCheck.Warn(n, target, "trusted=yes: apt installs packages without checking who signed them").
+		return signingKeyCheck.Warn(n, target,
+			"the entry has the option trusted=yes, so apt installs packages without verifying their signatures").
 			Want("signed-by=%s", entry.vendor().keyringPath).
 			WithRemedy(n.useVendorKeyRemedy(entry))
 
 	case entry.Unsigned:
-		return signingKeyCheck.Pass(n, target, "dnf does not need a key, as in the playbook's own file")
+		return signingKeyCheck.Pass(n, target,
+			"no key is needed because signature checking is off, as it is in the installer's own repository file")
 
 	case !n.usesApt:
-		return signingKeyCheck.Warn(n, target, "dnf is configured to check signatures, but has no key for it").
+		return signingKeyCheck.Warn(n, target, "dnf is configured to verify signatures, but the repository has no key").
 			Want("gpgkey=%s", zextrasDNFKeyURL).
 			WithRemedy(dnfKeyRemedy(entry))
 	}
 
 	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
-		return signingKeyCheck.Pass(n, target, "the key is in the system-wide keyring, %s", keyring)
+		return signingKeyCheck.Pass(n, target, "the signing key is in the system-wide keyring %s", keyring)
 	}
 	return signingKeyCheck.Warn(n, target,
-		"the entry names no key, and the system-wide keyring does not contain that of Zextras").
+		"the entry does not specify a signing key, and Zextras' key is not in the system-wide keyring").
 		Got("no signed-by").
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
 		WithRemedy(n.useVendorKeyRemedy(entry))
@@ -104,14 +106,14 @@ func (n nodeSources) findSystemKeyringWithZextrasKey() string {
 func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) checks.Finding {
 	if !strings.HasSuffix(strings.TrimSuffix(strings.ToUpper(fingerprint), "!"), zextrasKeyID) {
 		return signingKeyCheck.Unknown(n, entry.String(),
-			"the entry names its key by a fingerprint that is not that of Zextras: could not check whether the system-wide keyring contains it")
+			"could not look up the entry's key in the system-wide keyring, because its fingerprint is not that of Zextras' key")
 	}
 
 	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
-		return signingKeyCheck.Pass(n, entry.String(), "the key is in the system-wide keyring, %s", keyring)
+		return signingKeyCheck.Pass(n, entry.String(), "the signing key is in the system-wide keyring %s", keyring)
 	}
 	return signingKeyCheck.Fail(n, entry.String(),
-		"the entry names its key by its fingerprint, and the system-wide keyring does not contain it").
+		"the key with the fingerprint in the entry is not in the system-wide keyring").
 		Got("%s", fingerprint).
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
 		WithRemedy(n.useVendorKeyRemedy(entry))
@@ -121,7 +123,7 @@ func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) check
 func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Finding {
 	key, isRecorded := n.findKeyFile(keyPath)
 	if !isRecorded {
-		return signingKeyCheck.Unknown(n, keyPath, "the key of %s was not examined", entry)
+		return signingKeyCheck.Unknown(n, keyPath, "the signing key for %s was not checked", entry)
 	}
 
 	if fault := key.findFault(n.usesApt); fault.message != "" {
@@ -133,15 +135,15 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 	}
 
 	if key.ReadErr.Code != "" {
-		return signingKeyCheck.Unknown(n, keyPath, "the key could not be read: %s", key.ReadErr)
+		return signingKeyCheck.Unknown(n, keyPath, "the key file could not be read: %s", key.ReadErr)
 	}
 	if entry.mentionsAnyKeyword("repo.zextras.io") && !key.HasZextrasID {
-		return signingKeyCheck.Warn(n, keyPath, "the key is not the one that the manual names").
+		return signingKeyCheck.Warn(n, keyPath, "the key file does not contain Zextras' documented signing key").
 			Want("key %s", zextrasKeyID).
 			WithEvidence("for", "%s", entry).
 			WithRemedy(withoutAutomation(n.keyFileRemedy(key, entry)))
 	}
-	return signingKeyCheck.Pass(n, keyPath, "the key exists, is readable and has the right format")
+	return signingKeyCheck.Pass(n, keyPath, "the key file exists, is readable and has the correct format")
 }
 
 // A keyFileFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
@@ -154,12 +156,12 @@ type keyFileFault struct {
 func (k keyFile) findFault(usesApt bool) keyFileFault {
 	switch {
 	case k.Missing:
-		return keyFileFault{message: "the key does not exist", got: "no such file", want: k.Path}
+		return keyFileFault{message: "the key file does not exist", got: "no such file", want: k.Path}
 
 	case usesApt && k.ClosedDir != "":
 		return keyFileFault{
-			message: "apt's own user _apt cannot enter the directory of the key",
-			got:     k.ClosedDir + " is closed to other users",
+			message: "the user _apt cannot access the key's directory",
+			got:     k.ClosedDir + " is not accessible to other users",
 			want:    "mode 0755",
 		}
 
@@ -172,13 +174,13 @@ func (k keyFile) findFault(usesApt bool) keyFileFault {
 
 	case usesApt && k.Mode.Perm()&0o004 == 0:
 		return keyFileFault{
-			message: "apt's own user _apt cannot read the key",
+			message: "the user _apt cannot read the key file",
 			got:     fmt.Sprintf("mode %04o", k.Mode.Perm()),
 			want:    "mode 0644",
 		}
 
 	case k.Size == 0:
-		return keyFileFault{message: "the key is empty: its download failed", got: "0 bytes", want: "an OpenPGP key"}
+		return keyFileFault{message: "the key file is empty, probably because its download failed", got: "0 bytes", want: "an OpenPGP key"}
 
 	case k.ReadErr.Code != "":
 		return keyFileFault{}
@@ -218,15 +220,15 @@ func (k keyFile) findFormatFault(usesApt bool) keyFileFault {
 		return wrongContent("the file is not an OpenPGP key", "an OpenPGP public key")
 	case usesApt && extension != ".gpg" && extension != ".asc":
 		return keyFileFault{
-			message: "apt reads keys only from files named .gpg or .asc",
+			message: "apt ignores the key file because its name does not end in .gpg or .asc",
 			got:     k.Path,
 			want:    "a name that ends in .gpg",
 		}
 	case usesApt && extension == ".gpg" && isArmoured:
-		return wrongContent("the key is armoured, but apt accepts only binary keys in a .gpg file",
+		return wrongContent("the key is ASCII-armored, but apt accepts only binary keys in a .gpg file",
 			"the output of gpg --dearmor")
 	case usesApt && extension == ".asc" && isBinary:
-		return wrongContent("the key is binary, but apt accepts only armoured keys in an .asc file", armourHeader)
+		return wrongContent("the key is binary, but apt accepts only ASCII-armored keys in an .asc file", armourHeader)
 	}
 	return keyFileFault{}
 }

@@ -40,18 +40,18 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 
 		description := entry.Problem.describe(entry.ProblemWord)
 		if entry.Problem.isLimitOfOurParser() {
-			return pgdgCheck.Unknown(n, pgdgTarget, "%s: %s", entry, description)
+			return pgdgCheck.Unknown(n, pgdgTarget, "could not check the entry at %s: %s", entry, description)
 		}
-		return pgdgCheck.Fail(n, pgdgTarget, "%s is not understood: %s", entry, description).
+		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s cannot be used: %s", entry, description).
 			Got("%s", truncateQuotedText(entry.Raw)).
 			CausedBy(syntaxCheck.Ref(entry.File))
 	}
 
 	if n.incompleteReason != "" {
-		return pgdgCheck.Unknown(n, pgdgTarget, "none was found, but %s", n.incompleteReason)
+		return pgdgCheck.Unknown(n, pgdgTarget, "no PostgreSQL repository was found, but %s", n.incompleteReason)
 	}
 	return pgdgCheck.Warn(n, pgdgTarget,
-		"it is not configured: the playbook configures it, but a manual installation must do so itself").
+		"the PostgreSQL repository is missing, and only Carbonio's Ansible installer adds it automatically").
 		Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").
 		WithRemedy(n.addPGDGRemedy())
 }
@@ -65,7 +65,7 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 	for _, entry := range n.postgresEntries {
 		hasSuite := slices.ContainsFunc(entry.Suites, func(suite string) bool { return strings.HasPrefix(suite, wantSuite) })
 		if entry.mentionsAnyKeyword("-pgdg") && !hasSuite && len(entry.releaseSuites("-pgdg")) > 0 {
-			return pgdgCheck.Fail(n, pgdgTarget, "%s is for another release of the operating system", entry).
+			return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s is for a different release of the operating system", entry).
 				Got("%s", truncateQuotedText(strings.Join(entry.Suites, " "))).
 				Want("%s", wantSuite).
 				WithRemedy(n.correctSuiteRemedy(entry, wantSuite))
@@ -83,10 +83,11 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 				e.Components = slices.Concat([]string{"main"}, e.Components)
 			}
 		})
-		return pgdgCheck.Fail(n, pgdgTarget, "%s does not take the component main for amd64, in which PostgreSQL 16 is", first).
+		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s does not include the component main for amd64, which "+
+			"contains PostgreSQL 16", first).
 			Got("%s", truncateQuotedText(first.Raw)).
 			Want("%s main", wantSuite).
-			WithRemedy(n.automate(checks.Fixf("Make the entry in %s take the component main for amd64.", first.File), addMain))
+			WithRemedy(n.automate(checks.Fixf("Add the component main for amd64 to the entry in %s.", first.File), addMain))
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "%s", first)
 }
@@ -101,20 +102,22 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 
 	switch {
 	case !slices.ContainsFunc(n.postgresEntries, func(entry repoEntry) bool { return entry.mentionsAnyKeyword("16") }):
-		return pgdgCheck.Fail(n, pgdgTarget, "it is configured, but not enabled for PostgreSQL 16").
+		return pgdgCheck.Fail(n, pgdgTarget, "the PostgreSQL repository is configured, but it is not enabled for PostgreSQL 16").
 			Got("%s", truncateQuotedText(n.postgresEntries[0].Raw)).
 			Want("[pgdg16] with enabled=1").
 			WithRemedy(n.enablePGDG16Remedy())
 
 	case moduleState == "enabled":
-		return pgdgCheck.Fail(n, pgdgTarget, "the system's own postgresql module is enabled and overrides this repository").
+		return pgdgCheck.Fail(n, pgdgTarget, "the distribution's postgresql module is enabled, and it overrides the "+
+			"PostgreSQL repository").
 			Got("state=%s", moduleState).
 			Want("state=disabled in %s", postgresModulePath).
 			WithRemedy(disableModuleRemedy)
 
 	case moduleState != "disabled" && n.osRelease == "8":
 		return pgdgCheck.Warn(n, pgdgTarget,
-			"the system's own postgresql module is not disabled, and its default stream overrides this repository: the playbook disables the module, but a manual installation must do so itself").
+			"the distribution's postgresql module overrides the PostgreSQL repository, and only Carbonio's Ansible "+
+				"installer disables it automatically").
 			Want("state=disabled in %s", postgresModulePath).
 			WithRemedy(disableModuleRemedy)
 	}
@@ -129,21 +132,21 @@ func (n nodeSources) enablePGDG16Remedy() checks.Remedy {
 	return sentence.RunHere("dnf config-manager --set-enabled pgdg16")
 }
 
-var disableModuleRemedy = checks.Fixf("If nothing on this node uses the system's own PostgreSQL, disable its module. " +
-	"Its packages then get no updates.").
+var disableModuleRemedy = checks.Fixf("If nothing on this node uses the distribution's PostgreSQL, disable its module. The " +
+	"module's packages will no longer get updates.").
 	RunHere("dnf -qy module disable postgresql")
 
 // addPGDGRemedy returns a remedy that configures PostgreSQL's repository on a node that has none.
 func (n nodeSources) addPGDGRemedy() checks.Remedy {
 	if n.usesApt {
 		action := n.addAptRepository(postgres, pgdgListPath, pgdgAptLineFormat)
-		return n.addRepositoryRemedy(shell.Sentencef("PostgreSQL's repository.%s", keyNote(action.key)), action)
+		return n.addRepositoryRemedy(shell.Sentencef("the PostgreSQL repository.%s", keyNote(action.key)), action)
 	}
 	if !n.isSupportedRelease() {
 		return nil
 	}
 
-	return n.withRefresh(n.addUnlessMirroredSentence(shell.Sentencef("PostgreSQL's repository.")).
+	return n.withRefresh(n.addUnlessMirroredSentence(shell.Sentencef("the PostgreSQL repository.")).
 		RunHere("dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm",
 			n.osRelease).
 		Then(disableModuleRemedy))

@@ -53,7 +53,7 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 
 		case len(urls) > 1:
 			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
-				"the node has %d URLs for Carbonio, and the playbook stops unless there is one", len(urls)).
+				"the node has %d Carbonio repository URLs, but Carbonio's playbooks require exactly one", len(urls)).
 				Got("%s", listNames(urls)).
 				Want("one entry").
 				WithRemedy(n.keepOneEntryRemedy()))
@@ -63,9 +63,10 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 
 		case isUpgrade, n.dnfOutputMentionsZextras():
 			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
-				"the playbook finds no URL of Carbonio's repository, and stops: it takes only one of HTTP or HTTPS with zextras in it").
+				"Carbonio's playbooks will stop because they require an HTTP or HTTPS repository URL that contains the word zextras").
 				Got("%s", truncateQuotedText(strings.Join(n.carbonioEntries[0].URIs, " "))).
-				WithRemedy(checks.Fixf("Serve the mirror under a host name or a path with zextras in it, and use that URL on every node.")))
+				WithRemedy(checks.Fixf("Give the mirror a host name or path that contains the word zextras, and use that "+
+					"URL on every node.")))
 
 		case slices.ContainsFunc(nodes, n.sharesManagerWithConfiguredNode):
 			url := n.installerDefaultURL()
@@ -97,7 +98,7 @@ func (n nodeSources) dnfOutputMentionsZextras() bool {
 // missingRepositoryFailure returns the failure for a node without a usable Carbonio entry.
 // It names as its causes the node's failures of the checks "repository.file" and "repository.syntax".
 func (n nodeSources) missingRepositoryFailure(findings []checks.Finding) checks.Finding {
-	failure := mixedChannelsCheck.Fail(n, n.Vantage, "the node has no repository of Carbonio, and the playbook stops").
+	failure := mixedChannelsCheck.Fail(n, n.Vantage, "the node has no Carbonio repository, so Carbonio's playbooks will stop").
 		WithRemedy(sourceFileCheck.Remedy)
 
 	for _, other := range findings {
@@ -115,9 +116,9 @@ func differentURLsFailure(nodes []nodeSources, nodesByURL map[string][]string) c
 	})
 
 	return mixedChannelsCheck.Fail(checks.Combine(nodes...).PlatformWide(), allNodesTarget,
-		"the nodes take Carbonio from %d URLs, and the playbook stops unless all have the same", len(nodesByURL)).
+		"the nodes use %d different Carbonio repository URLs, but Carbonio's playbooks require the same URL on all nodes", len(nodesByURL)).
 		Got("%s", strings.Join(evidence, "\n")).
-		Want("one URL on all nodes")
+		Want("the same URL on all nodes")
 }
 
 // aptPrintedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the

@@ -15,7 +15,7 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 	switch {
 	case n.osRelease == "":
 		return []checks.Finding{osSuiteCheck.Unknown(n, n.standardPath,
-			"/etc/os-release does not say which release of the operating system this is")}
+			"/etc/os-release does not identify the release of the operating system")}
 
 	case !n.isSupportedRelease():
 		want := n.osName + " " + strings.Join(n.supportedReleases, " or ")
@@ -37,16 +37,16 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 	suites := strings.Join(entry.Suites, " ")
 	if strings.HasSuffix(suites, "/") {
-		return osSuiteCheck.Skip(n, entry.String(), "the entry names a path, not a suite")
+		return osSuiteCheck.Skip(n, entry.String(), "the entry has a path instead of a suite")
 	}
 	if suites == n.osRelease {
-		return osSuiteCheck.Pass(n, entry.String(), "%s, like the system", suites)
+		return osSuiteCheck.Pass(n, entry.String(), "the repository is for %s, which matches the operating system", suites)
 	}
 	if entry.isForeign() && !slices.ContainsFunc(entry.releaseSuites(""), func(suite string) bool { return suite != n.osRelease }) {
-		return osSuiteCheck.Skip(n, entry.String(), "the mirror has a suite of its own, %s", truncateQuotedText(suites))
+		return osSuiteCheck.Skip(n, entry.String(), "the mirror uses the custom suite %s", truncateQuotedText(suites))
 	}
 
-	return osSuiteCheck.Fail(n, entry.String(), "the suite is not the one for this system").
+	return osSuiteCheck.Fail(n, entry.String(), "the repository entry is for the suite %s, but this system needs %s", truncateQuotedText(suites), n.osRelease).
 		Got("%s", truncateQuotedText(suites)).
 		Want("%s", n.osRelease).
 		WithRemedy(n.correctSuiteRemedy(entry, n.osRelease))
@@ -77,15 +77,15 @@ var rhelVersionInURLPattern = regexp.MustCompile(`(?:^|[/ ])(rhel([0-9]+))(?:[/ 
 func (n nodeSources) judgeRHELVersionInURL(entry repoEntry) checks.Finding {
 	match := rhelVersionInURLPattern.FindStringSubmatch(strings.Join(entry.URIs, " "))
 	if match == nil {
-		return osSuiteCheck.Skip(n, entry.String(), "the URL does not say which release of the operating system it is for")
+		return osSuiteCheck.Skip(n, entry.String(), "the repository URL does not include the release of the operating system")
 	}
 
 	segment, version := match[1], match[2]
 	if version == n.osRelease {
-		return osSuiteCheck.Pass(n, entry.String(), "%s, like the system", segment)
+		return osSuiteCheck.Pass(n, entry.String(), "the repository is for %s, which matches the operating system", segment)
 	}
 
-	return osSuiteCheck.Fail(n, entry.String(), "the repository is for another release of the operating system").
+	return osSuiteCheck.Fail(n, entry.String(), "the repository is for %s, but this system needs rhel%s", segment, n.osRelease).
 		Got("%s", segment).
 		Want("rhel%s", n.osRelease).
 		WithRemedy(n.automate(checks.Fixf("Replace %s with rhel%s in the URL in %s.", segment, n.osRelease, entry.File),

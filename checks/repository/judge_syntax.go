@@ -35,11 +35,11 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 
 	switch {
 	case hasEnabledEntry:
-		return syntaxCheck.Pass(n, file.Path, "its entry is valid and enabled")
+		return syntaxCheck.Pass(n, file.Path, "the repository entry is valid and enabled")
 	case len(n.carbonioEntries) > 0:
-		return syntaxCheck.Skip(n, file.Path, "it has no enabled entry; %s is in use", n.carbonioEntries[0].File)
+		return syntaxCheck.Skip(n, file.Path, "the file has no enabled entry, and %s is used instead", n.carbonioEntries[0].File)
 	}
-	return syntaxCheck.Fail(n, file.Path, "it has no enabled entry, only comments or disabled ones").
+	return syntaxCheck.Fail(n, file.Path, "the file contains only comments or disabled entries").
 		Want("%s", n.sampleCarbonioEntry()).
 		WithRemedy(n.enableEntryRemedy(file))
 }
@@ -53,7 +53,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 	switch {
 	case entry.ConflictsWith != "":
 		return syntaxCheck.Warn(n, entry.File,
-			"%s names no key for the same URL and suite: apt takes both only as long as that one comes first, and else reads no list at all",
+			"the entry at %s has the same URL and suite but no key, so apt will fail if the order of the two entries changes",
 			entry.ConflictsWith).
 			Got("%s", truncateQuotedText(entry.Raw)).
 			Want("one entry").
@@ -61,7 +61,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 
 	case !entry.includesAMD64():
 		return syntaxCheck.Fail(n, entry.File,
-			"line %d is not for amd64, the only architecture that Carbonio has", entry.Line).
+			"the entry on line %d is not for amd64, which is the only architecture that Carbonio supports", entry.Line).
 			Got("%s", truncateQuotedText(strings.Join(entry.Arches, ", "))).
 			Want("amd64").
 			WithRemedy(n.automate(checks.Fixf("Set the architecture of the entry in %s to amd64.", entry.File),
@@ -70,7 +70,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 	case entry.mentionsAnyKeyword("repo.zextras.io") && !entry.isForeign() && lacksMain:
 		useMain := rewriteEntry(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
-			"line %d does not name the component main, the only one that Carbonio has", entry.Line).
+			"the entry on line %d does not include the component main, which contains Carbonio's packages", entry.Line).
 			Got("%s", truncateQuotedText(strings.Join(entry.Components, " "))).
 			Want("main").
 			WithRemedy(n.automate(checks.Fixf("Set the component of the entry in %s to main.", entry.File), useMain)), true
@@ -111,7 +111,7 @@ func (n nodeSources) judgeNonCarbonioFiles() []checks.Finding {
 		switch file.ReadErr.Code {
 		case checks.CodePermissionDenied:
 			add(syntaxCheck.Unknown(n, file.Path,
-				"user %d cannot read it, and one malformed list stops apt: run carbonio-check as root", n.UID))
+				"user %d cannot read this source list, so run carbonio-check as root to check it", n.UID))
 		case checks.CodeTooLarge:
 			if n.Apt == nil {
 				add(syntaxCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr))
@@ -154,7 +154,7 @@ func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding 
 
 	message := rejected.Code.describe(rejected.Word)
 	if rejected.Line > 0 {
-		message = fmt.Sprintf("line %d: %s", rejected.Line, message)
+		message = fmt.Sprintf("on line %d, %s", rejected.Line, message)
 	}
 	if rejected.Code.isLimitOfOurParser() {
 		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuotedText(rejected.Raw))
@@ -179,9 +179,9 @@ func (n nodeSources) managerReactionClause(problem entryProblem) string {
 	case problem == problemEncodingFlaw:
 		return ", so " + n.managerName() + " misreads it"
 	case problem == problemNoDownloadMethod:
-		return ", and apt therefore ends with an error"
+		return ", so apt fails"
 	case n.usesApt && problem != problemNotReadByManager:
-		return ", and apt therefore reads no list at all"
+		return ", so apt rejects all source lists"
 	}
 	return ""
 }

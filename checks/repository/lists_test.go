@@ -26,7 +26,7 @@ const (
 		"Suites: jammy\n" +
 		"Components: main\n" +
 		"Signed-By: /usr/share/keyrings/zextras.gpg\n"
-	noList = ", and apt therefore reads no list at all"
+	noList = ", so apt rejects all source lists"
 )
 
 // These are source lists that administrators really had. fixtures/real verifies the verdicts against apt 2.6.
@@ -41,35 +41,35 @@ func TestRealWorldLists(t *testing.T) {
 		"apt-no-space-after-bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "] ", "]", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: there must be a blank between the closing bracket and the URL" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, a space is missing between the closing bracket and the URL" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine) + `\1%' /etc/apt/sources.list.d/zextras.list`,
 		},
 		"no space before the bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the entry does not begin with deb or deb-src but with deb[arch=amd64" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"an option without a value": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the option arch is not of the form name=value" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the option arch does not have the form name=value" + noList,
 			},
 			fix: "zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' >> /etc/apt/sources.list.d/zextras.list\n",
 		},
 		"a path with a component": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "jammy/", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the suite jammy/ ends with a slash, which makes it a path, and a path has no components" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the suite jammy/ ends with a slash and so cannot have components" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"apt-bom-list": {
 			files: map[string]string{zextrasList: "\ufeff" + jammyLine},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: it has a byte order mark at line 1, " +
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the file has a byte order mark at line 1, " +
 					"column 1" + noList,
 			},
 			fix: `s/\xef\xbb\xbf//g`,
@@ -80,14 +80,14 @@ func TestRealWorldLists(t *testing.T) {
 					"\u201c/usr/share/keyrings/zextras.gpg\u201d", 1),
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: it has a typographic quotation mark at line 1, column 27" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the file has a typographic quotation mark at line 1, column 27" + noList,
 			},
 			fix: `'s/\xe2\x80\x9c`,
 		},
 		"blanks copied from a page": {
 			files: map[string]string{zextrasList: strings.ReplaceAll(jammyLine, " ", "\u00a0")},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: it has a no-break space at line 1, " +
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the file has a no-break space at line 1, " +
 					"column 4" + noList,
 			},
 			fix: `s/\xc2\xa0/ /g`,
@@ -97,7 +97,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/docker.list": "https://download.docker.com/linux/ubuntu jammy stable\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: line 1: the entry does not begin with deb or deb-src but with https://download.docker.com/linux/ubuntu" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: on line 1, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
 			},
 			fix: `%# \1\2%' /etc/apt/sources.list.d/docker.list`,
 		},
@@ -105,7 +105,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{
 				"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n",
 			},
-			want: []string{"fail repository.syntax [/etc/apt/sources.list]: line 2: the entry does not begin with deb"},
+			want: []string{"fail repository.syntax [/etc/apt/sources.list]: on line 2, the entry starts with"},
 			fix:  "/! s/^/# /' /etc/apt/sources.list",
 		},
 		"somebody's stanza without a type": {
@@ -113,7 +113,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/vendor.sources": "# x\nURIs: https://vendor.example.com\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: line 2: there is no field Types" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: on line 2, the Types field is missing" + noList,
 			},
 			fix: "mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled",
 		},
@@ -122,7 +122,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras2.list": strings.Replace(jammyLine, "zextras.gpg", "other.gpg", 1),
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras2.list`,
 		},
@@ -131,7 +131,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras2.list": "deb [arch=amd64] http://repo.zextras.io/release/ubuntu/ jammy main\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has another value of signed-by" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras2.list`,
 		},
@@ -140,7 +140,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras-old.list": "deb [arch=amd64] https://repo.zextras.io/release/ubuntu jammy main\n",
 			},
 			want: []string{
-				"warn repository.syntax [/etc/apt/sources.list.d/zextras.list]: /etc/apt/sources.list.d/zextras-old.list:1 names no key for the same URL and suite",
+				"warn repository.syntax [/etc/apt/sources.list.d/zextras.list]: the entry at /etc/apt/sources.list.d/zextras-old.list:1 has the same URL and suite but no key",
 				"warn repository.key",
 				"warn repository.mixed [db1.example.com]: the same repository is configured more than once",
 			},
@@ -152,7 +152,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/b.list": "deb https://vendor.example.com x main",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: line 1: another entry for the same URL and suite",
+				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: on line 1, another entry for the same URL and suite",
 			},
 			fix: `%# \1\2%' /etc/apt/sources.list.d/b.list`,
 		},
@@ -163,7 +163,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.file",
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.sources]: it has no enabled entry",
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.sources]: the file contains only comments",
 			},
 		},
 		"two URIs in one stanza": {
@@ -173,8 +173,8 @@ func TestRealWorldLists(t *testing.T) {
 					"URIs: https://repo.zextras.io/rc/ubuntu ", 1),
 			},
 			want: []string{
-				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: RC is not for production",
-				"fail repository.mixed [db1.example.com]: the node takes Carbonio from 2 channels: rc, release",
+				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: the node uses the RC channel, which is not suitable for production",
+				"fail repository.mixed [db1.example.com]: the node installs Carbonio from 2 channels: rc, release",
 			},
 		},
 		"a login, and RC behind it": {
@@ -182,13 +182,13 @@ func TestRealWorldLists(t *testing.T) {
 				zextrasList: "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@repo.zextras.io/rc/ubuntu jammy main\n",
 			},
 			want: []string{
-				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: RC is not for production",
+				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: the node uses the RC channel, which is not suitable for production",
 			},
 		},
 		"a suite that a shell should have filled in": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "$(lsb_release -sc)", 1)},
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the repository entry is for the suite",
 			},
 		},
 		"tabs, a key elsewhere and another suite": {
@@ -197,7 +197,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/keyrings/zextras.gpg": binary,
 			},
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the repository entry is for the suite",
 			},
 			fix: `'s%(repo\.zextras\.io/release/ubuntu\s+)focal(\s)%\1jammy\2%'`,
 		},
@@ -207,7 +207,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			// A redacted login must not end up in a remedy.
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the suite is not the one for this system",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the repository entry is for the suite",
 			},
 		},
 		"another key in the stanza itself": {
@@ -218,7 +218,7 @@ func TestRealWorldLists(t *testing.T) {
 					"\n "+armourHeader+"\n .\n mQINBGc=\n -----END PGP PUBLIC KEY BLOCK-----\n", 1),
 			},
 			want: []string{
-				"warn repository.key [/etc/apt/sources.list.d/carbonio.sources:1]: the key in the entry is not the one that the manual names",
+				"warn repository.key [/etc/apt/sources.list.d/carbonio.sources:1]: the key in the repository entry is not Zextras' documented signing key",
 			},
 		},
 		"another architecture besides": {
@@ -228,21 +228,21 @@ func TestRealWorldLists(t *testing.T) {
 		},
 		"all but this architecture": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64", "arch-=amd64", 1)},
-			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1 is not for amd64"},
+			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the entry on line 1 is not for amd64"},
 			fix:   "%" + strings.TrimSpace(jammyLine),
 		},
 		"apt-pgdg-without-main": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},
 			want: []string{
-				"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 does not take the component main for amd64, in which PostgreSQL 16 is",
+				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 does not include the component main",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG) + ` 15\1%' /etc/apt/sources.list.d/pgdg.list`,
 		},
 		"PGDG that apt does not understand": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: line 1: there must be a blank",
-				"fail repository.pgdg [PostgreSQL's repository]: /etc/apt/sources.list.d/pgdg.list:1 is not understood: there must be a blank",
+				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: on line 1, a space is missing",
+				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 cannot be used: a space is missing",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG),
 		},
@@ -252,7 +252,7 @@ func TestRealWorldLists(t *testing.T) {
 					"5DC7680BC4378C471A7FA80F52FD40243E584A21", 1),
 			},
 			want: []string{
-				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the entry names its key by its fingerprint",
+				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the key with the fingerprint in the entry",
 			},
 			fix: "%signed-by=/usr/share/keyrings/zextras.gpg",
 		},
@@ -276,7 +276,7 @@ func TestRealWorldLists(t *testing.T) {
 		},
 		"a name with a colon": {
 			files: map[string]string{"etc/apt/sources.list.d/a:b.list": "x"},
-			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1"},
+			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: on line 1"},
 			fix:   "/! s/^/# /' /etc/apt/sources.list.d/a:b.list",
 		},
 	}
@@ -476,14 +476,14 @@ func TestDNFOverridesOurParser(t *testing.T) {
 		}))
 	}
 
-	require.Contains(t, findingsFor(), "RC is not for production")
+	require.Contains(t, findingsFor(), "the node uses the RC channel, which is not suitable for production")
 	require.NotContains(t, findingsFor(), "secret")
 
 	repos[0].Enabled = false
-	require.Contains(t, findingsFor(), "it has no enabled entry")
+	require.Contains(t, findingsFor(), "the file contains only comments")
 
 	repos = nil
-	require.Contains(t, findingsFor(), "the package manager does not read it")
+	require.Contains(t, findingsFor(), "is configured to read other files")
 }
 
 // On RHEL, every remedy uses dnf and not apt.
@@ -517,7 +517,7 @@ func TestRemediesFollowTheFamily(t *testing.T) {
 			Machine: checkstest.FakeMachine{},
 		})
 
-		require.NotEmpty(t, problems) // The files do not configure PostgreSQL's repository.
+		require.NotEmpty(t, problems) // The files do not configure the PostgreSQL repository.
 
 		for _, finding := range problems {
 			remedy := finding.Remedy

@@ -109,6 +109,6 @@ func (n nodeSources) addUnlessMirroredSentence(repository shell.Command) checks.
 	if len(n.PossibleMirrors) == 0 {
 		return checks.Fixf("Add %s", repository)
 	}
-	return checks.Fixf("If no source in %s is a mirror of it, add %s", n.PossibleMirrors, repository).
-		Or(checks.Fixf("If no other source is a mirror of it, add %s", repository))
+	return checks.Fixf("Unless %s already configures a mirror, add %s", n.PossibleMirrors, repository).
+		Or(checks.Fixf("Unless a mirror is already configured, add %s", repository))
 }

@@ -27,7 +27,7 @@ func TestVendorIsNotAddedBesideAPossibleMirror(t *testing.T) {
 
 	require.Len(t, problems, 1)
 	assert.False(t, isAutomated(problems[0].Remedy))
-	assert.Contains(t, problems[0].Remedy.String(), "# If no source in /"+companyList+" is a mirror")
+	assert.Contains(t, problems[0].Remedy.String(), "# Unless /"+companyList+" already configures a mirror")
 }
 
 func TestMirrorOfUbuntuIsNoMirrorOfAVendor(t *testing.T) {

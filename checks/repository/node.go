@@ -65,14 +65,14 @@ func (n nodeSources) incompleteEntriesReason(files []sourceFile) string {
 	for _, file := range files {
 		switch file.ReadErr.Code {
 		case checks.CodePermissionDenied:
-			return fmt.Sprintf("user %d cannot read %s: run carbonio-check as root", n.UID, file.Path)
+			return fmt.Sprintf("user %d cannot read %s (run carbonio-check as root)", n.UID, file.Path)
 		case checks.CodeOverloaded, checks.CodeTooLarge:
 			return fmt.Sprintf("%s could not be read: %s", file.Path, file.ReadErr)
 		}
 	}
 
 	if n.ListErr.Code != "" {
-		return fmt.Sprintf("not all files could be listed: %s", n.ListErr)
+		return fmt.Sprintf("some repository files could not be listed: %s", n.ListErr)
 	}
 	return ""
 }

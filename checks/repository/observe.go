@@ -119,7 +119,7 @@ func (d *sourcesData) readFiles(host checks.Host, paths []string) (aptLists []so
 			continue
 		}
 		if totalBytes > maxTotalSourceBytes {
-			return aptLists, fmt.Errorf("the files are larger than %d bytes together", maxTotalSourceBytes)
+			return aptLists, fmt.Errorf("the total size of the repository files exceeds %d bytes", maxTotalSourceBytes)
 		}
 
 		file, content, isRelevant := readSourceFile(host, filePath)
@@ -171,7 +171,7 @@ func listDir(host checks.Host, dir string) ([]string, error) {
 		err = nil
 	case len(entries) > maxFilesPerDir:
 		entries = entries[:maxFilesPerDir]
-		err = fmt.Errorf("%s holds more than %d files", dir, maxFilesPerDir)
+		err = fmt.Errorf("%s contains more than %d files", dir, maxFilesPerDir)
 	}
 	return xslices.Map(entries, func(entry fs.DirEntry) string { return path.Join(dir, entry.Name()) }), err
 }

@@ -56,7 +56,7 @@ func (a addRepository) Automation() checks.Automation {
 			Path:         a.path,
 			Pattern:      `^(?!` + regexp.QuoteMeta(a.lines[0]) + `$)[ \t]*deb[ \t].*(zextras|-pgdg)`,
 			MustNotMatch: true,
-			Expected:     "it has no other entry for this repository",
+			Expected:     "the file has no other entry for this repository",
 		}}
 	}
 	write.Tasks[0].Name = "Add the repository"
@@ -151,14 +151,14 @@ func (n nodeSources) entriesOfSameArchive(entry repoEntry) []repoEntry {
 // addCarbonioRemedy returns the remedy for a node whose source files have no entry for Carbonio.
 func (n nodeSources) addCarbonioRemedy() checks.Remedy {
 	if n.CarbonioMirror != "" {
-		return checks.Fixf("Keep the mirror in %s. Carbonio's playbooks recognise it only if its URL has zextras in it.", n.CarbonioMirror)
+		return checks.Fixf("Keep the mirror in %s. Carbonio's playbooks recognize it only if its URL contains the word zextras.", n.CarbonioMirror)
 	}
 	if !n.usesApt && n.hasContent(n.standardPath) {
 		return n.replaceFileRemedy(n.standardPath)
 	}
 
 	action := n.addCarbonioRepository()
-	return n.addRepositoryRemedy(shell.Sentencef("Carbonio's repository, with the RELEASE channel.%s", keyNote(action.key)), action)
+	return n.addRepositoryRemedy(shell.Sentencef("the Carbonio repository with the RELEASE channel.%s", keyNote(action.key)), action)
 }
 
 // restoreCarbonioRemedy returns the steps that follow when a remedy has disabled Carbonio's last entry.
@@ -169,10 +169,10 @@ func (n nodeSources) restoreCarbonioRemedy(disabledFile string) checks.Remedy {
 
 	var disableStandardFile checks.Remedy
 	if !n.usesApt && disabledFile != action.path && n.hasContent(action.path) {
-		disableStandardFile = checks.Fixf("Disable %s too, which has no usable entry.", action.path).Do(n.guard(disableFile{action.path}))
+		disableStandardFile = checks.Fixf("Also disable %s, which has no usable entry.", action.path).Do(n.guard(disableFile{action.path}))
 	}
 
-	sentence := checks.Fixf("If this node is to use no mirror, add Carbonio's repository again, with the RELEASE channel.%s",
+	sentence := checks.Fixf("Unless this node should use a mirror, add the Carbonio repository again with the RELEASE channel.%s",
 		keyNote(action.key))
 	return disableStandardFile.Then(sentence.Do(action), n.disableRivalsRemedy(action))
 }
@@ -184,10 +184,11 @@ func (n nodeSources) replaceFileRemedy(file string) checks.Remedy {
 		return foreignEntryAdvice(checks.Fixf("Correct the entry in %s.", file))
 	}
 	if !n.hasOnlyEntriesOf(file, repoEntry.isCarbonio) || !n.isSupportedRelease() {
-		return checks.Fixf("Correct Carbonio's entry in %s, as the manual says under Preliminaries, Repositories.", file)
+		return checks.Fixf("Correct the Carbonio entry in %s. See Preliminaries > Repositories in Carbonio's documentation.", file)
 	}
 
-	remedy := checks.Fixf("If you need nothing in %s, such as the address of a mirror, disable it by renaming it; otherwise correct it.", file).Do(disableFile{file})
+	remedy := checks.Fixf("Correct %s. If it contains nothing that you need, such as a mirror's address, you can disable "+
+		"it by renaming it instead.", file).Do(disableFile{file})
 	if !slices.ContainsFunc(n.carbonioEntries, func(entry repoEntry) bool { return entry.File != file }) {
 		remedy = remedy.Then(n.restoreCarbonioRemedy(file))
 	}
@@ -272,23 +273,24 @@ func (n nodeSources) disableRejectedRemedy(rejected rejectedSourceList) checks.R
 	case n.isCarbonioFile(file):
 		return n.replaceFileRemedy(file)
 	case isSystemSourceFile(file):
-		return checks.Fixf("Correct %s. Do not disable it, because the system's own packages come from there.", file)
+		return checks.Fixf("Correct %s. Do not disable it, because it provides the operating system's packages.", file)
 	}
-	return n.propose(checks.Fixf("If nothing needs updates from the repositories in %s, disable them all by renaming it; "+
-		"otherwise correct it.", file), disableFile{file})
+	return n.propose(checks.Fixf("Correct %s. If you need no updates from any of its repositories, you can disable it by "+
+		"renaming it instead.", file), disableFile{file})
 }
 
 // commentOutRejectedRemedy returns the remedy for a line of a .list file that cannot be repaired.
 func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) checks.Remedy {
 	file := rejected.Path
-	sentence := checks.Fixf("If nothing needs updates from the rejected line in %s, turn it into a comment; otherwise correct it.", file)
+	sentence := checks.Fixf("Correct the rejected line in %s. If you need no updates from that repository, you can comment "+
+		"out the line instead.", file)
 
 	remedy := sentence.Do(n.guard(commentOutLine(file, rejected.Raw)))
 
 	// A recorded line of one word may go on in the file, because apt reads a line only up to a NUL byte.
 	isOneWord := len(strings.Fields(rejected.Raw)) == 1 && rejected.Code == problemUnknownType
 	if isOneWord || !isListEntry(rejected.Raw) && !isWritable(rejected.Raw) {
-		remedy = checks.Fixf("Turn the lines of %s that are no entries into comments.", file).Do(n.guard(commentOutStrayLines{file}))
+		remedy = checks.Fixf("Comment out the lines in %s that are not repository entries.", file).Do(n.guard(commentOutStrayLines{file}))
 	}
 	if remedy.IsRefused() && n.isCarbonioFile(file) {
 		return n.replaceFileRemedy(file)
@@ -311,7 +313,7 @@ func isSystemSourceFile(file string) bool {
 // enableEntryRemedy returns the remedy that enables the file's disabled Carbonio entry, or else adds a new entry.
 func (n nodeSources) enableEntryRemedy(file parsedFile) checks.Remedy {
 	disabled := xslices.Filter(file.entries, func(entry repoEntry) bool { return entry.Disabled })
-	sentence := checks.Fixf("If it was not disabled on purpose, enable Carbonio's entry in %s.", file.Path)
+	sentence := checks.Fixf("Enable the Carbonio entry in %s, unless it was disabled on purpose.", file.Path)
 
 	i := slices.IndexFunc(disabled, repoEntry.isCarbonio)
 	switch {
@@ -346,7 +348,7 @@ func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
 	best := slices.MaxFunc(n.carbonioEntries, func(a, b repoEntry) int { return n.rankEntry(a) - n.rankEntry(b) })
 	isSameLine := func(entry repoEntry) bool { return isOneLineList(entry.File) && entry.Raw == best.Raw }
 
-	sentence := checks.Fixf("If this node is to take Carbonio from the entry at %s, disable the others.", best)
+	sentence := checks.Fixf("If the entry at %s is the correct one for this node, disable the others.", best)
 	remedy := sentence
 	isHandled := map[string]bool{}
 	for _, entry := range n.carbonioEntries {

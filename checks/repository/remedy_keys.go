@@ -17,7 +17,7 @@ func keyNote(install sequence) shell.Command {
 	if len(install) == 0 {
 		return shell.Command{}
 	}
-	return shell.Sentencef(" The commands stop if they meet any key but the one with the known fingerprint.")
+	return shell.Sentencef(" The commands stop if the key does not have the expected fingerprint.")
 }
 
 // keyringDirs are the directories that exist for apt's public keys.
@@ -117,19 +117,19 @@ func (n nodeSources) keyFileRemedy(key keyFile, entry repoEntry) checks.Remedy {
 
 	switch {
 	case key.ClosedDir != "" && strings.HasPrefix(entry.vendor().keyringPath, key.ClosedDir+"/"):
-		return checks.Fixf("If %s holds nothing private, give it the mode 0755. Otherwise copy the key to a directory "+
-			"that everybody may enter, and set signed-by to the copy.", key.ClosedDir).
+		return checks.Fixf("If %s contains nothing private, change its mode to 0755. Otherwise copy the key to a directory "+
+			"that all users can access, and set signed-by to the copy.", key.ClosedDir).
 			RunHere("ls -lA %s", key.ClosedDir).Repeatable()
 
 	case isMisplaced && key.isPublicKeyring() && key.maySign(entry):
 		return n.copyKeyRemedy(key, entry)
 
 	case isUnreadable && key.isPublicKeyring():
-		return checks.Fixf("Let apt's user read the key.").Automate(makeReadable{key.Path})
+		return checks.Fixf("Make the key file readable by the user _apt.").Automate(makeReadable{key.Path})
 
 	case key.canReceiveKeyOf(entry.vendor()) && !entry.isForeign():
 		install := n.installKeyActions(entry.vendor(), key)
-		sentence := shell.Sentencef("Install the signing key of %s in %s.%s", entry.vendor().name, key.Path, keyNote(install))
+		sentence := shell.Sentencef("Install the %s signing key in %s.%s", entry.vendor().name, key.Path, keyNote(install))
 		return n.automate(checks.Fixf("%s", sentence), install)
 	}
 	return n.useVendorKeyRemedy(entry)
@@ -146,7 +146,7 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 
 	actions := slices.Concat(install, n.switchKeyringActions(entry, keyringPath))
 	if !actions.Command().IsRefused() {
-		sentence := shell.Sentencef("Make the entry use a keyring with only the key of %s, %s.%s",
+		sentence := shell.Sentencef("Change the entry to use a keyring that contains only the %s key (%s).%s",
 			vendor.name, keyringPath, keyNote(install))
 		return n.automate(checks.Fixf("%s", sentence), actions)
 	}
@@ -156,7 +156,7 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 		return n.withRefresh(edit)
 	}
 	return n.withRefresh(
-		checks.Fixf("Install the signing key of %s.%s", vendor.name, keyNote(install)).Do(install).Then(edit))
+		checks.Fixf("Install the %s signing key.%s", vendor.name, keyNote(install)).Do(install).Then(edit))
 }
 
 // copyKeyRemedy returns the remedy for a good key that apt cannot use where it is. The copy's name tells apt its format,
@@ -173,7 +173,7 @@ func (n nodeSources) copyKeyRemedy(key keyFile, entry repoEntry) checks.Remedy {
 		return n.withRefresh(checks.Fixf("Copy the key to a file that apt can use.").Do(action).
 			Then(checks.Fixf("Then set signed-by to %s in each entry for this repository.", action.path)))
 	}
-	return n.automate(checks.Fixf("Copy the key to %s, where apt can use it, and name the copy in the entry.", action.path), actions)
+	return n.automate(checks.Fixf("Copy the key to %s, where apt can use it, and change the entry to use the copy.", action.path), actions)
 }
 
 // switchKeyringActions returns the actions that make all entries for the same archive as entry name a keyring.
@@ -214,15 +214,15 @@ func dnfKeyRemedy(entry repoEntry) checks.Remedy {
 	}
 
 	if entry.isPostgres() {
-		return checks.Fixf("Reinstall the package that holds PostgreSQL's keys.").RunHere("dnf reinstall pgdg-redhat-repo")
+		return checks.Fixf("Reinstall the package that contains the PostgreSQL signing keys.").RunHere("dnf reinstall pgdg-redhat-repo")
 	}
 
-	return checks.Fixf("Name the key that the Carbonio manual names.").
+	return checks.Fixf("Configure the signing key from Carbonio's documentation.").
 		Do(setDNFOption{repoID: entry.ID, option: "gpgkey", value: zextrasDNFKeyURL}).
 		Then(confirmDNFKeyRemedy)
 }
 
 // confirmDNFKeyRemedy makes dnf fetch Zextras' key. The manual gives a fingerprint only for Ubuntu.
 var confirmDNFKeyRemedy = checks.Fixf(
-	"Then let dnf fetch the key. If it shows a fingerprint other than %s, ask Zextras before you accept it.",
+	"Then let dnf download the key. If dnf shows a fingerprint other than %s, contact Zextras before you accept it.",
 	zextrasFingerprint).RunHere("dnf makecache")

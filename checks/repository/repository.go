@@ -54,12 +54,13 @@ func sourcesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.N
 
 var sourceFileCheck = &checks.Check{
 	ID:    "repository.file",
-	Title: "Carbonio's repository is configured, and root can read it",
-	Why: "The playbook becomes root and looks for carbonio packages. If it finds none (no file, or one that is unreadable or empty) " +
-		"it silently writes a file for the RELEASE channel: a platform meant for another channel, or for a mirror, ends up mixed.",
+	Title: "The Carbonio repository is configured and readable",
+	Why: "Without this repository, the node gets no Carbonio updates, and the installer uses the RELEASE channel without " +
+		"asking. If other nodes use a different channel or a mirror, the platform ends up with mixed versions. An " +
+		"unreadable or empty file has the same effect as a missing one.",
 	Manual: "# On Ubuntu:\ncat /etc/apt/sources.list.d/zextras.list\napt list 'carbonio*'\n" +
 		"# On RHEL:\ncat /etc/yum.repos.d/zextras.repo\ndnf list available 'carbonio*'",
-	Remedy: checks.Fixf("Configure the repository as the manual says under Preliminaries, Repositories."),
+	Remedy: checks.Fixf("Configure the repository as described under Preliminaries > Repositories in Carbonio's documentation."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA, repositoriesManualSection,
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
@@ -69,11 +70,12 @@ var sourceFileCheck = &checks.Check{
 
 var syntaxCheck = &checks.Check{
 	ID:    "repository.syntax",
-	Title: "apt or dnf understands Carbonio's entry, no other file stops it, and the entry is enabled",
-	Why: "A single malformed line in any list, in apt.conf or in a pin stops apt altogether, dnf leaves out a " +
-		"malformed file, and both ignore a disabled entry: Carbonio is not found.",
+	Title: "The package manager's configuration is valid, and the Carbonio entry is enabled",
+	Why: "Carbonio cannot be installed or updated if the package manager rejects or ignores its repository. One malformed " +
+		"line in any source list, in apt.conf or in a preferences file stops apt completely. dnf skips a malformed " +
+		"file. Both ignore a disabled entry.",
 	Manual: "# On Ubuntu:\napt-get update --print-uris\napt-cache policy\n# On RHEL:\ndnf repolist -v zextras",
-	Remedy: checks.Fixf("Write the entry in %s as the manual says under Preliminaries, Repositories.",
+	Remedy: checks.Fixf("Write the entry in %s as described under Preliminaries > Repositories in Carbonio's documentation.",
 		shell.PerOS(shell.Sentencef("zextras.list"), shell.Sentencef("zextras.repo"))),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("sources.list(5), dnf.conf(5)")},
 	Needs:   []*checks.Check{sourceFileCheck},
@@ -82,13 +84,12 @@ var syntaxCheck = &checks.Check{
 
 var osSuiteCheck = &checks.Check{
 	ID:    "repository.suite",
-	Title: "The repository is the one for this release of the operating system",
-	Why: "Packages built for another release do not install, or install and fail later because libraries are " +
-		"missing.",
+	Title: "The repository matches the release of the operating system",
+	Why:   "Packages that were built for a different release either do not install, or fail later because libraries are missing.",
 	Manual: ". /etc/os-release; echo $VERSION_CODENAME $VERSION_ID\n" +
 		"grep -rE 'zextras' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null",
-	Remedy: checks.Fixf("Put %s in the repository's entry.",
-		shell.PerOS(shell.Sentencef("the codename of this system"), shell.Sentencef("rhel8 or rhel9, like this system,"))),
+	Remedy: checks.Fixf("Use %s in the repository entry.",
+		shell.PerOS(shell.Sentencef("this system's codename"), shell.Sentencef("this system's release (rhel8 or rhel9)"))),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManualRequirements},
 	Probes:  sourcesProbes,
 	Lines:   true,
@@ -96,11 +97,11 @@ var osSuiteCheck = &checks.Check{
 
 var channelCheck = &checks.Check{
 	ID:    "repository.channel",
-	Title: "The repository is the RELEASE channel",
-	Why: "RC is updated continuously, untested and uncertified: the manual says that it is not suitable for " +
-		"production.",
+	Title: "The repository uses the RELEASE channel",
+	Why: "Packages in the RC channel are not tested or certified, so they are not suitable for production. That channel is " +
+		"also updated continuously.",
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
-	Remedy:  checks.Fixf("For production, use the channel release in the repository's URL on every node."),
+	Remedy:  checks.Fixf("For production, use the RELEASE channel in the repository URL on every node."),
 	Sources: []platform.Source{repositoriesManualSection.WithDetail("the channels"), platform.SourceManualScenarioHA},
 	Probes:  sourcesProbes,
 	Lines:   true,
@@ -108,11 +109,13 @@ var channelCheck = &checks.Check{
 
 var signingKeyCheck = &checks.Check{
 	ID:    "repository.key",
-	Title: "The key that signs the repository exists, and apt can read it",
-	Why: "apt reads keys as its own user, _apt. If the key is readable only by root, empty or in the wrong " +
-		"format, apt ignores the repository.",
+	Title: "The repository's signing key exists and is readable",
+	Why: "Without a usable signing key, the package manager rejects the repository, so Carbonio cannot be installed or " +
+		"updated. apt reads keys as the user _apt. It cannot use a key file that only root can read, that is empty or " +
+		"that has the wrong format.",
 	Manual: "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
-	Remedy: checks.Fixf("Install the key as the manual says under Preliminaries, Repositories, and compare its fingerprint with %s.",
+	Remedy: checks.Fixf("Install the key as described under Preliminaries > Repositories in Carbonio's documentation, and "+
+		"check that its fingerprint is %s.",
 		zextrasFingerprint),
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("apt-key(8)")},
 	Probes:  sourcesProbes,
@@ -121,13 +124,13 @@ var signingKeyCheck = &checks.Check{
 
 var pgdgCheck = &checks.Check{
 	ID:    "repository.pgdg",
-	Title: "PostgreSQL's own repository is configured",
-	Why: "Carbonio needs PostgreSQL 16, and the distributions ship another version. The playbook configures the " +
-		"repository itself; a manual installation fails without it.",
+	Title: "The PostgreSQL repository is configured",
+	Why: "Carbonio needs PostgreSQL 16 from the PostgreSQL project's repository, so a manual installation fails without " +
+		"it. Carbonio's Ansible installer adds the repository automatically.",
 	Manual: "# On Ubuntu:\napt-cache policy postgresql-16\n# On RHEL, this must list nothing:\ndnf -q module list --enabled postgresql",
-	Remedy: checks.Fixf("%s, as the manual says under Preliminaries.", shell.PerOS(
+	Remedy: checks.Fixf("%s, as described under Preliminaries in Carbonio's documentation.", shell.PerOS(
 		shell.Sentencef("Configure apt.postgresql.org"),
-		shell.Sentencef("Install pgdg-redhat-repo and disable the module postgresql"))),
+		shell.Sentencef("Install pgdg-redhat-repo and disable the postgresql module"))),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("PostgreSQL"),
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),
@@ -138,12 +141,12 @@ var pgdgCheck = &checks.Check{
 
 var mixedChannelsCheck = &checks.Check{
 	ID:    "repository.mixed",
-	Title: "The whole platform takes Carbonio from one channel",
-	Why: "With two channels, the newer version of each package wins: the node, or the platform, becomes a " +
-		"mixture that nobody has tested. From 26.9 on the playbooks that install and upgrade also stop unless " +
-		"all nodes have one and the same URL; they count only those with zextras in them.",
+	Title: "All nodes install Carbonio from the same channel",
+	Why: "Mixing channels installs a combination of package versions that nobody has tested. From 26.9 on, the " +
+		"installation and upgrade playbooks also stop unless all nodes have the same single repository URL. They count " +
+		"only URLs that contain the word zextras.",
 	Manual: "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
-	Remedy: checks.Fixf("Keep one entry for Carbonio on each node, with the same URL on all of them."),
+	Remedy: checks.Fixf("Keep one Carbonio entry on each node, and use the same URL on all nodes."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceInstallPlaybookGates,

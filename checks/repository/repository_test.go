@@ -158,14 +158,14 @@ func TestKeyFaults(t *testing.T) {
 	tests := map[string]keyFile{
 		"":                              {Path: "/k/a.gpg", Mode: 0o644, Size: 9, Head: []byte(binary)},
 		"the key is not a regular file": {Path: "/k/b.gpg", Mode: fs.ModeDir | 0o755},
-		"apt reads keys only from files named .gpg or .asc": {Path: "/k/c.key", Mode: 0o644, Size: 9, Head: armoured},
-		"the key is binary, but apt accepts only armoured keys in an .asc file": {
+		"apt ignores the key file because its name does not end in .gpg or .asc": {Path: "/k/c.key", Mode: 0o644, Size: 9, Head: armoured},
+		"the key is binary, but apt accepts only ASCII-armored keys in an .asc file": {
 			Path: "/k/d.asc",
 			Mode: 0o644,
 			Size: 9,
 			Head: []byte(binary),
 		},
-		"apt's own user _apt cannot read the key": {Path: "/k/it's.asc", Mode: 0o600, Size: 9},
+		"the user _apt cannot read the key file": {Path: "/k/it's.asc", Mode: 0o600, Size: 9},
 	}
 
 	for want, key := range tests {

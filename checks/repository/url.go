@@ -83,18 +83,18 @@ func (n nodeSources) diagnoseURL(entry repoEntry, url string) urlProblem {
 	case usesDNF && strings.Contains(url, "$"):
 		// A URL with an unexpanded variable cannot be diagnosed. judgeURLs reports it as unknown.
 	case usesDNF && startsLikeComment(url):
-		problem.reason = "is taken for a URL: dnf knows no comment after a value"
+		problem.reason = "is read as a URL, because dnf does not allow a comment after a value"
 		problem.isFatal = true
 	case usesDNF && scheme != "file" && !strings.HasPrefix(afterScheme, "//"):
 		problem.reason = "is not a URL"
 		problem.isFatal = true
 	case usesDNF && !slices.Contains(dnfSchemes, scheme):
-		problem.reason = "does not begin with a protocol that dnf knows"
+		problem.reason = "does not start with a protocol that dnf supports"
 	case (scheme == "http" || scheme == "https") && !validHTTPURLPattern.MatchString(url):
 		problem.reason = "is not a URL"
 	default:
 		if corrected := n.correctZextrasPath(entry, url); corrected != "" {
-			problem.reason = "is not where the manual has Carbonio's packages"
+			problem.reason = "is not the documented URL of the Carbonio repository"
 			problem.corrected = corrected
 		}
 	}
@@ -148,7 +148,7 @@ func (n nodeSources) judgeURLs(check *checks.Check, target string, entry repoEnt
 		if !hasUnexpandedVariable {
 			return checks.Finding{}, false
 		}
-		return check.Unknown(n, target, "the URL has a variable that only dnf can fill in, and it could not be asked"), true
+		return check.Unknown(n, target, "could not run dnf to expand a variable in the URL"), true
 	}
 
 	report := check.Warn

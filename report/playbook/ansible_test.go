@@ -189,6 +189,6 @@ func TestSlowTasksOfActions(t *testing.T) {
 	require.NoError(t, os.WriteFile(links["replace"], []byte(fileChanges["replace"].before), 0o644))
 	output, err = runPlaybook()
 	require.Error(t, err, output)
-	assert.Contains(t, output, "has changed since the check, so check again. Expected: it has no other line for /opt")
+	assert.Contains(t, output, "has changed since the check, so check again. Expected: the file has no other line for /opt")
 	assert.Contains(t, output, "changed=0")
 }
