@@ -1,0 +1,116 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/network"
+	"carbonio-check/fixtures/demo"
+	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/machine"
+	"carbonio-check/platform"
+)
+
+// runForOutput runs a command line in this process, and returns its standard output.
+func runForOutput(t *testing.T, args ...string) (string, error) {
+	t.Helper()
+	var output bytes.Buffer
+	root := newRootCommand(assembleSuite(t))
+	root.SetArgs(args)
+	root.SetOut(&output)
+
+	err := root.ExecuteContext(t.Context())
+	return output.String(), err
+}
+
+// The report in the README is the program's output for a demo node with one problem.
+func TestReadmeSampleReport(t *testing.T) {
+	faults := demo.SingleFaults()
+	index := slices.IndexFunc(faults, func(fault demo.SingleFault) bool {
+		return strings.HasPrefix(fault.Findings[0], "system.minimized ")
+	})
+	require.NotEqual(t, -1, index)
+
+	t.Setenv("LC_ALL", "C.UTF-8")
+	t.Cleanup(func() { newLocalHost = machine.Local })
+	inventory := filepath.Join(t.TempDir(), "inventory")
+
+	var screen string
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+		p := demotest.Start(t, faults[index].Options)
+		newLocalHost = func(string, time.Duration) (checks.Host, error) { return p.Host("mta1.example.com"), nil }
+		require.NoError(t, os.WriteFile(inventory, []byte(p.Inventory()), 0o600))
+
+		var err error
+		screen, err = runForOutput(t, "all", "-i", inventory, "--release", demo.Releases[0].String())
+		require.Equal(t, app.ExitFailed, err, screen)
+	})
+
+	// The README leaves out the header, the duration and the hints at the end.
+	parts := regexp.MustCompile(`(?s)(NOT READY.*?)   [\d.]+ s(\n.*?)\nTo learn more`).FindStringSubmatch(screen)
+	require.NotNil(t, parts, screen)
+	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+parts[1]+parts[2]+"```\n")
+}
+
+// Each example inventory passes the inventory checks without a warning, and is named after its scenario.
+func TestExampleInventories(t *testing.T) {
+	for name, scenario := range map[string]string{"single-server": "single-server", "multi-server": "multi-server", "ha": "HA"} {
+		path := filepath.Join(repositoryRoot, "docs/inventories", name)
+		screen, err := runForOutput(t, "inventory", "-i", path, "--phase", "preinstall", "--fail-on", "warn")
+		assert.NoError(t, err, screen)
+		assert.Contains(t, screen, "  "+scenario+"  ")
+	}
+}
+
+// The page for firewall administrators lists the outside hosts in the default settings.
+func TestOutsideHostsPage(t *testing.T) {
+	defaults := map[string]any{}
+	for _, setting := range assembleSuite(t).Settings() {
+		defaults[setting.About().Key] = setting.About().Default
+	}
+	services, _ := defaults["policy.outbound"].([]network.Outbound)
+	timeServers, _ := defaults["policy.ntp_servers"].([]string)
+	require.NotEmpty(t, services)
+	require.NotEmpty(t, timeServers)
+
+	var table strings.Builder
+	table.WriteString("\n| host | port | from | purpose |\n|---|---|---|---|\n")
+	for _, service := range services {
+		fmt.Fprintf(&table, "| `%s` | %d/tcp | %s | %s |\n", service.Host, service.Port, describeClients(service), service.Why)
+	}
+	for _, server := range timeServers {
+		fmt.Fprintf(&table, "| `%s` | 123/udp | nodes without a configured time server | the correct time |\n", server)
+	}
+
+	compareGeneratedSection(t, repositoryRoot+"/docs/outside-hosts.md", "hosts", table.String()+"\n")
+}
+
+// describeClients returns the nodes that connect to an outside service, such as "all nodes, on Ubuntu".
+func describeClients(service network.Outbound) string {
+	clients := "all nodes"
+	if !slices.Contains(service.Components, platform.ComponentAny) {
+		clients = strings.Join(xslices.Map(service.Components, platform.Component.Title), ", ")
+	}
+
+	clients += map[string]string{"ubuntu": ", on Ubuntu", "rhel": ", on RHEL"}[service.OS]
+	if service.Edition != checks.EditionUnknown {
+		clients += fmt.Sprintf(", in the %s edition", service.Edition)
+	}
+	if !service.Until.IsZero() {
+		clients += ", before Carbonio " + service.Until.String()
+	}
+	return clients
+}
