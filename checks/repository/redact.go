@@ -127,6 +127,8 @@ func (r *sourceRedactor) redactDeb822Line(line string) string {
 	r.keepsContinuation = false
 
 	switch field := normalizeWord(name); {
+	case isKnownField && field == "enabled" && parseAptBool(strings.TrimSpace(value)) != "":
+		return line
 	case !isKnownField, field == "types", field == "enabled":
 		return omitUnknownWords(line)
 	case field == "uris":
