@@ -122,6 +122,9 @@ func observeContents(
 	defer cancelConnect()
 	pool := newSessionPool(ctx, connectCtx, host, target.Ask.serversParams)
 	defer pool.closeAll()
+	if _, err := pool.loadLogin(); err != nil {
+		return contentsComparison{}, err
+	}
 
 	comparer := contentsComparer{masters: pool.Members}
 	comparer.Masters = make([]masterContents, len(pool.Members))

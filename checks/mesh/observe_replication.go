@@ -95,9 +95,9 @@ func observeReplication(
 	client := newConsulClient(host)
 	defer client.Close()
 
-	var source tokenSource
-	if client.token, source = findAdminToken(ctx, host, target.Ask); client.token == "" {
-		return replicationReport{}, errors.New(source.Err.String())
+	var err error
+	if client.token, _, err = readAdminToken(ctx, host, target.Ask); err != nil {
+		return replicationReport{}, err
 	}
 
 	// Without a leader, the request for autopilot's report would take seconds to fail.

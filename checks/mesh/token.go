@@ -35,24 +35,27 @@ type tokenSource struct {
 	OnlyOnServers bool `json:"elsewhere,omitempty"`
 }
 
-// findAdminToken returns the token named in the configuration, or else the token that a mesh server holds.
-func findAdminToken(ctx context.Context, host checks.Host, params agentParams) (token string, source tokenSource) {
-	var err error
-	switch {
-	case params.Token != platform.SecretRef{} && host.Secret != nil:
-		source.From = params.Token.String()
-		token, err = host.Secret(params.Token)
-	case params.Server:
-		source.From = credentialsPath
-		token, err = decryptAdminToken(ctx, host)
-	default:
-		return "", tokenSource{OnlyOnServers: true}
-	}
-
+// findAdminToken returns the administration token, and where it was found or why it was not.
+func findAdminToken(ctx context.Context, host checks.Host, params agentParams) (string, tokenSource) {
+	token, from, err := readAdminToken(ctx, host, params)
 	if err != nil {
 		return "", tokenSource{Err: checks.ClassifyError(err)}
 	}
-	return token, source
+	return token, tokenSource{From: from, OnlyOnServers: from == ""}
+}
+
+// readAdminToken returns the token named in the configuration, or else the token that a mesh server holds.
+// On any other node, all results are empty.
+func readAdminToken(ctx context.Context, host checks.Host, params agentParams) (token, from string, err error) {
+	switch {
+	case params.Token != platform.SecretRef{} && host.Secret != nil:
+		token, err = host.Secret(params.Token)
+		return token, params.Token.String(), err
+	case params.Server:
+		token, err = decryptAdminToken(ctx, host)
+		return token, credentialsPath, err
+	}
+	return "", "", nil
 }
 
 // decryptAdminToken returns the token from the credentials that Carbonio's setup leaves on each mesh server, as the
