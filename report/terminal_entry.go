@@ -83,7 +83,7 @@ func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []de
 		rows = append(rows, detailRow{label: "cause", text: cause})
 	}
 
-	if status == checks.Fail || p.isVerbose {
+	if status != checks.Unknown || p.isVerbose {
 		rows = append(rows, allEvidenceRows(entry.sharedEvidence())...)
 	} else {
 		rows = append(rows, foundAndExpectedRows(entry.sharedEvidence())...)
