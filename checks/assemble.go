@@ -49,7 +49,7 @@ func (b *suiteBuilder) errorf(format string, args ...any) {
 
 func (b *suiteBuilder) addModule(module *Module) {
 	if b.moduleNames[module.Name] {
-		b.errorf("two modules are called %q", module.Name)
+		b.errorf("two modules are named %q", module.Name)
 	}
 	b.moduleNames[module.Name] = true
 
@@ -66,7 +66,7 @@ func (b *suiteBuilder) addModule(module *Module) {
 
 func (b *suiteBuilder) addCheck(module *Module, check *Check) {
 	if b.suite.checkByID[check.ID] != nil {
-		b.errorf("%s: the ID is given twice", check.ID)
+		b.errorf("%s: the ID is defined twice", check.ID)
 	}
 	b.suite.checkByID[check.ID] = check
 	b.suite.moduleByCheck[check] = module
@@ -101,7 +101,7 @@ func (b *suiteBuilder) validateDocumentation(check *Check) {
 	}
 	for _, source := range check.Sources {
 		if source.Title == "" || source.Address == "" {
-			b.errorf("%s: a source lacks its title or address", check.ID)
+			b.errorf("%s: a source has no title or no address", check.ID)
 		}
 	}
 }
@@ -110,13 +110,13 @@ func (b *suiteBuilder) validateDocumentation(check *Check) {
 func (b *suiteBuilder) validateDependencies(module *Module, check *Check) {
 	hasProbes := len(check.syncProbeFields()) > 0
 	if !hasProbes && module.Conclude == nil {
-		b.errorf("%s: has no Probes: what is it judged from?", check.ID)
+		b.errorf("%s: has no Probes to judge", check.ID)
 	}
 	if hasProbes && module.Judge == nil {
-		b.errorf("%s: has Probes, which nobody judges", check.ID)
+		b.errorf("%s: has Probes, but its module has no Judge", check.ID)
 	}
 	if len(check.From) > 0 && module.Conclude == nil {
-		b.errorf("%s: has From, and nobody who concludes", check.ID)
+		b.errorf("%s: has From, but its module has no Conclude", check.ID)
 	}
 
 	if check.Wants != nil && !slices.Contains(module.Settings, check.Wants) {
@@ -129,7 +129,7 @@ func (b *suiteBuilder) validateDependencies(module *Module, check *Check) {
 		}
 	}
 	if check.dependsOn(check, len(module.Checks)) {
-		b.errorf("%s: needs itself, in a ring", check.ID)
+		b.errorf("%s: has a cycle in its Needs", check.ID)
 	}
 }
 
@@ -150,7 +150,7 @@ func (b *suiteBuilder) addMetrics(module *Module, check *Check) {
 		case metric.Doc == "":
 			b.errorf("%s: the metric %s has no Doc", check.ID, metric.Name)
 		case b.metricNames[metric.Name]:
-			b.errorf("%s: the metric %s is given twice", check.ID, metric.Name)
+			b.errorf("%s: the metric %s is defined twice", check.ID, metric.Name)
 		}
 		b.metricNames[metric.Name] = true
 	}
@@ -182,7 +182,7 @@ func (b *suiteBuilder) addSettings(module *Module) {
 			b.errorf("%s: the setting %s has no Doc", module.Name, setting.Name())
 		}
 		if info.Flag != "" && !isFlagCompatibleValue(info.Default) {
-			b.errorf("%s: the setting %s has a Flag, and is neither yes or no nor a word", module.Name, setting.Name())
+			b.errorf("%s: the setting %s has a Flag, but is neither a bool nor a string", module.Name, setting.Name())
 		}
 		if err := setting.validate(); err != nil {
 			b.errorf("%s: the setting %s %w", module.Name, setting.Name(), err)
@@ -200,7 +200,7 @@ func (b *suiteBuilder) addSettings(module *Module) {
 // claimSettingName reserves a key or flag for a setting. Several modules may list the same setting.
 func (b *suiteBuilder) claimSettingName(module *Module, name string, setting AnySetting) {
 	if owner := b.settingByName[name]; owner != nil && owner != setting {
-		b.errorf("%s: two settings are called %s", module.Name, name)
+		b.errorf("%s: two settings are named %s", module.Name, name)
 	}
 	b.settingByName[name] = setting
 }

@@ -273,17 +273,17 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 	}
 
 	tests := map[string]func(m *checks.Module){
-		"the ID is given twice":                       func(m *checks.Module) { m.Checks[1].ID = "m.a" },
-		`m: the ID "m2.a" does not begin with "m."`:   func(m *checks.Module) { m.Checks[0].ID = "m2.a" },
-		`m: the ID "m." has nothing after the dot`:    func(m *checks.Module) { m.Checks[0].ID = "m." },
-		"m.a: has no Title":                           func(m *checks.Module) { m.Checks[0].Title = "" },
-		"m.a: has no Why":                             func(m *checks.Module) { m.Checks[0].Why = " " },
-		"m.a: has no Manual":                          func(m *checks.Module) { m.Checks[0].Manual = "" },
-		"m.a: has no Remedy":                          func(m *checks.Module) { m.Checks[0].Remedy = nil },
-		"m.a: has no source":                          func(m *checks.Module) { m.Checks[0].Sources = nil },
-		"m.a: a source lacks its title":               func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
-		"m.a: has no Probes: what is it judged from?": func(m *checks.Module) { m.Checks[0].Probes = nil },
-		"m.a: needs itself, in a ring": func(m *checks.Module) {
+		"the ID is given twice":                     func(m *checks.Module) { m.Checks[1].ID = "m.a" },
+		`m: the ID "m2.a" does not begin with "m."`: func(m *checks.Module) { m.Checks[0].ID = "m2.a" },
+		`m: the ID "m." has nothing after the dot`:  func(m *checks.Module) { m.Checks[0].ID = "m." },
+		"m.a: has no Title":                         func(m *checks.Module) { m.Checks[0].Title = "" },
+		"m.a: has no Why":                           func(m *checks.Module) { m.Checks[0].Why = " " },
+		"m.a: has no Manual":                        func(m *checks.Module) { m.Checks[0].Manual = "" },
+		"m.a: has no Remedy":                        func(m *checks.Module) { m.Checks[0].Remedy = nil },
+		"m.a: has no source":                        func(m *checks.Module) { m.Checks[0].Sources = nil },
+		"m.a: a source lacks its title":             func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
+		"m.a: has no Probes to judge":               func(m *checks.Module) { m.Checks[0].Probes = nil },
+		"m.a: has a cycle in its Needs": func(m *checks.Module) {
 			m.Checks[0].Needs, m.Checks[1].Needs = m.Checks[1:], m.Checks[:1]
 		},
 		"m.a: needs a check that m does not": func(m *checks.Module) {
@@ -299,10 +299,10 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		`a probe cannot be of kind "plan"`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{Kind: "plan"}}
 		},
-		`the probe "x" lacks Targets`: func(m *checks.Module) {
+		`the probe "x" has no Targets`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{Kind: "x"}}
 		},
-		`the probe "x" lacks Observe`: func(m *checks.Module) {
+		`the probe "x" has no Observe`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{
 				&checks.Probe[portParams, portData]{Kind: "x", Targets: portProbe.Targets},
 			}
@@ -313,15 +313,15 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		"m.a: the metric m_x has no Doc": func(m *checks.Module) {
 			m.Checks[0].Metrics = []*checks.Metric{{Name: "m_x"}}
 		},
-		"m.a: the metric m_x is given twice": func(m *checks.Module) {
+		"m.a: the metric m_x is defined twice": func(m *checks.Module) {
 			m.Checks[0].Metrics = []*checks.Metric{{Name: "m_x", Doc: "d"}, {Name: "m_x", Doc: "d"}}
 		},
 		"has neither Judge nor Conclude": func(m *checks.Module) { m.Judge = nil },
-		"m.a: has Probes, which nobody judges": func(m *checks.Module) {
+		"m.a: has Probes, but its module has no Judge": func(m *checks.Module) {
 			m.Judge = nil
 			m.Conclude = func(checks.Scope, []checks.Finding, []checks.Cluster) []checks.Finding { return nil }
 		},
-		"m.a: has From, and nobody who concludes": func(m *checks.Module) { m.Checks[0].From = []string{"n.a"} },
+		"m.a: has From, but its module has no Conclude": func(m *checks.Module) { m.Checks[0].From = []string{"n.a"} },
 		"the setting --n has a Flag, and is neither yes": withSettings(&checks.Setting[int]{
 			Flag:   "n",
 			Doc:    "d",
@@ -329,15 +329,15 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		}),
 		"m: a setting has neither Key nor Flag": withSettings(&checks.Setting[bool]{Doc: "d"}),
 		"m: the setting policy.x has no Doc":    withSettings(&checks.Setting[bool]{Key: "policy.x"}),
-		"m: two settings are called policy.n":   withSettings(setting, &checks.Setting[bool]{Key: "policy.n", Doc: "d"}),
-		"m: two settings are called --x": withSettings(&checks.Setting[bool]{Flag: "x", Doc: "d"},
+		"m: two settings are named policy.n":    withSettings(setting, &checks.Setting[bool]{Key: "policy.n", Doc: "d"}),
+		"m: two settings are named --x": withSettings(&checks.Setting[bool]{Flag: "x", Doc: "d"},
 			&checks.Setting[bool]{Key: "policy.x", Flag: "x", Doc: "d"}),
 		"the setting policy.x is a number without bounds": withSettings(&checks.Setting[int]{Key: "policy.x", Doc: "d"}),
 		"the setting policy.t is a number without bounds": withSettings(&checks.Setting[platform.Duration]{
 			Key: "policy.t",
 			Doc: "d",
 		}),
-		"the setting policy.x has a default that nobody may set: 0 is out of range: want 1 to 2": withSettings(
+		"the setting policy.x has an invalid default: 0 is out of range: want 1 to 2": withSettings(
 			&checks.Setting[int]{Key: "policy.x", Doc: "d", Within: checks.Between(1, 2)}),
 	}
 
@@ -349,7 +349,7 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 	}
 
 	_, err = checks.Assemble(validModule(), validModule())
-	require.ErrorContains(t, err, `two modules are called "m"`)
+	require.ErrorContains(t, err, `two modules are named "m"`)
 }
 
 func TestASuiteKnowsItsParts(t *testing.T) {
@@ -440,7 +440,7 @@ func TestSettings(t *testing.T) {
 	login := checks.LoginSetting("logins.x", "d", "s")
 	require.NoError(t, login.Check(platform.Login{}), "the login is optional")
 	require.EqualError(t, login.Check(platform.Login{User: "x"}),
-		"password: want one of env (the name of a variable) and file (a path)")
+		"password: expected either env (a variable name) or file (a path)")
 	require.EqualError(t, login.Check(platform.Login{Password: platform.SecretRef{Env: "X"}}), "user is missing")
 
 	token := checks.SecretSetting("logins.t", "d", "s")
@@ -480,13 +480,13 @@ func TestScope(t *testing.T) {
 
 func TestProbeErrorString(t *testing.T) {
 	tests := map[string]checks.ProbeError{
-		checks.ErrNoAddress.Error():                                 {Code: checks.CodeNoAddress},
-		"no response within 5s":                                     {Code: checks.CodeTimeout, Words: "5s"},
-		"no response within the time-out":                           {Code: checks.CodeTimeout},
-		"the run reached its deadline":                              {Code: checks.CodeRunDeadline},
-		"the run was interrupted":                                   {Code: checks.CodeInterrupted},
-		"this machine was too busy: x":                              {Code: checks.CodeOverloaded, Words: "x"},
-		"not tried: earlier probes of this address got no response": {Code: checks.CodeHostUnresponsive},
+		checks.ErrNoAddress.Error():       {Code: checks.CodeNoAddress},
+		"no response within 5s":           {Code: checks.CodeTimeout, Words: "5s"},
+		"no response within the time-out": {Code: checks.CodeTimeout},
+		"the run reached its deadline":    {Code: checks.CodeRunDeadline},
+		"the run was interrupted":         {Code: checks.CodeInterrupted},
+		"this machine was too busy: x":    {Code: checks.CodeOverloaded, Words: "x"},
+		"the probe was skipped because earlier probes of this address got no response": {Code: checks.CodeHostUnresponsive},
 		"boom":   {Code: checks.CodeOther, Words: "boom"},
 		"denied": {Code: checks.CodePermissionDenied},
 	}

@@ -54,5 +54,5 @@ func (d *Date) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return errors.New("want a day, such as 2027-01-31, or a time with its zone, such as 2027-01-31T02:00+01:00")
+	return errors.New("expected a date, such as 2027-01-31, or a time with a time zone, such as 2027-01-31T02:00+01:00")
 }

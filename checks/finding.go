@@ -159,7 +159,7 @@ func (c *Check) UnknownAddress(basis Basis, target, node string) Finding {
 // missingDataDefect returns a finding that reports a bug in a judge, which gave a verdict although the probe had
 // collected no data.
 func (c *Check) missingDataDefect(provenance Provenance, status Status, target string) Finding {
-	message := DefectMessage("%s says %s of what was not seen", c.ID, status)
+	message := DefectMessage("%s reported %s without any probe data", c.ID, status)
 	finding := c.newFinding(provenance, Unknown, target, "%s", message)
 	finding.Defect = true
 	return finding
@@ -204,7 +204,7 @@ func (f Finding) WithAnswerSample(sample string) Finding {
 		return f
 	}
 	return f.WithEvidence("answer", "%s", Amount(sample)).
-		WithRemedy(Fixf("If the command works when you run it yourself, paste the answer above into a bug report for carbonio-check."))
+		WithRemedy(Fixf("If the command works when you run it manually, report a bug in carbonio-check and include the output above."))
 }
 
 // WithRemedy returns f with a specific remedy. If the remedy is refused, the check's general remedy applies instead.

@@ -203,11 +203,11 @@ func (p *Probe[Params, Data]) isConclusive(encoded json.RawMessage) bool {
 func (p *Probe[Params, Data]) validate() error {
 	switch {
 	case p.Kind == "" || p.Kind == planFailureKind:
-		return fmt.Errorf("a probe cannot be of kind %q", p.Kind)
+		return fmt.Errorf("%q is not a valid probe kind", p.Kind)
 	case p.Targets == nil:
-		return fmt.Errorf("the probe %q lacks Targets", p.Kind)
+		return fmt.Errorf("the probe %q has no Targets", p.Kind)
 	case p.Observe == nil:
-		return fmt.Errorf("the probe %q lacks Observe", p.Kind)
+		return fmt.Errorf("the probe %q has no Observe", p.Kind)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (e ProbeError) String() string {
 	case CodeNoAddress:
 		return ErrNoAddress.Error()
 	case CodeTimeout:
-		return "no response within " + cmp.Or(e.Words, "the time-out")
+		return "no response within " + cmp.Or(e.Words, "the timeout")
 	case CodeRunDeadline:
 		return "the run reached its deadline"
 	case CodeInterrupted:
@@ -66,7 +66,7 @@ func (e ProbeError) String() string {
 	case CodeOverloaded:
 		return "this machine was too busy: " + cmp.Or(e.Words, "its own timers were late")
 	case CodeHostUnresponsive:
-		return "not tried: earlier probes of this address got no response"
+		return "the probe was skipped because earlier probes of this address got no response"
 	}
 	return cmp.Or(e.Words, string(e.Code))
 }

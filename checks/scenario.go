@@ -30,8 +30,8 @@ func (s Scenario) Title() string {
 // ScenarioSetting overrides the scenario that [Scope.Scenario] derives from the topology.
 var ScenarioSetting = &Setting[string]{
 	Key: "scenario",
-	Doc: "The platform's scenario: single-server, multi-server or ha. By default it follows from the inventory or " +
-		"from discovery.",
+	Doc: "The platform's scenario: single-server, multi-server or ha. By default, it is determined from the inventory or " +
+		"by discovery.",
 	Sample: string(HA),
 	Check:  validateOptionalChoice(SingleServer, MultiServer, HA),
 }
@@ -95,8 +95,8 @@ func (e Edition) Title() string {
 // EditionSetting overrides the edition that [Scope.Edition] derives from the nodes.
 var EditionSetting = &Setting[string]{
 	Key: "edition",
-	Doc: "The edition of Carbonio: community or advanced. By default it follows from what is installed, and is " +
-		"unknown before the installation.",
+	Doc: "The Carbonio edition: community or advanced. By default, it is detected from the installation, so it is " +
+		"unknown until Carbonio is installed.",
 	Sample: string(EditionAdvanced),
 	Check:  validateOptionalChoice(EditionCommunity, EditionAdvanced),
 }

@@ -122,14 +122,14 @@ func (s *Setting[T]) Given(scope Scope) bool {
 func (s *Setting[T]) validate() error {
 	if s.Within.validate != nil {
 		if err := s.Within.validate(s.Default); err != nil {
-			return fmt.Errorf("has a default that nobody may set: %w", err)
+			return fmt.Errorf("has an invalid default: %w", err)
 		}
 		return nil
 	}
 
 	switch reflect.ValueOf(s.Default).Kind() {
 	case reflect.Int, reflect.Int64, reflect.Float64:
-		return errors.New("is a number without bounds: Within: checks.Between(low, high)")
+		return errors.New("is a number without bounds; add Within: checks.Between(low, high)")
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func Between[T numericSettingType](low, high T) Bounds[T] {
 		if value >= low && value <= high {
 			return nil
 		}
-		return fmt.Errorf("%s is out of range: want %s", FormatSetting(value), description)
+		return fmt.Errorf("%s is out of range (%s)", FormatSetting(value), description)
 	}}
 }
 

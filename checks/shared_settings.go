@@ -11,8 +11,8 @@ import (
 var SizingProfilesSetting = &Setting[[]platform.Profile]{
 	Key:     "policy.profiles",
 	Default: platform.DefaultSizingProfiles,
-	Doc: "The minimum size of a node with any of these components (Ansible groups); without components, of a " +
-		"single server. A list given here replaces the built-in one.",
+	Doc: "The minimum size of a node that has any of the listed components (Ansible groups). An entry without " +
+		"components applies to a single server. This list replaces the built-in one.",
 	Sources: []platform.Source{
 		platform.SourceManualSingleServer.WithDetail("2024-2025"),
 		platform.SourceManualMultiServer.WithDetail("2023-11"),

@@ -109,7 +109,7 @@ func decodeStrictly(encoded json.RawMessage, into any) error {
 func (s Suite) probeForObservation(observation Observation) (AnyProbe, error) {
 	probe := s.probes[probeKey{observation.Subject, observation.Kind}]
 	if probe == nil {
-		return nil, fmt.Errorf("%s has no look %q", observation.Subject, observation.Kind)
+		return nil, fmt.Errorf("%s has no probe %q", observation.Subject, observation.Kind)
 	}
 	return probe, nil
 }

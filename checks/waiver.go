@@ -15,10 +15,10 @@ import (
 // Waivers is the setting that lists the findings which the user accepts for a limited time.
 var Waivers = &Setting[[]Waiver]{
 	Key: "waivers",
-	Doc: "Findings that are accepted for a while: they are shown as waived and do not count. One that gets " +
-		"worse than accept (warn, unknown or fail) counts again, and what has stopped always does. A waiver " +
-		"covers its finding alone, not the consequences. target and vantage, the node that looked, are " +
-		"optional; * stands for anything.",
+	Doc: "Findings that you accept until a given date. They are shown as waived and do not affect the verdict. " +
+		"A waiver does not cover an outage, a status worse than accept (warn, unknown or fail), or the " +
+		"consequences of the finding. The keys target and vantage (the node that ran the check) are " +
+		"optional, and * in them matches any text.",
 	Sample: "- check: storage.space\n" +
 		"  target: /opt*\n" +
 		"  vantage: mbox1.example.com\n" +
@@ -30,8 +30,8 @@ var Waivers = &Setting[[]Waiver]{
 // MaintenanceWindowsSetting is the setting that lists the nodes under maintenance.
 var MaintenanceWindowsSetting = &Setting[[]MaintenanceWindow]{
 	Key: "maintenance",
-	Doc: "Nodes that are being worked on: what is found by or about them, and its consequences, is shown and " +
-		"does not count; what has stopped always does. Without from, the maintenance has begun.",
+	Doc: "Nodes that are under maintenance. Findings from or about these nodes, and their consequences, are shown " +
+		"but do not affect the verdict, except for outages. If from is omitted, the maintenance starts immediately.",
 	Sample: "- node: svc2.example.com\n" +
 		"  from: 2027-01-15T22:00+01:00\n" +
 		"  until: 2027-01-16T02:00+01:00\n" +
@@ -74,11 +74,11 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 	_, vantageErr := path.Match(w.Vantage, "")
 	switch {
 	case w.Check == "":
-		return errors.New("a waiver needs its check")
+		return errors.New("a waiver needs the key check")
 	case w.Accept != Warn && w.Accept != Unknown && w.Accept != Fail:
-		return errors.New("a waiver needs accept, the worst status that it covers: warn, unknown or fail")
+		return errors.New("a waiver needs the key accept, which is the worst status that it covers: warn, unknown or fail")
 	case targetErr != nil || vantageErr != nil:
-		return errors.New("target and vantage are patterns, in which a [ needs its ]")
+		return errors.New("target and vantage are patterns, so each [ needs a matching ]")
 	}
 	return requireReasonAndEndDate("a waiver", w.Reason, w.Until)
 }
@@ -88,9 +88,9 @@ func (w *Waiver) UnmarshalYAML(node *platform.YAMLNode) error {
 func requireReasonAndEndDate(kind, reason string, until Date) error {
 	switch {
 	case strings.TrimSpace(reason) == "":
-		return fmt.Errorf("%s needs its reason", kind)
+		return fmt.Errorf("%s needs the key reason", kind)
 	case until == Date{}:
-		return fmt.Errorf("%s needs until, the date on which it ends", kind)
+		return fmt.Errorf("%s needs the key until, which is its end date", kind)
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (w Waiver) RefusalReason(finding Finding, now time.Time) string {
 	case finding.Stopped:
 		return "a waiver does not cover an outage"
 	case slices.Index(Statuses, finding.Status) > slices.Index(Statuses, w.Accept):
-		return fmt.Sprintf("worse than its waiver accepts: %s", w.Accept)
+		return fmt.Sprintf("its waiver accepts no status worse than %s", w.Accept)
 	}
 	return ""
 }
@@ -144,7 +144,7 @@ func (w *MaintenanceWindow) UnmarshalYAML(node *platform.YAMLNode) error {
 
 	switch {
 	case w.Node == "":
-		return errors.New("maintenance needs its node")
+		return errors.New("maintenance needs the key node")
 	case w.Until != Date{} && !w.From.Start().Before(w.Until.End()):
 		return errors.New("maintenance ends before it begins")
 	}

@@ -125,7 +125,7 @@ func (d *discoverer) readOptionalFile(source platform.DiscoverySource, path stri
 
 func describeFileError(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
-		return "only root may read it"
+		return "only root can read it"
 	}
 	return checks.TruncateErrorDetail(err.Error())
 }
@@ -142,7 +142,7 @@ func (d *discoverer) addMembers(
 
 	names := d.nodes.add(ctx, source, component, members)
 	if slices.Contains(names, "") {
-		d.recordGap(source, "it names a host whose name is not valid")
+		d.recordGap(source, "it lists an invalid host name")
 	}
 	return names
 }

@@ -250,8 +250,8 @@ func TestLiveMembersDoNotCompleteADiscovery(t *testing.T) {
 		"svc2.example.com 10.0.0.2 zookeeper_servers masterDirectoryServers serviceDiscoverServers",
 		"svc3.example.com 10.0.0.3 kafka postgresServers replicaDirectoryServers serviceDiscoverServers",
 	}, describeNodes(topology)[2:])
-	assert.Equal(t, "Patroni: it lists only running members, and no HAProxy with the full list could be read\n"+
-		"Kafka: broker 2 holds replicas but does not run, and no configuration names its host", describeGaps(topology))
+	assert.Equal(t, "Patroni: it lists only running members, and the full list could not be read from any HAProxy\n"+
+		"Kafka: broker 2 holds replicas but is not running, and its host is not in any configuration file", describeGaps(topology))
 	assert.False(t, topology.KnowsAllNodesWith(platform.ComponentDatabase))
 	assert.False(t, topology.KnowsAllNodesWith(platform.ComponentKafka))
 }
@@ -335,7 +335,7 @@ func TestNameFromLDAPAloneGetsNoLogin(t *testing.T) {
 		assert.Equal(t, node.Name != "ldap.example.net", node.MayReceiveLogins(), node.Name)
 	}
 	assert.Len(t, topology.Nodes, 4)
-	assert.Contains(t, describeGaps(topology), "LDAP: it lists a server whose name is not valid")
+	assert.Contains(t, describeGaps(topology), "LDAP: it lists an invalid server name")
 }
 
 func TestFilesOnly(t *testing.T) {
@@ -391,7 +391,7 @@ func TestMergeOfDiscoveries(t *testing.T) {
 	byNode["svc2.example.com"] = platform.TopologyWithoutInventory(
 		"svc2.example.com", []platform.Component{platform.ComponentDirectory}, nil)
 	merged = platform.MergeTopologies(byNode)
-	assert.Equal(t, "LDAP: on svc2.example.com, observed without discovery", describeGaps(merged))
+	assert.Equal(t, "LDAP: on svc2.example.com, discovery did not run", describeGaps(merged))
 	assert.False(t, merged.KnowsAllNodesWith(platform.ComponentDirectory))
 }
 

@@ -93,13 +93,13 @@ func (d *discoverer) concludeKafka(ctx context.Context, config properties, reply
 	switch {
 	case len(unnamed) > 0:
 		d.recordGap(platform.DiscoveredInKafka,
-			"broker %d holds replicas but does not run, and no configuration names its host", unnamed[0])
+			"broker %d holds replicas but is not running, and its host is not in any configuration file", unnamed[0])
 	case len(config.brokersAmongVoters()) > 0 || len(reply.AssignedIDs) > 0:
 		d.recordKnown(platform.ComponentKafka)
 	case reply.err != nil:
 		d.recordGap(platform.DiscoveredInKafka, "the replica assignments cannot be read: %s", reply.err)
 	default:
-		d.recordGap(platform.DiscoveredInKafka, "neither voters nor replica assignments name the brokers")
+		d.recordGap(platform.DiscoveredInKafka, "the brokers cannot be determined from the voters or the replica assignments")
 	}
 }
 

@@ -127,9 +127,9 @@ func (d *discoverer) queryLDAP(ctx context.Context, config ldapConfig) (director
 	case err == nil || config.err == nil:
 		return listing, err
 	case errors.Is(config.err, fs.ErrNotExist):
-		return listing, errors.New("this node has no localconfig.xml, which holds the login")
+		return listing, errors.New("this node has no localconfig.xml with the LDAP credentials")
 	case errors.Is(config.err, fs.ErrPermission):
-		return listing, errors.New("only root may read the login in localconfig.xml")
+		return listing, errors.New("only root can read the LDAP credentials in localconfig.xml")
 	}
 	return listing, errors.New(describeFileError(config.err))
 }
@@ -167,7 +167,7 @@ func (d *discoverer) addListing(listing directory.Listing) {
 
 	for _, server := range listing.Servers {
 		if !isValidHostName(server.Name) {
-			d.recordGap(platform.DiscoveredInLDAP, "it lists a server whose name is not valid")
+			d.recordGap(platform.DiscoveredInLDAP, "it lists an invalid server name")
 			continue
 		}
 

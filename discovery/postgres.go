@@ -79,7 +79,7 @@ func (d *discoverer) concludeDatabase(ctx context.Context, reply databaseReply) 
 	case hasPatroniConfig(d.host):
 		d.addMembers(ctx, platform.DiscoveredInPatroni, platform.ComponentDatabase, reply.running)
 		d.recordGap(platform.DiscoveredInPatroni,
-			"it lists only running members, and no HAProxy with the full list could be read")
+			"it lists only running members, and the full list could not be read from any HAProxy")
 	case d.isInstalled(platform.ComponentDatabase):
 		// Without Patroni, a platform has one database server.
 		d.recordKnown(platform.ComponentDatabase)

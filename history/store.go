@@ -43,7 +43,7 @@ type Store struct {
 }
 
 // ErrBusy is wrapped by the error that [Open] returns if another process has the store open.
-var ErrBusy = errors.New("another run uses")
+var ErrBusy = errors.New("another run is using")
 
 // Open locks and returns the store in dir. It creates the directory if necessary.
 func Open(dir string) (*Store, error) {
@@ -79,7 +79,7 @@ func acquireLock(dir string) (*os.File, error) {
 	}
 	if len(holder) > 0 && !strings.HasPrefix(string(holder), lockHolderPrefix) {
 		lockFile.Close()
-		return nil, unusableDirError(dir, errors.New("its file lock is somebody else's"))
+		return nil, unusableDirError(dir, errors.New("its lock file belongs to another user"))
 	}
 
 	hostname, _ := os.Hostname()
@@ -102,7 +102,7 @@ func openRegularFile(path string, flags int) (*os.File, error) {
 
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		file.Close()
-		return nil, cmp.Or(err, fmt.Errorf("%s is no regular file", path))
+		return nil, cmp.Or(err, fmt.Errorf("%s is not a regular file", path))
 	}
 	return file, nil
 }
@@ -111,7 +111,7 @@ func unusableDirError(dir string, err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
 	}
-	return fmt.Errorf("cannot keep the state in %s: %w (--state DIR names another folder)", dir, err)
+	return fmt.Errorf("cannot store the state in %s: %w (use --state DIR to choose another directory)", dir, err)
 }
 
 // removeTempFiles removes the files that were left by a process that was killed while writing.
@@ -185,7 +185,7 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 
 	switch {
 	case len(foreignNodes) > 0:
-		err = fmt.Errorf("the state is of %s, not of %s: give each node a state of its own with --state",
+		err = fmt.Errorf("the stored state belongs to %s, not to %s; use --state to give each node a separate directory",
 			terminal.SanitizeLine(foreignNodes[0]), current.VantageNames()[0])
 	case len(damaged) > 0:
 		err = errors.New("none of the earlier runs can be read")
@@ -228,7 +228,7 @@ func (s *Store) Save(run Run) error {
 	path := filepath.Join(s.dir, fmt.Sprintf(runFileNameFormat, lastNumber+1))
 
 	if err := s.writeRunFile(path, run); err != nil {
-		return fmt.Errorf("the state could not be written, so the next run reports the same again: %w", err)
+		return fmt.Errorf("the state could not be written, so the next run will report the same changes again: %w", err)
 	}
 	return pruneOldRuns(append(paths, path))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -37,7 +38,7 @@ func drawRunList(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
 
 	if omitted := len(runs) - maxListedRuns; omitted > 0 && !term.Verbose {
 		runs = runs[omitted:]
-		hint := fmt.Sprintf("%d earlier ones: --verbose", omitted)
+		hint := fmt.Sprintf("%s not shown (use --verbose)", english.Count(omitted, "earlier run"))
 		canvas.WriteParagraph(2, 4, terminal.Span{Text: hint, Style: terminal.StyleDim})
 	}
 
@@ -82,7 +83,7 @@ func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal)
 
 		for i, trend := range metricTrends {
 			if i == maxTrendsPerMetric && !term.Verbose {
-				hint := fmt.Sprintf("and %d that changed less: --verbose", len(metricTrends)-i)
+				hint := fmt.Sprintf("%d more with smaller changes (use --verbose)", len(metricTrends)-i)
 				canvas.WriteParagraph(4, 4, terminal.Span{Text: hint, Style: terminal.StyleDim})
 				break
 			}

@@ -171,7 +171,7 @@ func (t Trend) describeLatestAndRange(values []float64) string {
 
 	isCapacity := strings.HasSuffix(t.Metric, "_bytes") && !strings.Contains(t.Metric, "lag")
 	if usedUp, ok := t.PredictZero(); ok && isCapacity {
-		text += ", used up on " + usedUp.UTC().Format(time.DateOnly)
+		text += ", expected to run out on " + usedUp.UTC().Format(time.DateOnly)
 	}
 	return text
 }

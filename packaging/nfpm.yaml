@@ -1,4 +1,4 @@
-# The packages, for "make packages", which fills dist/root and sets the variables.
+# Defines the deb and rpm packages. "make packages" fills dist/root and sets the variables.
 name: carbonio-check
 version: ${VERSION}
 release: 1
@@ -9,9 +9,9 @@ priority: optional
 license: Apache-2.0
 description: |
   Health checks for Carbonio
-  carbonio-check reports what is wrong with a Carbonio node, or with the whole
-  platform, why it matters, and the command that fixes it: before the
-  installation, and regularly after that.
+  carbonio-check checks a Carbonio mail server, or all servers of a platform,
+  before installation and in operation. For each problem, it reports why it
+  matters and how to fix it.
 changelog: dist/root/changelog.yaml
 contents:
   - {src: dist/root/usr, dst: /usr}
@@ -27,4 +27,4 @@ scripts:
 rpm:
   summary: Health checks for Carbonio
   group: Applications/System
-  buildhost: localhost # else it is the name of the machine
+  buildhost: localhost # the default would reveal the build machine's name

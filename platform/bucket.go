@@ -38,10 +38,10 @@ func (b Bucket) Validate() error {
 	}
 
 	if b.Bucket == "" {
-		return errors.New("bucket is missing: want the name of an existing bucket")
+		return errors.New("bucket is missing: expected the name of an existing bucket")
 	}
 	if strings.ContainsAny(b.Bucket, "/ \t\r\n?#") {
-		return fmt.Errorf("bucket %q: not a bucket name", b.Bucket)
+		return fmt.Errorf("bucket %q is not a valid bucket name", b.Bucket)
 	}
 
 	if err := b.AccessKey.Validate(); err != nil {
@@ -58,15 +58,15 @@ func validateEndpoint(endpoint string) error {
 	parsed, err := url.Parse(endpoint)
 	switch {
 	case endpoint == "":
-		return errors.New("endpoint is missing: want a URL such as https://s3.example.com:9000")
+		return errors.New("endpoint is missing: expected a URL such as https://s3.example.com:9000")
 	case strings.Contains(endpoint, "@"):
 		return errors.New(
-			"endpoint contains credentials: remove them, and refer to them with access_key and secret_key",
+			"endpoint contains credentials; remove them and use access_key and secret_key instead",
 		)
 	case err != nil || parsed.Scheme != "http" && parsed.Scheme != "https" || parsed.Hostname() == "":
 		return errors.New("endpoint is not a URL such as https://s3.example.com:9000")
 	case strings.Trim(parsed.Path, "/") != "" || parsed.RawQuery != "" || parsed.Fragment != "":
-		return errors.New("endpoint has more than scheme, host and port: the name of the bucket belongs in bucket")
+		return errors.New("endpoint may contain only a scheme, host and port; put the bucket name in the bucket key")
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ type CertificateFiles struct {
 // Validate returns an error if the path of the certificate is missing.
 func (f CertificateFiles) Validate() error {
 	if f.Certificate == "" {
-		return errors.New("certificate is missing: want the path of a file")
+		return errors.New("certificate is missing: expected a file path")
 	}
 	return nil
 }

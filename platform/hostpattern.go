@@ -22,7 +22,7 @@ var (
 
 var (
 	errInvalidHostRange  = errors.New("expected a range such as [01:20], [a:c] or [1:10:2]")
-	errHostRangeTooLarge = fmt.Errorf("a range of more than %d hosts", maxHostsPerPattern)
+	errHostRangeTooLarge = fmt.Errorf("the range has more than %d hosts", maxHostsPerPattern)
 )
 
 // parseHostPattern returns the names, at least one, that an Ansible host pattern such as "mta[1:3].example.com:22"
@@ -33,7 +33,7 @@ func parseHostPattern(pattern string) (names []string, port string, err error) {
 	}
 	if key, _, isAssignment := strings.Cut(pattern, "="); isAssignment {
 		return nil, "", fmt.Errorf(
-			"expected a host name, found a variable (%q): the variables of a group belong in a section [group:vars]",
+			"expected a host name, found a variable (%q): group variables belong in a [group:vars] section",
 			key,
 		)
 	}
@@ -162,7 +162,7 @@ func parseRangeBounds(begin, end string) (first, last int, formatItem func(int) 
 		return 0, 0, nil, errInvalidHostRange
 	}
 	if first > last {
-		return 0, 0, nil, errors.New("a range that ends before it begins")
+		return 0, 0, nil, errors.New("the range ends before it begins")
 	}
 	return first, last, formatItem, nil
 }
@@ -182,7 +182,7 @@ func parseRangeNumber(s string) (int, bool) {
 // misinterpret the name. The function is deliberately lenient, because the inventory checks report poor names later.
 func validateHostName(name string) error {
 	if strings.HasPrefix(name, "-") {
-		return fmt.Errorf("expected a host name, found %q: ssh would take it for an option", name)
+		return fmt.Errorf("expected a host name, found %q: ssh would treat it as an option", name)
 	}
 	if _, err := netip.ParseAddr(name); err == nil && !strings.Contains(name, "%") {
 		return nil

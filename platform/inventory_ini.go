@@ -42,7 +42,7 @@ func (p *inventoryParser) parseINIInventory(content string) error {
 
 func (p *inventoryParser) parseINILine(line string) error {
 	if len(line) > maxINILineBytes {
-		return fmt.Errorf("a line of %d bytes is longer than the limit of %d", len(line), maxINILineBytes)
+		return fmt.Errorf("the line has %d bytes, but the limit is %d", len(line), maxINILineBytes)
 	}
 
 	line = strings.TrimSpace(line)
@@ -52,10 +52,10 @@ func (p *inventoryParser) parseINILine(line string) error {
 
 	if i := strings.IndexFunc(line, isTerminalControlChar); i >= 0 {
 		r, _ := utf8.DecodeRuneInString(line[i:])
-		return fmt.Errorf("a control character, %U, which an inventory must not contain", r)
+		return fmt.Errorf("the line contains a control character (%U), which is not allowed in an inventory", r)
 	}
 	if !utf8.ValidString(line) {
-		return errors.New("not UTF-8: save the file in that encoding")
+		return errors.New("the line is not valid UTF-8; save the file as UTF-8")
 	}
 
 	if match := sectionHeaderPattern.FindStringSubmatch(line); match != nil {
@@ -63,7 +63,7 @@ func (p *inventoryParser) parseINILine(line string) error {
 	}
 	if lenientSectionHeaderPattern.MatchString(line) {
 		return errors.New(
-			"expected a section: [group], [group:vars] or [group:children], a comment after it begins with #",
+			"expected a section header such as [group], [group:vars] or [group:children]; a comment after it must begin with #",
 		)
 	}
 
@@ -121,12 +121,12 @@ func (p *inventoryParser) parseINIVarLine(line string) error {
 // newINIVar returns the variable for key=value in an INI file. It rejects invalid keys and encrypted values.
 func (p *inventoryParser) newINIVar(key, value string) (InventoryVar, error) {
 	if key == "" || strings.ContainsFunc(key, unicode.IsSpace) {
-		return InventoryVar{}, errors.New("expected key=value: a key is one word")
+		return InventoryVar{}, errors.New("expected key=value, with no spaces in the key")
 	}
 
 	if strings.HasPrefix(value, "!vault") || strings.Contains(value, ansibleVaultHeader) {
 		return InventoryVar{}, fmt.Errorf(
-			"the value of %.80s is encrypted with Ansible Vault: move it to group_vars, because a Carbonio inventory needs no secret",
+			"the value of %.80s is encrypted with Ansible Vault; move it to group_vars, because a Carbonio inventory needs no secrets",
 			key,
 		)
 	}

@@ -49,7 +49,7 @@ func ParseInventory(file string, r io.Reader) (*Inventory, error) {
 func readInventoryContent(file string, r io.Reader) (string, error) {
 	content, err := text.ReadLimited(file, r, maxInventoryFileBytes)
 	if errors.As(err, new(text.TooLargeError)) {
-		return "", fmt.Errorf("%s: larger than %d MiB, too large for an inventory", file, maxInventoryFileBytes>>20)
+		return "", fmt.Errorf("%s: the file is larger than %d MiB, which is the limit for an inventory", file, maxInventoryFileBytes>>20)
 	}
 	return content, err
 }
@@ -158,17 +158,17 @@ var (
 func detectInventoryFormat(file, content string) (inventoryFormat, error) {
 	if strings.HasPrefix(content, ansibleVaultHeader) {
 		return 0, errors.New(
-			`encrypted with Ansible Vault: decrypt it into a file of mode 600 (ansible-vault decrypt --output PLAIN FILE) and give that one`,
+			`the file is encrypted with Ansible Vault; decrypt it to a file with mode 600 (ansible-vault decrypt --output PLAIN FILE) and use that file`,
 		)
 	}
 	if strings.HasPrefix(content, "#!") {
 		return 0, errors.New(
-			`a script that generates an inventory: give what it prints ("ansible-inventory --list -y -i FILE > inventory.yml")`,
+			`the file is a dynamic inventory script; use its output instead ("ansible-inventory --list -y -i FILE > inventory.yml")`,
 		)
 	}
 	if pluginKeyPattern.MatchString(content) {
 		return 0, errors.New(
-			`configures an inventory plugin, which only Ansible can run: give what it prints ("ansible-inventory --list -y -i INVENTORY > inventory.yml")`,
+			`the file configures an inventory plugin, which only Ansible can run; use its output instead ("ansible-inventory --list -y -i INVENTORY > inventory.yml")`,
 		)
 	}
 
@@ -183,7 +183,7 @@ func detectInventoryFormat(file, content string) (inventoryFormat, error) {
 	}
 	if extension != "" && !hasYAMLExtension {
 		return 0, fmt.Errorf(
-			"holds YAML or JSON, and Ansible reads a file ending in %s as INI: rename it to end in .yml",
+			"the file contains YAML or JSON, but Ansible reads %s files as INI; rename it to end in .yml",
 			extension,
 		)
 	}
@@ -207,7 +207,7 @@ func (p *inventoryParser) enterGroup(name string) error {
 	p.currentGroup()
 
 	if len(p.inventory.Groups) > maxInventoryGroups {
-		return fmt.Errorf("more than %d groups", maxInventoryGroups)
+		return fmt.Errorf("the inventory has more than %d groups", maxInventoryGroups)
 	}
 	return nil
 }
@@ -261,7 +261,7 @@ func (p *inventoryParser) expandAndCountHosts(pattern string) ([]string, []Inven
 
 	p.hostCount += len(names)
 	if p.hostCount > maxInventoryHosts {
-		return nil, nil, fmt.Errorf("more than %d hosts in all groups together", maxInventoryHosts)
+		return nil, nil, fmt.Errorf("the groups have more than %d hosts in total", maxInventoryHosts)
 	}
 
 	if port == "" {
@@ -297,7 +297,7 @@ func (p *inventoryParser) validateGroups() error {
 	for _, group := range p.inventory.Groups {
 		if !p.declaredGroups[group.Name] {
 			return fmt.Errorf(
-				"%s:%d: [%s:vars] for a group that is not declared: expected a section [%s] too",
+				"%s:%d: [%s:vars] refers to an undeclared group; add a [%s] section",
 				cmp.Or(group.File, p.inventory.File), group.Line, group.Name, group.Name,
 			)
 		}
@@ -305,7 +305,7 @@ func (p *inventoryParser) validateGroups() error {
 		for _, child := range group.Children {
 			if !p.declaredGroups[child.Name] {
 				return fmt.Errorf(
-					"%s:%d: the group %s is not declared: expected a section [%s] too",
+					"%s:%d: the group %s is not declared; add a [%s] section",
 					cmp.Or(child.File, p.inventory.File), child.Line, child.Name, child.Name,
 				)
 			}
@@ -333,7 +333,7 @@ func (p *inventoryParser) rejectGroupCycles(name string, verified, ancestors map
 	for _, child := range p.inventory.Groups[i].Children {
 		if ancestors[child.Name] || child.Name == implicitGroupAll {
 			return fmt.Errorf(
-				"%s:%d: the group %s contains itself: remove %s from [%s:children]",
+				"%s:%d: the group %s contains itself; remove %s from [%s:children]",
 				cmp.Or(child.File, p.inventory.File), child.Line, child.Name, child.Name, name,
 			)
 		}

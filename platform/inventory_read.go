@@ -77,18 +77,18 @@ func (l *inventoryLoader) findInventoryFiles(paths []string) error {
 	}
 	if l.skippedINIFile != "" {
 		return fmt.Errorf(
-			"%s holds no inventory: in a folder Ansible passes over files that end in .ini, so give the file itself: -i %s",
+			"%s contains no inventory, because Ansible ignores .ini files in a directory; specify the file itself with -i %s",
 			strings.Join(paths, ", "), l.skippedINIFile,
 		)
 	}
-	return fmt.Errorf("%s holds no inventory", strings.Join(paths, ", "))
+	return fmt.Errorf("%s contains no inventory", strings.Join(paths, ", "))
 }
 
 // collectFiles appends the inventory files at or below path to l.inventoryFiles, in Ansible's reading order.
 func (l *inventoryLoader) collectFiles(path string, depthLeft int) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(path, ",") {
-		return fmt.Errorf("%s is a list of hosts: give an inventory file, with the groups of Carbonio", path)
+		return fmt.Errorf("%s is a list of hosts; specify an inventory file with Carbonio's groups instead", path)
 	}
 	if err != nil {
 		return err
@@ -97,13 +97,13 @@ func (l *inventoryLoader) collectFiles(path string, depthLeft int) error {
 	if !info.IsDir() {
 		l.inventoryFiles = append(l.inventoryFiles, path)
 		if len(l.inventoryFiles) > maxInventoryFiles {
-			return fmt.Errorf("more than %d inventory files", maxInventoryFiles)
+			return fmt.Errorf("there are more than %d inventory files", maxInventoryFiles)
 		}
 		return nil
 	}
 
 	if depthLeft == 0 {
-		return fmt.Errorf("%s: more than %d folders in each other", path, maxDirectoryDepth)
+		return fmt.Errorf("%s: directories are nested more than %d levels deep", path, maxDirectoryDepth)
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -156,7 +156,7 @@ func (l *inventoryLoader) readFile(path string) (string, error) {
 
 	if l.bytesRead > maxInventoryTotalBytes || l.filesRead > maxInventoryFiles {
 		return "", fmt.Errorf(
-			"%s: an inventory of more than %d files or %d MiB",
+			"%s: the inventory exceeds the limit of %d files or %d MiB",
 			path, maxInventoryFiles, maxInventoryTotalBytes>>20,
 		)
 	}
@@ -270,7 +270,7 @@ func (l *inventoryLoader) loadVarsPath(parser *inventoryParser, path string, var
 	}
 
 	if depthLeft == 0 {
-		return fmt.Errorf("%s: more than %d folders in each other", path, maxDirectoryDepth)
+		return fmt.Errorf("%s: directories are nested more than %d levels deep", path, maxDirectoryDepth)
 	}
 	names, err := listDirIfExists(path)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 	maxRecordedDuplicateKeys = 100
 )
 
-var errYAMLKeyNotString = errors.New("a name that is a number, or yes or no, needs quotes")
+var errYAMLKeyNotString = errors.New("a name must be quoted if it is a number, yes or no")
 
 // parseYAMLInventory adds the content of an inventory file in YAML format to the inventory. It follows
 // https://docs.ansible.com/ansible/latest/collections/ansible/builtin/yaml_inventory.html.

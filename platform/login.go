@@ -39,7 +39,7 @@ func (r SecretRef) String() string {
 // Validate returns an error unless exactly one of Env and File is set.
 func (r SecretRef) Validate() error {
 	if (r.Env == "") == (r.File == "") {
-		return errors.New("want one of env (the name of a variable) and file (a path)")
+		return errors.New("expected either env (a variable name) or file (a path)")
 	}
 	return nil
 }

@@ -61,12 +61,12 @@ type PublicNames struct {
 // Validate returns an error if both names are empty or if one is not fully qualified.
 func (n PublicNames) Validate() error {
 	if n == (PublicNames{}) {
-		return errors.New("no name is given: want proxy, mta or both")
+		return errors.New("no name is set: expected proxy, mta or both")
 	}
 
 	for _, name := range []string{n.Proxy, n.MTA} {
 		if name != "" && !IsValidFQDN(name) {
-			return fmt.Errorf("%q is not a full name such as mail.example.com", name)
+			return fmt.Errorf("%q is not a fully qualified name such as mail.example.com", name)
 		}
 	}
 	return nil

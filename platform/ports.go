@@ -62,32 +62,32 @@ var (
 var Ports = slices.Concat(
 	assignComponentToPorts(ComponentAny, []Port{
 		{Number: 22, Protocol: protocolTCP, Purpose: "SSH", Sources: portTableSources},
-		{Number: 8301, Protocol: protocolTCP, Purpose: "mesh gossip", Sources: portTableSources},
-		{Number: 8301, Protocol: protocolUDP, Purpose: "mesh gossip", Sources: portTableSources},
+		{Number: 8301, Protocol: protocolTCP, Purpose: "Consul gossip", Sources: portTableSources},
+		{Number: 8301, Protocol: protocolUDP, Purpose: "Consul gossip", Sources: portTableSources},
 		{
 			Number:   8500,
 			Protocol: protocolTCP,
-			Purpose:  "mesh HTTP API",
+			Purpose:  "Consul HTTP API",
 			Local:    true,
 			Sources:  []Source{SourceManualHAStatus, SourceServiceDiscoverRepo},
 		},
 		{
 			Number:   8502,
 			Protocol: protocolTCP,
-			Purpose:  "mesh gRPC",
+			Purpose:  "Consul gRPC",
 			Local:    true,
 			Sources:  []Source{SourceServiceDiscoverRepo.WithDetail("setupConfig")},
 		},
 		{
 			Number:   8503,
 			Protocol: protocolTCP,
-			Purpose:  "mesh gRPC over TLS",
+			Purpose:  "Consul gRPC over TLS",
 			Local:    true,
 			Sources:  []Source{SourceServiceDiscoverRepo.WithDetail("setupConfig")},
 		},
 		{Number: 9100, Protocol: protocolTCP, Purpose: "node exporter", Exporter: true, Sources: portTableSources},
 		{Number: 9256, Protocol: protocolTCP, Purpose: "process exporter", Exporter: true, Sources: portTableSources},
-		{Number: 20000, Last: 21255, Protocol: protocolTCP, Purpose: "mesh sidecars", Sources: portTableSources},
+		{Number: 20000, Last: 21255, Protocol: protocolTCP, Purpose: "Consul sidecars", Sources: portTableSources},
 	}),
 
 	assignComponentToPorts(ComponentDatabase, []Port{
@@ -95,7 +95,7 @@ var Ports = slices.Concat(
 		{
 			Number:   8008,
 			Protocol: protocolTCP,
-			Purpose:  "Patroni REST",
+			Purpose:  "Patroni REST API",
 			Sources:  []Source{SourceHAPlaybook, SourceManualMonitoring},
 		},
 		{Number: 9187, Protocol: protocolTCP, Purpose: "PostgreSQL exporter", Exporter: true, Sources: portTableSources},
@@ -161,7 +161,7 @@ var Ports = slices.Concat(
 		{Number: 993, Protocol: protocolTCP, Purpose: "IMAPS", Sources: portTableAndBootstrapSources},
 		{Number: 995, Protocol: protocolTCP, Purpose: "POP3S", Sources: portTableAndBootstrapSources},
 		{Number: 5222, Protocol: protocolTCP, Purpose: "XMPP", Sources: portTableSources},
-		{Number: 6071, Protocol: protocolTCP, Purpose: "admin panel", Sources: portTableSources},
+		{Number: 6071, Protocol: protocolTCP, Purpose: "Admin Panel", Sources: portTableSources},
 		{Number: 8636, Protocol: protocolTCP, Purpose: "LDAP address book", Sources: portTableSources},
 		{Number: 9113, Protocol: protocolTCP, Purpose: "nginx exporter", Exporter: true, Sources: portTableSources},
 		{
@@ -169,7 +169,7 @@ var Ports = slices.Concat(
 			Protocol: protocolTCP,
 			Purpose:  "memcached",
 			Local:    true,
-			Sources:  []Source{SourceManualRequirements2025.WithDetail("network, behind the mesh since 26.6")},
+			Sources:  []Source{SourceManualRequirements2025.WithDetail("network; behind the service mesh since 26.6")},
 		},
 	}),
 
@@ -191,7 +191,7 @@ var Ports = slices.Concat(
 		{Number: 7993, Protocol: protocolTCP, Purpose: "IMAPS", Sources: portTableSources},
 		{Number: 7995, Protocol: protocolTCP, Purpose: "POP3S", Sources: portTableSources},
 		{Number: 8080, Protocol: protocolTCP, Purpose: "HTTP", Sources: portTableSources},
-		{Number: 8735, Protocol: protocolTCP, Purpose: "mailbox to mailbox", Sources: portTableSources},
+		{Number: 8735, Protocol: protocolTCP, Purpose: "traffic between mailstores", Sources: portTableSources},
 		{Number: 8742, Protocol: protocolTCP, Purpose: "HTTP, advanced", Sources: portTableSources},
 		{Number: 8743, Protocol: protocolTCP, Purpose: "HTTPS, advanced", Sources: portTableSources},
 		// The manual's requirements table gives 9330 for the MariaDB exporter, but its systemd unit listens on
@@ -206,12 +206,12 @@ var Ports = slices.Concat(
 	}),
 
 	assignComponentToPorts(ComponentMesh, []Port{
-		{Number: 8300, Protocol: protocolTCP, Purpose: "mesh server RPC", Sources: portTableSources},
-		{Number: 8302, Protocol: protocolTCP, Purpose: "mesh gossip, WAN", Sources: portTableSources},
-		{Number: 8302, Protocol: protocolUDP, Purpose: "mesh gossip, WAN", Sources: portTableSources},
-		{Number: 8600, Protocol: protocolTCP, Purpose: "mesh DNS", Sources: portTableSources},
-		{Number: 8600, Protocol: protocolUDP, Purpose: "mesh DNS", Sources: portTableSources},
-		{Number: 9107, Protocol: protocolTCP, Purpose: "mesh exporter", Exporter: true, Sources: portTableSources},
+		{Number: 8300, Protocol: protocolTCP, Purpose: "Consul server RPC", Sources: portTableSources},
+		{Number: 8302, Protocol: protocolTCP, Purpose: "Consul WAN gossip", Sources: portTableSources},
+		{Number: 8302, Protocol: protocolUDP, Purpose: "Consul WAN gossip", Sources: portTableSources},
+		{Number: 8600, Protocol: protocolTCP, Purpose: "Consul DNS", Sources: portTableSources},
+		{Number: 8600, Protocol: protocolUDP, Purpose: "Consul DNS", Sources: portTableSources},
+		{Number: 9107, Protocol: protocolTCP, Purpose: "Consul exporter", Exporter: true, Sources: portTableSources},
 	}),
 
 	assignComponentToPorts(ComponentVideo, []Port{

@@ -28,7 +28,7 @@ func parseYAMLLikeAnsible(file, content string) (*YAMLNode, error) {
 	}
 	if len(documents) > 1 {
 		return nil, fmt.Errorf(
-			"%s:%d: a second document begins here, and Ansible refuses a file with more than one: remove the ---",
+			"%s:%d: a second YAML document begins here, but Ansible accepts only one per file; remove the ---",
 			file, documents[1].Line,
 		)
 	}
@@ -46,7 +46,7 @@ func parseYAMLLikeAnsible(file, content string) (*YAMLNode, error) {
 // findPyYAMLLoadError returns an error for the first node, at or below node, that PyYAML cannot load.
 func findPyYAMLLoadError(node *YAMLNode, isKey bool, usedAnchors map[string]bool) *lineError {
 	if node.Anchor != "" && usedAnchors[node.Anchor] {
-		return &lineError{node.Line, "an anchor (&name) that was given before: Ansible wants each name once"}
+		return &lineError{node.Line, "this anchor (&name) is already defined, and Ansible requires unique anchor names"}
 	}
 	usedAnchors[node.Anchor] = true
 
@@ -72,7 +72,7 @@ func pyYAMLRejectionReason(node *YAMLNode, isKey bool) string {
 	case isKey && IsYAMLList(node):
 		return "a key that begins with [ needs quotes"
 	case !hasOnlyCharsFrom(node.Anchor, asciiLetters+"0123456789-_"):
-		return "the name of an anchor (&name) is of letters, digits, - and _: a value that begins with & needs quotes"
+		return "an anchor name (&name) may contain only letters, digits, - and _; a value that begins with & needs quotes"
 	case isYAMLFlowStyle(node) && slices.ContainsFunc(node.Content, startsWithUnquotedColon):
 		return "within brackets, a value that begins with a colon needs quotes"
 	case hasExplicitYAMLTag(node):
@@ -85,9 +85,9 @@ func pyYAMLRejectionReason(node *YAMLNode, isKey bool) string {
 	case !isKey && (node.Value == "=" || node.Value == "<<"):
 		return node.Value + " alone needs quotes"
 	case yamlTimestampPattern.MatchString(node.Value) && !isValidYAMLTimestamp(node.Value):
-		return "a date that does not exist: correct it, or put it in quotes"
+		return "the date does not exist; correct it or put it in quotes"
 	case yamlIntPattern.MatchString(node.Value) && strings.ContainsAny(formatYAMLScalar(node), "xb"):
-		return "a number without digits: put it in quotes"
+		return "the value looks like a number but has no digits; put it in quotes"
 	}
 	return ""
 }
@@ -120,13 +120,13 @@ func yamlTagRejectionReason(node *YAMLNode) string {
 	case "!!timestamp":
 		fitsTag = isValidYAMLTimestamp(node.Value)
 	default:
-		return "a tag that Ansible does not know: a value that begins with ! needs quotes"
+		return "Ansible does not support this tag; a value that begins with ! needs quotes"
 	}
 
 	if fitsTag {
 		return ""
 	}
-	return "a value that does not fit its tag, " + node.ShortTag()
+	return "the value does not match its tag " + node.ShortTag()
 }
 
 // yamlTimestampPattern matches a date with an optional time, as defined by https://yaml.org/type/timestamp.html.

@@ -14,21 +14,21 @@ type Release struct{ Year, Month, Patch int }
 func ParseRelease(s string) (Release, error) {
 	parts := strings.Split(strings.TrimSpace(s), ".")
 	if len(parts) < 2 || len(parts) > 3 {
-		return Release{}, fmt.Errorf("release %q: want year.month, such as %s", s, Newest)
+		return Release{}, fmt.Errorf("invalid release %q: expected YEAR.MONTH, such as %s", s, Newest)
 	}
 
 	var numbers [3]int
 	for i, part := range parts {
 		number, err := strconv.Atoi(part)
 		if err != nil || number < 0 || number > 99 {
-			return Release{}, fmt.Errorf("release %q: want year.month, such as %s", s, Newest)
+			return Release{}, fmt.Errorf("invalid release %q: expected YEAR.MONTH, such as %s", s, Newest)
 		}
 		numbers[i] = number
 	}
 
 	release := Release{Year: numbers[0], Month: numbers[1], Patch: numbers[2]}
 	if release.Month < 1 || release.Month > 12 {
-		return Release{}, fmt.Errorf("release %q: there is no month %d", s, release.Month)
+		return Release{}, fmt.Errorf("invalid release %q: there is no month %d", s, release.Month)
 	}
 	return release, nil
 }

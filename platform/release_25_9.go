@@ -6,7 +6,7 @@ var Release25_9 = registerRelease(ReleaseChanges{
 	Steps: []UpgradeStep{{
 		Name:   "memcached",
 		With:   ComponentProxy,
-		Says:   "memcached no longer has a bind address of its own: what was set before 25.9 keeps proxies from it",
+		Says:   "memcached no longer uses a separate bind address, and an address set before 25.9 prevents the proxies from reaching it",
 		Run:    `su - zextras -c 'carbonio prov -l ms $(zmhostname) zimbraMemcachedBindAddress ""'`,
 		Source: SourceReleaseNotes.WithDetail("25.9"),
 	}},

@@ -6,8 +6,8 @@ var Release26_3 = registerRelease(ReleaseChanges{
 	Steps: []UpgradeStep{{
 		Name:       "delegated administrators",
 		Commercial: true,
-		Says:       "domains with delegated administrators must be initialised again",
-		Advice:     "After the upgrade, in the admin panel: Domains, Manage, Delegated Domain Admins, INIT DOMAIN.",
+		Says:       "domains with delegated administrators must be initialized again",
+		Advice:     "After the upgrade, open Domains > Manage > Delegated Domain Admins in the Admin Panel and click INIT DOMAIN.",
 		Source:     SourceReleaseNotes.WithDetail("26.3"),
 	}},
 })

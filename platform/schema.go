@@ -13,12 +13,12 @@ import (
 func ParseSchemaVersion(schema, current string) (int, error) {
 	version := schemaVersionNumber(schema)
 	if path.Dir(schema) != path.Dir(current) || version < 1 {
-		return 0, fmt.Errorf("schema %q: want %s", schema, current)
+		return 0, fmt.Errorf("unsupported schema %q: expected %s", schema, current)
 	}
 
 	if newest := schemaVersionNumber(current); version > newest {
 		return 0, fmt.Errorf(
-			"%s is from a newer carbonio-check, and this one knows v%d: install the newer one here to read it",
+			"%s was written by a newer carbonio-check, but this version supports only v%d; upgrade carbonio-check to read it",
 			schema, newest,
 		)
 	}

@@ -37,130 +37,130 @@ func removedManualPage(commit, path string) string {
 
 // SourcePolicy is cited for a threshold that no external document states and that carbonio-check chose itself.
 var SourcePolicy = Source{
-	Title:   "carbonio-check's own default, which the configuration overrides",
+	Title:   "carbonio-check default, which can be changed in the configuration",
 	Address: "docs/configuration.md",
 }
 
 // These sources are pages of the Carbonio manual and its release notes.
 var (
 	SourceManualScenarioHA = Source{
-		Title:   "Carbonio manual, Scenario HA (2025)",
+		Title:   "Carbonio documentation, Scenario HA (2025)",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/scenario-ha.rst"),
 	}
 	SourceManualRequirements2025 = Source{
-		Title:   "Carbonio manual, Requirements (May 2025)",
+		Title:   "Carbonio documentation, Requirements (May 2025)",
 		Address: manualURL + "install/requirements.html",
 	}
 	SourceManualRequirements = Source{
-		Title:   "Carbonio manual, Requirements (26.6)",
+		Title:   "Carbonio documentation, Requirements (26.6)",
 		Address: manualURL + "install/requirements.html",
 	}
 	SourceManualPreliminaries = Source{
-		Title:   "Carbonio manual, Preliminaries",
+		Title:   "Carbonio documentation, Preliminaries",
 		Address: manualURL + "install/preliminary.html",
 	}
 	SourceManualHAInstallation = Source{
-		Title:   "Carbonio manual, Scenario HA, standard installation",
+		Title:   "Carbonio documentation, Scenario HA, standard installation",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/standard-installation.rst"),
 	}
 	SourceManualHAConfiguration = Source{
-		Title:   "Carbonio manual, Scenario HA, configuration",
+		Title:   "Carbonio documentation, Scenario HA, configuration",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/ha-configuration.rst"),
 	}
 	SourceManualHAStatus = Source{
-		Title:   "Carbonio manual, Scenario HA, status checks",
+		Title:   "Carbonio documentation, Scenario HA, status checks",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/checks-status.rst"),
 	}
 	SourceManualHAObjectStorage = Source{
-		Title:   "Carbonio manual, Scenario HA, object storage",
+		Title:   "Carbonio documentation, Scenario HA, object storage",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/object-storage.rst"),
 	}
 	SourceManualScenarioRedundant = Source{
-		Title:   "Carbonio manual, Scenario Redundant with User Mail Replica (2026)",
+		Title:   "Carbonio documentation, Scenario Redundant with User Mail Replica (2026)",
 		Address: removedManualPage("05f85b03f1c4", "install/scenarios/scenario-redundantwithusermailreplica.rst"),
 	}
 	SourceManualRedundantInstallation = Source{
-		Title:   "Carbonio manual, Scenario Redundant with User Mail Replica, installation",
+		Title:   "Carbonio documentation, Scenario Redundant with User Mail Replica, installation",
 		Address: removedManualPage("05f85b03f1c4", "install/scenarios/redundantwithusermailreplica/ur-installation.rst"),
 	}
 	SourceManualRedundantStatus = Source{
-		Title:   "Carbonio manual, Scenario Redundant with User Mail Replica, status checks",
+		Title:   "Carbonio documentation, Scenario Redundant with User Mail Replica, status checks",
 		Address: removedManualPage("05f85b03f1c4", "install/scenarios/redundantwithusermailreplica/checks-status.rst"),
 	}
 	SourceManualIPv6 = Source{
-		Title:   "Carbonio manual, IPv6 in /etc/hosts (2025)",
+		Title:   "Carbonio documentation, IPv6 in /etc/hosts (2025)",
 		Address: zextrasGitHubURL + "tech-doc/blob/72c1cbf79106a0d964958a53c2b55dd7e05d1241/source/_includes/_installation/ipv6.rst",
 	}
 	SourceManualScenarioFullRedundant = Source{
-		Title:   "Carbonio manual, Scenario Full Redundant (2025)",
+		Title:   "Carbonio documentation, Scenario Full Redundant (2025)",
 		Address: removedManualPage("a5a4806719a8", "install/scenarios/scenario-fullredundant.rst"),
 	}
 	SourceManualVideoAddress = Source{
-		Title:   "Carbonio manual, note on the public address of the video server",
+		Title:   "Carbonio documentation, note on the video server's public address",
 		Address: zextrasGitHubURL + "tech-doc/blob/58b8ba9364ea/source/_includes/_installation/note-janus.rst",
 	}
 	SourceManualAnsibleSetup = Source{
-		Title:   "Carbonio manual, Prepare the Ansible environment (26.6)",
+		Title:   "Carbonio documentation, Prepare the Ansible environment (26.6)",
 		Address: manualURL + "install/ansible.html",
 	}
 	SourceManualAnsibleUpgrade = Source{
-		Title:   "Carbonio manual, Upgrade with Ansible (25.3)",
+		Title:   "Carbonio documentation, Upgrade with Ansible (25.3)",
 		Address: manualURL + "upgrade/ansible.html",
 	}
 	SourceManualSingleServer = Source{
-		Title:   "Carbonio manual, Scenario Single Server (2024)",
+		Title:   "Carbonio documentation, Scenario Single Server (2024)",
 		Address: removedManualPage("05f85b03f1c4", "install/scenarios/scenario-single.rst"),
 	}
 	SourceManualMultiServer = Source{
-		Title:   "Carbonio manual, Multi-server installation (2023)",
+		Title:   "Carbonio documentation, Multi-server installation (2023)",
 		Address: removedManualPage("32cacdf1fe99", "install/multi-server-installation.rst"),
 	}
 	SourceManualDirectoryReplica = Source{
-		Title:   "Carbonio manual, Directory replica",
+		Title:   "Carbonio documentation, Directory replica",
 		Address: removedManualPage("04431543c231", "install/roles/role-ds-replica.rst"),
 	}
 	SourceManualLicense = Source{
-		Title:   "Carbonio manual, Activate the license",
+		Title:   "Carbonio documentation, Activate the license",
 		Address: manualURL + "install/post-install/license.html",
 	}
 	SourceManualActiveReplica = Source{
-		Title:   "Carbonio manual, Active Replica (2025)",
+		Title:   "Carbonio documentation, Active Replica (2025)",
 		Address: removedManualPage("4a807f63b8d2", "admincli/activereplica.rst"),
 	}
 	SourceManualCoreModule = Source{
-		Title:   "Carbonio manual, Core module",
+		Title:   "Carbonio documentation, Core module",
 		Address: manualURL + "admincli/carboniocore.html",
 	}
 	SourceManualStorages = Source{
-		Title:   "Carbonio manual, Storages",
+		Title:   "Carbonio documentation, Storages",
 		Address: manualURL + "admincli/storages.html",
 	}
 	SourceManualS3Benchmark = Source{
-		Title:   "Carbonio manual, S3 benchmark",
+		Title:   "Carbonio documentation, S3 benchmark",
 		Address: manualURL + "admincli/administration/s3bench.html",
 	}
 	SourceManualMonitoring = Source{
-		Title:   "Carbonio manual, Ports and paths useful for monitoring",
+		Title:   "Carbonio documentation, Ports and paths useful for monitoring",
 		Address: manualURL + "monitor/ext_mon.html",
 	}
 	SourceManualTroubleshooting = Source{
-		Title:   "Carbonio manual, Troubleshooting (2025)",
+		Title:   "Carbonio documentation, Troubleshooting (2025)",
 		Address: removedManualPage("ad9f4967d871", "troubleshooting/toc.rst"),
 	}
 	SourceManualPendingSetups = Source{
-		Title:   "Carbonio manual, Advanced administration: pending-setups",
+		Title:   "Carbonio documentation, Advanced administration: pending-setups",
 		Address: manualURL + "admincli/advancedadmin.html",
 	}
 	SourceManualBackup = Source{
-		Title:   "Carbonio manual, Carbonio Backup",
+		Title:   "Carbonio documentation, Carbonio Backup",
 		Address: manualURL + "admincli/carboniobackup.html",
 	}
 	SourceManualCertbotRenewal = Source{
-		Title:   "Carbonio manual, Renewal of a Let's Encrypt certificate",
+		Title:   "Carbonio documentation, Renewal of a Let's Encrypt certificate",
 		Address: zextrasGitHubURL + "tech-doc/blob/58b8ba9364ea/source/_includes/_adminpanel/le-renew.rst",
 	}
 	SourceManualCertificates = Source{
-		Title:   "Carbonio manual, Deploy a commercial SSL certificate",
+		Title:   "Carbonio documentation, Deploy a commercial SSL certificate",
 		Address: manualURL + "admincli/security/sslcert.html",
 	}
 	SourceReleaseNotes = Source{
@@ -168,23 +168,23 @@ var (
 		Address: manualURL + "upgrade/changelogs.html",
 	}
 	SourceManualHAPromotion = Source{
-		Title:   "Carbonio manual, Scenario HA, account promotion",
+		Title:   "Carbonio documentation, Scenario HA, account promotion",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/account-promotion.rst"),
 	}
 	SourceManualReplicaActivation = Source{
-		Title:   "Carbonio manual, Scenario HA, automatic replica activation",
+		Title:   "Carbonio documentation, Scenario HA, automatic replica activation",
 		Address: removedManualPage("4e2d95bd3908", "install/scenarios/ha/activate-replica.rst"),
 	}
 	SourceManualUserMailReplica = Source{
-		Title:   "Carbonio manual, User Mail Replica",
+		Title:   "Carbonio documentation, User Mail Replica",
 		Address: removedManualPage("a312c6892b01", "admincli/usermailreplica.rst"),
 	}
 	SourceManualUpgrade = Source{
-		Title:   "Carbonio manual, Upgrade (26.6)",
+		Title:   "Carbonio documentation, Upgrade (26.6)",
 		Address: manualURL + "upgrade/toc.html",
 	}
 	SourceManualOSUpgrade = Source{
-		Title:   "Carbonio manual, Operating System Upgrade (26.6)",
+		Title:   "Carbonio documentation, Operating System Upgrade (26.6)",
 		Address: manualURL + "upgrade/os-upgrade.html",
 	}
 )
@@ -192,39 +192,39 @@ var (
 // These sources are Carbonio's playbooks and source code repositories.
 var (
 	SourceInstallPlaybook = Source{
-		Title:   "Carbonio's installer for Ansible (26.3.1)",
+		Title:   "Carbonio's Ansible installer (26.3.1)",
 		Address: zextrasGitHubURL + "carbonio-install-ansible",
 	}
 	SourceInstallPlaybookDevel = Source{
-		Title:   "Carbonio's installer for Ansible (26.6, devel)",
+		Title:   "Carbonio's Ansible installer (26.6, devel)",
 		Address: zextrasGitHubURL + "carbonio-install-ansible/tree/devel",
 	}
 	SourceUpgradePlaybook = Source{
-		Title:   "Carbonio's upgrade for Ansible (26.3.2)",
+		Title:   "Carbonio's Ansible upgrade playbook (26.3.2)",
 		Address: zextrasGitHubURL + "carbonio-upgrade-ansible",
 	}
 	SourceInstallPlaybookGates = Source{
-		Title:   "Carbonio's installer for Ansible (26.9 and later), role confirm_installation",
+		Title:   "Carbonio's Ansible installer (26.9 and later), role confirm_installation",
 		Address: zextrasGitHubURL + "carbonio-install-ansible",
 	}
 	SourceUpgradePlaybookGates = Source{
-		Title:   "Carbonio's upgrade for Ansible (26.9), role confirm_upgrade",
+		Title:   "Carbonio's Ansible upgrade playbook (26.9), role confirm_upgrade",
 		Address: zextrasGitHubURL + "carbonio-upgrade-ansible",
 	}
 	SourceHAPlaybook = Source{
-		Title:   "Carbonio's HA setup for Ansible",
+		Title:   "Carbonio's Ansible HA playbook",
 		Address: zextrasGitHubURL + "sps-carbonio-ha-ansible-setup",
 	}
 	SourceHAPlaybookZooKeeper = Source{
-		Title:   "Carbonio's HA setup for Ansible, with ZooKeeper",
+		Title:   "Carbonio's Ansible HA playbook, with ZooKeeper",
 		Address: zextrasGitHubURL + "sps-carbonio-ha-ansible-setup/tree/72dac676",
 	}
 	SourceServiceDiscoverRepo = Source{
-		Title:   "service-discover, the source of the mesh",
+		Title:   "service-discover, source code of Carbonio Mesh",
 		Address: zextrasGitHubURL + "service-discover",
 	}
 	SourceCoreRepo = Source{
-		Title:   "carbonio-core, its packages",
+		Title:   "carbonio-core, package sources",
 		Address: zextrasGitHubURL + "carbonio-core",
 	}
 	SourceBootstrapScript = Source{
@@ -232,31 +232,31 @@ var (
 		Address: zextrasGitHubURL + "carbonio-core/blob/devel/src/libexec/setup.pl",
 	}
 	SourceProxyRepo = Source{
-		Title:   "carbonio-proxy, the configuration of its nginx",
+		Title:   "carbonio-proxy, nginx configuration",
 		Address: zextrasGitHubURL + "carbonio-proxy",
 	}
 	SourceVideoServerRepo = Source{
-		Title:   "carbonio-videoserver-ce, its packages",
+		Title:   "carbonio-videoserver-ce, package sources",
 		Address: zextrasGitHubURL + "carbonio-videoserver-ce",
 	}
 	SourceCoreUtilsRepo = Source{
-		Title:   "carbonio-core-utils, Carbonio's own tools",
+		Title:   "carbonio-core-utils, Carbonio's command-line tools",
 		Address: zextrasGitHubURL + "carbonio-core-utils",
 	}
 	SourceMailboxRepo = Source{
-		Title:   "carbonio-mailbox, the mailstore",
+		Title:   "carbonio-mailbox, mailstore source code",
 		Address: zextrasGitHubURL + "carbonio-mailbox",
 	}
 	SourceHabeatRepo = Source{
-		Title:   "habeat, which promotes the replicas of a mailstore",
+		Title:   "habeat, the tool that promotes mailstore replicas",
 		Address: zextrasGitHubURL + "sps-habeat",
 	}
 	SourceHAUtilsRepo = Source{
-		Title:   "Carbonio's tools for replicas: activateReplica, purgedb",
+		Title:   "Carbonio's replica tools activateReplica and purgedb",
 		Address: zextrasGitHubURL + "sps-ha-utils",
 	}
 	SourceManualSystemdTargets = Source{
-		Title:   "Carbonio manual, Systemd targets",
+		Title:   "Carbonio documentation, Systemd targets",
 		Address: zextrasGitHubURL + "tech-doc/blob/5a6cabbabf670d65a0ce133d4e12be241772f70f/source/_includes/_architecture/_systemd/targets.rst",
 	}
 	SourceMTARepo = Source{
@@ -312,11 +312,11 @@ var (
 		Address: "https://cloudinit.readthedocs.io/en/latest/reference/modules.html",
 	}
 	SourceProxmoxContainerRepo = Source{
-		Title:   "pve-container, how Proxmox sets up a container",
+		Title:   "pve-container, Proxmox container setup",
 		Address: "https://github.com/proxmox/pve-container",
 	}
 	SourceUbuntuAutoinstallDocs = Source{
-		Title:   "Ubuntu Server's installer, autoinstall reference",
+		Title:   "Ubuntu Server installer, autoinstall reference",
 		Address: "https://canonical-subiquity.readthedocs-hosted.com/en/latest/reference/autoinstall-reference.html",
 	}
 	SourceUbuntuNeedrestartNotice = Source{
@@ -332,7 +332,7 @@ var (
 		Address: "https://dnf.readthedocs.io/en/latest/automatic.html",
 	}
 	SourceAnsibleAptDocs = Source{
-		Title:   "Ansible documentation, the module apt",
+		Title:   "Ansible documentation, apt module",
 		Address: "https://docs.ansible.com/ansible/latest/collections/ansible/builtin/apt_module.html",
 	}
 	SourceExt4Docs = Source{

@@ -81,7 +81,7 @@ type Topology struct {
 	Inventory *Inventory `json:"inventory,omitempty"`
 	Discovery *Discovery `json:"discovery,omitempty"`
 
-	// Assumed explains to the user how the components were determined without an inventory.
+	// Assumed records how the components were determined without an inventory. See [Topology.DescribeAssumption].
 	// It is empty if there is an inventory or a discovery.
 	Assumed string `json:"assumed,omitempty"`
 }
@@ -150,9 +150,9 @@ func (t Topology) WebmailHostname() (name, problem string) {
 	switch {
 	case variable.Opaque != "":
 		// The value is encrypted or a template, so only Ansible can evaluate it. A separate finding reports that.
-		return "", "the inventory does not tell webmailHostname"
+		return "", "webmailHostname cannot be determined from the inventory"
 	case variable.Value == "":
-		return "", "the inventory sets no webmailHostname"
+		return "", "the inventory does not set webmailHostname"
 	case !IsValidFQDN(variable.Value):
 		// An unqualified name is a likely mistake, because the example in the Carbonio manual has the placeholder
 		// "webmailPublicHostname".

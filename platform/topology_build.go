@@ -172,15 +172,15 @@ func TopologyWithoutInventory(self string, installed []Component, hosts []HostsL
 	switch {
 	case len(installed) > 0:
 		localNode.Components = slices.Clone(installed)
-		topology.Assumed = "no inventory: the components of this node are those of its packages"
+		topology.Assumed = assumedFromPackages
 		if !isOnlyNode {
-			topology.Assumed += ", those of the other nodes are unknown; give an inventory with -i"
+			topology.Assumed = assumedFromPackagesOfOneNode
 		}
 	case isOnlyNode:
 		localNode.Components = singleServerComponents()
-		topology.Assumed = "no inventory given: checking this as a single-server installation"
+		topology.Assumed = assumedSingleServer
 	default:
-		topology.Assumed = "no inventory: the components of the nodes are unknown; give an inventory with -i"
+		topology.Assumed = assumedNoComponents
 	}
 	return topology
 }

@@ -65,7 +65,7 @@ func mergeDiscoveries(finders []string, byNode map[string]Topology, merged Topol
 	for _, finder := range finders {
 		discovery := byNode[finder].Discovery
 		if discovery == nil {
-			discovery = &Discovery{Gaps: []DiscoveryGap{{DiscoveredInLDAP, "observed without discovery"}}}
+			discovery = &Discovery{Gaps: []DiscoveryGap{{DiscoveredInLDAP, "discovery did not run"}}}
 		}
 
 		for _, gap := range discovery.Gaps {

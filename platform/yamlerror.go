@@ -20,8 +20,8 @@ func (e lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e.
 func (e lineError) inFile(file string) error { return fmt.Errorf("%s:%d: %s", file, e.line, e.message) }
 
 const (
-	tabIndentMessage        = "a tab in the indentation: YAML is indented with spaces, in an empty line too"
-	unquotedTemplateMessage = `a value that begins with {{ needs quotes around all of it: "{{ name }}"`
+	tabIndentMessage        = "the indentation contains a tab, but YAML allows only spaces, even on empty lines"
+	unquotedTemplateMessage = `a value that begins with {{ needs quotes around the whole value: "{{ name }}"`
 )
 
 var tabIndentPattern = regexp.MustCompile(`^ *-?\t`)
@@ -33,7 +33,7 @@ var yamlMistakesByLinePattern = []struct {
 }{
 	{tabIndentPattern, tabIndentMessage},
 	{regexp.MustCompile(`[:-] +\{\{`), unquotedTemplateMessage},
-	{regexp.MustCompile("^```"), "a fence of Markdown: remove the lines that begin with ```"},
+	{regexp.MustCompile("^```"), "the file contains a Markdown code fence; remove the lines that begin with ```"},
 }
 
 // yamlMistakesByErrorText lists common YAML mistakes that can be recognised from the YAML library's error message.
@@ -41,23 +41,23 @@ var yamlMistakesByErrorText = []struct {
 	messagePart string
 	explanation string
 }{
-	{"unknown anchor", "a value that begins with * needs quotes, unless an anchor (&name) before it has that name"},
+	{"unknown anchor", "a value that begins with * needs quotes, unless it refers to an earlier anchor (&name)"},
 	{"alphabetic or numeric", "a value that begins with * or & needs quotes"},
 	{"cannot start any token", "a value that begins with @, % or ` needs quotes"},
 	{
 		"mapping values are not allowed",
-		`a key where none can be: look at its indentation, and at the ": " of the line before; a value that holds ": " needs quotes`,
+		`a key is not allowed here; check its indentation and the ": " on the previous line, and quote any value that contains ": "`,
 	},
 	{"could not find expected ':'", `expected "key: value", with a space after the colon`},
 	{
 		"did not find expected key",
-		"expected a key: the line is not indented as those before it are, or something follows a closing quote",
+		"expected a key: the indentation differs from the previous lines, or text follows a closing quote",
 	},
-	{"did not find expected <document start>", "the line is not indented as the first line is"},
-	{"did not find expected '-'", "expected a dash: the line is not indented as the list before it is"},
+	{"did not find expected <document start>", "the indentation differs from the first line"},
+	{"did not find expected '-'", "expected a dash: the indentation differs from the previous list items"},
 	{"without preceding whitespace", "a comment needs a space before its #"},
-	{"incompatible YAML", "only %YAML 1.1 is read: remove this line"},
-	{"unexpected end of stream", "a quote that is never closed"},
+	{"incompatible YAML", "only %YAML 1.1 is supported; remove this line"},
+	{"unexpected end of stream", "a closing quote is missing"},
 	{"escape character", "a value with a backslash needs single quotes"},
 	{"hexadecimal", "a value with a backslash needs single quotes"},
 }
@@ -91,5 +91,5 @@ func describeYAMLMistake(line, message string) string {
 
 	// The library quotes the file's content in backticks, so the message is cut off there.
 	message, _, _ = strings.Cut(message, "`")
-	return "not YAML: " + strings.TrimSpace(message)
+	return "invalid YAML: " + strings.TrimSpace(message)
 }

@@ -16,7 +16,7 @@ const (
 	maxYAMLValueDepth = 16
 )
 
-var errYAMLTooDeep = errors.New("YAML that is nested too deep, or repeats itself by aliases")
+var errYAMLTooDeep = errors.New("the YAML is nested too deeply, or its aliases expand to too much data")
 
 // A yamlWalker reads a YAML document in the same way as PyYAML, the library that Ansible uses.
 // It expands aliases and merge keys (<<), and the last of several equal keys wins.
@@ -61,11 +61,11 @@ func (w *yamlWalker) mappingEntries(node *YAMLNode, depthLeft int) ([]yamlMappin
 	case node == nil || isYAMLNull(node):
 		return nil, nil
 	case IsYAMLList(node):
-		return nil, lineError{node.Line, `expected keys and values, found a list: write "name:" in place of "- name"`}
+		return nil, lineError{node.Line, `expected keys and values, found a list: write "name:" instead of "- name"`}
 	case !IsYAMLMapping(node):
 		return nil, lineError{
 			node.Line,
-			`expected keys and values: each key ends with a colon, and a space before its value`,
+			`expected keys and values: each key must be followed by a colon and a space`,
 		}
 	case depthLeft == 0:
 		return nil, errYAMLTooDeep
@@ -133,7 +133,7 @@ func (w *yamlWalker) entriesFromMergeKey(node *YAMLNode, depthLeft int) ([]yamlM
 	}
 
 	if IsYAMLScalar(node) {
-		return nil, lineError{node.Line, "expected keys and values after <<, or an alias of them"}
+		return nil, lineError{node.Line, "expected keys and values, or an alias, after <<"}
 	}
 	if !IsYAMLList(node) {
 		return w.mappingEntries(node, depthLeft)

@@ -117,7 +117,7 @@ func TestReadReleased(t *testing.T) {
 
 	_, err = Read("new.json", bytes.Replace(text, []byte("report/v1"), []byte("report/v9"), 1))
 	require.EqualError(t, err,
-		"new.json: carbonio-check/report/v9 is from a newer carbonio-check, and this one knows v2: install the newer one here to read it")
+		"new.json: carbonio-check/report/v9 was written by a newer carbonio-check, but this version supports only v2; upgrade carbonio-check to read it")
 }
 
 // In the first run, every problem is new.

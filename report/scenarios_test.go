@@ -427,7 +427,7 @@ func notesScenario() scenario {
 	fixture := scenario{run: newRun("svc1", "svc2", "svc3")}
 	fixture.run.Vantages[1].Release = platform.Release25_9
 	fixture.run.Notes = []string{
-		"svc2.json: the observations of svc2.example.com: it is truncated: its last line is missing",
+		"svc2.json (node svc2.example.com): the file is truncated (its last line is missing)",
 	}
 
 	fixture.pass("hosts.syntax", 5)
@@ -445,7 +445,7 @@ func waiversScenario() scenario {
 	ports.Waived = &checks.Waived{Until: day, Reason: "the relay moves <soon> | in January"}
 	mtu := newFinding(checks.Warn, "network.mtu", fqdn("svc3"), "the path MTU is 1400")
 	mtu.Waived = ports.Waived
-	fixture.add(ports, mtu, newFinding(checks.Warn, "system.ports", "25/tcp", "its waiver expires soon: 2027-01-31"))
+	fixture.add(ports, mtu, newFinding(checks.Warn, "system.ports", "25/tcp", "the waiver for this check expires on 2027-01-31"))
 
 	for _, finding := range []checks.Finding{
 		newFinding(checks.Fail, "network.ping", fqdn("svc2"), "%s does not respond", fqdn("svc2")),

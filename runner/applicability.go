@@ -51,7 +51,7 @@ func (v probingNode) skipReason(
 	}
 
 	titles := xslices.Map(check.Components, platform.Component.Title)
-	return "no " + strings.Join(titles, ", ") + " on this node"
+	return "this node has no " + strings.Join(titles, " or ")
 }
 
 // appliesToScenario reports whether the check applies to the platform's scenario. A partial discovery that found only
@@ -74,9 +74,9 @@ func phaseSkipReason(check *checks.Check, scope checks.Scope, vantage checks.Van
 	case vantage.Phase != checks.Health:
 		return "Carbonio is not installed yet"
 	case !slices.Contains(check.Phases, checks.Upgrade):
-		return "only before the installation"
+		return "applies only before installation"
 	case scope.Upgrade.IsZero():
-		return "only before an upgrade (--phase upgrade --to RELEASE)"
+		return "applies only before an upgrade (--phase upgrade --to RELEASE)"
 	}
 	return ""
 }

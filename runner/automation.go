@@ -64,12 +64,12 @@ func cautionAboutOtherMachines(scope checks.Scope, nodesInDoubt []string, findin
 		return
 	}
 
-	caution := fmt.Sprintf("First settle which machine %s is, because the check may have reached another one. "+
-		"Run nothing there before that.", affected[0])
+	caution := fmt.Sprintf("First confirm which machine is %s, because the check may have reached a different one. "+
+		"Do not run any command there until then.", affected[0])
 	if len(affected) > 1 {
 		const maxListed = 4
-		caution = fmt.Sprintf("First settle which machines %s are, because the check may have reached other ones. "+
-			"Run nothing there before that.", english.ListUpTo(affected, maxListed))
+		caution = fmt.Sprintf("First confirm which machines are %s, because the check may have reached different ones. "+
+			"Do not run any command there until then.", english.ListUpTo(affected, maxListed))
 	}
 
 	if first := &finding.Remedy[0]; first.Run == "" {
@@ -99,7 +99,7 @@ func reasonToWithhold(scope checks.Scope, node string, phase checks.Phase, autom
 		return conflict
 	}
 	if automation.OnlyBeforeInstallation && phase != checks.Preinstall {
-		return "Carbonio is installed on the node, and depends on its names, addresses and time"
+		return "Carbonio is installed and depends on the node's names, addresses and clock"
 	}
 
 	for _, written := range automation.Addresses {

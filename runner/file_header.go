@@ -54,7 +54,7 @@ func validateSchema(line []byte) error {
 		return err
 	}
 	if header.Schema != Schema {
-		return fmt.Errorf("no release has written observations of version %d", version)
+		return fmt.Errorf("observations format version %d does not exist", version)
 	}
 	return nil
 }
@@ -67,11 +67,11 @@ func (h FileHeader) validate() error {
 	vantages := h.Scope.Vantages
 	switch {
 	case len(vantages) != 1 || vantages[0].Node != h.Node:
-		return errors.New("it must name one vantage, its node")
+		return errors.New("the header must list exactly one node under vantages")
 	case h.Node == "" || len(h.Node) > maxHeaderNameBytes:
-		return errors.New("it does not say which node it is from")
+		return errors.New("the header has no node name")
 	case len(h.Run.ID) > maxHeaderNameBytes || len(h.Run.Tool) > maxHeaderNameBytes:
-		return errors.New("the run has no proper name")
+		return errors.New("the run ID is not valid")
 	case vantages[0].Phase != checks.Preinstall && vantages[0].Phase != checks.Health:
 		return fmt.Errorf("the phase %q does not exist", vantages[0].Phase)
 	}
@@ -94,13 +94,13 @@ func (h FileHeader) selection() Selection {
 // DescribeJSONError rewords an error from decoding a file that carbonio-check wrote, because the errors of
 // encoding/json refer to Go types. It returns any other error unchanged.
 func DescribeJSONError(err error) error {
-	const cause = "it was truncated or changed after it was written"
+	const cause = "the file was truncated or modified after it was written"
 
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("%s: %s has a value of the wrong type", cause, typeErr.Field)
 	}
 	if timeErr, ok := errors.AsType[*time.ParseError](err); ok {
-		return fmt.Errorf("%s: the time %.40q is not in the form of RFC 3339", cause, timeErr.Value)
+		return fmt.Errorf("%s: the time %.40q is not in RFC 3339 format", cause, timeErr.Value)
 	}
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return fmt.Errorf("%s: at byte %d, %w", cause, syntaxErr.Offset, syntaxErr)

@@ -63,12 +63,12 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 		switch {
 		case blankLines > maxTargetsPerNode:
 			parser.endNodeSection()
-			parser.addFileError(parser.lineNumber, "more than %d of its lines are empty", maxTargetsPerNode)
+			parser.addFileError(parser.lineNumber, "the file has more than %d empty lines", maxTargetsPerNode)
 			return parser.runs, errors.Join(parser.fileErrors...)
 
 		case len(parser.runs) > maxNodesPerFile:
 			parser.endNodeSection()
-			parser.addFileError(parser.lineNumber, "it holds observations of more than %d nodes", maxNodesPerFile)
+			parser.addFileError(parser.lineNumber, "the file contains observations of more than %d nodes", maxNodesPerFile)
 			return nil, errors.Join(parser.fileErrors...)
 
 		case errors.Is(err, bufio.ErrTooLong):
@@ -77,7 +77,7 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 		case errors.Is(err, io.EOF):
 			parser.endNodeSection()
 			if parser.hasReadNothing() {
-				parser.addFileError(0, "no observations in it")
+				parser.addFileError(0, "the file contains no observations")
 			}
 			return parser.runs, errors.Join(parser.fileErrors...)
 
@@ -257,7 +257,7 @@ func (p *fileParser) endNodeSection() {
 		p.rejectDuplicateObservations()
 		run := p.runBeingParsed()
 		run.Cut = run.Fault == ""
-		p.markNodeDamaged("it is truncated: its last line is missing")
+		p.markNodeDamaged("the file is truncated (its last line is missing)")
 		p.loadPlanIfDamaged()
 	}
 	p.state = nodeSectionNotStarted
@@ -290,13 +290,13 @@ func (p *fileParser) parseTopology(line []byte) {
 	if !bytes.Equal(line, p.lastTopologyLine) {
 		var decoded topologyLine
 		if err := json.Unmarshal(line, &decoded); err != nil {
-			p.markNodeDamaged("its topology is unreadable: %v", err)
+			p.markNodeDamaged("the topology is unreadable: %v", err)
 			return
 		}
 
 		topology := decoded.Topology
 		if len(topology.Nodes) > maxNodesPerFile {
-			p.markNodeDamaged("it names more than %d nodes, which no platform has", maxNodesPerFile)
+			p.markNodeDamaged("the file exceeds the limit of %d nodes", maxNodesPerFile)
 			return
 		}
 		if topology.Inventory != nil {
@@ -316,10 +316,10 @@ func (p *fileParser) rejectStrayLine() {
 	switch {
 	case p.state == nodeSectionComplete:
 		p.addFileError(p.lineNumber,
-			"something follows the last line of the observations of %s", p.runBeingParsed().Name())
+			"unexpected data follows the observations of %s", p.runBeingParsed().Name())
 	case p.hasReadNothing():
 		p.addFileError(p.lineNumber,
-			"not an observations file: the first line must be the header that carbonio-check observe writes, as it writes it (not formatted or sorted by jq or an editor)")
+			"not an observations file: the first line must be the unmodified header from carbonio-check observe (not reformatted or sorted by jq or an editor)")
 	}
 	p.state = nodeSectionNotStarted
 }
@@ -334,7 +334,7 @@ func (p *fileParser) rejectLongLine() {
 	case !p.isInSection():
 		p.rejectStrayLine()
 	default:
-		p.markNodeDamaged("it holds a line of more than %d bytes, which carbonio-check never writes", maxFileLineBytes)
+		p.markNodeDamaged("a line exceeds the limit of %d bytes", maxFileLineBytes)
 	}
 }
 
@@ -356,12 +356,12 @@ func (p *fileParser) verifyTrailer(line []byte) {
 
 	switch {
 	case err != nil:
-		p.markNodeDamaged("its last line is unreadable")
+		p.markNodeDamaged("the last line is unreadable")
 	case written.Observations != actual.Observations:
-		p.markNodeDamaged("it was changed: it holds %d observations, but was written with %d",
+		p.markNodeDamaged("the file was modified (the number of observations is %d, but %d were written)",
 			actual.Observations, written.Observations)
 	case written.Digest != actual.Digest:
-		p.markNodeDamaged("it was changed after it was written")
+		p.markNodeDamaged("the file was modified after it was written")
 	}
 
 	run.digest = actual.Digest
@@ -376,7 +376,7 @@ func (p *fileParser) rejectDuplicateObservations() {
 		key := newObservationKey(observation)
 		key.target.Node = "" // The name and address alone identify a target.
 		if found[key] {
-			p.markNodeDamaged("it was changed: the look at %s %s is in it twice",
+			p.markNodeDamaged("the file was modified (the probe %s %s appears twice)",
 				observation.Subject, observation.Target.Name)
 			return
 		}
@@ -388,7 +388,7 @@ func (p *fileParser) rejectDuplicateObservations() {
 // Truncation can damage only the last line of a file, so a bad line in the middle means that the file was modified.
 func (p *fileParser) rejectPrecedingBadLine() {
 	if p.state == nodeSectionAfterBadLine {
-		p.markNodeDamaged("one of its lines is not an observation")
+		p.markNodeDamaged("a line is not a valid observation")
 	}
 	p.state = nodeSectionOpen
 }
@@ -407,9 +407,9 @@ func (p *fileParser) parseObservation(line []byte) {
 	run := p.runBeingParsed()
 	switch {
 	case p.targetCount > maxTargetsPerNode:
-		p.markNodeDamaged("it names more than %d targets, which no platform has", maxTargetsPerNode)
+		p.markNodeDamaged("the file exceeds the limit of %d targets", maxTargetsPerNode)
 	case normalizeNodeName(observation.Vantage) != run.Name():
-		p.markNodeDamaged("it mixes nodes: an observation of %q is among those of %q", observation.Vantage, run.Name())
+		p.markNodeDamaged("an observation from %q is mixed with those from %q", observation.Vantage, run.Name())
 	default:
 		observation.Vantage = run.Name()
 		run.Observations = append(run.Observations, observation)

@@ -197,10 +197,10 @@ func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 func TestSlowReadingIsBounded(t *testing.T) {
 	header, _, _ := strings.Cut(writeFile(t, newNodeRun("n1")), "\n")
 	tests := map[string]string{
-		strings.Repeat("\n", maxTargetsPerNode+2):      "f:100001: more than 100000 of its lines are empty",
-		strings.Repeat(header+"\n", maxNodesPerFile+2): "f:10001: it holds observations of more than 10000 nodes",
+		strings.Repeat("\n", maxTargetsPerNode+2):      "f:100001: the file has more than 100000 empty lines",
+		strings.Repeat(header+"\n", maxNodesPerFile+2): "f:10001: the file contains observations of more than 10000 nodes",
 		writeFile(t, newNodeRun("n1")) +
-			strings.Repeat("\n", maxTargetsPerNode+2): "f:100007: more than 100000 of its lines are empty",
+			strings.Repeat("\n", maxTargetsPerNode+2): "f:100007: the file has more than 100000 empty lines",
 	}
 
 	for text, want := range tests {
@@ -298,7 +298,7 @@ func TestStrayLinesAffectNoNode(t *testing.T) {
 		"before": {"garbage\n" + one + two, "f:1: not an observations file"},
 		"between": {
 			one + "garbage\nmore of it\n" + two,
-			"f:7: something follows the last line of the observations of n1",
+			"f:7: unexpected data follows the observations of n1",
 		},
 		"endless":      {one + strings.Repeat("x", maxFileLineBytes+1) + "\n" + two, "f:7: something follows"},
 		"a cut header": {one + two[:70] + two, "f:7: unreadable header"},
@@ -329,7 +329,7 @@ func TestUnplannedProbeIsUnknown(t *testing.T) {
 	tests := map[string]PlannedTargets{
 		"was not checked by carbonio-check 0.2": {},
 		"nothing to check":                      {"m.look": {}},
-		"could not check: the observations of n1 are incomplete: it is truncated: its last line is missing": {"m.plan": {{Name: "look"}}},
+		"could not check (node n1 are incomplete): the file is truncated (its last line is missing)": {"m.plan": {{Name: "look"}}},
 	}
 
 	for message, planned := range tests {
@@ -468,11 +468,11 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 	}{
 		"another inventory": {
 			func(n *Node) { n.Scope.Topology = inventory("other") },
-			"it was observed with a different inventory than n2: observe both with the same one",
+			"the node was observed with a different inventory than n2; observe both with the same inventory",
 		},
 		"another upgrade": {
 			func(n *Node) { n.Scope.Upgrade = platform.Newest },
-			"it was not observed for the same upgrade as n2: observe both with the same --phase and --to",
+			"the node was not observed for the same upgrade as n2; observe both with the same --phase and --to",
 		},
 	}
 
@@ -486,7 +486,7 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 		run := readAndMerge(t, writeFile(t, nodes...))
 		assert.Equal(t, "kafka", run.Scope.Topology.Inventory.Groups[0].Name, name)
 		assert.Zero(t, run.Scope.Upgrade, name)
-		assert.Equal(t, []string{"f: the observations of n1: " + test.want}, run.Notes, name)
+		assert.Equal(t, []string{"f (node n1): " + test.want}, run.Notes, name)
 
 		got := Judge(suite, run)
 		assert.Equal(t, VerdictUndetermined, got.Verdict, name)
@@ -497,7 +497,7 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 		}
 
 		assert.Equal(t, map[string]string{
-			"n1 unknown": "could not check: the observations of n1 cannot be used: " + test.want,
+			"n1 unknown": "could not check (node n1 cannot be used): " + test.want,
 			"n2 pass":    "seen",
 			"n3 pass":    "seen",
 		}, statuses, name)
@@ -524,7 +524,7 @@ func TestNodeOutsideTheInventoryIsNotJudged(t *testing.T) {
 	require.NoError(t, err)
 	assert.Len(t, run.Scope.Vantages, 1)
 	assert.True(t, run.Partial)
-	assert.Contains(t, run.Notes[0], "stranger is not a node of the inventory")
+	assert.Contains(t, run.Notes[0], "stranger is not in the inventory")
 
 	_, err = Merge(nodes[1:])
 	require.ErrorContains(t, err, "none of the observed nodes")
@@ -541,7 +541,7 @@ func TestNodeObservedWithoutTheInventoryIsNotJudged(t *testing.T) {
 
 	assert.Len(t, run.Scope.Vantages, 1)
 	assert.True(t, run.Partial)
-	assert.Equal(t, []string{"n2 was observed without the inventory of the others: what it saw is not judged"}, run.Notes)
+	assert.Equal(t, []string{"n2 was observed without the inventory that the other nodes used, so its observations are ignored"}, run.Notes)
 }
 
 func TestPlatformReleaseIsTheMajorityRelease(t *testing.T) {
@@ -578,7 +578,7 @@ func TestDifferingSettingsAreNoted(t *testing.T) {
 
 	run.NoteIncompatibilities(suite, "0.3")
 	require.Len(t, run.Notes, 1)
-	assert.Equal(t, "n1 was observed with settings other than those used to judge: policy.mtu", run.Notes[0])
+	assert.Equal(t, "n1 was observed with settings that differ from the current ones: policy.mtu", run.Notes[0])
 
 	run = readAndMerge(t, writeFile(t, nodes...))
 	run.Scope.Settings = lax.Settings
@@ -588,7 +588,7 @@ func TestDifferingSettingsAreNoted(t *testing.T) {
 	nodes[1].Settings = nodes[0].Settings
 	run = readAndMerge(t, writeFile(t, nodes...))
 	run.NoteIncompatibilities(suite, "0.3")
-	assert.Equal(t, []string{"n1, n2 were observed with settings other than those used to judge: policy.mtu"},
+	assert.Equal(t, []string{"n1, n2 were observed with settings that differ from the current ones: policy.mtu"},
 		run.Notes, "one note names all nodes")
 	assert.Equal(t, "n1, n2, n3, n4 and 1 more", english.ListUpTo([]string{"n1", "n2", "n3", "n4", "n5"}, maxNodesInNote))
 }

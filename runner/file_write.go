@@ -62,7 +62,7 @@ func (w digestingWriter) writeLine(value any) error {
 	}
 	if len(line) >= maxFileLineBytes {
 		return fmt.Errorf(
-			"a line of %d bytes is longer than the %d that an observations file may hold", len(line), maxFileLineBytes)
+			"a line has %d bytes, but the limit for an observations file is %d", len(line), maxFileLineBytes)
 	}
 
 	line = append(line, '\n')

@@ -36,8 +36,8 @@ func (m *MergedRun) noteUnreadableObservations(suite checks.Suite, version strin
 
 	for _, node := range slices.Sorted(maps.Keys(unreadableCounts)) {
 		m.Notes = append(m.Notes, fmt.Sprintf(
-			"%s: %d observations are of a kind that this version does not know (%s): not judged",
-			node, unreadableCounts[node], m.nodes[node].Run.Tool))
+			"%s: ignored %s that this version cannot read (written by version %s)",
+			node, english.Count(unreadableCounts[node], "observation"), m.nodes[node].Run.Tool))
 		m.Partial = true
 	}
 }
@@ -60,7 +60,7 @@ func (m *MergedRun) noteDifferingSettings(suite checks.Suite) {
 		if len(nodes) > 1 {
 			verb = "were"
 		}
-		m.Notes = append(m.Notes, fmt.Sprintf("%s %s observed with settings other than those used to judge: %s",
+		m.Notes = append(m.Notes, fmt.Sprintf("%s %s observed with settings that differ from the current ones: %s",
 			english.ListUpTo(nodes, maxNodesInNote), verb, keyList))
 	}
 }

@@ -214,7 +214,7 @@ func (c *findingCollector) findContractViolation(module *checks.Module, finding 
 		return checks.DefectMessage("a finding of %s, which %s does not have: %s: %s",
 			describeCheckID(finding.Check), module.Name, finding.Status, finding.Message)
 	case !c.isVantage[finding.Vantage]:
-		return checks.DefectMessage("a finding of %s from %s, which did not look: %s: %s",
+		return checks.DefectMessage("a finding of %s from %s, which ran no probes: %s: %s",
 			finding.Check.ID, finding.Vantage, finding.Status, finding.Message)
 	case !xslices.All(finding.Measurements, isDeclared):
 		return checks.DefectMessage("a finding of %s with a metric that it does not have", finding.Check.ID)

@@ -51,7 +51,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		case skipReasons[node] != "":
 			c.findings = append(c.findings, check.Skip(checks.Unobserved(node), "", "%s", skipReasons[node]))
 		case !c.run.checksSelectedOn(node).Has(check.ID):
-			c.findings = append(c.findings, check.Unknown(checks.Unobserved(node), "", "was not requested on %s", node))
+			c.findings = append(c.findings, check.Unknown(checks.Unobserved(node), "", "the check was not selected on %s", node))
 		case c.toolVersionPredatesCheck(node, check):
 			c.findings = append(c.findings, c.dataNotCollectedFinding(check, node))
 		case !isCovered(node):
@@ -137,7 +137,7 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 		return c.dataNotCollectedFinding(check, node)
 	case len(observations) > 0:
 		// A judge must explain every target that it leaves out, with a finding of status Skip.
-		finding := check.Unknown(basis, "", "%s", checks.DefectMessage("%s was checked, but without a result", check.ID))
+		finding := check.Unknown(basis, "", "%s", checks.DefectMessage("%s ran but returned no result", check.ID))
 		finding.Defect = true
 		return finding
 	case check.Wants != nil:
@@ -154,11 +154,11 @@ func (c *findingCollector) dataNotCollectedFinding(check *checks.Check, node str
 	run := c.run.nodes[node].Run
 	switch {
 	case run.Tool == "":
-		return check.Unknown(checks.Unobserved(node), "", "was not checked")
+		return check.Unknown(checks.Unobserved(node), "", "the check did not run")
 	case check.Since == "" && run.keepsItsVerdicts():
-		return check.Skip(checks.Unobserved(node), "", "carbonio-check %s, which observed the node, lacks this check", run.Tool)
+		return check.Skip(checks.Unobserved(node), "", "the node was observed with carbonio-check %s, which does not have this check", run.Tool)
 	}
-	return check.Unknown(checks.Unobserved(node), "", "was not checked by carbonio-check %s", run.Tool)
+	return check.Unknown(checks.Unobserved(node), "", "carbonio-check %s did not run this check", run.Tool)
 }
 
 // emptyDerivedCheckFinding returns a substitute finding for a check that is derived from other checks and produced no

@@ -22,7 +22,7 @@ func TestSelect(t *testing.T) {
 		{"all", ""},
 		{"mm", `unknown subject "mm": did you mean m?`},
 		{"m.foward", `unknown check "m.foward": did you mean m.forward?`},
-		{"quetzalcoatl", `unknown subject "quetzalcoatl": see carbonio-check help subjects`},
+		{"quetzalcoatl", `unknown subject "quetzalcoatl"; see carbonio-check help subjects`},
 	}
 
 	for _, test := range tests {
@@ -77,7 +77,7 @@ func TestCheckWithoutFindingsNeverPasses(t *testing.T) {
 		message      string
 	}{
 		{nil, checks.Skip, "nothing to check"},
-		{[]checks.Observation{newObservation("1", nil)}, checks.Unknown, checks.DefectMessage("m.a was checked, but without a result")},
+		{[]checks.Observation{newObservation("1", nil)}, checks.Unknown, checks.DefectMessage("m.a ran but returned no result")},
 		{
 			[]checks.Observation{newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})},
 			checks.Unknown,

@@ -48,7 +48,7 @@ func Merge(runs []Node) (MergedRun, error) {
 		return MergedRun{}, err
 	}
 	if len(runs) == 0 {
-		return MergedRun{}, errors.New("no observations to judge")
+		return MergedRun{}, errors.New("there are no observations to evaluate")
 	}
 
 	reference, tieNotes := pickRunWithMajorityInventory(runs)
@@ -65,7 +65,7 @@ func Merge(runs []Node) (MergedRun, error) {
 
 	for _, run := range runs {
 		if reason := reasonToExcludeRun(merged.Scope.Topology, run); reason != "" {
-			merged.Notes = append(merged.Notes, run.Name()+" "+reason+": what it saw is not judged")
+			merged.Notes = append(merged.Notes, run.Name()+" "+reason+", so its observations are ignored")
 			merged.Partial = true
 			continue
 		}
@@ -79,7 +79,7 @@ func Merge(runs []Node) (MergedRun, error) {
 	}
 
 	if len(merged.nodes) == 0 {
-		return MergedRun{}, errors.New("none of the observed nodes can be judged: " + strings.Join(merged.Notes, "; "))
+		return MergedRun{}, errors.New("none of the observed nodes can be evaluated: " + strings.Join(merged.Notes, "; "))
 	}
 	merged.Scope.Release = majorityRelease(merged.Scope.PlatformVantages())
 	return merged, nil
@@ -96,10 +96,10 @@ func sortAndDeduplicateRuns(runs []Node) (unique []Node, notes []string, err err
 
 		previous := unique[len(unique)-1]
 		if previous.digest == "" || previous.digest != run.digest {
-			return nil, nil, fmt.Errorf("%s is given twice, from runs %s (%s) and %s (%s): give one of them",
+			return nil, nil, fmt.Errorf("%s appears in two runs, %s (%s) and %s (%s); specify only one of them",
 				run.Name(), previous.Run.ID, previous.File, run.Run.ID, run.File)
 		}
-		notes = append(notes, fmt.Sprintf("%s repeats %s: counted once", run.File, previous.File))
+		notes = append(notes, fmt.Sprintf("%s is a duplicate of %s and is ignored", run.File, previous.File))
 	}
 	return unique, notes, nil
 }
@@ -160,7 +160,7 @@ func pickRunWithMajorityInventory(runs []Node) (reference Node, tieNotes []strin
 	for _, rival := range setups[1:] {
 		if len(rival) == len(setups[0]) && rival[0].hasInventory() == reference.hasInventory() {
 			tieNotes = append(tieNotes, fmt.Sprintf(
-				"the nodes are split evenly between the inventory and upgrade of %s and those of %s: the latter are used",
+				"equally many nodes use the inventory and upgrade target of %s and of %s, so those of %[2]s are used",
 				rival[0].Name(), reference.Name()))
 		}
 	}
@@ -174,14 +174,14 @@ func (n Node) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
 func describeRunInputMismatch(run, reference Node) string {
 	if run.Scope.Upgrade != reference.Scope.Upgrade {
 		return fmt.Sprintf(
-			"it was not observed for the same upgrade as %s: observe both with the same --phase and --to",
+			"the node was not observed for the same upgrade as %s; observe both with the same --phase and --to",
 			reference.Name())
 	}
 
 	bothHaveInventories := run.hasInventory() && reference.hasInventory()
 	if bothHaveInventories && !isSameInventory(run.Scope.Topology.Inventory, reference.Scope.Topology.Inventory) {
 		return fmt.Sprintf(
-			"it was observed with a different inventory than %s: observe both with the same one", reference.Name())
+			"the node was observed with a different inventory than %s; observe both with the same inventory", reference.Name())
 	}
 	return ""
 }
@@ -236,9 +236,9 @@ func reasonToExcludeRun(topology platform.Topology, run Node) string {
 	case topology.Inventory == nil || run.Asked.RunsAnywhere():
 		return ""
 	case !hasNode(topology, run.Name()):
-		return "is not a node of the inventory"
+		return "is not in the inventory"
 	case !run.hasInventory():
-		return "was observed without the inventory of the others"
+		return "was observed without the inventory that the other nodes used"
 	}
 	return ""
 }
@@ -247,7 +247,7 @@ func reasonToExcludeRun(topology platform.Topology, run Node) string {
 // If the node's run has a fault other than a truncated file, all of its observations are replaced by probe errors.
 func (m *MergedRun) addRun(run Node) {
 	if run.Fault != "" {
-		m.Notes = append(m.Notes, fmt.Sprintf("%s: the observations of %s: %s", run.File, run.Name(), run.Fault))
+		m.Notes = append(m.Notes, fmt.Sprintf("%s (node %s): %s", run.File, run.Name(), run.Fault))
 		m.Partial = true
 		if !run.Cut {
 			run.Observations = nil

@@ -63,7 +63,7 @@ func withoutRiskyNameEdits(scope checks.Scope, phases map[string]checks.Phase, f
 func toAdvice(step checks.Step, advice string) checks.Step {
 	replacement := checks.Step{Node: step.Node, Here: step.Here, Advice: advice}
 	if step.Automation != nil {
-		reason := cmp.Or(step.Automation.Withheld, "it could break a name that works")
+		reason := cmp.Or(step.Automation.Withheld, "it could break a name that resolves correctly now")
 		replacement.Automation = &checks.Automation{Withheld: reason}
 	}
 	return replacement
@@ -72,7 +72,7 @@ func toAdvice(step checks.Step, advice string) checks.Step {
 // cautionForNameEdit returns a sentence about what a person must consider before a name edit on a node, or "" if the
 // edit may be pasted. automation is nil if the judge proposed no task.
 func cautionForNameEdit(scope checks.Scope, node string, phase checks.Phase, automation *checks.Automation) string {
-	const settleFirst = "Find out first why the sources disagree about %s, and make the following change only if it still applies."
+	const settleFirst = "First find out why the sources disagree about %s, and make the following change only if it still applies."
 
 	if scope.Identity(node).Conflict != "" {
 		return fmt.Sprintf(settleFirst, node)

@@ -357,7 +357,7 @@ func TestBeforeAnUpgrade(t *testing.T) {
 		want  string
 	}{
 		{checks.Health, platform.Newest, ""},
-		{checks.Health, platform.Release{}, "only before an upgrade (--phase upgrade --to RELEASE)"},
+		{checks.Health, platform.Release{}, "applies only before an upgrade (--phase upgrade --to RELEASE)"},
 		{checks.Preinstall, platform.Newest, "Carbonio is not installed yet"},
 	}
 

@@ -71,7 +71,7 @@ func unknownNameError(name string, known []string) error {
 	if nearest := platform.NearestWord(name, append(known, slices.Sorted(maps.Keys(subjectByAlias))...)); nearest != "" {
 		return fmt.Errorf("unknown %s %q: did you mean %s?", noun, name, nearest)
 	}
-	return fmt.Errorf("unknown %s %q: see carbonio-check %s", noun, name, listCommand)
+	return fmt.Errorf("unknown %s %q; see carbonio-check %s", noun, name, listCommand)
 }
 
 // findDependencies returns the IDs of the checks whose findings the selected checks are derived from. A check lists

@@ -95,11 +95,11 @@ func (c *findingCollector) staleWaiverWarning(
 
 	switch {
 	case isMatched && remaining > 0 && remaining <= waiverExpiryWarningPeriod:
-		return check.Warn(basis, waiver.Target, "its waiver expires soon: %s", waiver.Until).
-			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting a later until in the configuration.")), true
+		return check.Warn(basis, waiver.Target, "the waiver for this check expires on %s", waiver.Until).
+			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting until to a later date in the configuration.")), true
 
 	case !isMatched && c.isWaivedCheckFullyJudged(waiver):
-		return check.Warn(basis, waiver.Target, "its waiver matches no finding").
+		return check.Warn(basis, waiver.Target, "the waiver for this check matches no finding").
 			WithRemedy(checks.Fixf("Remove the waiver from the configuration, or correct its target and vantage.")), true
 	}
 	return checks.Finding{}, false
@@ -140,7 +140,7 @@ func (m MergedRun) UnknownMaintenanceNodeNotes() []string {
 			continue
 		}
 
-		note := "maintenance of " + window.Node + ": there is no such node in the inventory"
+		note := "maintenance is configured for " + window.Node + ", which is not in the inventory"
 		if nearest := platform.NearestWord(window.Node, nodeNames); nearest != "" {
 			note += ": did you mean " + nearest + "?"
 		}

@@ -95,7 +95,7 @@ func TestWaive(t *testing.T) {
 			findings: []checks.Finding{ping.Warn(n1, "n2", "slow"), ping.Unknown(n1, "n3", "not seen")},
 			waivers:  waiver(func(w *checks.Waiver) { w.Accept = checks.Warn }),
 			windows:  nil,
-			want:     []string{"waived warn n2: slow", "unknown n3: not seen (worse than its waiver accepts: warn)"},
+			want:     []string{"waived warn n2: slow", "unknown n3: not seen (its waiver accepts no status worse than warn)"},
 			verdict:  VerdictUndetermined,
 		},
 		{
@@ -135,7 +135,7 @@ func TestWaive(t *testing.T) {
 			findings: []checks.Finding{ping.Fail(n1, "n2", "no answer")},
 			waivers:  until("2027-01-31"),
 			windows:  nil,
-			want:     []string{"warn : its waiver expires soon: 2027-01-31", "waived fail n2: no answer"},
+			want:     []string{"warn : the waiver for this check expires on 2027-01-31", "waived fail n2: no answer"},
 			verdict:  VerdictReady,
 		},
 		{
@@ -167,7 +167,7 @@ func TestWaive(t *testing.T) {
 			findings: []checks.Finding{passing},
 			waivers:  waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }),
 			windows:  nil,
-			want:     []string{"pass n1: fine", "warn n3: its waiver matches no finding"},
+			want:     []string{"pass n1: fine", "warn n3: the waiver for this check matches no finding"},
 			verdict:  VerdictReady,
 		},
 		{

@@ -1,4 +1,4 @@
-# For a Consul agent with enable_local_script_checks = true: docs/monitoring.md.
+# A check for a Consul agent that has enable_local_script_checks = true. See docs/monitoring.md.
 # The check belongs to a separate service. As a node check, a failure would take all of the
 # node's services out of the mesh.
 service {
@@ -7,7 +7,7 @@ service {
     id       = "carbonio-check"
     name     = "Carbonio"
     args     = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios"]
-    # To use the system's configuration, take this line instead. It needs its own line in sudoers.
+    # To use the system's configuration, use this line instead. It needs a separate sudoers entry.
     # args   = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios", "-c", "/etc/carbonio-check/config.yaml"]
     interval = "1h"
     timeout  = "5m"

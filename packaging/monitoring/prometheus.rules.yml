@@ -1,4 +1,4 @@
-# Alerts for Prometheus, about what `carbonio-check all -o prometheus=FILE` writes: docs/monitoring.md.
+# Prometheus alerts for the metrics of `carbonio-check all -o prometheus=FILE`. See docs/monitoring.md.
 groups:
   - name: carbonio-check
     rules:
@@ -7,27 +7,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.check }} failed on {{ $labels.instance }}"
-          description: "What is wrong, and the command that fixes it: carbonio-check {{ $labels.check }}"
+          description: "To see the problem and its fix, run: carbonio-check {{ $labels.check }}"
       - alert: CarbonioCheckUnknown
         expr: carbonio_check_status == 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.check }} could not be seen on {{ $labels.instance }}"
-          description: "Why: carbonio-check {{ $labels.check }}"
+          summary: "{{ $labels.check }} has an unknown result on {{ $labels.instance }}"
+          description: "To see the reason, run: carbonio-check {{ $labels.check }}"
       - alert: CarbonioCheckWarning
         expr: carbonio_check_status == 2
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.check }} warns on {{ $labels.instance }}"
-          description: "Of what, and what to do: carbonio-check {{ $labels.check }}"
-      # Silence is only good news while it runs: every day, and two hours for a late start.
+          summary: "{{ $labels.check }} has a warning on {{ $labels.instance }}"
+          description: "To see the warning and its fix, run: carbonio-check {{ $labels.check }}"
+      # The other alerts are reliable only while the daily run takes place. The limit allows two hours for a late start.
       - alert: CarbonioCheckStale
         expr: time() - carbonio_check_last_run_timestamp_seconds > 26 * 3600
         labels: {severity: warning}
         annotations:
           summary: "carbonio-check last ran {{ $value | humanizeDuration }} ago on {{ $labels.instance }}"
-          description: "See whether its timer or cron job still runs, and what it said."
-      # Without the file, or where the node exporter refuses it, none of the others can fire.
+          description: "Check that its timer or cron job still runs, and read the output of the last run."
+      # If the file is missing or the node exporter rejects it, none of the other alerts can fire.
       - alert: CarbonioCheckMissing
         expr: |
           count_over_time(carbonio_check_last_run_timestamp_seconds[7d])
@@ -36,5 +36,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} no longer has a report of carbonio-check"
-          description: "node_textfile_scrape_error is 1 if the node exporter cannot read the file; its log says why."
+          summary: "{{ $labels.instance }} no longer exports carbonio-check metrics"
+          description: "node_textfile_scrape_error is 1 if the node exporter cannot read the file. See its log for the reason."

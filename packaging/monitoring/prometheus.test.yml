@@ -17,21 +17,21 @@ tests:
           - exp_labels: {severity: critical, check: kafka.brokers, instance: svc1}
             exp_annotations:
               summary: kafka.brokers failed on svc1
-              description: "What is wrong, and the command that fixes it: carbonio-check kafka.brokers"
+              description: "To see the problem and its fix, run: carbonio-check kafka.brokers"
       - eval_time: 1m
         alertname: CarbonioCheckWarning
         exp_alerts:
           - exp_labels: {severity: info, check: storage.space, instance: svc1}
             exp_annotations:
-              summary: storage.space warns on svc1
-              description: "Of what, and what to do: carbonio-check storage.space"
+              summary: storage.space has a warning on svc1
+              description: "To see the warning and its fix, run: carbonio-check storage.space"
       - eval_time: 1m
         alertname: CarbonioCheckUnknown
         exp_alerts:
           - exp_labels: {severity: warning, check: mesh.leader, instance: svc1}
             exp_annotations:
-              summary: mesh.leader could not be seen on svc1
-              description: "Why: carbonio-check mesh.leader"
+              summary: mesh.leader has an unknown result on svc1
+              description: "To see the reason, run: carbonio-check mesh.leader"
       - {eval_time: 3m, alertname: CarbonioCheckFailed}
       - {eval_time: 3m, alertname: CarbonioCheckWarning}
       - {eval_time: 3m, alertname: CarbonioCheckUnknown}
@@ -49,7 +49,7 @@ tests:
           - exp_labels: {severity: warning, instance: svc1}
             exp_annotations:
               summary: carbonio-check last ran 1d 3h 0m 0s ago on svc1
-              description: See whether its timer or cron job still runs, and what it said.
+              description: Check that its timer or cron job still runs, and read the output of the last run.
       - {eval_time: 27h, alertname: CarbonioCheckMissing}
 
   - name: the report is gone from one node, and the other node is down
@@ -66,5 +66,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: svc1}
             exp_annotations:
-              summary: svc1 no longer has a report of carbonio-check
-              description: node_textfile_scrape_error is 1 if the node exporter cannot read the file; its log says why.
+              summary: svc1 no longer exports carbonio-check metrics
+              description: node_textfile_scrape_error is 1 if the node exporter cannot read the file. See its log for the reason.

@@ -1,4 +1,5 @@
-# For Zabbix 6.0 and later, about what `carbonio-check all -o prometheus=FILE` writes: docs/monitoring.md.
+# A template for Zabbix 6.0 or later that reads the metrics of `carbonio-check all -o prometheus=FILE`.
+# See docs/monitoring.md.
 zabbix_export:
   version: '6.0'
   date: '2026-12-21T00:00:00Z'
@@ -9,16 +10,16 @@ zabbix_export:
     - uuid: 5ce2aec87ab64935b00c74e73e067ce1
       template: Carbonio by carbonio-check
       name: Carbonio by carbonio-check
-      description: The Zabbix agent reads the report of the last run. Nothing is run for it.
+      description: The Zabbix agent reads the report of the last run. It does not run carbonio-check.
       groups:
         - name: Templates/Applications
       macros:
         - macro: '{$CARBONIO.FILE}'
           value: /var/lib/carbonio.prom
-          description: The file that carbonio-check writes, at most 64 KB for agents before 6.4.
+          description: The file that carbonio-check writes. Agents before 6.4 can read at most 64 KB.
         - macro: '{$CARBONIO.AGE}'
           value: 26h
-          description: How old the last run may be.
+          description: The maximum age of the last run.
       valuemaps:
         - uuid: 313f796822934a5abb92703a16d3f5ed
           name: Check
@@ -93,7 +94,7 @@ zabbix_export:
               expression: 'nodata(/Carbonio by carbonio-check/carbonio.run,1h)=1 or now()-last(/Carbonio by carbonio-check/carbonio.run)>{$CARBONIO.AGE}'
               name: 'Carbonio: no current report of carbonio-check'
               priority: WARNING
-              description: See whether its timer or cron job still runs, and whether the agent may read the file.
+              description: Check that the timer or cron job still runs, and that the agent can read the file.
       discovery_rules:
         - uuid: 19d52bb799014afaa69f0fcdef6491bf
           name: Checks
@@ -128,17 +129,17 @@ zabbix_export:
                   expression: 'last(/Carbonio by carbonio-check/carbonio.status[{#CHECK}])=4'
                   name: 'Carbonio: {#CHECK} failed'
                   priority: HIGH
-                  description: 'What is wrong, and the command that fixes it: carbonio-check {#CHECK}'
+                  description: 'To see the problem and its fix, run: carbonio-check {#CHECK}'
                 - uuid: 3306cd8073ca43559655209af7cca374
                   expression: 'last(/Carbonio by carbonio-check/carbonio.status[{#CHECK}])=3'
                   name: 'Carbonio: {#CHECK} could not be seen'
                   priority: WARNING
-                  description: 'Why: carbonio-check {#CHECK}'
+                  description: 'To see the reason, run: carbonio-check {#CHECK}'
                 - uuid: f4a47fb2f936434584125c902bacd90f
                   expression: 'last(/Carbonio by carbonio-check/carbonio.status[{#CHECK}])=2'
                   name: 'Carbonio: {#CHECK} warns'
                   priority: INFO
-                  description: 'Of what, and what to do: carbonio-check {#CHECK}'
+                  description: 'To see the warning and its fix, run: carbonio-check {#CHECK}'
         - uuid: 5ac1c42ad303438f8e7047f5f95b57ac
           name: Measured values
           type: DEPENDENT

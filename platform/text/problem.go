@@ -152,7 +152,7 @@ func (p EncodingProblem) Name() string {
 	case encodingWindows1252:
 		return "a character that is not UTF-8 (Latin-1?)"
 	}
-	return "the encoding " + p.Encoding
+	return p.Encoding + " encoding"
 }
 
 // String returns a phrase that completes "the file has …", such as "a no-break space at line 7, column 12"
@@ -166,5 +166,5 @@ func (p EncodingProblem) String() string {
 
 // AsFileError returns an error that rejects the file because of p and includes the command that fixes it.
 func (p EncodingProblem) AsFileError(file string) error {
-	return fmt.Errorf("%s has %s; to mend it: %s", file, p, p.FixCommand(file))
+	return fmt.Errorf("%s has %s; to fix it, run: %s", file, p, p.FixCommand(file))
 }

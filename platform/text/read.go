@@ -12,7 +12,7 @@ import (
 // gzipMagic is the two bytes with which every gzip file starts.
 const gzipMagic = "\x1f\x8b"
 
-var errCompressed = errors.New("it is compressed: gunzip it first")
+var errCompressed = errors.New("the file is compressed; decompress it with gunzip first")
 
 // TooLargeError is the error for a file that exceeds its size limit.
 type TooLargeError struct {

@@ -30,10 +30,10 @@ func Version(release string) string {
 func VersionLine(release string) string {
 	_, date := sourceCommit()
 	if date != "" {
-		date = " of " + date
+		date = " from " + date
 	}
 
-	return fmt.Sprintf("%s%s (%s, %s/%s), knows Carbonio up to %s",
+	return fmt.Sprintf("%s%s (%s, %s/%s), supports Carbonio up to %s",
 		Version(release), date, runtime.Version(), runtime.GOOS, runtime.GOARCH, platform.Newest)
 }
 

@@ -20,7 +20,7 @@ const explanationWidth = 66
 
 // phaseDescriptions holds the words with which an explanation names each phase.
 var phaseDescriptions = map[checks.Phase]string{
-	checks.Preinstall: "before the installation",
+	checks.Preinstall: "before installation",
 	checks.Health:     "once Carbonio is installed",
 	checks.Upgrade:    "before an upgrade",
 }
@@ -36,7 +36,7 @@ func WriteList(w io.Writer, listed []*checks.Check, inapplicable map[*checks.Che
 	for _, check := range listed {
 		remark := ""
 		if reason := inapplicable[check]; reason != "" {
-			remark = " (not here: " + terminal.SanitizeLine(reason) + ")"
+			remark = " (skipped here: " + terminal.SanitizeLine(reason) + ")"
 		}
 		fmt.Fprintf(w, "%-26s %s%s\n", check.ID, check.Title, remark)
 	}

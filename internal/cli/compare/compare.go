@@ -48,7 +48,7 @@ func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotW
 	case older.benchmark != nil && newer.benchmark != nil:
 		return s3bench.WriteDiff(env.Stdout, [2]string{oldPath, newPath}, older.benchmark, newer.benchmark)
 	case older.benchmark != nil || newer.benchmark != nil:
-		return false, fmt.Errorf("only one of %s and %s is a benchmark: they cannot be compared", oldPath, newPath)
+		return false, fmt.Errorf("only one of %s and %s is a benchmark, so they cannot be compared", oldPath, newPath)
 	}
 	return report.WriteDiff(env.Stdout, older.report, newer.report, terminal.Detect(env.Stdout))
 }
@@ -85,7 +85,7 @@ func loadComparedFile(env app.Env, file string, opts records.ReadOptions) (compa
 		return comparedFile{report: reporting.Build(env.Suite, record, opts.ConfigPaths, reporting.Options{})}, nil
 	}
 
-	return comparedFile{}, fmt.Errorf("%s: schema %q: want %s, %s or %s",
+	return comparedFile{}, fmt.Errorf("%s: unsupported schema %q: expected %s, %s or %s",
 		file, schema, report.Schema, runner.Schema, s3bench.ResultSchema)
 }
 
@@ -131,7 +131,7 @@ func invalidJSONError(file, content string, decodeErr error) error {
 		}
 		location = fmt.Sprintf("%s:%d", file, line)
 	}
-	return fmt.Errorf("%s: not the JSON of a report, of observations or of a benchmark: %w", location, decodeErr)
+	return fmt.Errorf("%s: not a JSON report, observations file or benchmark: %w", location, decodeErr)
 }
 
 // validateBenchmark returns an error if a benchmark file was edited or holds several results.
@@ -144,7 +144,7 @@ func validateBenchmark(file string, content []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(content))
 	var first, second struct{}
 	if decoder.Decode(&first) == nil && decoder.Decode(&second) == nil {
-		return fmt.Errorf("%s holds more than one benchmark: give each a file of its own", file)
+		return fmt.Errorf("%s contains more than one benchmark; put each in a separate file", file)
 	}
 	return nil
 }

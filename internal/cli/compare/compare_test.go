@@ -29,7 +29,7 @@ func TestLoadFileExplainsInvalidContent(t *testing.T) {
 		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has the encoding UTF-32",
 		"\x1f\x8b\x08\x00":                     "file: it is compressed: gunzip",
 		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not the JSON of a report",
-		"{" + bench + `, "took_seconds": "1"}`: "file: it was truncated or changed after it was written: took_seconds has a value",
+		"{" + bench + `, "took_seconds": "1"}`: "file: the file was truncated or modified after it was written: took_seconds has a value",
 		"{" + bench + "}\n{" + bench + "}\n":   "file holds more than one benchmark",
 	} {
 		require.NoError(t, os.WriteFile("file", []byte(content), 0o600))

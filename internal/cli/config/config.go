@@ -75,7 +75,7 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 
 			// An error in a file's second or later YAML document is only a warning, because releases up to 0.2.0
 			// ignored those documents.
-			merged.addNote("the configuration does not count from its document %d (after ---) on: %v",
+			merged.addNote("YAML document %d (after ---) and the rest of the configuration file are ignored: %v",
 				len(documents)+1, err)
 		}
 
@@ -116,7 +116,7 @@ func (c *Config) overrideWithDocument(doc document, isFirstInFile bool) {
 	if isFirstInFile {
 		earlier = "file"
 	}
-	c.addNote("%s replaces what an earlier %s of the configuration says: %s",
+	c.addNote("%s overrides these settings from an earlier configuration %s: %s",
 		doc.path, earlier, strings.Join(changedKeys, ", "))
 }
 

@@ -197,7 +197,7 @@ func TestConfigLaterFile(t *testing.T) {
 	specific := writeConfig(t, "policy: {mtu: 1400, space_free: 20, users: 10}")
 	loaded, err := Load(assembleSuite(t), general, specific)
 	require.NoError(t, err)
-	require.Equal(t, []string{specific + " replaces what an earlier file of the configuration says: policy.mtu, policy.space_free"}, loaded.Notes)
+	require.Equal(t, []string{specific + " overrides these settings from an earlier configuration file: policy.mtu, policy.space_free"}, loaded.Notes)
 	require.Equal(t, 1400, loaded.Settings["policy.mtu"])
 	require.Equal(t, 20.0, loaded.Settings["policy.space_free"])
 }
@@ -209,14 +209,14 @@ func TestConfigWaivers(t *testing.T) {
 		"waivers:\n  - {" + valid + "}\n  - {check: hosts.syntax, accept: warn, reason: r}":             "yaml:3: a waiver needs until",
 		"waivers: [{check: hosts.syntax, accept: warn, reason: ' ', until: 2027-01-31}]":                "yaml:1: a waiver needs its reason",
 		"waivers: [{check: hosts.syntax, accept: pass, reason: r, until: 2027-01-31}]":                  "yaml:1: a waiver needs accept",
-		"waivers: [{accept: warn, reason: r, until: 2027-01-31}]":                                       "yaml:1: a waiver needs its check",
-		"waivers:\n  - {" + valid + "}\n  - {check: hosts, accept: warn, reason: r, until: 2027-01-31}": `yaml:3: a waiver of the unknown check "hosts"`,
+		"waivers: [{accept: warn, reason: r, until: 2027-01-31}]":                                       "yaml:1: a waiver needs the key check",
+		"waivers:\n  - {" + valid + "}\n  - {check: hosts, accept: warn, reason: r, until: 2027-01-31}": `yaml:3: the waiver refers to an unknown check "hosts"`,
 		"waivers: [{" + valid + ", target: '[a'}]":                                                      "yaml:1: target and vantage are patterns",
 		"waivers: [{" + valid + ", untli: x}]":                                                          `yaml:1: unknown key "untli": did you mean until?`,
 		"waivers: [{check: hosts.syntax, accept: warn, reason: r, until: 31.1.2027}]":                   "yaml:1: want a day",
 		"maintenance: [{node: svc1, reason: r}]":                                                        "yaml:1: maintenance needs until",
 		"maintenance: [{node: svc1, until: 2027-01-31}]":                                                "yaml:1: maintenance needs its reason",
-		"maintenance: [{reason: r, until: 2027-01-31}]":                                                 "yaml:1: maintenance needs its node",
+		"maintenance: [{reason: r, until: 2027-01-31}]":                                                 "yaml:1: maintenance needs the key node",
 		"maintenance: [{node: svc1, reason: r, from: 2027-02-01, until: 2027-01-31}]":                   "yaml:1: maintenance ends before it begins",
 	} {
 		_, err := Load(assembleSuite(t), writeConfig(t, text))

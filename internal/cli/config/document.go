@@ -35,7 +35,7 @@ func (d document) readSection(section string, node *platform.YAMLNode) error {
 		if isNull(node) {
 			return nil
 		}
-		return fmt.Errorf("%s:%d: want keys and values%s, each as \"key: value\"",
+		return fmt.Errorf("%s:%d: expected keys and values%s, each as \"key: value\"",
 			d.path, node.Line, sectionPhraseForError(section))
 	}
 
@@ -81,7 +81,7 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 		return decodeErr
 	})
 	if outOfRange, ok := errors.AsType[checks.OutOfRangeError](err); ok {
-		d.notes[setting.Name()] = fmt.Sprintf("%s:%d: %v, so %s counts",
+		d.notes[setting.Name()] = fmt.Sprintf("%s:%d: %v, so %s is used",
 			d.path, node.Line, err, checks.FormatSetting(outOfRange.Counts))
 		value, err = outOfRange.Counts, nil
 	}
@@ -108,7 +108,7 @@ func (d document) validateWaivedChecks(waivers []checks.Waiver) error {
 
 	for _, waiver := range waivers {
 		if !slices.Contains(checkIDs, waiver.Check) {
-			return fmt.Errorf("%s:%d: a waiver of the unknown check %q%s",
+			return fmt.Errorf("%s:%d: the waiver refers to an unknown check %q%s",
 				d.path, waiver.Line, waiver.Check, didYouMean(waiver.Check, checkIDs))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func (d document) duplicateKeyError(section string, key *platform.YAMLNode) error {
-	return fmt.Errorf("%s:%d: the key %q is given twice%s", d.path, key.Line, key.Value, sectionPhraseForError(section))
+	return fmt.Errorf("%s:%d: the key %q appears twice%s", d.path, key.Line, key.Value, sectionPhraseForError(section))
 }
 
 // unknownKeyError returns the error for a key that does not exist, or that belongs in another section.
@@ -27,9 +27,9 @@ func (d document) unknownKeyError(section string, key *platform.YAMLNode) error 
 	suggestion := platform.NearestWord(key.Value, candidates)
 	validSections := sectionsByKey[suggestion]
 
-	place := "below " + strings.Join(slices.Sorted(maps.Keys(validSections)), " or ")
+	place := "under " + strings.Join(slices.Sorted(maps.Keys(validSections)), " or ")
 	if validSections[""] {
-		place = "at the top, without indentation"
+		place = "at the top level, without indentation"
 	}
 
 	hint := didYouMean(key.Value, candidates)
@@ -46,14 +46,14 @@ func (d document) unknownKeyError(section string, key *platform.YAMLNode) error 
 // unknownFieldError returns the error for a key that the struct described by spec does not have.
 func (d document) unknownFieldError(spec valueSpec, key *platform.YAMLNode) error {
 	fieldKeys, _ := spec.structFieldSpecs()
-	hint := cmp.Or(didYouMean(key.Value, fieldKeys), sectionPhraseForError(spec.key)+": want "+spec.expectedForm())
+	hint := cmp.Or(didYouMean(key.Value, fieldKeys), sectionPhraseForError(spec.key)+": expected "+spec.expectedForm())
 	return fmt.Errorf("%s:%d: unknown key %q%s", d.path, key.Line, key.Value, hint)
 }
 
 // wrongFormError returns the error for a value of the wrong form. The error does not repeat the value,
 // which may be a misplaced secret.
 func (d document) wrongFormError(spec valueSpec, node *platform.YAMLNode) error {
-	return fmt.Errorf("%s:%d: %s: want %s", d.path, node.Line, spec.key, spec.expectedForm())
+	return fmt.Errorf("%s:%d: %s: expected %s", d.path, node.Line, spec.key, spec.expectedForm())
 }
 
 // decodingError returns the error for a configuration value that could not be decoded. If the message in err comes from
@@ -62,7 +62,7 @@ func (d document) wrongFormError(spec valueSpec, node *platform.YAMLNode) error 
 func (d document) decodingError(spec valueSpec, node *platform.YAMLNode, err error) error {
 	line, message := platform.DescribeYAMLError(err)
 	if strings.Contains(message, "!!") || strings.Contains(message, " in type ") {
-		message = spec.key + ": a key or a value that does not belong here"
+		message = spec.key + " contains an invalid key or value"
 	}
 	return fmt.Errorf("%s:%d: %s", d.path, cmp.Or(line, node.Line), message)
 }

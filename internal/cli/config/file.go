@@ -69,7 +69,7 @@ func readWithOwner(path string) (content, ownerUID string, err error) {
 
 	content, err = text.ReadLimited(path, file, maxConfigFileBytes)
 	if strings.HasPrefix(content, gzipMagic) {
-		return "", "", fmt.Errorf("%s: it is compressed: gunzip it first", path)
+		return "", "", fmt.Errorf("%s: the file is compressed; decompress it with gunzip first", path)
 	}
 	return content, machine.OwnerUID(info), err
 }
@@ -91,6 +91,6 @@ func (f *File) setTrustFromOwner(ownerUID string) {
 	if err := machine.VerifyProtected(f.Path, trustedUIDs...); err != nil {
 		f.Unprotected = err.Error()
 	} else if f.untrustedOwner != "" {
-		f.Unprotected = f.Path + " was replaced while it was read"
+		f.Unprotected = f.Path + " was replaced while it was being read"
 	}
 }

@@ -151,7 +151,7 @@ func (d document) normalizeScalar(spec valueSpec, node *platform.YAMLNode) (*pla
 
 	// In much of Europe 1.000 means a thousand, but YAML reads it as 1.
 	if decodesIntoType[int](spec) && strings.Contains(node.Value, ".") {
-		d.addNote(spec, node, fmt.Sprintf("%s counts as %d", node.Value, decoded.Elem().Int()))
+		d.addNote(spec, node, fmt.Sprintf("%s is read as %d", node.Value, decoded.Elem().Int()))
 	}
 	return node, nil
 }
@@ -165,12 +165,12 @@ func (d document) noteInvisibleCharacter(spec valueSpec, node *platform.YAMLNode
 
 	// The remedy is a command that edits only the lines with this YAML key, so that free text elsewhere stays as it is.
 	// A list entry may be on another line than its key, so the user is told to retype it instead.
-	remedy := "type it again"
+	remedy := "retype the value"
 	if !spec.isListEntry {
 		plainKey := spec.key[strings.LastIndex(spec.key, ".")+1:]
 		remedy = flaw.FixCommandForKey(d.path, plainKey)
 	}
-	d.addNote(spec, node, flaw.Name()+" is part of the value; to mend it: "+remedy)
+	d.addNote(spec, node, flaw.Name()+" is part of the value; to fix it: "+remedy)
 }
 
 // addNote records a warning about a value that is accepted but may not be what the user meant.

@@ -51,7 +51,7 @@ func TestConfigErrorsDescribeTheExpectedForm(t *testing.T) {
 		"policy: {backup_age: 36}":       ":1: policy.backup_age: want a duration with its unit",
 		"policy:\n  ntp_servers: a, b":   ":2: policy.ntp_servers: want a list",
 		"dkim_selector: [hunter2]":       ":1: dkim_selector: want one value",
-		"s3:\n  bucket: a\n  bucket: b":  `:3: the key "bucket" is given twice in s3`,
+		"s3:\n  bucket: a\n  bucket: b":  `:3: the key "bucket" appears twice in s3`,
 		"space_free: 10":                 `:1: unknown key "space_free": it belongs below policy`,
 		"policy: {waivers: []}":          `:1: unknown key "waivers" in policy: it belongs at the top`,
 		"spce_free: 10":                  "did you mean space_free? It belongs below policy",
@@ -76,7 +76,7 @@ func TestConfigNotesDoubtfulValues(t *testing.T) {
 		"policy: {users: 1}\n---\na: [":                        "does not count",
 		"policy: {users: 2}\n---\npolicy: {users: 1}":          "replaces",
 		"policy: {users: 1.000}":                               ":1: policy.users: 1.000 counts as 1",
-		"policy: {users: 1, ntp_servers: [a.org\u200b]}":       ":1: policy.ntp_servers: a zero-width space is part of the value; to mend it: type it again",
+		"policy: {users: 1, ntp_servers: [a.org\u200b]}":       ":1: policy.ntp_servers: a zero-width space is part of the value; to fix it: type it again",
 		"policy: {users: 1}\nlogins: {mesh_token: {env: a–b}}": "'/env/",
 	} {
 		got, err := Load(suite, writeConfig(t, typed))

@@ -113,13 +113,13 @@ func (s valueSpec) expectedForm() string {
 
 	switch {
 	case decodesIntoType[platform.SecretRef](s):
-		return "{env: NAME} or {file: PATH}: the configuration says where a secret is, never what it is"
+		return "{env: NAME} or {file: PATH}, because the configuration must not contain the secret itself"
 	case decodesIntoType[platform.Duration](s):
 		return "a duration with its unit, such as 500ms, 30s, 5m, 36h or 2d"
 	case s.Kind() == reflect.Slice:
-		return `a list: [one, two], or each entry on a line that begins with "- "`
+		return `a list, either as [one, two] or with each entry on a line that begins with "- "`
 	case len(fieldKeys) > 0:
-		return "keys and values: " + strings.Join(fieldKeys, ", ")
+		return "the keys " + strings.Join(fieldKeys, ", ")
 	case decodesIntoType[int](s):
 		return "a whole number, such as 1500" + unit
 	case decodesIntoType[float64](s):
@@ -127,5 +127,5 @@ func (s valueSpec) expectedForm() string {
 	case decodesIntoType[bool](s):
 		return "true or false"
 	}
-	return "one value, in quotes if it begins with [ or {, or holds a colon"
+	return "a single value, in quotes if it begins with [ or { or contains a colon"
 }

@@ -76,13 +76,13 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 func notInInventoryError(name, inventoryPath string, topology platform.Topology, isFromFlag bool) error {
 	if !isFromFlag {
 		return fmt.Errorf(
-			"this machine is called %s, which is not a node of %s: if it is one, its hostname is wrong (--as NAME checks it as that node, and shows the fix); if not, check the nodes from here with carbonio-check fleet -i %[2]s, or only the inventory and the control node with carbonio-check inventory control -i %[2]s",
+			"this machine's hostname, %s, is not in %s. If it is one of the nodes, its hostname is wrong: use --as NAME to check it as that node and see the fix. Otherwise, run carbonio-check fleet -i %[2]s to check the nodes from here, or carbonio-check inventory control -i %[2]s to check only the inventory and the control node",
 			name, inventoryPath)
 	}
 
 	nodeNames := xslices.Map(topology.Nodes, func(node platform.Node) string { return node.Name })
 	if suggestion := platform.NearestWord(name, nodeNames); suggestion != "" {
-		return fmt.Errorf("--as %s: no such node in %s: did you mean %s?", name, inventoryPath, suggestion)
+		return fmt.Errorf("--as %s: no such node in %s; did you mean %s?", name, inventoryPath, suggestion)
 	}
 	return fmt.Errorf("--as %s: no such node in %s", name, inventoryPath)
 }

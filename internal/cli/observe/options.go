@@ -63,20 +63,20 @@ func (o Options) Validate() error {
 
 	switch {
 	case !slices.Contains(validPhases, o.Phase):
-		return fmt.Errorf("--phase %q: want %s, %s or %s", o.Phase, checks.Preinstall, checks.Health, checks.Upgrade)
+		return fmt.Errorf("--phase %q: expected %s, %s or %s", o.Phase, checks.Preinstall, checks.Health, checks.Upgrade)
 	case o.Phase == checks.Upgrade && o.UpgradeTo == "":
-		return fmt.Errorf("--phase %s: to which release? For example --to %s", checks.Upgrade, platform.Newest)
+		return fmt.Errorf("--phase %s requires a target release, for example --to %s", checks.Upgrade, platform.Newest)
 	case o.Phase != checks.Upgrade && o.UpgradeTo != "":
-		return fmt.Errorf("--to %s: only with --phase %s", o.UpgradeTo, checks.Upgrade)
+		return fmt.Errorf("--to %s requires --phase %s", o.UpgradeTo, checks.Upgrade)
 	case !isValidName:
-		return fmt.Errorf("--as %q: want the name of a node", o.NodeName)
+		return fmt.Errorf("--as %q: expected a node name", o.NodeName)
 	}
 
 	if err := ValidateTimeLimits(o.Timeout, o.Deadline); err != nil {
 		return err
 	}
 	if o.Parallel < 0 {
-		return fmt.Errorf("--parallel %d: want at least 1", o.Parallel)
+		return fmt.Errorf("--parallel %d: expected at least 1", o.Parallel)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (o Options) readsAnotherRoot() bool { return o.Root != "" && filepath.Clean
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
 	skipped, err := runner.Select(suite, skip)
 	if slices.Contains(skip, runner.AllChecksKeyword) {
-		err = errors.New("no check would be left")
+		err = errors.New("no checks are left to run")
 	}
 	if err != nil {
 		return runner.Selection{}, fmt.Errorf("--skip: %w", err)

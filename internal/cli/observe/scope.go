@@ -171,7 +171,7 @@ func (b scopeBuilder) upgradeTargetRelease(isInstalled bool) (platform.Release, 
 	}
 	if !isInstalled && !b.selection.RunsAnywhere() {
 		return platform.Release{}, errors.New(
-			"there is no Carbonio on this machine to upgrade: before an installation, run carbonio-check all --phase preinstall")
+			"Carbonio is not installed on this machine, so there is nothing to upgrade; before an installation, run carbonio-check all --phase preinstall")
 	}
 	return target, nil
 }

@@ -57,7 +57,7 @@ func openFile(path string, worldReadable bool) (*outputFile, error) {
 
 	file.discard()
 	if errors.Is(err, syscall.ENXIO) {
-		return nil, fmt.Errorf("--output: cannot write %s: no process reads it", path)
+		return nil, fmt.Errorf("--output: cannot write %s: no process is reading from it", path)
 	}
 	return nil, fmt.Errorf("--output: cannot write %s: %w", path, errors.Unwrap(err))
 }

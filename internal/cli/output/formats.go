@@ -62,5 +62,5 @@ func findFormat[R any](formats []Format[R], name string) (Format[R], error) {
 	if suggestion := platform.NearestWord(name, names); suggestion != "" {
 		return Format[R]{}, fmt.Errorf("--output %q: did you mean %s?", name, suggestion)
 	}
-	return Format[R]{}, fmt.Errorf("--output %q: want one of %s", name, strings.Join(names, ", "))
+	return Format[R]{}, fmt.Errorf("--output %q: expected one of %s", name, strings.Join(names, ", "))
 }

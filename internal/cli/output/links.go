@@ -26,7 +26,7 @@ func resolveLinks(path string) (string, error) {
 			return filepath.Clean(path), nil
 		}
 		if isUntrustedLink(path) {
-			return path, errors.New("it is a link that another user made")
+			return path, errors.New("it is a link that belongs to another user")
 		}
 
 		if !filepath.IsAbs(target) {

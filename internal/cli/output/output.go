@@ -61,7 +61,7 @@ func (d *Destinations[R]) add(formats []Format[R], spec string, stdout io.Writer
 func (d *Destinations[R]) addStdout(format Format[R], stdout io.Writer) error {
 	for _, other := range d.opened {
 		if other.file == nil {
-			return fmt.Errorf("--output %s and %s both go to standard output: give one of them a file, %s=FILE",
+			return fmt.Errorf("--output %s and %s both write to standard output; send one of them to a file with %s=FILE",
 				other.format.Name, format.Name, format.Name)
 		}
 	}
@@ -81,7 +81,7 @@ func (d *Destinations[R]) addFile(format Format[R], path string) error {
 	for _, other := range d.opened {
 		if file.isReplacedAtomically() && other.file != nil && other.file.finalPath == file.finalPath {
 			file.discard()
-			return fmt.Errorf("--output: two formats go to %s, and only one would be left", file.finalPath)
+			return fmt.Errorf("--output: two formats write to %s, so one would overwrite the other", file.finalPath)
 		}
 	}
 

@@ -54,7 +54,7 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, erro
 		return runner.MergedRun{}, err
 	}
 	for _, err := range readErrs {
-		record.Notes = append(record.Notes, "not judged: "+err.Error())
+		record.Notes = append(record.Notes, "not evaluated: "+err.Error())
 		record.Partial = true
 	}
 

@@ -33,7 +33,7 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 		Duration:    record.Run.Took,
 		Interrupted: record.Run.Interrupted,
 		Release:     scope.Release.String(),
-		Assumed:     scope.Topology.Assumed,
+		Assumed:     scope.Topology.DescribeAssumption(),
 		Scenario:    scope.Scenario(),
 		Edition:     scope.Edition(),
 		Discovery:   report.NewDiscoveryInfo(scope.Topology),

@@ -57,11 +57,11 @@ type Options struct {
 func (o Options) Validate() error {
 	switch {
 	case o.FailOn != "" && !slices.Contains(FailOnLevels, o.FailOn):
-		return fmt.Errorf("--fail-on %q: want one of %s", o.FailOn, strings.Join(FailOnLevels, ", "))
+		return fmt.Errorf("--fail-on %q: expected one of %s", o.FailOn, strings.Join(FailOnLevels, ", "))
 	case o.FailOn == FailOnNew && !o.ChangesOnly:
-		return errors.New("--fail-on new: only with --changes")
+		return errors.New("--fail-on new requires --changes")
 	case o.Pseudonymise && o.ChangesOnly:
-		return errors.New("--pseudonymise and --changes: pseudonyms differ in each run, so runs cannot be compared")
+		return errors.New("--pseudonymise cannot be used with --changes, because pseudonyms differ in each run")
 	case o.RemindAfter < 0:
 		return ErrNegativeRepeat
 	}

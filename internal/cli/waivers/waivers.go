@@ -28,7 +28,7 @@ type waiverTableRow struct {
 func WriteTable(w io.Writer, scope checks.Scope, now time.Time) (anyExpired bool, err error) {
 	rows := collectRows(scope)
 	if len(rows) == 0 {
-		_, err = fmt.Fprintln(w, "nothing is waived")
+		_, err = fmt.Fprintln(w, "no waivers are configured")
 		return false, err
 	}
 	slices.SortStableFunc(rows, func(a, b waiverTableRow) int { return a.until.End().Compare(b.until.End()) })
