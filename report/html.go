@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/english"
 	"carbonio-check/report/browser"
 	"carbonio-check/runner"
@@ -31,6 +32,7 @@ var htmlTemplate = browser.ParsePage(htmlFiles, template.FuncMap{
 	"listWithAnd":            listWithAnd,
 	"reasonsByFrequency":     skipReasonsByFrequency,
 	"restartPlan":            describeRestartPlan,
+	"serviceName":            cluster.DisplayName,
 	"statusSymbol":           func(status checks.Status) string { return statusSymbol(status).Text },
 	"toleranceCell":          failureToleranceCell,
 	"totalsBySubject":        totalsByModule,

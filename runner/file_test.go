@@ -329,7 +329,7 @@ func TestUnplannedProbeIsUnknown(t *testing.T) {
 	tests := map[string]PlannedTargets{
 		"was not checked by carbonio-check 0.2": {},
 		"nothing to check":                      {"m.look": {}},
-		"could not check (node n1 are incomplete): the file is truncated (its last line is missing)": {"m.plan": {{Name: "look"}}},
+		"could not check: the observations of n1 are incomplete: the file is truncated (its last line is missing)": {"m.plan": {{Name: "look"}}},
 	}
 
 	for message, planned := range tests {
@@ -497,7 +497,7 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 		}
 
 		assert.Equal(t, map[string]string{
-			"n1 unknown": "could not check (node n1 cannot be used): " + test.want,
+			"n1 unknown": "could not check: the observations of n1 cannot be used: " + test.want,
 			"n2 pass":    "seen",
 			"n3 pass":    "seen",
 		}, statuses, name)

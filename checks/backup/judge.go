@@ -148,7 +148,7 @@ func judgeBackupAge(
 			Got("%s UTC", date).
 			Want("at most %s old", formatHours(maxAge))
 	}
-	return check.Pass(provenance, node, "%s is from %s UTC", item, date)
+	return check.Pass(provenance, node, "%s dates from %s UTC", item, date)
 }
 
 // judgeSeparateFilesystem returns a warning if the backup shares a file system with the mail store or its database.

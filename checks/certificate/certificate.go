@@ -67,14 +67,14 @@ var catalogue = []*checks.Check{
 var (
 	filesProbe = &checks.Probe[certFilesParams, certFilesData]{
 		Kind:    "files",
-		Root:    "private keys are read",
+		Root:    "it reads private keys",
 		Targets: fileTargets,
 		Observe: observeFiles,
 	}
 	portProbe    = &checks.Probe[portParams, portData]{Kind: "port", Targets: portTargets, Observe: observePort}
 	renewalProbe = &checks.LocalProbe[renewalData]{
 		Kind:    "renewal",
-		Root:    "the crontabs of all users are read",
+		Root:    "it reads the crontabs of all users",
 		Targets: renewalTargets,
 		Observe: observeRenewal,
 	}

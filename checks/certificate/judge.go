@@ -217,7 +217,7 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		return chainCheck.Fail(result, certFile, "clients will not trust %s", certFile).Got("%s", data.Leaf.Untrusted)
 	case data.Disordered:
 		return chainCheck.Warn(result, certFile,
-			"the certificates in %s are in the wrong order, so strict clients refuse them", chainFile).
+			"the certificates in %s are in the wrong order, so strict clients reject them", chainFile).
 			Want("each certificate is followed by its issuer")
 	}
 
@@ -259,7 +259,7 @@ func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 				Want("at least 2048 bits")
 		case !member.Root && (strings.Contains(member.Signature, "SHA1") || strings.Contains(member.Signature, "MD5")):
 			finding = strengthCheck.Fail(result, certFile,
-				"%s has a signature of type %s, which current clients refuse", certFile, member.Signature).
+				"%s has a signature of type %s, which current clients reject", certFile, member.Signature).
 				Got("%s", member.Signature).
 				Want("SHA-256 or better")
 		default:

@@ -158,7 +158,7 @@ func judgeSecretFile(result secretFilesResult, file secretFile, name string) che
 		return secretFilesCheck.Fail(result, name, "%s is empty", name)
 
 	case file.Permissions&0o004 != 0:
-		return secretFilesCheck.Fail(result, name, "every user on this machine can read %s", name).
+		return secretFilesCheck.Fail(result, name, "all users on this machine can read %s", name).
 			Got("%s", mode).
 			Want("mode 0600").
 			WithRemedy(chmodRemedy)

@@ -76,10 +76,10 @@ func (c clusterState) unknownWithHiddenTopics(check *checks.Check) checks.Findin
 
 	if hidden > 0 {
 		return check.Unknown(c, clusterTarget,
-			"the brokers list %s but hide at least %d more from this client", formatCount(len(c.partitions), "partition"), hidden)
+			"the brokers list %s, but at least %d more are not visible to this client", formatCount(len(c.partitions), "partition"), hidden)
 	}
 	return check.Unknown(c, clusterTarget,
-		"the brokers list %s but may hide more from this client", formatCount(len(c.partitions), "partition"))
+		"the brokers list %s, but others may not be visible to this client", formatCount(len(c.partitions), "partition"))
 }
 
 // unknownWithStaleMetadata returns the finding for a check that cannot pass because the brokers have no controller.

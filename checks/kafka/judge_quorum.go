@@ -35,7 +35,7 @@ func (c clusterState) judgeController() checks.Finding {
 	}
 
 	if modes, modeLines := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) > 1 {
-		remedy := checks.Fixf("Compare how the brokers elect their controller.")
+		remedy := checks.Fixf("Check whether each broker is configured for KRaft or for ZooKeeper.")
 		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
 			Want("the same mode on every broker").

@@ -19,7 +19,7 @@ func (c clusterState) judgeSpace(broker brokerState) checks.Finding {
 		return spaceCheck.Skip(broker, node, "the broker on %s did not respond, so its free disk space is unknown", node)
 	case len(broker.LogDirSpace) == 0:
 		return spaceCheck.Skip(broker, node,
-			"the free disk space of the broker on %s is not available, because that needs Kafka 3.3 and permission to read it", node)
+			"the free disk space of the broker on %s is unknown, because reading it requires Kafka 3.3 or later and the necessary permission", node)
 	}
 
 	fullest := slices.MinFunc(broker.LogDirSpace, func(a, b logDirSpace) int {

@@ -210,7 +210,7 @@ var spaceCheck = &checks.Check{
 	Why: "A broker shuts down when its disk is full, which interrupts mailbox replication. " +
 		"Kafka 3.3 and later report their free space, so a mailstore can check it too.",
 	Manual: "df -h " + kafkaDataDir + "   # on every broker",
-	Remedy: checks.Fixf("Enlarge the disk or shorten the retention of the largest topics, but do not delete Kafka's files by hand.").
+	Remedy: checks.Fixf("Enlarge the disk or shorten the retention of the largest topics, but do not delete Kafka's files manually.").
 		Run("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(spaceFreeSetting.Key)},
 	Phases:     healthPhaseOnly,

@@ -160,7 +160,7 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 	age, limit := formatMillions(oldest.age()), formatMillions(data.maxTransactionAge())
 	warnAge := wraparoundWarnSetting.Value(scope) * 1_000_000
 
-	const approaching = "the oldest transaction ID is %s transactions old, and PostgreSQL will refuse writes at %s"
+	const approaching = "the oldest transaction ID is %s transactions old, and PostgreSQL will refuse writes when it reaches %s"
 	var finding checks.Finding
 	switch {
 	case data.hasExhaustedIDs():

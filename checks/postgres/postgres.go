@@ -426,7 +426,7 @@ var archiveCheck = &checks.Check{
 	Why: "PostgreSQL keeps every WAL segment until it is archived, so a broken archiver fills the disk and stops the server. " +
 		"Backups that rely on the archive are also incomplete.",
 	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
-	Remedy: checks.Fixf("Check the archive command and its destination, and do not delete WAL files by hand.").
+	Remedy: checks.Fixf("Check the archive command and its destination, and do not delete WAL files manually.").
 		Run("%s", psql("-c 'SHOW archive_command' -c 'TABLE pg_stat_archiver'")),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(archiveWaitSetting.Key)},
 	Phases:     healthPhaseOnly,
@@ -441,7 +441,7 @@ var replicationSlotsCheck = &checks.Check{
 	Why: "An unused replication slot retains WAL until the disk is full and PostgreSQL stops. If a slot has lost WAL, its " +
 		"replica can no longer catch up.",
 	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
-	Remedy: checks.Fixf("Find the unused slot, and either restore its replica or drop the slot if it is no longer needed.").
+	Remedy: checks.Fixf("Find the unused slot. Restore its replica, or drop the slot if it is no longer needed.").
 		Run("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,

@@ -119,7 +119,7 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 			RunOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka").
 			Repeatable()
 	case problemPaused:
-		return checks.Fixf("Resume replication when the work that it was paused for is finished.").
+		return checks.Fixf("Resume replication when it no longer needs to be paused.").
 			RunOn(result.Vantage, "%s", restart)
 	case problemUnavailable, problemStalled:
 		return checks.Fixf("Restart replication for these accounts.").RunOn(result.Vantage, "%s", restart)

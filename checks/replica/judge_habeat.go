@@ -173,11 +173,11 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 			"habeat monitors %s from the primary side, so it does not promote replicas", watched)
 	case habeat.Provider != habeatConsulProvider:
 		return habeatCheck.Skip(result, configPath,
-			"habeat confirms a failed ping with the provider %s, which carbonio-check does not check", habeat.Provider)
+			"habeat uses the provider %s to confirm a failed ping, and carbonio-check does not support that provider", habeat.Provider)
 
 	case habeat.Member.QueryError != "":
 		return habeatCheck.Unknown(result, configPath,
-			"could not check which status Consul reports to habeat for %s: %s", watched, habeat.Member.QueryError).
+			"could not check the Consul status that habeat receives for %s: %s", watched, habeat.Member.QueryError).
 			CausedBy(checks.MeshAgentRef(result.Vantage))
 	case habeat.Member.Alive:
 		return habeatCheck.Pass(result, configPath,
@@ -235,7 +235,7 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 	}
 
 	finding := habeatCheck.Fail(result, result.Target.Name,
-		"habeat cannot see %s in Consul, so a single lost ping would promote all of its accounts while it is still running",
+		"habeat cannot find %s in Consul, so a single lost ping would promote all of its accounts while it is still running",
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).

@@ -38,6 +38,7 @@ type platformState struct {
 func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	clusters = slices.Concat(clusters, placeholdersForMissingClusters(scope, findings, clusters))
 	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
+	clusters = xslices.Map(clusters, withDisplayNames)
 	if len(clusters) == 0 && scope.Topology.IsPartlyDiscovered() {
 		return []checks.Finding{unknownWithoutAllNodes(checks.Inferred(""))}
 	}
@@ -78,6 +79,13 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 		conclusions = limitToKnownNodes(conclusions, provenance)
 	}
 	return append(conclusions, state.judgeRestartOrder(scope.Topology))
+}
+
+// withDisplayNames returns a copy of the cluster in which the services have the names that messages use.
+func withDisplayNames(c checks.Cluster) checks.Cluster {
+	c.Service = cluster.DisplayName(c.Service)
+	c.Rests = xslices.Map(c.Rests, cluster.DisplayName)
+	return c
 }
 
 // limitToKnownNodes returns the conclusions for a platform that may have more nodes and clusters than were checked.

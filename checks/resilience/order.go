@@ -20,10 +20,10 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 			"an inventory (-i) is needed to determine which nodes share a component")
 	}
 	if len(p.services.describeUncheckedNodes()) > 0 {
-		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be given because some clusters could not be checked")
+		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be determined because some clusters could not be checked")
 	}
 	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
-		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be given until these nodes are repaired: %s", strings.Join(failed, ", "))
+		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be determined until these nodes are repaired: %s", strings.Join(failed, ", "))
 	}
 
 	// A discovery does not learn which nodes run Files, for example. Two nodes that restart together could be the only

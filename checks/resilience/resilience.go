@@ -25,7 +25,7 @@ var severalServers = []checks.Scenario{checks.MultiServer, checks.HA}
 
 var failureToleranceCheck = &checks.Check{
 	ID:    "resilience.tolerance",
-	Title: "The platform can survive the loss of one more node as well as a healthy platform can",
+	Title: "Losing one more node stops no more services than it would on a healthy platform",
 	Why: "The clusters share nodes and depend on each other, so losing one more node can stop several services at once. " +
 		"For example, PostgreSQL needs Consul to elect its leader. Each cluster may still be working now.",
 	Manual: "carbonio-check kafka postgres directory mesh     # then combine the results for each node",
@@ -44,7 +44,7 @@ var failureToleranceCheck = &checks.Check{
 var restartOrderCheck = &checks.Check{
 	ID:    checks.ResilienceOrderID,
 	Title: "A safe restart order is known for all nodes",
-	Why: "Restarting the wrong nodes together stops a service, and restarting them one at a time can take all night. This " +
+	Why: "Restarting the wrong nodes together stops a service, and restarting them one at a time can take hours. This " +
 		"check lists groups of nodes that can restart together, for example after a kernel update.",
 	Manual:    "carbonio-check resilience     # after each restart, before the next",
 	Remedy:    checks.Fixf("First restore the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),

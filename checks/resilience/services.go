@@ -30,7 +30,7 @@ func failedMembers(service checks.Cluster) []string {
 	return cluster.Difference(cluster.Difference(service.Members, service.Able), service.Unseen)
 }
 
-// describeFailedNodes returns each failed node with its affected services: "svc1.example.com (Kafka, mesh)".
+// describeFailedNodes returns each failed node with its affected services: "svc1.example.com (Kafka, Consul)".
 func (s serviceSet) describeFailedNodes() []string {
 	return s.describeNodes(failedMembers)
 }
@@ -124,7 +124,7 @@ func (i nodeLossImpact) isEmpty() bool { return len(i.direct)+len(i.indirect) ==
 
 func (i nodeLossImpact) stoppedServices() []string { return slices.Concat(i.direct, i.indirect) }
 
-// String returns a list such as "Kafka, mesh, and therefore PostgreSQL".
+// String returns a list such as "Kafka, Consul, and therefore PostgreSQL".
 func (i nodeLossImpact) String() string {
 	text := strings.Join(i.direct, ", ")
 	if len(i.indirect) > 0 {

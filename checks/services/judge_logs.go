@@ -102,7 +102,7 @@ func judgeExhaustedResource(result logResult, match logSignatureMatch) (checks.F
 		remedy = remedy.RunHere("free -m")
 	case diskSpaceResource:
 		name = "disk space"
-		remedy = checks.Fixf("Find the file system that has run out of space or inodes, and free some up.").
+		remedy = checks.Fixf("Find the file system that has run out of space or inodes, and delete files that you no longer need.").
 			RunHere("df -h\ndf -i")
 		causes = dataDiskRefs(log.unit, node)
 	case openFilesResource:

@@ -118,7 +118,7 @@ func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy 
 		return nil
 	}
 
-	remedy := checks.Fixf("A port of %s is in use although the service is down. If another program has taken it, stop that program.",
+	remedy := checks.Fixf("%s is down, but one of its ports is in use. If another program has taken it, stop that program.",
 		service.unit)
 	for _, port := range ports {
 		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port.number)
@@ -128,6 +128,6 @@ func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy 
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.
 func unmaskRemedy(units []string) checks.Remedy {
-	return checks.Fixf("Unmask %s, unless there is still a reason for the mask.", units).
+	return checks.Fixf("Unmask %s, unless it was masked on purpose.", units).
 		RunHere("systemctl unmask %s", units)
 }

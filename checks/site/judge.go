@@ -152,7 +152,7 @@ func parseRemedy(text string) checks.Remedy {
 		step, isCommand := strings.CutPrefix(strings.TrimSpace(line), "$ ")
 		switch {
 		case isCommand && len(remedy) == 0:
-			remedy = checks.Fixf("Run the fix from the configuration.").RunHere(trustedFormat(step))
+			remedy = checks.Fixf("Run the fix that is configured for this custom check.").RunHere(trustedFormat(step))
 		case isCommand:
 			// The advice before it stays a step of its own, because it may be less than a sentence.
 			remedy = remedy.Then(checks.Remedy{}.RunHere(trustedFormat(step)))

@@ -136,7 +136,7 @@ func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []fi
 		return findings
 	case data.Examined == 0:
 		return []checks.Finding{
-			diskErrorsCheck.Skip(result, node, "the node has no ext4 file system or RAID array, so the kernel keeps no error counts"),
+			diskErrorsCheck.Skip(result, node, "the node has no ext4 file system or RAID array, so no error counters are available"),
 		}
 	}
 	return []checks.Finding{diskErrorsCheck.Pass(result, node, "the kernel has recorded no file system errors, and no RAID array is missing a disk")}

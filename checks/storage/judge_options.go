@@ -59,7 +59,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 		}
 	}
 
-	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted with %s, so Carbonio cannot work", dir, strings.Join(restrictedNow, ", ")).
+	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted with %s, so Carbonio cannot run", dir, strings.Join(restrictedNow, ", ")).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
 		WithRemedy(volume.askIfShared(lift))

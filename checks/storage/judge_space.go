@@ -126,7 +126,7 @@ type spaceOrInodeUsage struct {
 // judgeSpaceOrInodes returns a failure if the resource is exhausted, and a warning if less than the minimum is free.
 func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) checks.Finding {
 	point := result.Target.Name
-	summary := checks.Textf("%s (%.0f %%)", resource.summary, resource.freePercent)
+	summary := checks.Textf("%s (%.0f%%)", resource.summary, resource.freePercent)
 
 	var finding checks.Finding
 	switch {
@@ -134,7 +134,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 		finding = resource.check.Fail(result, point, "%s is out of %s, with %s free", point, resource.name, resource.free).
 			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
 	case resource.freePercent < resource.minFreePercent:
-		finding = resource.check.Warn(result, point, "%s has only %.1f %% of its %s free, but the minimum is %g %%",
+		finding = resource.check.Warn(result, point, "%s has only %.1f%% of its %s free, but the minimum is %g%%",
 			point, resource.freePercent, resource.name, resource.minFreePercent)
 	default:
 		return resource.check.Pass(result, point, "%s has %s", point, summary)
@@ -145,7 +145,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).RunHere("%s", resource.listLargest).Repeatable())
 	return finding.
 		Got("%s%s", summary, usage.spareSpaceNote()).
-		Want("%g %% free", resource.minFreePercent).
+		Want("%g%% free", resource.minFreePercent).
 		WithRemedy(remedy)
 }
 

@@ -89,10 +89,10 @@ func judgeAvailableMemory(result nodeResult[memoryUseData]) checks.Finding {
 	ratio := float64(data.Available) / float64(data.Total)
 	minPercent := availableMemorySetting.Value(result.scope)
 
-	finding := availableMemoryCheck.Pass(result, node, "%.0f %% of the memory is available", ratio*100)
+	finding := availableMemoryCheck.Pass(result, node, "%.0f%% of the memory is available", ratio*100)
 	if ratio*100 < minPercent {
 		finding = availableMemoryCheck.Warn(result, node,
-			"only %.1f %% of the memory is available, but the minimum is %g %%", ratio*100, minPercent).
+			"only %.1f%% of the memory is available, but the minimum is %g%%", ratio*100, minPercent).
 			Got("%d of %d MiB", data.Available>>20, data.Total>>20)
 	}
 	return finding.WithMeasurement(availableMemoryMetric, ratio).WithMeasurement(usedSwapMetric, float64(data.SwapUsed))

@@ -19,7 +19,7 @@ var kernelTablesCheck = &checks.Check{
 		"In a container it leaves out the tables that are shared with the host.",
 	Manual: "sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max fs.file-nr\n" +
 		"sysctl kernel.pid_max kernel.threads-max net.ipv4.neigh.default.gc_thresh3 vm.max_map_count",
-	Remedy:  checks.Fixf("Find out what fills the table, or raise its limit in /etc/sysctl.d."),
+	Remedy:  checks.Fixf("Find out what is filling the table, or raise its limit in /etc/sysctl.d."),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("kernel_table_used")},
 	Probes:  []checks.AnyProbe{kernelTablesProbe},
 }
@@ -136,10 +136,10 @@ func judgeKernelTables(result nodeResult[kernelTablesData]) []checks.Finding {
 		}
 
 		warnings = append(warnings, kernelTablesCheck.Warn(result, table.Sysctl,
-			"%s is %.0f %% full, with %d of %d entries in use", name, percent, table.Used, table.Limit).
-			Got("%.0f %%", percent).
-			Want("at most %g %%", maxPercent).
-			WithRemedy(checks.Fixf("Find out what fills the table, or raise %s in /etc/sysctl.d.", table.Sysctl)))
+			"%s is %.0f%% full, with %d of %d entries in use", name, percent, table.Used, table.Limit).
+			Got("%.0f%%", percent).
+			Want("at most %g%%", maxPercent).
+			WithRemedy(checks.Fixf("Find out what is filling the table, or raise %s in /etc/sysctl.d.", table.Sysctl)))
 	}
 
 	switch {
@@ -147,8 +147,8 @@ func judgeKernelTables(result nodeResult[kernelTablesData]) []checks.Finding {
 		return warnings
 	case len(result.data.Tables) == 0:
 		return []checks.Finding{
-			kernelTablesCheck.Skip(result, result.Vantage, "this kernel or container does not report the use of its tables"),
+			kernelTablesCheck.Skip(result, result.Vantage, "this kernel or container does not report kernel table usage"),
 		}
 	}
-	return []checks.Finding{kernelTablesCheck.Pass(result, result.Vantage, "no kernel table is more than %g %% full", maxPercent)}
+	return []checks.Finding{kernelTablesCheck.Pass(result, result.Vantage, "no kernel table is more than %g%% full", maxPercent)}
 }

@@ -17,7 +17,7 @@ import (
 
 var oomKillsCheck = &checks.Check{
 	ID:    "system.oom-kills",
-	Title: "The kernel has not recently killed a program for lack of memory",
+	Title: "The kernel has not recently killed a program because memory ran out",
 	Why: "A killed service loses its current work, and will probably be killed again under the same load. " +
 		"systemd restarts most services, so they look healthy afterward. Kills before the last boot do not count.",
 	Manual: "grep oom_kill /proc/vmstat\njournalctl -k --since -24h | grep 'Killed process'",
@@ -142,7 +142,7 @@ func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
 
 	case data.JournalErr != checks.ProbeError{}:
 		return oomKillsCheck.Unknown(result, node,
-			"the kernel has killed a program for lack of memory, but the time is unknown: %s", data.JournalErr)
+			"the kernel has killed a program because memory ran out, but the time is unknown: %s", data.JournalErr)
 	}
 	return oomKillsCheck.Pass(result, node, "the journal shows no out-of-memory kill in the last %s", formatHours(maxAge))
 }

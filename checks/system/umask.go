@@ -145,7 +145,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	switch {
 	case data.BashrcDenied && !data.deniesAccessToOthers():
 		return umaskCheck.Skip(result, node,
-			"the system umask is correct, but checking root's .bashrc requires root")
+			"the system umask is correct, but only root can check root's .bashrc")
 	case data.File == "":
 		return umaskCheck.Pass(result, node, "neither PAM nor the shell's startup files change root's umask")
 	case !data.deniesAccessToOthers():

@@ -32,7 +32,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 
 	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {
 		findings = append(findings, upgradePathCheck.Warn(checks.Inferred(""), "Carbonio "+newRelease.String(),
-			"this version of carbonio-check does not know Carbonio %s, so it checks only the requirements of %s",
+			"this version of carbonio-check does not support Carbonio %s, so it checks only the requirements of %s",
 			newRelease, platform.Newest).
 			WithRemedy(checks.Fixf(
 				"Install a newer carbonio-check on the machine that evaluates the results, or read the release "+

@@ -220,7 +220,7 @@ var packagesCheck = &checks.Check{
 		"# On RHEL:\ngrep -rE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d\ndnf versionlock list\n" +
 		"dnf check --duplicates\ndnf needs-restarting -r\n" +
 		"# On both:\nfind /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
-	Remedy:  checks.Fixf("Release held packages, finish interrupted installations, and merge new configuration files."),
+	Remedy:  checks.Fixf("Unhold any held packages, finish interrupted installations, and merge new configuration files."),
 	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8), dnf.conf(5)")},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},

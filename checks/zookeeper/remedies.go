@@ -30,7 +30,7 @@ func showElectionRemedy(members ...ensembleMember) checks.Remedy {
 
 // showMembershipRemedy returns the commands that show which ensemble the servers are configured to join.
 func showMembershipRemedy(members ...ensembleMember) checks.Remedy {
-	remedy := checks.Fixf("Check that zoo.cfg has a line for each server, and that myid holds the server's own number.")
+	remedy := checks.Fixf("Check that zoo.cfg has a line for each server, and that myid contains this server's ID.")
 	commands := shell.Commandf("grep ^server /opt/zookeeper/conf/zoo.cfg\ncat /var/lib/queue/zookeeper/myid")
 	return cluster.RunOnMembers(remedy, members, commands).Repeatable()
 }
