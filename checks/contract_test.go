@@ -273,7 +273,7 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 	}
 
 	tests := map[string]func(m *checks.Module){
-		"the ID is given twice":                     func(m *checks.Module) { m.Checks[1].ID = "m.a" },
+		"the ID is defined twice":                   func(m *checks.Module) { m.Checks[1].ID = "m.a" },
 		`m: the ID "m2.a" does not begin with "m."`: func(m *checks.Module) { m.Checks[0].ID = "m2.a" },
 		`m: the ID "m." has nothing after the dot`:  func(m *checks.Module) { m.Checks[0].ID = "m." },
 		"m.a: has no Title":                         func(m *checks.Module) { m.Checks[0].Title = "" },
@@ -281,7 +281,7 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		"m.a: has no Manual":                        func(m *checks.Module) { m.Checks[0].Manual = "" },
 		"m.a: has no Remedy":                        func(m *checks.Module) { m.Checks[0].Remedy = nil },
 		"m.a: has no source":                        func(m *checks.Module) { m.Checks[0].Sources = nil },
-		"m.a: a source lacks its title":             func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
+		"m.a: a source has no title":                func(m *checks.Module) { m.Checks[0].Sources = []platform.Source{{Title: "t"}} },
 		"m.a: has no Probes to judge":               func(m *checks.Module) { m.Checks[0].Probes = nil },
 		"m.a: has a cycle in its Needs": func(m *checks.Module) {
 			m.Checks[0].Needs, m.Checks[1].Needs = m.Checks[1:], m.Checks[:1]
@@ -293,10 +293,10 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 		`two probes are of kind "port"`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{&sameKindProbe}
 		},
-		`a probe cannot be of kind ""`: func(m *checks.Module) {
+		`"" is not a valid probe kind`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{}}
 		},
-		`a probe cannot be of kind "plan"`: func(m *checks.Module) {
+		`"plan" is not a valid probe kind`: func(m *checks.Module) {
 			m.Checks[1].Probes = []checks.AnyProbe{&checks.Probe[portParams, portData]{Kind: "plan"}}
 		},
 		`the probe "x" has no Targets`: func(m *checks.Module) {
@@ -322,7 +322,7 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 			m.Conclude = func(checks.Scope, []checks.Finding, []checks.Cluster) []checks.Finding { return nil }
 		},
 		"m.a: has From, but its module has no Conclude": func(m *checks.Module) { m.Checks[0].From = []string{"n.a"} },
-		"the setting --n has a Flag, and is neither yes": withSettings(&checks.Setting[int]{
+		"the setting --n has a Flag, but is neither a bool": withSettings(&checks.Setting[int]{
 			Flag:   "n",
 			Doc:    "d",
 			Within: checks.Between(0, 1),
@@ -337,7 +337,7 @@ func TestAssembleRefusesABadCatalogue(t *testing.T) {
 			Key: "policy.t",
 			Doc: "d",
 		}),
-		"the setting policy.x has an invalid default: 0 is out of range: want 1 to 2": withSettings(
+		"the setting policy.x has an invalid default: 0 is out of range (1 to 2)": withSettings(
 			&checks.Setting[int]{Key: "policy.x", Doc: "d", Within: checks.Between(1, 2)}),
 	}
 
@@ -389,7 +389,7 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 
 	require.NoError(t, validate("m", "port", `{"open":true}`))
 	require.ErrorContains(t, validate("m", "port", `{"open":3}`), "unreadable")
-	require.ErrorContains(t, validate("m", "prot", `{}`), `m has no look "prot"`)
+	require.ErrorContains(t, validate("m", "prot", `{}`), `m has no probe "prot"`)
 	require.ErrorContains(t, validate("x", "port", `{}`), "x has no look")
 
 	newer := checks.Observation{Subject: "m", Kind: "port", Data: json.RawMessage(`{"open":true,"tls":true}`)}
@@ -402,7 +402,7 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	require.ErrorContains(t, suite.ValidateFields(newer), `unknown field "prot"`)
 
 	newer.Kind = "prot"
-	require.ErrorContains(t, suite.ValidateFields(newer), `m has no look "prot"`)
+	require.ErrorContains(t, suite.ValidateFields(newer), `m has no probe "prot"`)
 }
 
 func TestSettings(t *testing.T) {
@@ -432,7 +432,7 @@ func TestSettings(t *testing.T) {
 	assert.Equal(t, 1400, v)
 
 	_, err = mtu.Decode(checkstest.StrictDecoder([]byte("-5")))
-	require.EqualError(t, err, "policy.mtu: -5 is out of range: want 576 to 65535")
+	require.EqualError(t, err, "policy.mtu: -5 is out of range (576 to 65535)")
 
 	_, err = mtu.Decode(checkstest.StrictDecoder([]byte(`"big"`)))
 	require.Error(t, err)
@@ -453,7 +453,7 @@ func TestSettings(t *testing.T) {
 			*into.(*float64) = v
 			return nil
 		})
-		require.ErrorContains(t, err, "want 0 to 100", "NaN and infinity are out of range too")
+		require.ErrorContains(t, err, "(0 to 100)", "NaN and infinity are out of range too")
 	}
 
 	assert.Equal(t, "0 to 100", share.About().Bounds)
@@ -480,12 +480,12 @@ func TestScope(t *testing.T) {
 
 func TestProbeErrorString(t *testing.T) {
 	tests := map[string]checks.ProbeError{
-		checks.ErrNoAddress.Error():       {Code: checks.CodeNoAddress},
-		"no response within 5s":           {Code: checks.CodeTimeout, Words: "5s"},
-		"no response within the time-out": {Code: checks.CodeTimeout},
-		"the run reached its deadline":    {Code: checks.CodeRunDeadline},
-		"the run was interrupted":         {Code: checks.CodeInterrupted},
-		"this machine was too busy: x":    {Code: checks.CodeOverloaded, Words: "x"},
+		checks.ErrNoAddress.Error():      {Code: checks.CodeNoAddress},
+		"no response within 5s":          {Code: checks.CodeTimeout, Words: "5s"},
+		"no response within the timeout": {Code: checks.CodeTimeout},
+		"the run reached its deadline":   {Code: checks.CodeRunDeadline},
+		"the run was interrupted":        {Code: checks.CodeInterrupted},
+		"this machine was too busy: x":   {Code: checks.CodeOverloaded, Words: "x"},
 		"the probe was skipped because earlier probes of this address got no response": {Code: checks.CodeHostUnresponsive},
 		"boom":   {Code: checks.CodeOther, Words: "boom"},
 		"denied": {Code: checks.CodePermissionDenied},

@@ -230,11 +230,11 @@ func TestTheStoreIsRefused(t *testing.T) {
 	store := openStore(t, dir)
 	_, err := Open(dir)
 	require.ErrorIs(t, err, ErrBusy)
-	require.ErrorContains(t, err, fmt.Sprintf("another run uses %s: process %d on", dir, os.Getpid()))
+	require.ErrorContains(t, err, fmt.Sprintf("another run is using %s: process %d on", dir, os.Getpid()))
 	require.NoError(t, store.Save(Run{Schema: "carbonio-check/history/v9", Started: firstNight}))
 
 	_, _, err = store.LastComparableRun(newReport(firstNight), "")
-	require.ErrorContains(t, err, `history/v9 is from a newer carbonio-check`)
+	require.ErrorContains(t, err, `history/v9 was written by a newer carbonio-check`)
 
 	runs, damaged, err := ReadRuns(dir, NewestRuns)
 	require.NoError(t, err)
@@ -248,7 +248,7 @@ func TestTheStoreIsRefused(t *testing.T) {
 	file := filepath.Join(dir, "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	_, err = Open(file)
-	require.ErrorContains(t, err, "cannot keep the state in "+file)
+	require.ErrorContains(t, err, "cannot store the state in "+file)
 }
 
 // The leftovers of a killed run are removed. Old runs make room for new ones, whatever their timestamps are.
@@ -314,13 +314,13 @@ func TestTrends(t *testing.T) {
 
 	_, falls = trends[1].PredictZero()
 	assert.False(t, falls)
-	assert.Equal(t, "▇▇▆▅▄▄▃▂▁▁                      82 GB (82 GB to 100 GB), used up on 2027-01-20  svc1",
+	assert.Equal(t, "▇▇▆▅▄▄▃▂▁▁                      82 GB (82 GB to 100 GB), expected to run out on 2027-01-20  svc1",
 		strings.Replace(trends[0].formatLine(false), "█", "▇", 1))
 
 	var page strings.Builder
 	require.NoError(t, report.WriteHTMLWithTrends(&page, report.Report{}, Charts(runs)))
 	assert.Contains(t, page.String(), `points="3.0,3.0 29.0,`)
-	assert.Contains(t, page.String(), `237.0,37.0"/></svg> svc1, <b>82 GB (82 GB to 100 GB), used up on 2027-01-20</b>`)
+	assert.Contains(t, page.String(), `237.0,37.0"/></svg> svc1, <b>82 GB (82 GB to 100 GB), expected to run out on 2027-01-20</b>`)
 	assert.Empty(t, Charts(runs[:1]), "one run gives no trend")
 
 	runs[9].Nodes = []string{"svc1.example.com"} // The node now reports its full name.

@@ -37,7 +37,7 @@ func TestSecret(t *testing.T) {
 		"PowerShell":     {ref: platform.SecretRef{File: file("wide", "\xff\xfeh\x00u\x00\r\x00\n\x00", 0o600)}, want: "hu"},
 		"CR alone":       {ref: platform.SecretRef{File: file("cr", "hunter2\rhunter3", 0o600)}, want: "hunter2"},
 		"copied":         {ref: platform.SecretRef{File: file("copied", "hunter2\u200b\n", 0o600)}, want: "hunter2"},
-		"UTF-32":         {ref: platform.SecretRef{File: file("wider", "\xff\xfe\x00\x00h\x00\x00\x00", 0o600)}, fails: "has the encoding UTF-32"},
+		"UTF-32":         {ref: platform.SecretRef{File: file("wider", "\xff\xfe\x00\x00h\x00\x00\x00", 0o600)}, fails: "has UTF-32 encoding"},
 		"group may read": {ref: platform.SecretRef{File: file("group", "hunter2", 0o640)}, want: "hunter2"},
 		"all may read":   {ref: platform.SecretRef{File: file("world", "hunter2\n", 0o644)}, fails: "is accessible to every user of this machine; run chmod o= "},
 		"all may write":  {ref: platform.SecretRef{File: file("writable", "hunter2\n", 0o602)}, fails: "is accessible to every user"},
@@ -46,7 +46,7 @@ func TestSecret(t *testing.T) {
 		"no file":        {ref: platform.SecretRef{File: filepath.Join(dir, "missing")}, fails: "no such file"},
 		"a directory":    {ref: platform.SecretRef{File: dir}, fails: "not a regular file"},
 		"a FIFO":         {ref: platform.SecretRef{File: filepath.Join(dir, "fifo")}, fails: "not a regular file"},
-		"nothing":        {ref: platform.SecretRef{}, fails: "want one of env"},
+		"nothing":        {ref: platform.SecretRef{}, fails: "expected either env"},
 	} {
 		got, err := ReadSecret(c.ref)
 		require.Equal(t, c.want, got, name)

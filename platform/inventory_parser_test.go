@@ -107,9 +107,9 @@ func TestParseHidesSecrets(t *testing.T) {
 
 func TestParseRefuses(t *testing.T) {
 	tests := map[string]string{
-		"[a\nx.y.z":                            "inv:1: expected a section: [group]",
-		"[a b]":                                "inv:1: expected a section: [group]",
-		"[a] ; comment":                        "inv:1: expected a section: [group]",
+		"[a\nx.y.z":                            "inv:1: expected a section header such as [group]",
+		"[a b]":                                "inv:1: expected a section header such as [group]",
+		"[a] ; comment":                        "inv:1: expected a section header such as [group]",
 		"[a:foo]":                              "inv:1: expected [a:vars] or [a:children], found [a:foo]",
 		"[a:vars]\nx=1":                        "inv:1: [a:vars] for a group that is not declared",
 		"[a:children]\nb":                      "inv:2: the group b is not declared",
@@ -161,7 +161,7 @@ func TestParseRefuses(t *testing.T) {
 		"region: eu-west":                                  "inv:1: expected keys and values",
 		"all: [a]":                                         "inv:1: expected keys and values",
 		"all:\n  host:":                                    "inv:2: expected hosts, children or vars in the group all",
-		"all:\n\thosts:":                                   "inv:2: a tab",
+		"all:\n\thosts:":                                   "inv:2: the indentation contains a tab",
 		"all:\n  hosts:\n    a b:":                         "inv:3: expected a host name",
 		inventoryWithGroups(maxInventoryGroups + 1):        "inv:1001: more than 1000 groups",
 		strings.Repeat("a[0:9999].y.z\n", 11):              "inv:11: more than 100000 hosts",
@@ -190,7 +190,7 @@ func TestReadInventory(t *testing.T) {
 
 	dir := t.TempDir()
 	_, err = ReadInventory(dir)
-	require.ErrorContains(t, err, "holds no inventory")
+	require.ErrorContains(t, err, "contains no inventory")
 
 	_, err = ReadInventory("svc1.example.com,")
 	require.ErrorContains(t, err, "is a list of hosts")

@@ -175,7 +175,7 @@ func TestSlowAliasesWithoutEnd(t *testing.T) {
 		"-- a.yml --\nall: {vars: {a: &a [x,x,x,x,x,x,x,x,x], b: &b [*a,*a,*a,*a,*a,*a,*a,*a], c: &c [*b,*b,*b,*b,*b,*b,*b,*b], d: &d [*c,*c,*c,*c,*c,*c,*c,*c], e: &e [*d,*d,*d,*d,*d,*d,*d,*d], f: &f [*e,*e,*e,*e,*e,*e,*e,*e], g: [*f,*f,*f,*f,*f,*f,*f,*f]}}\n",
 	)
 	_, err := ReadInventory(filepath.Join(dir, "a.yml"))
-	require.ErrorContains(t, err, "nested too deep, or repeats itself")
+	require.ErrorContains(t, err, "nested too deeply, or its aliases expand")
 }
 
 func TestReadRejectsInvalidFiles(t *testing.T) {
@@ -187,7 +187,7 @@ func TestReadRejectsInvalidFiles(t *testing.T) {
 		},
 		"no YAML in host_vars": {
 			"-- a --\n[g]\nh.example.com\n-- host_vars/h.example.com.yml --\na: [\n",
-			"host_vars/h.example.com.yml:2: not YAML",
+			"host_vars/h.example.com.yml:2: invalid YAML",
 		},
 		"a group within itself": {"-- a.yml --\na: {children: {b: {children: {a: }}}}\n", "contains itself"},
 	}

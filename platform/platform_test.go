@@ -103,10 +103,10 @@ func TestEdges(t *testing.T) {
 		return slices.Compact(purposes)
 	}
 
-	assert.Equal(t, []string{"SSH", "mesh gossip", "mesh sidecars"}, edges(Release25_6, "mta1"))
+	assert.Equal(t, []string{"Consul gossip", "Consul sidecars", "SSH"}, edges(Release25_6, "mta1"))
 	assert.Equal(t, []string{
-		"HTTP, advanced", "HTTPS, advanced", "LMTP", "SOAP and administration", "SSH",
-		"mailbox to mailbox", "mesh gossip", "mesh sidecars",
+		"Consul gossip", "Consul sidecars", "HTTP, advanced", "HTTPS, advanced", "LMTP", "SOAP and administration", "SSH",
+		"traffic between mailstores",
 	}, edges(Release25_6, "mbox2"))
 	assert.Contains(t, edges(Release25_6, "svc3"), "Kafka broker")
 	assert.Empty(t, edges(Release25_6, "mbox1"), "a node has no edge to itself")

@@ -7,7 +7,7 @@ var Release26_3 = registerRelease(ReleaseChanges{
 		Name:       "delegated administrators",
 		Commercial: true,
 		Says:       "domains with delegated administrators must be initialized again",
-		Advice:     "After the upgrade, open Domains > Manage > Delegated Domain Admins in the Admin Panel and click INIT DOMAIN.",
+		Advice:     "After the upgrade, open the Admin Panel, go to Domains, Manage, Delegated Domain Admins, and click INIT DOMAIN.",
 		Source:     SourceReleaseNotes.WithDetail("26.3"),
 	}},
 })

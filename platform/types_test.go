@@ -32,14 +32,14 @@ func TestValuesSurviveJSON(t *testing.T) {
 func TestLogin(t *testing.T) {
 	require.NoError(t, Login{"x", SecretRef{Env: "X"}}.Validate())
 	require.EqualError(t, Login{}.Validate(), "user is missing")
-	require.ErrorContains(t, Login{User: "x"}.Validate(), "password: want one of env")
+	require.ErrorContains(t, Login{User: "x"}.Validate(), "password: expected either env")
 	require.Equal(t, "$X", SecretRef{Env: "X"}.String())
 	require.Equal(t, "/root/x", SecretRef{File: "/root/x"}.String())
 }
 
 func TestSourceString(t *testing.T) {
-	require.Equal(t, "Carbonio manual, Requirements (26.6)", SourceManualRequirements.String())
-	require.Equal(t, "Carbonio manual, Requirements (26.6): network",
+	require.Equal(t, "Carbonio documentation, Requirements (26.6)", SourceManualRequirements.String())
+	require.Equal(t, "Carbonio documentation, Requirements (26.6): network",
 		SourceManualRequirements.WithDetail("network").String())
 	require.Empty(t, SourceManualRequirements.Detail, "WithDetail does not modify its receiver")
 }

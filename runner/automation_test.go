@@ -34,7 +34,7 @@ func TestReasonToWithhold(t *testing.T) {
 }
 
 func TestCommandsForAMachineInDoubtStartWithACaution(t *testing.T) {
-	const caution = "First settle which machine mail2 is"
+	const caution = "First confirm which machine is mail2"
 	scope := checks.Scope{
 		Vantages:   []checks.Vantage{{Node: "mail1"}, {Node: "mail2"}},
 		Identities: map[string]checks.Identity{"mail2": {Conflict: "it is called wiki", MayBeOtherMachine: true}},

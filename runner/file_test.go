@@ -86,23 +86,23 @@ func TestObservationsFileRoundTrip(t *testing.T) {
 func TestSlowALineThatIsTooLongIsNotWritten(t *testing.T) {
 	node := newNodeRun("n1")
 	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", maxFileLineBytes) + `"`)
-	assert.ErrorContains(t, WriteObservations(&bytes.Buffer{}, node), "longer than")
+	assert.ErrorContains(t, WriteObservations(&bytes.Buffer{}, node), "but the limit")
 	node.Observations[0].Data = json.RawMessage(`"` + strings.Repeat("x", MaxObservationBytes-2) + `"`)
 	assert.Empty(t, readFile(t, writeFile(t, node))[0].Fault)
 }
 
 func TestReadRefuses(t *testing.T) {
 	tests := map[string]struct{ text, err string }{
-		"empty":       {"", "f: no observations in it"},
+		"empty":       {"", "f: the file contains no observations"},
 		"no header":   {"{}\n", "f:1: not an observations file"},
-		"schema":      {`{"schema":"x/v9"}`, `f:1: schema "x/v9"`},
+		"schema":      {`{"schema":"x/v9"}`, `f:1: unsupported schema "x/v9"`},
 		"version 1":   {`{"schema":"carbonio-check/observations/v1"}`, "f:1: unreadable header"},
-		"version 2":   {`{"schema":"carbonio-check/observations/v2"}`, "no release has written observations of version 2"},
+		"version 2":   {`{"schema":"carbonio-check/observations/v2"}`, "observations format version 2 does not exist"},
 		"no vantages": {`{"schema":"` + Schema + `","node":"n1","scope":{}}`, "f:1: unreadable header"},
 		"endless":     {strings.Repeat("x", maxFileLineBytes+1), "f:1: not an observations file"},
 		"no name": {
 			strings.ReplaceAll(writeFile(t, newNodeRun("n1")), `"n1"`, `""`),
-			"does not say which node it is from",
+			"the header has no node name",
 		},
 		"no phase": {
 			strings.Replace(writeFile(t, newNodeRun("n1")), `"preinstall"`, `"holiday"`, 1),
@@ -110,7 +110,7 @@ func TestReadRefuses(t *testing.T) {
 		},
 		"a long name": {
 			strings.Replace(writeFile(t, newNodeRun("n1")), `"0.2"`, `"`+strings.Repeat("x", 300)+`"`, 1),
-			"no proper name",
+			"the run ID is not valid",
 		},
 	}
 
@@ -130,30 +130,30 @@ func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 		text, fault string
 		left        int // left is the number of observations that can still be judged.
 	}{
-		"cut after a line":      {head + lines[3], "it is truncated", 1},
-		"cut before any":        {head, "it is truncated", 0},
-		"cut within a line":     {head + lines[3] + lines[4][:20] + "\n", "it is truncated", 1},
-		"cut, and no line end":  {head + lines[3] + lines[4][:20] + "«", "it is truncated", 1},
-		"a line is missing":     {head + lines[4] + lines[5], "holds 1 observations, but was written with 2", 0},
-		"a value was changed":   {strings.Replace(intact, `{"a":1}`, `{"a":2}`, 1), "changed after it was written", 0},
-		"the header changed":    {strings.Replace(intact, `"preinstall"`, `"health"`, 1), "changed after it was written", 0},
-		"a line is there twice": {head + lines[3] + lines[3] + lines[4] + lines[5], "in it twice", 0},
-		"cut, and a line twice": {head + lines[3] + lines[3], "in it twice", 0},
-		"another node's line":   {head + strings.Replace(lines[3], `"n1"`, `"n2"`, 1) + lines[5], "mixes nodes", 0},
-		"garbage":               {head + "\x00\x01\n" + lines[5], "not an observation", 0},
+		"cut after a line":      {head + lines[3], "the file is truncated", 1},
+		"cut before any":        {head, "the file is truncated", 0},
+		"cut within a line":     {head + lines[3] + lines[4][:20] + "\n", "the file is truncated", 1},
+		"cut, and no line end":  {head + lines[3] + lines[4][:20] + "«", "the file is truncated", 1},
+		"a line is missing":     {head + lines[4] + lines[5], "the number of observations is 1, but 2 were written", 0},
+		"a value was changed":   {strings.Replace(intact, `{"a":1}`, `{"a":2}`, 1), "modified after it was written", 0},
+		"the header changed":    {strings.Replace(intact, `"preinstall"`, `"health"`, 1), "modified after it was written", 0},
+		"a line is there twice": {head + lines[3] + lines[3] + lines[4] + lines[5], "appears twice", 0},
+		"cut, and a line twice": {head + lines[3] + lines[3], "appears twice", 0},
+		"another node's line":   {head + strings.Replace(lines[3], `"n1"`, `"n2"`, 1) + lines[5], "is mixed with", 0},
+		"garbage":               {head + "\x00\x01\n" + lines[5], "not a valid observation", 0},
 		"an unreadable end":     {head + lines[3] + lines[4] + `{"trailer":3}`, "last line is unreadable", 0},
 		"countless nodes": {
 			strings.Replace(intact, `{"a":1}`,
 				`{"a":1},"alike":"`+strings.Repeat("n 10.0.0.1, ", maxTargetsPerNode)+`"`, 1),
-			"more than 100000 targets",
+			"limit of 100000 targets",
 			0,
 		},
 		"a giant platform": {
 			strings.Replace(intact, `"nodes":null`, `"nodes":[`+strings.Repeat(`{},`, maxNodesPerFile)+`{}]`, 1),
-			"names more than 10000 nodes",
+			"limit of 10000 nodes",
 			0,
 		},
-		"an endless line": {head + lines[3] + strings.Repeat("x", maxFileLineBytes+1), "never writes", 0},
+		"an endless line": {head + lines[3] + strings.Repeat("x", maxFileLineBytes+1), "a line exceeds the limit", 0},
 	}
 
 	for name, test := range tests {
@@ -184,7 +184,7 @@ func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 
 			assert.Equal(t, test.left, complete)
 
-			if strings.Contains(test.fault, "it is truncated") {
+			if strings.Contains(test.fault, "the file is truncated") {
 				assert.Equal(t, 2-test.left, missing, "each planned target has an observation")
 			} else {
 				assert.Equal(t, 1, missing, "one probe error replaces all observations")
@@ -217,7 +217,7 @@ func TestFileTruncatedBeforeItsPlanIsUnknown(t *testing.T) {
 		got := Judge(newSuite(t, newModule(nil, newCheck("m.a", newProbe(0, observeConstant)))), r).Findings
 		require.Len(t, got, 1)
 		assert.Equal(t, checks.Unknown, got[0].Status)
-		assert.Contains(t, got[0].Message.String(), "it is truncated")
+		assert.Contains(t, got[0].Message.String(), "the file is truncated")
 	}
 }
 
@@ -300,7 +300,7 @@ func TestStrayLinesAffectNoNode(t *testing.T) {
 			one + "garbage\nmore of it\n" + two,
 			"f:7: unexpected data follows the observations of n1",
 		},
-		"endless":      {one + strings.Repeat("x", maxFileLineBytes+1) + "\n" + two, "f:7: something follows"},
+		"endless":      {one + strings.Repeat("x", maxFileLineBytes+1) + "\n" + two, "f:7: unexpected data follows"},
 		"a cut header": {one + two[:70] + two, "f:7: unreadable header"},
 		"a bad header": {one + `{"schema":"x/v9"}` + "\n{}\n" + two, `f:7: schema "x/v9"`},
 	}
@@ -327,8 +327,8 @@ func TestUnplannedProbeIsUnknown(t *testing.T) {
 	node.Observations = nil
 
 	tests := map[string]PlannedTargets{
-		"was not checked by carbonio-check 0.2": {},
-		"nothing to check":                      {"m.look": {}},
+		"carbonio-check 0.2 did not run this check": {},
+		"nothing to check":                          {"m.look": {}},
 		"could not check: the observations of n1 are incomplete: the file is truncated (its last line is missing)": {"m.plan": {{Name: "look"}}},
 	}
 
@@ -369,7 +369,7 @@ func TestUnknownProbeKindsAreNoted(t *testing.T) {
 
 	run.NoteIncompatibilities(newSuite(t, newModule(nil, newCheck("m.a", newProbe(0, observeConstant)))), "0.3")
 	assert.True(t, run.Partial)
-	assert.Equal(t, []string{"n1: 1 observations are of a kind that this version does not know (0.2): not judged"},
+	assert.Equal(t, []string{"n1: ignored 1 observation that this version cannot read (written by version 0.2)"},
 		run.Notes)
 }
 
@@ -400,7 +400,7 @@ func TestObservationsMissingFromACutFileAreUnknown(t *testing.T) {
 	require.Len(t, got.Findings, 2)
 	assert.Equal(t, checks.Pass, got.Findings[0].Status)
 	assert.Equal(t, checks.Unknown, got.Findings[1].Status)
-	assert.Contains(t, got.Findings[1].Message.String(), "it is truncated")
+	assert.Contains(t, got.Findings[1].Message.String(), "the file is truncated")
 	assert.Equal(t, VerdictReady, Judge(newSuite(t, module), readAndMerge(t, strings.Join(lines, ""))).Verdict)
 }
 
@@ -421,7 +421,7 @@ func TestCheckNotSelectedOnOneNodeIsUnknown(t *testing.T) {
 
 	assert.Equal(t, map[string]string{
 		"m.a n1": "pass p", "m.a n2": "pass p", "m.b n2": "pass p",
-		"m.b n1": "unknown was not requested on n1",
+		"m.b n1": "unknown the check was not selected on n1",
 	}, got)
 }
 
@@ -432,7 +432,7 @@ func TestMerge(t *testing.T) {
 	assert.Empty(t, run.Notes)
 
 	_, err := Merge(readFile(t, writeFile(t, newNodeRun("n1"), newNodeRun("N1"))))
-	require.ErrorContains(t, err, "n1 is given twice")
+	require.ErrorContains(t, err, "n1 appears in two runs")
 
 	run = readAndMerge(t, writeFile(t, newNodeRun("n1"), newNodeRun("n1")))
 	assert.Len(t, run.Scope.Vantages, 1, "the same file, given twice")
@@ -504,7 +504,7 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 
 		run, err := Merge(nodes[:2])
 		require.NoError(t, err)
-		assert.Contains(t, run.Notes[0], "split evenly between the inventory and upgrade of n2 and those of n1",
+		assert.Contains(t, run.Notes[0], "inventory and upgrade target of n2 and of n1, so those of n1 are used",
 			"%s: a tie is named", name)
 		assert.True(t, run.Partial)
 	}

@@ -428,7 +428,7 @@ func TestCheckWithRequiredSetting(t *testing.T) {
 	}
 
 	assert.Equal(t, "not configured: --canary", firstMessage(Selection{}, scopeWith(false, platform.ComponentMailstore)))
-	assert.Equal(t, "no Mailstore & Provisioning on this node",
+	assert.Equal(t, "this node has no Mailstore & Provisioning",
 		firstMessage(Selection{}, scopeWith(true, platform.ComponentMTA)))
 	assert.Empty(t, skipReasonFor(check, named, scopeWith(true, platform.ComponentMTA), testScope.Self()),
 		"a named check runs if its setting is given")

@@ -322,7 +322,7 @@ func TestOnlySelectedChecksAreProbed(t *testing.T) {
 func TestInapplicableChecksAreSkippedAndNotProbed(t *testing.T) {
 	tests := map[string]*checks.Check{
 		"Carbonio is not installed yet": {Phases: []checks.Phase{checks.Health}},
-		"no Mailstore & Provisioning, Kafka on this node": {
+		"this node has no Mailstore & Provisioning or Kafka": {
 			Components: []platform.Component{platform.ComponentMailstore, platform.ComponentKafka},
 		},
 	}

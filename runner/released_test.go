@@ -52,7 +52,7 @@ func TestReadV1(t *testing.T) {
 
 	cut := readFile(t, string(text[:len(text)-20]))
 	assert.Empty(t, cut[0].Fault)
-	assert.Equal(t, "one of its lines is not an observation", cut[1].Fault)
+	assert.Equal(t, "a line is not a valid observation", cut[1].Fault)
 	assert.False(t, cut[1].Cut, "the file has no plan, so the missing targets are unknown")
 }
 
@@ -81,7 +81,7 @@ func TestReadNewer(t *testing.T) {
 	newer := strings.Replace(writeFile(t, newNodeRun("n1")), Schema, "carbonio-check/observations/v9", 1)
 	nodes, err := new(Reader).Read("f", strings.NewReader(newer+writeFile(t, newNodeRun("n2"))))
 	require.EqualError(t, err,
-		"f:1: carbonio-check/observations/v9 is from a newer carbonio-check, and this one knows v3: install the newer one here to read it")
+		"f:1: carbonio-check/observations/v9 was written by a newer carbonio-check, but this version supports only v3; upgrade carbonio-check to read it")
 	require.Len(t, nodes, 1)
 	require.Equal(t, "n2", nodes[0].Name())
 }
@@ -100,7 +100,7 @@ func TestSince(t *testing.T) {
 	require.Len(t, got, 2)
 	assert.Equal(t, checks.Pass, got[0].Status)
 	assert.Equal(t, checks.Unknown, got[1].Status)
-	assert.Equal(t, "was not checked by carbonio-check 0.2", got[1].Message.String())
+	assert.Equal(t, "carbonio-check 0.2 did not run this check", got[1].Message.String())
 }
 
 // A gate that judges observations of 0.3.0 keeps its verdict when a later release adds a check.

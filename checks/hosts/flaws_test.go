@@ -37,7 +37,7 @@ func TestInvisibleCharacters(t *testing.T) {
 		{
 			files:   filesWithHosts("\xff\xfe:\x00:\x001\x00 \x00a\x00\n\x00"),
 			check:   syntaxCheck,
-			message: "the encoding UTF-16",
+			message: "UTF-16 encoding",
 		},
 		{
 			files:   filesWithNsswitch("# “ours”\nhosts: files\u00a0dns\n"),

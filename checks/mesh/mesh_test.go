@@ -128,7 +128,7 @@ func TestSetting(t *testing.T) {
 	tests := map[string]string{
 		`{}`:                           "",
 		`{"file": "/root/mesh.token"}`: "",
-		`{"env": "A", "file": "/b"}`:   "want one of",
+		`{"env": "A", "file": "/b"}`:   "expected either env",
 	}
 
 	for text, wantErr := range tests {

@@ -138,7 +138,7 @@ func TestLoginSetting(t *testing.T) {
 	tests := map[string]string{
 		`{"user": "carbonio_adm", "password": {"file": "/root/pg"}}`: "",
 		`{}`:                            "",
-		`{"user": "carbonio_adm"}`:      "logins.postgres: password: want one of env",
+		`{"user": "carbonio_adm"}`:      "logins.postgres: password: expected either env",
 		`{"password": {"env": "PG"}}`:   "logins.postgres: user is missing",
 		`{"user": "x", "pass": "word"}`: "unknown field",
 	}

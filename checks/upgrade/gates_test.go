@@ -98,8 +98,8 @@ func TestNewerRelease(t *testing.T) {
 	later := platform.Release{Year: 99, Month: 3}
 	assert.Equal(t, renderOnMailstore(t, manualStepsCheck, platform.Newest, files, nil),
 		renderOnMailstore(t, manualStepsCheck, later, files, nil))
-	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, upgradePathCheck, later, files, nil), "does not know Carbonio"))
-	assert.Contains(t, renderOnMailstore(t, upgradePathCheck, later, nil, nil), "does not know Carbonio",
+	assert.Equal(t, 1, strings.Count(renderOnMailstore(t, upgradePathCheck, later, files, nil), "does not support Carbonio"))
+	assert.Contains(t, renderOnMailstore(t, upgradePathCheck, later, nil, nil), "does not support Carbonio",
 		"the note appears even if no node was observed")
 }
 

@@ -34,6 +34,6 @@ func TestFilesThatWindowsSaved(t *testing.T) {
 
 		require.NoError(t, os.WriteFile("edited", []byte(strings.Replace(string(written), `"started":`, `"started":"today","x":`, 1)), 0o600))
 		output, _ = exec.Command("carbonio-check", "diff", "notepad", "edited").CombinedOutput()
-		assert.Contains(t, string(output), `changed after it was written: the time "today"`)
+		assert.Contains(t, string(output), `modified after it was written: the time "today"`)
 	}
 }

@@ -28,10 +28,10 @@ var problemCases = []struct{ file, description, fixed string }{
 	{"a=‘b’\n", "a typographic quotation mark at line 1, column 3", "a='b'\n"},
 	{"a–b\n", "a typographic dash at line 1, column 2", "a-b\n"},
 	{"caf\xe9\n", "a character that is not UTF-8 (Latin-1?) at line 1, column 4", "café\n"},
-	{"\xff\xfea\x00\r\x00\n\x00", "the encoding UTF-16", "a\n"},
-	{"a\x00\n\x00", "the encoding UTF-16LE", "a\n"},
-	{"\x00a\x00\n", "the encoding UTF-16BE", "a\n"},
-	{"\xff\xfe\x00\x00a\x00\x00\x00", "the encoding UTF-32", "a"},
+	{"\xff\xfea\x00\r\x00\n\x00", "UTF-16 encoding", "a\n"},
+	{"a\x00\n\x00", "UTF-16LE encoding", "a\n"},
+	{"\x00a\x00\n", "UTF-16BE encoding", "a\n"},
+	{"\xff\xfe\x00\x00a\x00\x00\x00", "UTF-32 encoding", "a"},
 }
 
 func TestProblemsAreNamed(t *testing.T) {

@@ -25,12 +25,12 @@ func TestLoadFileExplainsInvalidContent(t *testing.T) {
 	const report, bench = `"schema": "carbonio-check/report/v2"`, `"schema": "carbonio-check/s3bench/v1"`
 
 	for content, want := range map[string]string{
-		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to mend it: sed",
-		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has the encoding UTF-32",
-		"\x1f\x8b\x08\x00":                     "file: it is compressed: gunzip",
-		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not the JSON of a report",
+		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to fix it, run: sed",
+		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has UTF-32 encoding",
+		"\x1f\x8b\x08\x00":                     "file: the file is compressed",
+		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not a JSON report",
 		"{" + bench + `, "took_seconds": "1"}`: "file: the file was truncated or modified after it was written: took_seconds has a value",
-		"{" + bench + "}\n{" + bench + "}\n":   "file holds more than one benchmark",
+		"{" + bench + "}\n{" + bench + "}\n":   "file contains more than one benchmark",
 	} {
 		require.NoError(t, os.WriteFile("file", []byte(content), 0o600))
 		_, err := loadComparedFile(newTestEnv(t), "file", records.ReadOptions{})

@@ -93,7 +93,7 @@ func TestConfigErrors(t *testing.T) {
 			"s3:\n  - endpoint: http://10.0.0.7:9000\n    bucket: x" + keys + "  - endpoint: http://10.0.0.7:9000/\n    bucket: x" + keys,
 			"s3: bucket 2: x at 10.0.0.7:9000 is listed twice",
 		},
-		"no keys": {"s3:\n  - endpoint: http://10.0.0.7:9000\n    bucket: x\n", "s3: bucket 1: access_key: want one of env"},
+		"no keys": {"s3:\n  - endpoint: http://10.0.0.7:9000\n    bucket: x\n", "s3: bucket 1: access_key: expected either env"},
 	} {
 		_, err := Load(assembleSuite(t), writeConfig(t, c.text))
 		require.ErrorContains(t, err, c.want, name)
@@ -119,8 +119,8 @@ logins:
 
 	for text, want := range map[string]string{
 		"logins: {postgres: {password: {env: A}}}":                    "logins.postgres: user is missing",
-		"logins: {directory: {user: cn=x}}":                           "logins.directory: password: want one of env",
-		"logins: {directory: {user: x, password: {env: A, file: b}}}": "logins.directory: password: want one of env",
+		"logins: {directory: {user: cn=x}}":                           "logins.directory: password: expected either env",
+		"logins: {directory: {user: x, password: {env: A, file: b}}}": "logins.directory: password: expected either env",
 		"logins: {mesh_tokne: {env: A}}":                              `unknown key "mesh_tokne" in logins: did you mean mesh_token?`,
 	} {
 		_, err := Load(assembleSuite(t), writeConfig(t, text))
@@ -139,8 +139,8 @@ func TestConfigBounds(t *testing.T) {
 		"policy: {users: -3}":            "out of range",
 		"policy: {mtu: big}":             "carbonio-check.yaml:1: ",
 		"policy: {mtv: 1500}":            `unknown key "mtv" in policy: did you mean mtu?`,
-		"policy: [1]":                    "carbonio-check.yaml:1: want keys and values in policy",
-		"[]":                             "want keys and values",
+		"policy: [1]":                    "carbonio-check.yaml:1: expected keys and values in policy",
+		"[]":                             "expected keys and values",
 		"policy: {mtu: 1400, mtu: 1500}": "carbonio-check.yaml:1: ",
 	} {
 		_, err := Load(assembleSuite(t), writeConfig(t, text))
@@ -178,14 +178,14 @@ func TestConfigClamped(t *testing.T) {
 		got = append(got, strings.TrimPrefix(note, file))
 	}
 	require.Equal(t, []string{
-		":2: policy.clock_fail: 2d is out of range: want 1ms to 24h, so 24h counts",
-		":3: policy.clock_warn: 0s is out of range: want 1ms to 1h, so 1ms counts",
-		":4: policy.mtu: 0 is out of range: want 576 to 65535, so 576 counts",
-		":5: policy.ping_rtt: 10m is out of range: want 0s to 1m, so 1m counts",
-		":6: policy.resolver_time: 2m is out of range: want 1ms to 1m, so 1m counts",
-		":7: policy.s3_stability: +Inf is out of range: want 1 to 1000, so 1000 counts",
-		":9: policy.s3_ttfb: 1h is out of range: want 1µs to 1m, so 1m counts",
-		":10: policy.space_free: 250 is out of range: want 0 to 100, so 100 counts",
+		":2: policy.clock_fail: 2d is out of range (1ms to 24h), so 24h is used",
+		":3: policy.clock_warn: 0s is out of range (1ms to 1h), so 1ms is used",
+		":4: policy.mtu: 0 is out of range (576 to 65535), so 576 is used",
+		":5: policy.ping_rtt: 10m is out of range (0s to 1m), so 1m is used",
+		":6: policy.resolver_time: 2m is out of range (1ms to 1m), so 1m is used",
+		":7: policy.s3_stability: +Inf is out of range (1 to 1000), so 1000 is used",
+		":9: policy.s3_ttfb: 1h is out of range (1µs to 1m), so 1m is used",
+		":10: policy.space_free: 250 is out of range (0 to 100), so 100 is used",
 	}, got)
 	require.Equal(t, 576, loaded.Settings["policy.mtu"])
 	require.Equal(t, 50.0, loaded.Settings["policy.s3_throughput_mb"])
@@ -206,16 +206,16 @@ func TestConfigLaterFile(t *testing.T) {
 func TestConfigWaivers(t *testing.T) {
 	const valid = "check: hosts.syntax, accept: warn, reason: r, until: 2027-01-31"
 	for text, want := range map[string]string{
-		"waivers:\n  - {" + valid + "}\n  - {check: hosts.syntax, accept: warn, reason: r}":             "yaml:3: a waiver needs until",
-		"waivers: [{check: hosts.syntax, accept: warn, reason: ' ', until: 2027-01-31}]":                "yaml:1: a waiver needs its reason",
-		"waivers: [{check: hosts.syntax, accept: pass, reason: r, until: 2027-01-31}]":                  "yaml:1: a waiver needs accept",
+		"waivers:\n  - {" + valid + "}\n  - {check: hosts.syntax, accept: warn, reason: r}":             "yaml:3: a waiver needs the key until",
+		"waivers: [{check: hosts.syntax, accept: warn, reason: ' ', until: 2027-01-31}]":                "yaml:1: a waiver needs the key reason",
+		"waivers: [{check: hosts.syntax, accept: pass, reason: r, until: 2027-01-31}]":                  "yaml:1: a waiver needs the key accept",
 		"waivers: [{accept: warn, reason: r, until: 2027-01-31}]":                                       "yaml:1: a waiver needs the key check",
 		"waivers:\n  - {" + valid + "}\n  - {check: hosts, accept: warn, reason: r, until: 2027-01-31}": `yaml:3: the waiver refers to an unknown check "hosts"`,
 		"waivers: [{" + valid + ", target: '[a'}]":                                                      "yaml:1: target and vantage are patterns",
 		"waivers: [{" + valid + ", untli: x}]":                                                          `yaml:1: unknown key "untli": did you mean until?`,
-		"waivers: [{check: hosts.syntax, accept: warn, reason: r, until: 31.1.2027}]":                   "yaml:1: want a day",
-		"maintenance: [{node: svc1, reason: r}]":                                                        "yaml:1: maintenance needs until",
-		"maintenance: [{node: svc1, until: 2027-01-31}]":                                                "yaml:1: maintenance needs its reason",
+		"waivers: [{check: hosts.syntax, accept: warn, reason: r, until: 31.1.2027}]":                   "yaml:1: expected a date",
+		"maintenance: [{node: svc1, reason: r}]":                                                        "yaml:1: maintenance needs the key until",
+		"maintenance: [{node: svc1, until: 2027-01-31}]":                                                "yaml:1: maintenance needs the key reason",
 		"maintenance: [{reason: r, until: 2027-01-31}]":                                                 "yaml:1: maintenance needs the key node",
 		"maintenance: [{node: svc1, reason: r, from: 2027-02-01, until: 2027-01-31}]":                   "yaml:1: maintenance ends before it begins",
 	} {

@@ -190,7 +190,7 @@ func canonicalSpelling(spec valueSpec, value string) string {
 	case decodesIntoType[platform.Duration](spec) && durationPartPattern.MatchString(value):
 		return durationPartPattern.ReplaceAllStringFunc(value, toGoDuration)
 	case decodesIntoType[int](spec), decodesIntoType[float64](spec):
-		unit, _, _ := strings.Cut(strings.Replace(spec.unit, "per cent", "%", 1), " of ")
+		unit, _, _ := strings.Cut(strings.Replace(spec.unit, "percent", "%", 1), " of ")
 		match := numberWithUnitPattern.FindStringSubmatch(value)
 		if match != nil && (match[2] == "" || match[2] == unit) {
 			return match[1]

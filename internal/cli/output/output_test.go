@@ -30,7 +30,7 @@ func TestForeignLink(t *testing.T) {
 
 	require.NoError(t, os.Lchown(link, 65534, 65534))
 	_, err = Open(ReportFormats(), []string{"json=" + link}, os.Stdout)
-	require.ErrorContains(t, err, "a link that another user made")
+	require.ErrorContains(t, err, "a link that belongs to another user")
 	require.NoFileExists(t, secret)
 }
 
@@ -59,11 +59,11 @@ func TestOpenRejectsInvalidSpecs(t *testing.T) {
 	file := filepath.Join(dir, "report")
 
 	for want, specs := range map[string][]string{
-		`--output "jsno": did you mean json?`:      {"jsno"},
-		"a file name is missing":                   {"json="},
-		"it is a directory":                        {"json=" + dir},
-		"tty and json both go to standard output":  {"tty", "json"},
-		"two formats go to " + file + ", and only": {"json=" + file, "html=" + file},
+		`--output "jsno": did you mean json?`:        {"jsno"},
+		"a file name is missing":                     {"json="},
+		"it is a directory":                          {"json=" + dir},
+		"tty and json both write to standard output": {"tty", "json"},
+		"two formats write to " + file + ", so one":  {"json=" + file, "html=" + file},
 	} {
 		_, err := Open(ReportFormats(), specs, io.Discard)
 		require.ErrorContains(t, err, want)
