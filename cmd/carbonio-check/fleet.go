@@ -24,8 +24,9 @@ func newFleetCommand(suite checks.Suite) *cobra.Command {
 platform. Run this command on the Ansible control node. It uses your ansible.cfg and
 SSH keys, and passes any options after -- to ansible-playbook.
 
-The program is copied to the nodes and removed afterwards. Unreachable nodes are
-reported as unknown, and the other nodes are still checked.`,
+If a node does not have this version installed, the program is copied there and
+removed afterward. Unreachable nodes are reported as unknown, and the other nodes are
+still checked.`,
 		Example: `  carbonio-check fleet -i inventory
   carbonio-check fleet -i inventory kafka postgres -o html=report.html
   carbonio-check fleet -i inventory -- --limit mbox1.example.com,mbox2.example.com

@@ -16,8 +16,8 @@ func newListenCommand(suite checks.Suite) *cobra.Command {
 	var opts observe.Options
 	var inForeground bool
 	cmd := &cobra.Command{
-		Use:    "listen --brief --as NAME FOLDER",
-		Short:  "Listen where other nodes must reach this one, for carbonio-check fleet",
+		Use:    "listen --brief --as NAME DIRECTORY",
+		Short:  "Listen on the ports that other nodes must reach (used by fleet --listen)",
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,6 +33,6 @@ func newListenCommand(suite checks.Suite) *cobra.Command {
 	// The flag --brief is accepted because the playbook passes it. Its value is unused, because this command always
 	// reads the control node's request from standard input.
 	addFleetRequestFlag(cmd, new(bool))
-	cmd.Flags().BoolVar(&inForeground, "stay", false, "in the foreground")
+	cmd.Flags().BoolVar(&inForeground, "stay", false, "Run in the foreground")
 	return cmd
 }

@@ -53,7 +53,7 @@ func TestReadRequest(t *testing.T) {
 
 	for _, invalid := range []string{"", "Hello!", `{"run": "r1"}`} {
 		_, err := readEncoded(invalid)
-		require.ErrorContains(t, err, "is not what carbonio-check fleet sends", invalid)
+		require.ErrorContains(t, err, "needs a request from carbonio-check fleet", invalid)
 	}
 }
 

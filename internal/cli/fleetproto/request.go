@@ -59,7 +59,7 @@ type ProgramInfo struct {
 // and the secrets to which these refer.
 func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths []string) (*Request, error) {
 	if len(inventoryPaths) == 0 {
-		return nil, errors.New("which nodes? Name the inventory of the playbooks with -i")
+		return nil, errors.New("an inventory is required; specify it with -i")
 	}
 
 	inventory, err := platform.ReadInventory(inventoryPaths...)
@@ -135,7 +135,7 @@ func ReadRequest(stdin io.Reader) (*Request, error) {
 
 	request := &Request{}
 	if err := json.NewDecoder(decoded).Decode(request); err != nil || request.Inventory == nil {
-		return nil, errors.New("--brief: standard input is not what carbonio-check fleet sends")
+		return nil, errors.New("--brief needs a request from carbonio-check fleet on standard input")
 	}
 	return request, nil
 }

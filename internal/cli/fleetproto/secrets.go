@@ -40,7 +40,7 @@ func (r *Request) LookupSecret(ref platform.SecretRef) (string, error) {
 			continue
 		}
 		if secret.Error != "" {
-			return "", errors.New("on the control node: " + secret.Error)
+			return "", errors.New("the control node could not read the secret: " + secret.Error)
 		}
 		return string(secret.Value), nil
 	}

@@ -43,8 +43,8 @@ func acquireRunLock() (net.Listener, error) {
 	lock, err := net.Listen("unix", runLockAddress)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, errors.New(
-			"another carbonio-check fleet is running on this machine: wait for it to finish (ss -xlp src " +
-				runLockAddress + " shows it to root)")
+			"another carbonio-check fleet is running on this machine, so wait until it has finished; " +
+				"root can find its process with: ss -xlp src " + runLockAddress)
 	}
 	return lock, err
 }
@@ -64,7 +64,7 @@ func runningPlaybookWarnings(procDir string) []string {
 	for _, pid := range slices.Sorted(maps.Keys(parentByPID)) {
 		if _, isFork := parentByPID[parentByPID[pid]]; !isFork {
 			notes = append(notes, fmt.Sprintf(
-				"a playbook ran at the same time (process %s): what it was changing may look like a fault", pid))
+				"an Ansible playbook (process %s) was running at the same time, so its changes may appear as problems", pid))
 		}
 	}
 	return notes

@@ -48,7 +48,7 @@ func TestFleetReadsWhatItAskedFor(t *testing.T) {
 	}
 
 	nodes, visits := readNodeReplies(request, outcome)
-	const mismatch = "its output does not match the control node's inventory"
+	const mismatch = "the node's output does not match the control node's inventory"
 	assert.Equal(t, map[string]control.Visit{"n1": {}, "n2": {Why: mismatch}, "n3": {Why: mismatch}, "n4": {}}, visits)
 	assert.Len(t, nodes, 2)
 }
@@ -81,8 +81,8 @@ func TestOtherPlaybookNotes(t *testing.T) {
 	}
 
 	assert.Equal(t, []string{
-		"a playbook ran at the same time (process 20): what it was changing may look like a fault",
-		"a playbook ran at the same time (process 30): what it was changing may look like a fault",
+		"an Ansible playbook (process 20) was running at the same time, so its changes may appear as problems",
+		"an Ansible playbook (process 30) was running at the same time, so its changes may appear as problems",
 	}, runningPlaybookWarnings(proc))
 }
 

@@ -56,7 +56,7 @@ func StartListener(stdin io.Reader, runDir string, args []string) error {
 	}
 
 	if line, err := bufio.NewReader(stdout).ReadString('\n'); err != nil {
-		return fmt.Errorf("nothing listens: %s%w", line, err)
+		return fmt.Errorf("the port listener did not start: %s%w", line, err)
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/runner"
 )
 
-// cleanupGracePeriod is the extra time that the playbook gets for its cleanup tasks after the run's deadline.
-// There are at most four such tasks, each limited by the Ansible variable carbonio_check_grace.
+// cleanupGracePeriod is the extra time that the playbook gets after the run's deadline, to collect results and
+// clean up. A node needs at most three more commands, each limited by GRACE_SECONDS in the collection's action plugin.
 const cleanupGracePeriod = time.Minute
 
 // RunPlay runs the playbook in workDir, and shows on a terminal which nodes have not finished yet.
@@ -67,6 +67,7 @@ func LeftoverNotes(outcome fleet.Outcome, runID string) []string {
 	}
 
 	return []string{fmt.Sprintf(
-		"the folder .carbonio-check-*-%s may be left on %s (in the home, /var/lib or /opt): the next run removes it",
+		"the directory .carbonio-check-*-%s may be left on %s (in the home directory, /var/lib or /opt), "+
+			"but the next run will remove it",
 		runID, strings.Join(outcome.Left, ", "))}
 }

@@ -42,11 +42,11 @@ func readNodeReply(reader *runner.Reader, request *fleetproto.Request, host, pat
 	case err != nil:
 		return runner.Node{}, errors.New(strings.TrimPrefix(err.Error(), path+": "))
 	case len(nodes) != 1 || !strings.EqualFold(nodes[0].Name(), host):
-		return runner.Node{}, errors.New("its output is from another node")
+		return runner.Node{}, errors.New("the node's output is from another node")
 	case nodes[0].Run.ID != request.RunID:
-		return runner.Node{}, errors.New("its output is from another run")
+		return runner.Node{}, errors.New("the node's output is from another run")
 	case !request.MatchesTopology(nodes[0].Scope.Topology):
-		return runner.Node{}, errors.New("its output does not match the control node's inventory")
+		return runner.Node{}, errors.New("the node's output does not match the control node's inventory")
 	}
 
 	node := nodes[0]

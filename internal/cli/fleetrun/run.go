@@ -1,8 +1,8 @@
 // Package fleetrun implements carbonio-check fleet, which probes from all nodes of a platform at once.
 //
 // On the control node, [Observe] builds a fleetproto.Request, runs the playbook through package fleet, verifies
-// each node's reply (replies.go), and adds the control node's own observations. On a node, the playbook runs
-// carbonio-check observe --brief, and with --listen also the listener in listen.go.
+// each node's reply (replies.go), and adds the control node's own observations (control_node.go). On a node, the
+// playbook runs carbonio-check observe --brief, and with --listen also the listener in listen.go.
 //
 // The fleet uses Ansible because anybody who installs Carbonio already has Ansible, an inventory and root's
 // SSH keys. Another way to reach the nodes would be one more thing to set up, and to break into.
@@ -19,7 +19,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/control"
-	"carbonio-check/checks/inventory"
 	"carbonio-check/fleet"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetproto"
@@ -29,15 +28,9 @@ import (
 	"carbonio-check/runner"
 )
 
-const (
-	// DefaultDeadline limits a fleet run without --deadline. A healthy node needs seconds, and a node on which
-	// Carbonio's commands hang needs a few minutes.
-	DefaultDeadline = 10 * time.Minute
-
-	// minControlNodeProbeTime is the minimum time that the control node gets for its own probes after the playbook. It
-	// applies even if the playbook was interrupted or used up the deadline.
-	minControlNodeProbeTime = 15 * time.Second
-)
+// DefaultDeadline limits a fleet run without --deadline. A healthy node needs seconds, and a node on which
+// Carbonio's commands hang needs a few minutes.
+const DefaultDeadline = 10 * time.Minute
 
 // Options are the flags of carbonio-check fleet.
 type Options struct {
@@ -76,6 +69,9 @@ func Observe(
 	playbookNotes := runningPlaybookWarnings("/proc")
 	play := newObservePlay(opts, request, selection)
 	started := time.Now()
+	controlNode := startControlNodeRun(ctx, env, opts.Probes, selection, started)
+	defer controlNode.stop()
+
 	outcome, err := RunPlay(ctx, env, play, workDir)
 	if err != nil {
 		return runner.MergedRun{}, err
@@ -91,12 +87,12 @@ func Observe(
 
 	controlCtx, cancel := controlNodeContext(ctx, play.Time-time.Since(started))
 	defer cancel()
-	controlNode, err := observeControlNode(controlCtx, env, opts.Probes, selection, visits, started)
+	controlObservations, err := controlNode.finish(controlCtx, visits)
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
 
-	nodes = addControlNodeObservations(nodes, controlNode)
+	nodes = addControlNodeObservations(nodes, controlObservations)
 	if ctx.Err() != nil {
 		// The merged run counts as interrupted if any one of its nodes does.
 		nodes[0].Run.Interrupted = true
@@ -123,7 +119,7 @@ func selectChecks(suite checks.Suite, names, skip []string) (runner.Selection, e
 
 	if slices.Contains(skip, control.FleetNodesCheck.ID) {
 		return runner.Selection{}, errors.New(
-			"--skip: control.nodes says which nodes are missing from the report: leave a node out with -- --limit")
+			"control.nodes cannot be skipped because it reports missing nodes; to exclude a node, use -- --limit")
 	}
 	return selection, nil
 }
@@ -196,52 +192,4 @@ func checksSkippedOnNodes(skip []string) []string {
 		}
 	}
 	return skipped
-}
-
-// controlNodeContext returns the context for the control node's own probes. The context stays usable for a while even
-// after the run's deadline or a Ctrl-C, because those probes record whether each node delivered its results.
-func controlNodeContext(ctx context.Context, timeLeft time.Duration) (context.Context, context.CancelFunc) {
-	if ctx.Err() != nil {
-		return context.WithTimeout(context.WithoutCancel(ctx), minControlNodeProbeTime)
-	}
-	return context.WithTimeout(ctx, max(timeLeft, minControlNodeProbeTime))
-}
-
-// observeControlNode runs the selected checks of the modules "inventory" and "control" on this machine.
-// The check that reports missing nodes always runs.
-func observeControlNode(
-	ctx context.Context, env app.Env, opts observe.Options,
-	selection runner.Selection, visits map[string]control.Visit, started time.Time,
-) (runner.Node, error) {
-	checkIDs := []string{control.FleetNodesCheck.ID}
-	for _, check := range slices.Concat(inventory.Module.Checks, control.Module.Checks) {
-		if selection.Has(check.ID) && !slices.Contains(checkIDs, check.ID) {
-			checkIDs = append(checkIDs, check.ID)
-		}
-	}
-	localSelection, err := runner.Select(env.Suite, checkIDs)
-	if err != nil {
-		return runner.Node{}, err
-	}
-
-	scope, host, err := observe.BuildScope(ctx, env, opts, localSelection)
-	if err != nil {
-		return runner.Node{}, err
-	}
-	control.FleetVisits.Set(&scope.Inputs, visits)
-
-	runnerOpts := runner.Options{Parallel: opts.Parallel, Timeout: opts.Timeout, Tool: env.Version}
-	return runner.ObserveNode(ctx, env.Suite, localSelection, scope, host, runnerOpts, started), nil
-}
-
-// addControlNodeObservations returns the nodes with the control node's observations. If the control node is also a node
-// of the platform, its observations are added to that node, so that one machine is not counted as two probing nodes.
-func addControlNodeObservations(nodes []runner.Node, controlNode runner.Node) []runner.Node {
-	i := slices.IndexFunc(nodes, func(node runner.Node) bool { return node.Name() == controlNode.Name() })
-	if i < 0 {
-		return append(nodes, controlNode)
-	}
-
-	nodes[i].UpdateObservations(controlNode)
-	return nodes
 }
