@@ -125,6 +125,7 @@ bench: ## run the Go benchmarks; see docs/benchmarks.md
 
 bench-peers: ## compare with traceroute, fping, nmap and others, and update docs/benchmarks.md; needs root
 	$(GO) test -tags real -count=1 -timeout 30m -v ./fixtures/bench -update
+	$(GO) test -tags real -count=1 -timeout 30m -v -run '^TestSpeedOfFleet$$' ./fixtures/real -fleet-speed-rounds 5
 
 bench-quick: ## run part of bench-peers in half a minute, and fail if we are far too slow
 	$(GO) test -tags real -count=1 -v -run 'Peers/(the_paths_to_14|pings_of_14|140_closed|the_names)' ./fixtures/bench -rounds 3 -slack 5
