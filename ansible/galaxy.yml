@@ -5,7 +5,7 @@ version: 0.4.0
 readme: README.md
 authors:
   - the carbonio-check authors
-description: Checks a whole Carbonio platform with carbonio-check.
+description: Checks all nodes of a Carbonio platform with carbonio-check.
 license:
   - Apache-2.0
 tags: [carbonio, mail, monitoring]

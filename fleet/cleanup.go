@@ -14,10 +14,10 @@ import (
 // cleanupTimeout limits the playbook that removes the run's directory from the nodes.
 const cleanupTimeout = 30 * time.Second
 
-// cleanUpHosts removes the run's directory from the hosts that did not reach their last task.
+// cleanUpHosts removes the run's directory from the hosts that did not finish.
 // It runs even if ctx is cancelled.
 func (p Play) cleanUpHosts(ctx context.Context, dir string, hosts hostTracker, passwords []string, watcher Watcher) {
-	p.Hosts = hosts.namesWhere(func(host *hostProgress) bool { return host.mayHaveRunDir && !host.hasRunCleanup })
+	p.Hosts = hosts.namesWhere(func(host *hostProgress) bool { return host.runDir == runDirPresent })
 	if len(p.Hosts) == 0 {
 		return
 	}

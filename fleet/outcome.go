@@ -1,10 +1,10 @@
 package fleet
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
@@ -25,7 +25,7 @@ type Outcome struct {
 
 // A Failure describes why a host did not finish the playbook.
 type Failure struct {
-	// Task is the name of the Ansible task that failed.
+	// Task is the name of the Ansible task that failed, or of the part of it that timed out.
 	Task string
 	// Why is Ansible's error message, on one line.
 	Why string
@@ -33,16 +33,14 @@ type Failure struct {
 	Silent time.Duration
 }
 
-// These task names must match those in the embedded Ansible playbooks.
-const (
-	// prepareTaskName is the task that creates the run's directory on a host.
-	prepareTaskName = "Find the program, and a place for this run"
-	// cleanupTaskName is the last task, which removes the run's directory from a host.
-	cleanupTaskName = "Leave nothing behind"
-)
+// A runDirState is the state of the run's directory on a host, as the action plugin carbonio.check.node reports it.
+type runDirState string
 
-// taskTimeoutPattern matches Ansible's message for a task that timed out, both before ansible-core 2.19 and since.
-var taskTimeoutPattern = regexp.MustCompile(`failed to execute in the expected time frame|Timed out after \d+ second`)
+const (
+	runDirPresent runDirState = "present" // The directory may exist, and no cleanup has been tried.
+	runDirRemoved runDirState = "removed"
+	runDirLeft    runDirState = "left" // The cleanup has failed.
+)
 
 // A taskEvent is one line of output of the Ansible callback plugin carbonio.check.progress.
 type taskEvent struct {
@@ -51,6 +49,10 @@ type taskEvent struct {
 	// State is empty when the task starts, and "ok", "skipped", "failed" or "unreachable" when it ends.
 	State   string `json:"state"`
 	Message string `json:"why"`
+	// SilentSeconds is the time limit that the host exceeded. It is zero unless the task timed out.
+	SilentSeconds int `json:"silent_seconds"`
+	// RunDir is empty if the task does not affect the run's directory, and "absent" if it did not create it.
+	RunDir runDirState `json:"directory"`
 	// TypedPasswords holds the passwords that the user typed at Ansible's prompts. They come in an event without a host.
 	TypedPasswords []string `json:"typed"`
 }
@@ -64,59 +66,42 @@ type hostProgress struct {
 	taskStarted time.Time
 
 	// firstFailure is the host's first failure. Later failures are consequences of it.
-	firstFailure       Failure
-	failedTaskDuration time.Duration
+	firstFailure Failure
 
-	// mayHaveRunDir is set while the run's directory may exist on the host.
-	mayHaveRunDir bool
-	// hasRunCleanup is set once the cleanup task has ended, whether or not it succeeded.
-	hasRunCleanup bool
+	runDir runDirState
 }
 
 // applyEvent updates the host's state with one of its events.
 func (h *hostProgress) applyEvent(event taskEvent) {
 	h.runningTask = ""
+	h.runDir = cmp.Or(event.RunDir, h.runDir)
 
 	switch {
 	case event.State == "":
 		h.runningTask = event.Task
 		h.taskStarted = time.Now()
-		if event.Task == prepareTaskName {
-			h.mayHaveRunDir = true
-		}
-
-	case event.Task == cleanupTaskName && event.State != "skipped":
-		h.mayHaveRunDir = event.isFailure()
-		h.hasRunCleanup = true
 
 	case event.isFailure():
-		if event.Task == prepareTaskName {
-			h.mayHaveRunDir = false
-		}
-		h.recordFailure(event.Task, terminal.SanitizeLine(event.Message), taskTimeoutPattern.MatchString(event.Message))
+		h.recordFailure(Failure{
+			Task:   event.Task,
+			Why:    terminal.SanitizeLine(event.Message),
+			Silent: time.Duration(event.SilentSeconds) * time.Second,
+		})
 	}
 }
 
-// recordFailure records the name of the host's first failed task, and the first error message. The name and the message
-// may come from different tasks: a task with Ansible's no_log option fails without a message, and the next task then
-// reports the message.
-func (h *hostProgress) recordFailure(task, message string, isTimeout bool) {
+// recordFailure records the failure, unless the host has failed before.
+func (h *hostProgress) recordFailure(failure Failure) {
 	if !h.hasFailed() {
-		h.firstFailure.Task = task
-		h.failedTaskDuration = max(time.Since(h.taskStarted).Round(time.Second), time.Second)
-	}
-
-	if h.firstFailure.Why == "" {
-		h.firstFailure.Why = message
-		if isTimeout {
-			h.firstFailure.Silent = h.failedTaskDuration
-		}
+		h.firstFailure = failure
 	}
 }
 
-func (h *hostProgress) hasFailed() bool { return h.firstFailure.Task != "" }
+func (h *hostProgress) hasFailed() bool { return h.firstFailure != Failure{} }
 
-func (h *hostProgress) hasEnded() bool { return h.hasRunCleanup || h.hasFailed() }
+func (h *hostProgress) hasEnded() bool {
+	return h.runDir == runDirRemoved || h.runDir == runDirLeft || h.hasFailed()
+}
 
 // A hostTracker holds the state of each host that has started a task, by name.
 type hostTracker map[string]*hostProgress
@@ -145,7 +130,7 @@ func (t hostTracker) namesWhere(matches func(*hostProgress) bool) []string {
 
 // namesWithRunDir returns the sorted names of the hosts on which the run's directory may exist.
 func (t hostTracker) namesWithRunDir() []string {
-	return t.namesWhere(func(host *hostProgress) bool { return host.mayHaveRunDir })
+	return t.namesWhere(func(host *hostProgress) bool { return host.runDir == runDirPresent || host.runDir == runDirLeft })
 }
 
 // playOutcome returns the hosts' files and failures after ansible-playbook has exited.
@@ -162,14 +147,19 @@ func (t hostTracker) playOutcome(resultsDir string) Outcome {
 		}
 
 		switch {
-		case host.runningTask != "" && host.runningTask != cleanupTaskName:
-			host.recordFailure(host.runningTask, "it had not answered when the run ended", true)
-		case !hasFile || host.hasFailed():
-			host.recordFailure("", "the run ended before it was done", false)
-		default:
-			continue
+		case host.runningTask != "":
+			host.recordFailure(Failure{
+				Task:   host.runningTask,
+				Why:    "the node had not responded when the run ended",
+				Silent: max(time.Since(host.taskStarted).Round(time.Second), time.Second),
+			})
+		case !hasFile:
+			host.recordFailure(Failure{Why: "the run ended before the node had finished"})
 		}
-		outcome.Failed[name] = host.firstFailure
+
+		if host.hasFailed() {
+			outcome.Failed[name] = host.firstFailure
+		}
 	}
 	return outcome
 }

@@ -1,9 +1,9 @@
 // Package fleet runs carbonio-check on all nodes of a platform at once, through Ansible.
 //
-// [Play.Run] writes the embedded Ansible collection, the program and the playbook's variables to a work directory
-// (workdir.go), and starts ansible-playbook (ansible.go). The collection's callback plugin prints a JSON line for
-// each task on each host, from which the package tracks how far the hosts are (outcome.go). Hosts that did not
-// reach their last task are cleaned up by a second playbook (cleanup.go).
+// [Play.Run] writes the embedded Ansible collection and the playbook's variables to a work directory
+// (workdir.go), and starts ansible-playbook (ansible.go). The collection's action plugin does all the work on a host.
+// Its callback plugin prints a JSON line for each task on each host, from which the package tracks how far the hosts
+// are (outcome.go). Hosts that did not finish are cleaned up by a second playbook (cleanup.go).
 //
 // The package does not interpret the nodes' results. It returns the paths of their files in an [Outcome].
 package fleet
@@ -18,7 +18,8 @@ import (
 
 // ErrNoAnsible means that ansible-playbook is not installed, so this machine is not the control node.
 var ErrNoAnsible = errors.New(
-	"ansible-playbook is not installed here: run this where the Carbonio playbooks are run, or look at each node by hand, as docs/fleet.md says")
+	"ansible-playbook is not installed, so run this command on the Ansible control node, " +
+		"or see \"Without Ansible\" in docs/fleet.md")
 
 // These are the embedded Ansible playbooks that a [Play] can run.
 const (
@@ -130,7 +131,7 @@ func (p Play) Run(ctx context.Context, dir string, watcher Watcher) (Outcome, er
 	case len(hosts) > 0 || ctx.Err() != nil:
 		return outcome, nil
 	case playCtx.Err() != nil:
-		return outcome, fmt.Errorf("ansible-playbook began no task in %s", p.maxDuration())
+		return outcome, fmt.Errorf("ansible-playbook did not start any task within %s", p.maxDuration())
 	}
 	return outcome, playbookErr
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -79,27 +78,6 @@ exit 4`, func(string) { began++ })
 	assert.Equal(t, dir, vars["carbonio_check_results"])
 }
 
-// The self-extracting script replaces itself with the program on its first run.
-func TestSelfExtractor(t *testing.T) {
-	program, packed := filepath.Join(t.TempDir(), "program"), filepath.Join(t.TempDir(), "packed")
-	text := []byte("#!/bin/sh\necho \"$@\" \"$(cat)\"\n")
-	require.NoError(t, os.WriteFile(program, text, 0o600))
-	require.NoError(t, writeSelfExtractor(program, packed, "r1"))
-	require.NoError(t, os.Chmod(packed, 0o700)) //nolint:gosec // it is a program
-
-	for range 2 {
-		cmd := exec.CommandContext(t.Context(), packed, "a b", "c")
-		cmd.Stdin = strings.NewReader("and what is read")
-		output, err := cmd.Output()
-		require.NoError(t, err)
-		require.Equal(t, "a b c and what is read\n", string(output))
-	}
-
-	unpacked, err := os.ReadFile(packed)
-	require.NoError(t, err)
-	require.Equal(t, text, unpacked)
-}
-
 // If no host starts, the error quotes Ansible's error line and none of its other output.
 func TestRunWithoutAnyHost(t *testing.T) {
 	_, _, err := runFakePlaybook(t, t.Context(), Play{Playbook: PlaybookObserve}, "echo usage: a lot >&2; echo 'ansible-playbook: error: unrecognized arguments: --x' >&2; exit 2", nil)
@@ -117,8 +95,8 @@ func TestAnsibleComesOnlyFromTheSearchPath(t *testing.T) {
 // An interrupted run cleans up with the passwords that the user typed, and names the hosts that it could not clean.
 func TestRunInterrupted(t *testing.T) {
 	const script = `case $1 in
-*clean.yml) cat > typed; echo '{"host": "a", "task": "` + cleanupTaskName + `", "state": "ok"}' ;;
-*) echo '{"typed": ["one", "two"]}'; printf '{"host": "%s", "task": "` + prepareTaskName + `"}\n' a b; exec sleep 600 ;;
+*clean.yml) cat > typed; echo '{"host": "a", "task": "Clean up", "state": "ok", "directory": "removed"}' ;;
+*) echo '{"typed": ["one", "two"]}'; printf '{"host": "%s", "task": "Observe", "directory": "present"}\n' a b; exec sleep 600 ;;
 esac`
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -137,37 +115,34 @@ esac`
 
 func TestRunEndsAnsibleThatHangs(t *testing.T) {
 	_, _, err := runFakePlaybook(t, t.Context(), Play{Playbook: PlaybookObserve, Time: time.Millisecond}, "exec sleep 600", nil)
-	require.EqualError(t, err, "ansible-playbook began no task in 1ms")
+	require.EqualError(t, err, "ansible-playbook did not start any task within 1ms")
 }
 
 func TestOutcome(t *testing.T) {
-	const timeoutMessage = "The ansible.builtin.command action failed to execute in the expected time frame (60) and was terminated" // This is the message of ansible-core 2.14.
 	synctest.Test(t, func(t *testing.T) {
 		hosts, results := hostTracker{}, t.TempDir()
-		sendEvent := func(host, task, state, why string) {
-			hosts.recordEvent(taskEvent{Host: host, Task: task, State: state, Message: why}, beganWatcher(func(string) {}))
-		}
+		send := func(event taskEvent) { hosts.recordEvent(event, beganWatcher(func(string) {})) }
 
-		for _, host := range []string{"done", "hung", "censored", "waited for", "idle"} {
-			sendEvent(host, "Observe", "", "")
+		for _, host := range []string{"done", "hung", "cut off", "waited for", "idle"} {
+			send(taskEvent{Host: host, Task: "Observe", RunDir: runDirPresent})
 		}
 		<-time.After(time.Minute)
 		require.NoError(t, os.WriteFile(filepath.Join(results, "done"), nil, 0o600))
 
-		sendEvent("done", cleanupTaskName, "unreachable", "which takes nothing from what it saw")
-		sendEvent("hung", "Observe", "failed", "")
-		sendEvent("hung", "Say why", "", "")
-		sendEvent("hung", "Say why", "failed", timeoutMessage)
-		sendEvent("censored", "Observe", "unreachable", "")
-		sendEvent("idle", "Observe", "ok", "")
+		send(taskEvent{Host: "done", Task: "Observe", State: "ok", RunDir: runDirRemoved})
+		send(taskEvent{Host: "hung", Task: "Log in", State: "failed", Message: "timeout", SilentSeconds: 40, RunDir: "absent"})
+		send(taskEvent{Host: "cut off", Task: "Observe", State: "unreachable", Message: "lost", RunDir: runDirLeft})
+		send(taskEvent{Host: "idle", Task: "Observe", State: "ok"})
+
 		require.Equal(t, Outcome{
 			Files: map[string]string{"done": filepath.Join(results, "done")},
 			Failed: map[string]Failure{
-				"hung":       {"Observe", timeoutMessage, time.Minute},
-				"censored":   {"Observe", "the run ended before it was done", 0},
-				"waited for": {"Observe", "it had not answered when the run ended", time.Minute},
-				"idle":       {"", "the run ended before it was done", 0},
+				"hung":       {"Log in", "timeout", 40 * time.Second},
+				"cut off":    {"Observe", "lost", 0},
+				"waited for": {"Observe", "the node had not responded when the run ended", time.Minute},
+				"idle":       {"", "the run ended before the node had finished", 0},
 			},
 		}, hosts.playOutcome(results))
+		require.Equal(t, []string{"cut off", "idle", "waited for"}, hosts.namesWithRunDir())
 	})
 }

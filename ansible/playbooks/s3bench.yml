@@ -1,11 +1,11 @@
 # The settings of the plays are explained in all.yml.
-- name: Prepare
+- name: Prepare the run
   hosts: "{{ carbonio_check_hosts | join(',') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   tasks:
-    - name: Begin
+    - name: Start the run
       ansible.builtin.import_role:
         name: carbonio.check.observe
         tasks_from: begin
@@ -20,7 +20,7 @@
     ansible_ssh_pipelining: true
     ansible_ssh_args: "{{ carbonio_check_ssh_args }}"
   tasks:
-    - name: Measure
+    - name: Run the benchmark
       ansible.builtin.import_role:
         name: carbonio.check.observe
         tasks_from: s3bench

@@ -1,11 +1,11 @@
-# Says in JSON lines how far each node is, for carbonio-check fleet.
+# Prints the progress of each node as JSON lines, which carbonio-check fleet reads.
 from __future__ import annotations
 
 DOCUMENTATION = """
 name: progress
 type: stdout
-short_description: How far each node is, in JSON lines
-description: Each line has a host, its task, how that ended, and if it failed, why.
+short_description: Prints the progress of each node as JSON lines
+description: Each line has a host, its task, the state of the task, and the error message if the task failed.
 """
 
 import json
@@ -25,8 +25,8 @@ class CallbackModule(CallbackBase):
         self.passwords = {"ask_pass": play_context.password, "become_ask_pass": play_context.become_pass}
 
     def v2_playbook_on_play_start(self, play):
-        # What was typed, in the order of Ansible's questions: the playbook that cleans up after
-        # Ctrl-C asks them again. It is said only into the pipe of carbonio-check fleet.
+        # Print the typed passwords in the order of Ansible's prompts, because the playbook that cleans up
+        # after Ctrl-C needs them again. They are printed only into the pipe of carbonio-check fleet.
         if "CARBONIO_CHECK_RUN" not in os.environ:
             return
         typed = [password or "" for option, password in self.passwords.items() if context.CLIARGS.get(option)]
@@ -34,36 +34,30 @@ class CallbackModule(CallbackBase):
         print(json.dumps({"typed": [os.fsdecode(answer) for answer in typed]}), flush=True)
 
     def v2_runner_on_start(self, host, task):
-        self.say(host, task, "")
+        # The run's directory may exist as soon as the action plugin has started.
+        print_event(host, task, "", {"directory_state": "present"} if task.action == "carbonio.check.node" else {})
 
     def v2_runner_on_ok(self, result):
-        self.say(result._host, result._task, "ok")
+        print_event(result._host, result._task, "ok", result._result)
 
     def v2_runner_on_skipped(self, result):
-        self.say(result._host, result._task, "skipped")
+        # The action plugin is skipped only with --check, which creates no directory.
+        print_event(result._host, result._task, "skipped", {"directory_state": "absent"})
 
     def v2_runner_on_failed(self, result, ignore_errors=False):
-        self.say(result._host, result._task, "failed", reason(result._result))
+        print_event(result._host, result._task, "failed", result._result)
 
     def v2_runner_on_unreachable(self, result):
-        self.say(result._host, result._task, "unreachable", reason(result._result))
-
-    def say(self, host, task, state, why=""):
-        print(json.dumps({"host": host.get_name(), "task": task.name, "state": state, "why": why}), flush=True)
+        print_event(result._host, result._task, "unreachable", result._result)
 
 
-def reason(result):
-    why = ""
-    for key in ("stderr", "module_stderr", "msg"):
-        why = why or str(result.get(key) or "").strip()
-    if why.startswith("Traceback"):
-        why = why.splitlines()[-1]
-    if why.endswith("reached over ssh:"):  # ssh says nothing when a connection that it shares ends
-        why += " the connection was lost"
-    if result.get("rc") == 127:  # why Ansible found no Python is only among its warnings
-        why = "; ".join([why] + [warning(w) for w in result.get("warnings") or []])
-    return why
-
-
-def warning(w):
-    return str(getattr(getattr(w, "event", None), "msg", w))  # an object since ansible-core 2.19
+def print_event(host, task, state, result):
+    event = {
+        "host": host.get_name(),
+        "task": result.get("activity", task.name),
+        "state": state,
+        "why": str(result.get("msg", "")),
+        "silent_seconds": result.get("silent_seconds", 0),
+        "directory": result.get("directory_state", ""),
+    }
+    print(json.dumps(event), flush=True)

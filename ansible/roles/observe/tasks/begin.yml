@@ -1,7 +1,7 @@
-- name: Begin
+- name: Set the deadline and the SSH options
   ansible.builtin.set_fact:
     carbonio_check_end: "{{ now().timestamp() + carbonio_check_time | int }}"
-    # So that ssh notices a node that is cut off. Of two values it takes the first, the user's.
+    # ServerAliveInterval lets ssh notice a lost connection. The user's own value wins, because ssh uses the first one.
     carbonio_check_ssh_args: >-
       {{ ansible_ssh_args | default(lookup('ansible.builtin.config', 'ssh_args', plugin_type='connection', plugin_name='ssh')) }}
       -o ServerAliveInterval=10

@@ -4,7 +4,7 @@
   vars:
     ansible_become: false
   block:
-    - name: Write down what the nodes need to know
+    - name: Create the request for the nodes
       ansible.builtin.command:
         argv: "{{ [carbonio_check_program, 'brief'] + ansible_inventory_sources | map('regex_replace', '^', '--inventory=') | list + carbonio_check_config_options }}"
         chdir: "{{ '.' | realpath }}"
@@ -13,14 +13,15 @@
       failed_when: false
       no_log: true
 
-    - name: Say why that failed
+    # The task above uses no_log, which also hides its error.
+    - name: Report why the request could not be created
       ansible.builtin.fail:
         msg: >-
-          {{ carbonio_check_prepared.stderr | default(carbonio_check_program ~ ' cannot be run on the control node:
-          install carbonio-check there, or set carbonio_check_program', true) }}
+          {{ carbonio_check_prepared.stderr | default(carbonio_check_program ~ ' cannot be run on the control node.
+          Install carbonio-check there, or set carbonio_check_program', true) }}
       when: carbonio_check_prepared.rc | default(1) != 0
 
-    - name: Make a folder for what they see
+    - name: Create the results directory
       ansible.builtin.file:
         path: "{{ carbonio_check_folder | realpath }}"
         state: directory

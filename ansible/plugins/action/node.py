@@ -1,0 +1,310 @@
+"""The action plugin carbonio.check.node runs carbonio-check on a node.
+
+It is internal to the role carbonio.check.observe, whose variables it reads. It uses only /bin/sh
+on the node, with the functions in the role's file node.sh. A run takes these SSH commands:
+
+1. Find the program and create the run's directory. This is a separate command so that a login
+   that hangs can be given up long before the deadline.
+2. Copy the program, unless it is installed or was kept.
+3. Run the program and clean up.
+
+A task has these arguments:
+
+step       prepare, observe, listen, stop_listening, benchmark or clean_up
+place      the stdout_lines of an earlier step. Without it, the step starts with commands 1 and 2
+arguments  additional arguments for the program
+output     the file on the control node that receives the program's output
+clean_up   whether to clean up after a successful step. A failed step always cleans up
+
+The request is not an argument, because it may hold secrets and Ansible can log arguments.
+Tasks set "timeout: 0", because the plugin limits each command itself.
+"""
+
+from __future__ import annotations
+
+import base64
+import collections
+import contextlib
+import fcntl
+import gzip
+import json
+import os
+import shlex
+import signal
+import time
+import uuid
+
+from ansible import constants
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+# The limit for a command that takes only a moment on a working node.
+SHORT_COMMAND_SECONDS = 120
+# The time that a node gets after the deadline to send its results, and again to clean up.
+GRACE_SECONDS = 15
+
+# A Reply is the result of one shell function.
+Reply = collections.namedtuple("Reply", "stdout stderr status")
+
+
+class NodeTimeout(BaseException):
+    """A command took too long. This is not an Exception, because Ansible's ssh plugin would retry that."""
+
+    def __init__(self, activity, seconds):
+        super().__init__(f"the node did not respond within {seconds} s")
+        self.activity = activity
+        self.seconds = seconds
+
+
+class ActionModule(ActionBase):
+    _VALID_ARGS = frozenset(("step", "place", "arguments", "output", "clean_up"))
+
+    def run(self, tmp=None, task_vars=None):
+        self._supports_check_mode = False
+        result = super().run(tmp, task_vars)
+
+        self.task_vars = task_vars
+        self.request = self.variable("carbonio_check_given")
+        self.keep = "keep" if boolean(self.variable("carbonio_check_keep"), strict=False) else "remove"
+        self.total_seconds = int(float(self.variable("carbonio_check_time")))
+        self.deadline = float(self.variable("carbonio_check_end", time.time() + self.total_seconds))
+        self.program, self.directory = self._task.args.get("place") or (None, None)
+        # The state of the run's directory, for the callback plugin: absent, present, removed or left.
+        self.directory_state = "present" if self.directory else "absent"
+
+        steps = {
+            "prepare": self.prepare,
+            "observe": self.observe,
+            "listen": self.listen,
+            "stop_listening": self.stop_listening,
+            "benchmark": self.benchmark,
+            "clean_up": self.clean_up,
+        }
+        try:
+            steps[self._task.args["step"]]()
+        except (AnsibleError, NodeTimeout, OSError) as error:
+            result.update(describe_failure(error))
+            if self.directory_state == "present":
+                with contextlib.suppress(AnsibleError, NodeTimeout, OSError):
+                    self.clean_up()
+
+        result.update(changed=False, directory_state=self.directory_state)
+        if self.directory:
+            result.update(rc=0, stdout_lines=[self.program, self.directory])
+        return result
+
+    def variable(self, name, default=None):
+        return self._templar.template(self.task_vars[name]) if name in self.task_vars else default
+
+    # The steps.
+
+    def prepare(self):
+        """Creates the run's directory and provides the program, unless an earlier step has done so."""
+        if self.directory:
+            return
+        if constants.DEFAULT_KEEP_REMOTE_FILES:
+            raise AnsibleError("keep_remote_files (ANSIBLE_KEEP_REMOTE_FILES) must be off, because it would leave secrets on the node")
+
+        program = self.request["program"]
+        longest_run = int(self.variable("carbonio_check_longest", self.total_seconds)) + SHORT_COMMAND_SECONDS
+        control_node = self.variable("carbonio_check_control") or "any"
+        call = [
+            "prepare", program["version"], program["digest"], program["architecture"],
+            self.request["run"], longest_run, control_node, self.keep,
+        ]
+
+        seconds = min(self.seconds_to_prepare(), SHORT_COMMAND_SECONDS)
+        (reply,) = self.call_functions("Log in and find the program", seconds, [call])
+        self.program, self.directory, *needs_copy = successful_output(reply).splitlines()
+        self.directory_state = "present"
+
+        if needs_copy:
+            self.copy_program()
+
+    def observe(self):
+        self.prepare()
+        # At its deadline the program exits and prints the results so far. Status 130 means that it was interrupted.
+        seconds = self.seconds_left()
+        call = self.program_call("observe", f"--deadline={seconds}s")
+        self.finish_step(call, seconds + GRACE_SECONDS, good_statuses=(0, 130))
+
+    def listen(self):
+        self.prepare()
+        # The deadline makes the listener release its ports even if nobody stops it.
+        call = self.program_call("listen", f"--deadline={self.seconds_left() + 3 * GRACE_SECONDS}s", self.directory)
+        self.finish_step(call, min(self.seconds_to_prepare(), SHORT_COMMAND_SECONDS))
+
+    def stop_listening(self):
+        self.finish_step(["stop_listener", self.directory], self.seconds_to_finish())
+
+    def benchmark(self):
+        # The statuses 1 and 3 are verdicts.
+        self.finish_step(self.program_call("s3bench", "--output=json"), self.total_seconds, good_statuses=(0, 1, 3))
+
+    def clean_up(self):
+        self.directory_state = "left"
+        (reply,) = self.call_functions("Clean up", self.seconds_to_finish(), [self.clean_up_call()])
+        successful_output(reply)
+        self.directory_state = "removed"
+
+    # The parts of the steps.
+
+    def copy_program(self):
+        packed = pack_once(os.path.expanduser(self.variable("carbonio_check_program")), self.request["run"])
+
+        # The rename keeps an incomplete copy from being run. After an error the rest of the input is read,
+        # because Ansible would otherwise report a broken pipe instead of that error.
+        script = '{ gzip -d > "$1" && chmod 0700 "$1" && mv "$1" "$2"; } || { cat > /dev/null; exit 1; }'
+        command = shlex.join(["/bin/sh", "-c", script, "sh", self.directory + "/carbonio-check.new", self.program])
+
+        result = self.execute("Copy the program", self.seconds_to_prepare(), command, packed)
+        if result["rc"] != 0:
+            raise AnsibleError("could not copy the program to the node: " + describe_output(result))
+
+    def program_call(self, command, *arguments):
+        request = base64.b64encode(json.dumps(self.request).encode()).decode()
+        return [
+            "run_program", request, self.directory,
+            self.program, command, "--brief", "--as", self.task_vars["inventory_hostname"],
+            *arguments, *self._task.args.get("arguments", []),
+        ]
+
+    def clean_up_call(self):
+        return ["clean_up", self.request["run"], self.keep]
+
+    def finish_step(self, call, seconds, good_statuses=(0,)):
+        """Makes the step's main call and saves its output. If the task cleans up, the same SSH command does that."""
+        if boolean(self._task.args.get("clean_up", False)):
+            reply, cleanup = self.call_functions(self._task.name, seconds, [call, self.clean_up_call()])
+            self.directory_state = "removed" if cleanup.status == 0 else "left"
+            if cleanup.status != 0:
+                Display().warning(f"could not clean up on {self.task_vars['inventory_hostname']}: {cleanup.stderr}")
+        else:
+            (reply,) = self.call_functions(self._task.name, seconds, [call])
+
+        output = successful_output(reply, good_statuses)
+        if "output" in self._task.args:
+            with open(self._task.args["output"], "w", encoding="utf-8", errors="replace", opener=open_private) as file:
+                file.write(output)
+
+    # The time limits. Every command needs one, because Ansible itself waits forever.
+
+    def seconds_left(self):
+        return max(1, int(self.deadline - time.time()))
+
+    def seconds_to_prepare(self):
+        # When listening, all nodes wait for the slowest one, so half of the time is reserved for the checks.
+        is_listening = boolean(self.variable("carbonio_check_listen"), strict=False)
+        return max(1, self.seconds_left() - (self.total_seconds // 2 if is_listening else 0))
+
+    def seconds_to_finish(self):
+        return min(self.seconds_left() + GRACE_SECONDS, SHORT_COMMAND_SECONDS)
+
+    # The transport.
+
+    def call_functions(self, activity, seconds, calls):
+        """Calls functions of node.sh in one SSH command, and returns a Reply for each call."""
+        marker = f"<{uuid.uuid4().hex}>"
+        with open(self._find_needle("files", "node.sh"), encoding="utf-8") as file:
+            script = file.read()
+        script += "; ".join(shlex.join(map(str, ["report", marker, *call])) for call in calls) + "\n"
+
+        result = self.execute(activity, seconds, "/bin/sh -s", script.encode())
+
+        # Each call prints four markers. If there is a terminal, it has changed the line endings.
+        fields = result["stdout"].replace("\r\n", "\n").split(marker)
+        if len(fields) != 4 * len(calls) + 1:
+            result["stdout"] = fields[0]
+            raise AnsibleError(describe_output(result))
+        return [Reply(fields[i], fields[i + 1], int(fields[i + 2])) for i in range(1, len(fields), 4)]
+
+    def execute(self, activity, seconds, command, stdin):
+        """Runs a command on the node with the given standard input."""
+        command = f"{self._compute_environment_string()} {command}".lstrip()
+        with time_limit(activity, seconds):
+            if self._is_pipelining_enabled("new"):
+                return self._low_level_execute_command(command, in_data=stdin)
+            return self.execute_without_pipelining(command, stdin)
+
+    def execute_without_pipelining(self, command, stdin):
+        """Passes the input in a temporary file, as Ansible does for a module. This is for su and for sudo's requiretty."""
+        try:
+            directory = self._make_tmp_path()
+            path = self._connection._shell.join_path(directory, "carbonio-check-" + self.request["run"])
+            self._transfer_data(path, stdin)
+            self._fixup_perms2((directory, path))
+
+            result = self._low_level_execute_command(f"{command} < {shlex.quote(path)}")
+            self._remove_tmp_path(directory)
+            return result
+        finally:
+            # After an error Ansible would remove the directory without a time limit. The step's cleanup removes it instead.
+            self._connection._shell.tmpdir = None
+
+
+@contextlib.contextmanager
+def time_limit(activity, seconds):
+    """Raises NodeTimeout in the enclosed block when the time is over."""
+
+    def on_alarm(_signal, _frame):
+        raise NodeTimeout(activity, seconds)
+
+    previous_handler = signal.signal(signal.SIGALRM, on_alarm)
+    signal.alarm(seconds)
+    try:
+        yield
+    finally:
+        signal.alarm(0)
+        signal.signal(signal.SIGALRM, previous_handler)
+
+
+def pack_once(program, run):
+    """Returns the compressed program, which is a third as large. The size matters because all nodes copy it at once.
+
+    Each node has a separate Ansible process. The first one that needs the copy compresses it, and the others wait.
+    Ansible removes its local temporary directory when it exits.
+    """
+    path = os.path.join(constants.DEFAULT_LOCAL_TMP, f"carbonio-check-{run}.gz")
+    with open(path + ".lock", "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not os.path.exists(path):
+            with open(program, "rb") as source, open(path + ".new", "wb") as packed:
+                packed.write(gzip.compress(source.read(), compresslevel=1))
+            os.rename(path + ".new", path)
+
+    with open(path, "rb") as packed:
+        return packed.read()
+
+
+def open_private(path, flags):
+    return os.open(path, flags, 0o600)
+
+
+def successful_output(reply, good_statuses=(0,)):
+    """Returns the output of a shell function, or raises its error."""
+    if reply.status not in good_statuses:
+        raise AnsibleError(reply.stderr.strip() or f"carbonio-check exited with status {reply.status} and no message")
+    return reply.stdout
+
+
+def describe_output(result):
+    """Returns the reason why an SSH command failed. It may be on either stream, and the other may hold a banner."""
+    output = "\n".join(filter(None, (result["stderr"].strip(), result["stdout"].strip())))
+    return output or f"the shell on the node exited with status {result['rc']} and no message"
+
+
+def describe_failure(error):
+    """Returns the task result for an error."""
+    message = str(error).strip()
+    if isinstance(error, NodeTimeout):
+        return {"failed": True, "msg": message, "activity": error.activity, "silent_seconds": error.seconds}
+
+    if isinstance(error, AnsibleConnectionFailure):
+        # ssh prints nothing when a shared connection ends.
+        if message.endswith("reached over ssh:"):
+            message += " the connection was lost"
+        return {"unreachable": True, "msg": message}
+
+    return {"failed": True, "msg": message}
