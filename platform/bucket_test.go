@@ -25,8 +25,8 @@ func TestValidateBucket(t *testing.T) {
 		"no scheme":      {func(b *Bucket) { b.Endpoint = "s3.example.com:9000" }, "endpoint is not a URL"},
 		"other scheme":   {func(b *Bucket) { b.Endpoint = "file:///etc/passwd" }, "endpoint is not a URL"},
 		"no host":        {func(b *Bucket) { b.Endpoint = "http://:9000" }, "endpoint is not a URL"},
-		"bucket in path": {func(b *Bucket) { b.Endpoint += "/carbonio-ha" }, "endpoint has more"},
-		"query":          {func(b *Bucket) { b.Endpoint += "?x=hunter2" }, "endpoint has more"},
+		"bucket in path": {func(b *Bucket) { b.Endpoint += "/carbonio-ha" }, "endpoint may contain only"},
+		"query":          {func(b *Bucket) { b.Endpoint += "?x=hunter2" }, "endpoint may contain only"},
 		"credentials": {
 			func(b *Bucket) { b.Endpoint = "http://minio:hunter2@10.0.0.7:9000" },
 			"endpoint contains credentials",

@@ -165,7 +165,7 @@ func TestParseRefuses(t *testing.T) {
 		"all:\n  hosts:\n    a b:":                         "inv:3: expected a host name",
 		inventoryWithGroups(maxInventoryGroups + 1):        "inv:1001: more than 1000 groups",
 		strings.Repeat("a[0:9999].y.z\n", 11):              "inv:11: more than 100000 hosts",
-		strings.Repeat("# x\n", maxInventoryFileBytes/4+1): "inv: larger than 4 MiB",
+		strings.Repeat("# x\n", maxInventoryFileBytes/4+1): "inv: the file is larger than 4 MiB",
 	}
 
 	for text, want := range tests {

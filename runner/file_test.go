@@ -302,7 +302,7 @@ func TestStrayLinesAffectNoNode(t *testing.T) {
 		},
 		"endless":      {one + strings.Repeat("x", maxFileLineBytes+1) + "\n" + two, "f:7: unexpected data follows"},
 		"a cut header": {one + two[:70] + two, "f:7: unreadable header"},
-		"a bad header": {one + `{"schema":"x/v9"}` + "\n{}\n" + two, `f:7: schema "x/v9"`},
+		"a bad header": {one + `{"schema":"x/v9"}` + "\n{}\n" + two, `f:7: unsupported schema "x/v9"`},
 	}
 
 	for name, test := range tests {
@@ -436,7 +436,7 @@ func TestMerge(t *testing.T) {
 
 	run = readAndMerge(t, writeFile(t, newNodeRun("n1"), newNodeRun("n1")))
 	assert.Len(t, run.Scope.Vantages, 1, "the same file, given twice")
-	assert.Contains(t, run.Notes[0], "counted once")
+	assert.Contains(t, run.Notes[0], "is a duplicate")
 
 	_, err = Merge(nil)
 	require.ErrorContains(t, err, "no observations")

@@ -129,15 +129,15 @@ func TestMargins(t *testing.T) {
 		"Kafka: can lose 1 more node",
 		"Kafka transactions: no redundancy (depends on Kafka)",
 		"PostgreSQL: can lose 1 more node",
-		"PostgreSQL failover: can lose 1 more node (depends on Consul)",
-		"LDAP: can lose 1 more node",
-		"Consul: can lose 1 more node",
+		"PostgreSQL failover: can lose 1 more node (depends on mesh)",
+		"directory: can lose 1 more node",
+		"mesh: can lose 1 more node",
 	}, strings.Split(mergeClusters(referenceClusters()).describeTolerances().String(), "\n"))
 
 	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances().String(),
-		"PostgreSQL failover: no redundancy (depends on Consul)")
+		"PostgreSQL failover: no redundancy (depends on mesh)")
 	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances().String(),
-		"PostgreSQL failover: stopped (depends on Consul)")
+		"PostgreSQL failover: stopped (depends on mesh)")
 }
 
 // clustersWithUnobserved returns the reference clusters, with all members of one service in an unknown state.
