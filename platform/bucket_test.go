@@ -36,7 +36,7 @@ func TestValidateBucket(t *testing.T) {
 		},
 		"broken":         {func(b *Bucket) { b.Endpoint = "http://10.0.0.7:hunter2" }, "endpoint is not a URL"},
 		"no bucket":      {func(b *Bucket) { b.Bucket = "" }, "bucket is missing"},
-		"bucket and key": {func(b *Bucket) { b.Bucket = "a/b" }, "not a bucket name"},
+		"bucket and key": {func(b *Bucket) { b.Bucket = "a/b" }, "not a valid bucket name"},
 		"no access key":  {func(b *Bucket) { b.AccessKey = SecretRef{} }, "access_key: expected either env"},
 		"both":           {func(b *Bucket) { b.SecretKey.Env = "X" }, "secret_key: expected either env"},
 	}
