@@ -390,7 +390,7 @@ func TestASuiteKnowsItsParts(t *testing.T) {
 	require.NoError(t, validate("m", "port", `{"open":true}`))
 	require.ErrorContains(t, validate("m", "port", `{"open":3}`), "unreadable")
 	require.ErrorContains(t, validate("m", "prot", `{}`), `m has no probe "prot"`)
-	require.ErrorContains(t, validate("x", "port", `{}`), "x has no look")
+	require.ErrorContains(t, validate("x", "port", `{}`), "x has no probe")
 
 	newer := checks.Observation{Subject: "m", Kind: "port", Data: json.RawMessage(`{"open":true,"tls":true}`)}
 	require.NoError(t, suite.ValidateData(newer), "a newer version may add fields")

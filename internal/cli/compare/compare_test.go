@@ -44,6 +44,6 @@ func TestChecksMissingFromTheFirstRelease(t *testing.T) {
 	require.NoError(t, err)
 
 	for _, finding := range loaded.report.Findings {
-		assert.NotContains(t, finding.Message, "without a result", finding.Check)
+		assert.NotContains(t, finding.Message, "returned no result", finding.Check)
 	}
 }
