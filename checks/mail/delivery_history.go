@@ -15,6 +15,8 @@ type deliveryHistory struct {
 	coverage logCoverage
 	// activity has an entry for each hop as "name:port", and one for each name with all its ports.
 	activity map[string]hopActivity
+	// mailstoreRoute holds the last delivery to any mailstore, and the last deferral that named no server.
+	mailstoreRoute hopActivity
 	// hopByDeferredID holds the server that last deferred each message.
 	hopByDeferredID      map[string]nextHop
 	lastDeliveryAnywhere time.Time
@@ -75,9 +77,15 @@ func (h *deliveryHistory) add(line logLine) {
 	hop := attempt.hop
 	if attempt.status == statusSent {
 		h.lastDeliveryAnywhere = at
+		if hop.Port == lmtpPort {
+			h.mailstoreRoute.LastDelivery = at
+		}
 	} else {
 		if hop.Name == "" {
 			hop = parseDeliveryFailure(attempt.reason).Hop
+		}
+		if hop.Name == "" {
+			h.mailstoreRoute.LastDeferral = at
 		}
 		h.hopByDeferredID[line.queueID] = hop
 	}
@@ -95,6 +103,14 @@ func (h *deliveryHistory) add(line logLine) {
 		}
 		h.activity[key] = activity
 	}
+}
+
+// activityFor returns the activity of the hop for which mail with the given failure waits.
+func (h *deliveryHistory) activityFor(failure deliveryFailure) hopActivity {
+	if failure.IsForMailstore {
+		return h.mailstoreRoute
+	}
+	return h.activity[failure.Hop.endpoint()]
 }
 
 // withLoggedHop returns the failure with the details of its hop that only the log shows. The port tells apart the

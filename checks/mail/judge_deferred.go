@@ -50,7 +50,10 @@ func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Settin
 		status: status,
 		text: checks.Textf("the queue has %s, more than the limit of %d",
 			q.formatCount(q.deferredCount(), "deferred message"), limit.Value(q.scope)),
-		remedy: deferredMailRemedy,
+	}
+	if !q.hasDominantSender() {
+		// Otherwise the sender is the likely cause, and that problem has its own remedy.
+		problem.remedy = deferredMailRemedy
 	}
 	if len(q.Reasons) > 0 {
 		problem.text = checks.Textf("%s, and the most frequent reason is: %s", problem.text, checks.Amount(q.Reasons[0].Text))
@@ -148,6 +151,8 @@ const (
 	roleFilter    hopRole = "the mail filter"
 	roleRelay     hopRole = "the relay host"
 	roleInternal  hopRole = "the internal server"
+	// roleMailstoreRoute stands for whatever keeps Postfix from trying a mailstore, such as a paused or unknown transport.
+	roleMailstoreRoute hopRole = "the Postfix transport to the mailstore"
 )
 
 // submissionPorts are the ports on which the servers of other organizations take mail.
@@ -160,6 +165,8 @@ func (q queueJudge) roleOf(group deferralGroup) hopRole {
 	isUnknownLocalPort := hop.Port == 0 && hop.Address.IsLoopback() && node.Name != hop.Name
 
 	switch {
+	case group.IsForMailstore:
+		return roleMailstoreRoute
 	case group.Step == stepTransport:
 		return rolePostfix
 	case hop.Port == lmtpPort:
@@ -222,6 +229,14 @@ func mergeGroups(groups []deferralGroup, keyOf func(deferralGroup) string) []def
 	return merged
 }
 
+// hopKey returns a key that is the same for all groups that wait for one hop.
+func (g deferralGroup) hopKey() string {
+	if g.IsForMailstore {
+		return string(roleMailstoreRoute)
+	}
+	return g.Hop.endpoint()
+}
+
 // findStalledHops returns a problem for each of the platform's own hops for which old mail is waiting.
 func (q queueJudge) findStalledHops() []queueProblem {
 	groups := xslices.Filter(q.progress.Groups, func(group deferralGroup) bool {
@@ -231,8 +246,8 @@ func (q queueJudge) findStalledHops() []queueProblem {
 	})
 
 	var problems []queueProblem
-	for _, hop := range mergeGroups(groups, func(group deferralGroup) string { return group.Hop.endpoint() }) {
-		hopGroups := xslices.Filter(groups, func(group deferralGroup) bool { return group.Hop.endpoint() == hop.Hop.endpoint() })
+	for _, hop := range mergeGroups(groups, deferralGroup.hopKey) {
+		hopGroups := xslices.Filter(groups, func(group deferralGroup) bool { return group.hopKey() == hop.hopKey() })
 		name := strings.TrimSpace(string(q.roleOf(hop)) + " " + hop.Hop.endpoint())
 		waiting := q.describeWaiting(hop)
 
@@ -242,7 +257,7 @@ func (q queueJudge) findStalledHops() []queueProblem {
 				status: checks.Fail,
 				text: checks.Textf("%s accepts no mail, and %s: %s",
 					name, waiting, checks.Amount(hop.Example)),
-				remedy: deferredMailRemedy,
+				remedy: q.stalledHopRemedy(hop),
 				causes: q.stallCauses(hop),
 			})
 		case q.isOverdue(hop.All) && q.hasMany(hop.All) && hop.LastDeferral.After(hop.LastDelivery):
@@ -250,7 +265,7 @@ func (q queueJudge) findStalledHops() []queueProblem {
 				status: checks.Warn,
 				text: checks.Textf("%s has deferred all mail since its last delivery, and %s: %s",
 					name, waiting, checks.Amount(hop.Example)),
-				remedy: deferredMailRemedy,
+				remedy: q.stalledHopRemedy(hop),
 			})
 		}
 	}
@@ -299,7 +314,7 @@ func (q queueJudge) stallCauses(group deferralGroup) []checks.FindingRef {
 		}
 	case roleRelay:
 		causes = append(causes, checks.DefaultRouteRef(q.mta))
-	case roleFilter, rolePostfix:
+	case roleFilter, rolePostfix, roleMailstoreRoute:
 		causes = append(causes, checks.DataDiskRef(checks.MailQueueData, q.mta))
 	case roleInternal, roleOutside:
 	}

@@ -49,11 +49,11 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:
 		// This is only a warning, because a busy amavis sends no greeting until one of its worker processes is free.
 		return filtersCheck.Warn(basis, target,
-			"%s sends no greeting on %s, so it is either fully busy or hanging", daemon.name, filter.Address)
+			"%s at %s sends no greeting, so it is either fully busy or hanging", daemon.name, target)
 	}
 
 	finding := filtersCheck.Fail(basis, target,
-		"Postfix passes mail through %s on %s, which %s", daemon.name, filter.Address, filter.Contact).
+		"Postfix passes mail through %s at %s, which %s", daemon.name, target, filter.Contact).
 		Want("a response")
 	if filter.State == peer.WrongProtocol {
 		return finding

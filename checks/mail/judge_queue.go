@@ -202,6 +202,10 @@ var heldMailRemedy = checks.Fixf("Find out who put the messages on hold, and why
 	"They may be spam. This command lists them with their senders.").
 	RunHere("%s | grep -F '!'", fix.AsZextras(postqueuePath+" -p"))
 
+var dominantSenderRemedy = checks.Fixf("Check whether the sender meant to send this mail. If not, lock the account and "+
+	"change its password. This command counts the queued messages of each sender.").
+	RunHere(`%s | grep -o '"sender": "[^"]*"' | sort | uniq -c | sort -rn | head`, fix.AsZextras(postqueuePath+" -j"))
+
 // findSetAsideMail returns the warnings about held and corrupt messages, and about one sender who fills the queue.
 func (q queueJudge) findSetAsideMail() []queueProblem {
 	var problems []queueProblem
@@ -214,7 +218,7 @@ func (q queueJudge) findSetAsideMail() []queueProblem {
 			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", countOf(held, "message")))
 	}
 	if q.hasDominantSender() {
-		addWarning(checks.Fixf("Check whether the sender meant to send this mail. If not, lock the account and change its password."),
+		addWarning(dominantSenderRemedy,
 			checks.Textf("one local sender has sent %d of the %d deferred or held messages",
 				q.DominantSender.Messages, q.deferredOrHeldCount()))
 	}

@@ -305,6 +305,7 @@ var queueCheck = &checks.Check{
 	Why: "Mail in the queue has not reached its recipients, and the senders do not know that. " +
 		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
 		"The check fails if a mailstore, a filter or the relay host has accepted nothing for an hour while mail waits for it, " +
+		"if Postfix does not pass mail for your domains to a mailstore for that long, " +
 		"if no mail can leave for the Internet, or if Postfix cannot use its queue directories. " +
 		"Throttling by a provider, held mail and one sender who fills the queue are warnings. " +
 		"Full or locked mailboxes are not counted as stalled delivery.",

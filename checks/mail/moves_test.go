@@ -276,3 +276,70 @@ func FuzzPostfixTexts(f *testing.F) {
 		parsePolicyServices(map[string]string{smtpdRestrictionParameters[0]: text})
 	})
 }
+
+func TestMailForHostedDomainsWaitsWithoutAHop(t *testing.T) {
+	longLog := logged(day, "master", "daemon started")
+	delivered := loggedAttempt(time.Minute, "B1", "mbox1.example.com[10.0.0.11]:7025", "sent (250 2.1.5 OK)")
+	filtered := loggedAttempt(time.Minute, "B1", "127.0.0.1[127.0.0.1]:10024", "sent (250 Ok)")
+	released := logged(time.Minute, "postsuper", "Released from hold: 13 messages")
+
+	for _, reason := range []string{
+		"deferred transport", "unknown mail transport error", "mail transport unavailable", "user lookup error",
+		"unable to look up host mbox1.example.com: Temporary failure in name resolution", "closed for maintenance",
+	} {
+		deferred := loggedAttempt(time.Hour, "A1", "none", "deferred ("+reason+")")
+		outgoing := repeatNumbered(20, strings.Replace(queued(1, "deferred", reason), "@example.org", "@d#.example.net", 1))
+
+		for name, test := range map[string]struct {
+			listing, log string
+			want         checks.Status
+		}{
+			"many messages and no log": {queued(13, "deferred", reason), "", checks.Fail},
+			"only the filter works":    {queued(1, "deferred", reason), longLog + deferred + filtered, checks.Fail},
+			"outgoing mail waits too":  {outgoing + queued(2, "deferred", reason), longLog + deferred, checks.Fail},
+			"the backlog drains":       {queued(13, "deferred", reason), longLog + deferred + delivered, checks.Pass},
+			"mail was just released":   {queued(13, "deferred", reason), longLog + deferred + released, checks.Pass},
+		} {
+			finding := findingOnMTA(t, queueCheck, mtaWithLog(test.log, map[string]string{
+				postqueuePath + " -j": test.listing,
+				carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains": "virtual_mailbox_domains = " +
+					"example.org\nvirtual_alias_domains =\n",
+			}))
+			assert.Equal(t, test.want, finding.Status, "%s, %s: %s", reason, name, finding.Message)
+		}
+	}
+
+	// Mail to a mistyped domain can have such a reason too.
+	listing := queued(13, "deferred", "unable to look up host example.org: Temporary failure in name resolution")
+	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{postqueuePath + " -j": listing}))
+	assert.Equal(t, checks.Pass, finding.Status)
+}
+
+func TestFixPointsToTheStalledHop(t *testing.T) {
+	for reason, want := range map[string]string{
+		"connect to mbox1.example.com[10.0.0.11]:7025: Connection refused":      "/opt/zextras/log/mailbox.log",
+		"connect to 127.0.0.1[127.0.0.1]:10024: Connection refused":             "amavis",
+		"SASL authentication failed; server a.example.net[192.0.2.1] said: 535": "smtp_sasl_password_maps",
+		"mail transport unavailable":                                            "defer_transports",
+	} {
+		host := mtaWithLog("", map[string]string{postqueuePath + " -j": queued(12, "deferred", reason)})
+		assert.Contains(t, findingOnMTA(t, queueCheck, host).Remedy.String(), want)
+	}
+}
+
+func TestFixForADominantSenderCountsSenders(t *testing.T) {
+	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{
+		postqueuePath + " -j": queued(501, "deferred", "host a[192.0.2.1] said: 451 4.2.0 Greylisted"),
+		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination": "virtual_mailbox_domains = " +
+			"example.com\nvirtual_alias_domains =\nmydestination =\n",
+	}))
+
+	assert.Contains(t, finding.Remedy.String(), `"sender"`)
+	assert.NotContains(t, finding.Remedy.String(), "status=deferred")
+}
+
+func TestShortenedReasonEndsWithAnEllipsis(t *testing.T) {
+	whole := strings.Repeat("x", maxDeferralReasonBytes)
+	assert.Equal(t, whole, normalizeDeferralReason(whole))
+	assert.Equal(t, whole+"…", normalizeDeferralReason(whole+"y"))
+}

@@ -165,6 +165,9 @@ func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 		history = readDeliveryHistory(ctx, host)
 	}
 	data, parseErr := parseQueueListing(listing, history)
+	if data.hasFailuresWithoutHop() {
+		data, parseErr = parseQueueListing(listing, history, findWaitingHostedDomains(ctx, host, listing)...)
+	}
 	data.Corrupt, data.CorruptErr = countCorruptMessages(host)
 
 	if sender := data.DominantSender.Address; sender != "" && !isInHostedDomain(ctx, host, sender) {

@@ -189,18 +189,18 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 	case service.State == peer.Open:
 		return policyServicesCheck.Pass(basis, target, "the policy service %s responds", service.Endpoint)
 	case service.Starting:
-		return policyServicesCheck.Unknown(basis, target, "the policy service %s is still starting", service.Endpoint)
+		return policyServicesCheck.Unknown(basis, target, "the policy service %s is still starting", target)
 	case service.Optional:
 		return policyServicesCheck.Warn(basis, target,
-			"Postfix accepts mail without the policy service %s, which %s", service.Endpoint, service.describeFailure())
+			"Postfix accepts mail without the policy service %s, which %s", target, service.describeFailure())
 	case service.State == peer.HungUp:
 		// This is only a warning, because closing the connection is also how a service declines an unusual request.
 		return policyServicesCheck.Warn(basis, target,
-			"the policy service %s closed the connection instead of answering a test request", service.Endpoint)
+			"the policy service %s closed the connection instead of answering a test request", target)
 	}
 
 	finding := policyServicesCheck.Fail(basis, target,
-		"Postfix depends on the policy service %s, which %s", service.Endpoint, service.describeFailure()).
+		"Postfix depends on the policy service %s, which %s", target, service.describeFailure()).
 		Want("a reply to a policy request")
 	if daemon := service.daemon(); daemon.unit != "" {
 		finding = finding.CausedBy(checks.UnitRef(daemon.unit, mta)).

@@ -49,7 +49,8 @@ func (m queuedMessage) arrivalTime() time.Time { return time.Unix(m.Arrival, 0).
 
 // queueCounter counts queued messages in several ways at once.
 type queueCounter struct {
-	history deliveryHistory
+	history       deliveryHistory
+	hostedDomains []string
 
 	queues  map[string]messageTally
 	untried map[string]waitingMail
@@ -63,9 +64,11 @@ type queueCounter struct {
 
 // parseQueueListing returns the counts in the output of "postqueue -j", which has one JSON object on each line.
 // At a line that it cannot parse, it returns the counts so far together with an error.
-func parseQueueListing(listing string, history deliveryHistory) (queueData, error) {
+// Mail for hostedDomains that is deferred without a next hop counts as waiting for the mailstore.
+func parseQueueListing(listing string, history deliveryHistory, hostedDomains ...string) (queueData, error) {
 	counter := queueCounter{
 		history:         history,
+		hostedDomains:   hostedDomains,
 		queues:          map[string]messageTally{},
 		untried:         map[string]waitingMail{},
 		reasons:         map[string]messageTally{},
@@ -123,18 +126,20 @@ func (c *queueCounter) addDeferred(message queuedMessage) {
 			c.reasons[reason] = c.reasons[reason].withMessage(arrival)
 		}
 
+		domain := domainOf(recipient.Address)
 		failure := c.history.withLoggedHop(parseDeliveryFailure(recipient.Reason), message.ID)
+		failure.IsForMailstore = failure.Hop.Name == "" && slices.Contains(c.hostedDomains, domain)
+
 		group := c.groups[failure]
 		if group == nil {
 			group = &deferralGroup{
 				deliveryFailure: failure,
-				hopActivity:     c.history.activity[failure.Hop.endpoint()],
+				hopActivity:     c.history.activityFor(failure),
 				Example:         normalizeDeferralReason(recipient.Reason),
 			}
 			c.groups[failure] = group
 		}
 
-		domain := strings.ToLower(recipient.Address[strings.LastIndexByte(recipient.Address, '@')+1:])
 		if group.Domains < maxCountedDomains && !slices.Contains(c.domains[failure], domain) {
 			c.domains[failure] = append(c.domains[failure], domain)
 			group.Domains++
@@ -247,5 +252,8 @@ func removeAddresses(text string) string {
 // normalizeDeferralReason returns a reason without email addresses and suspendedPrefix, which differ between messages.
 func normalizeDeferralReason(reason string) string {
 	reason = removeAddresses(strings.TrimPrefix(reason, suspendedPrefix))
-	return strings.ToValidUTF8(reason[:min(len(reason), maxDeferralReasonBytes)], "")
+	if len(reason) > maxDeferralReasonBytes {
+		reason = reason[:maxDeferralReasonBytes] + "…"
+	}
+	return strings.ToValidUTF8(reason, "")
 }

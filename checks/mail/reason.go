@@ -94,6 +94,8 @@ type deliveryFailure struct {
 	Hop   nextHop      `json:"hop,omitzero"`
 	Step  deliveryStep `json:"step,omitempty"`
 	Reply replyCode    `json:"reply,omitzero"`
+	// IsForMailstore is set if the reason names no server, and the recipient is in one of the platform's domains.
+	IsForMailstore bool `json:"for_mailstore,omitempty"`
 }
 
 // parseDeliveryFailure parses a reason such as

@@ -161,10 +161,10 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 	case data.Starting:
 		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.name)
 	case data.State == peer.Refused:
-		finding = unixSocketsCheck.Fail(result, target, "%s is not listening on %s", server.name, data.Path).
+		finding = unixSocketsCheck.Fail(result, target, "%s is not listening on %s", target, data.Path).
 			WithRemedy(server.restartRemedy(scope.Vantage(node).OS))
 	default:
-		finding = unixSocketsCheck.Fail(result, target, "%s on %s %s", server.name, data.Path, data.Contact)
+		finding = unixSocketsCheck.Fail(result, target, "the socket %s of %s %s", data.Path, target, data.Contact)
 	}
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))

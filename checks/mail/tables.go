@@ -64,7 +64,6 @@ func queryParameters(ctx context.Context, host checks.Host, key string, names ..
 
 // isInHostedDomain reports whether Postfix is known to receive the mail for the domain of an address.
 func isInHostedDomain(ctx context.Context, host checks.Host, address string) bool {
-	domain := address[strings.LastIndexByte(address, '@')+1:]
-	found, _ := queryParameters(ctx, host, domain, "virtual_mailbox_domains", "virtual_alias_domains", "mydestination")
+	found, _ := queryParameters(ctx, host, domainOf(address), "virtual_mailbox_domains", "virtual_alias_domains", "mydestination")
 	return found
 }
