@@ -45,13 +45,13 @@ func TestFilesystemsOfDataStores(t *testing.T) {
 
 	postgres := []checks.DataStore{checks.PostgresData}
 	require.Equal(t, map[string]filesystemParams{
-		"/":                            {"8:1", []checks.DataStore{}, false},
-		"/var/lib/postgresql/16/main":  {"8:2", postgres, true},
-		"/srv/wal":                     {"8:3", postgres, true},
-		"/srv/tables":                  {"8:4", postgres, true},
-		"/var/lib/postgresql/snapshot": {"8:5", postgres, false},
-		"/var/lib/queue":               {"8:6", []checks.DataStore{checks.KafkaData, checks.ZooKeeperData}, true},
-		"/srv/kafka":                   {"8:7", []checks.DataStore{checks.KafkaData}, true},
-		"/var/lib/service-discover":    {"0:41", []checks.DataStore{checks.ConsulData}, true},
+		"/":                            {"8:1", []checks.DataStore{}, false, nil},
+		"/var/lib/postgresql/16/main":  {"8:2", postgres, true, nil},
+		"/srv/wal":                     {"8:3", postgres, true, nil},
+		"/srv/tables":                  {"8:4", postgres, true, nil},
+		"/var/lib/postgresql/snapshot": {"8:5", postgres, false, nil},
+		"/var/lib/queue":               {"8:6", []checks.DataStore{checks.KafkaData, checks.ZooKeeperData}, true, nil},
+		"/srv/kafka":                   {"8:7", []checks.DataStore{checks.KafkaData}, true, nil},
+		"/var/lib/service-discover":    {"0:41", []checks.DataStore{checks.ConsulData}, true, nil},
 	}, got)
 }

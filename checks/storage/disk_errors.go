@@ -113,6 +113,12 @@ func judgeDiskErrors(result checks.LocalResult[diskErrorsData], filesystems []fi
 		if finding, isDead := judgeDeadFilesystem(filesystem, filesystems); isDead {
 			findings = append(findings, finding)
 			dead = append(dead, filesystem.Target.Name)
+			continue
+		}
+
+		for _, mount := range filesystem.Target.Ask.ReadOnlyMounts {
+			findings = append(findings, judgeReadOnlyMount(filesystem, mount))
+			dead = append(dead, mount.Point)
 		}
 	}
 

@@ -25,6 +25,8 @@ type filesystemParams struct {
 	// MustBeWritable is set if the file system holds a data directory itself. One that is only mounted below such a
 	// directory may be a read-only snapshot or archive.
 	MustBeWritable bool `json:"must_be_writable,omitempty"`
+	// ReadOnlyMounts lists the mounts that keep a service from writing to its data, although the file system is writable.
+	ReadOnlyMounts []readOnlyMount `json:"read_only_mounts,omitempty"`
 }
 
 // filesystemData describes how full a file system is and how much it could grow.
@@ -85,6 +87,7 @@ func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[fi
 	}
 	node := scope.Node(scope.Self().Node)
 	storesByDevice, mustBeWritable := findStoresByDevice(host, mounts)
+	readOnlyMounts := findReadOnlyMounts(host)
 
 	var targets []checks.Target[filesystemParams]
 	addTarget := func(mount activeMount) {
@@ -99,6 +102,7 @@ func filesystemTargets(scope checks.Scope, host checks.Host) ([]checks.Target[fi
 				Device:         mount.Device,
 				Stores:         append([]checks.DataStore{}, stores...),
 				MustBeWritable: mustBeWritable[mount.Device],
+				ReadOnlyMounts: readOnlyMounts[mount.Device],
 			}
 			targets = append(targets, checks.Target[filesystemParams]{Name: mount.Point, Node: node.Name, Ask: params})
 		}

@@ -197,7 +197,7 @@ var diskErrorsCheck = &checks.Check{
 	ID:    "storage.errors",
 	Title: "The file systems work and have no errors, and no RAID array is missing a disk",
 	Why: "A failing disk stops the services that store data on it, and can lose mail. The check fails if a file system " +
-		"hangs, returns an I/O error, or holds a service's data and is read-only. It also reports the errors that " +
+		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
 		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
 	Remedy:  checks.Fixf("Look for a failing disk in the kernel log.").RunHere(kernelErrorsCommand).Repeatable(),
