@@ -171,7 +171,8 @@ func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]
 // failure returns the finding for an alarm that is in effect.
 func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], values map[string]float64) checks.Finding {
 	node := result.Vantage
-	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node), "the message broker on %s %s", node, a.effect).
+	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node),
+		"the message broker has a %s on %s, and %s", a.name, node, a.effect).
 		WithRemedy(a.remedy.Repeatable())
 
 	value, hasValue := values[a.valueMetric]

@@ -20,10 +20,18 @@ import (
 const fileDescriptorWarnPercent = 80
 
 // daemonProcessNames are the kernel's names for the Carbonio processes that hold a connection for each client.
+// PostgreSQL is not one of them. It starts a process for each client, which keeps files open up to the limit on
+// purpose, and closes the least recently used one when it needs another.
 var daemonProcessNames = []string{
 	"slapd", "nginx", "java", "mariadbd", "mysqld", "clamd",
-	"memcached", "envoy", "consul", "beam.smp", "haproxy", "postgres",
+	"memcached", "envoy", "consul", "beam.smp", "haproxy",
 }
+
+// zmcontrolProcessNames are the daemons that zmcontrol starts as the user zextras, on systems where they have no units.
+var zmcontrolProcessNames = []string{"slapd", "nginx", "java", "mariadbd", "mysqld", "clamd", "memcached"}
+
+// serviceCgroupPattern matches the system service in /proc/PID/cgroup, with either version of control groups.
+var serviceCgroupPattern = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:/system\.slice(?:/[^/\n]+\.slice)*/([^/\n]+\.service)(?:/|$)`)
 
 var openFilesLimitPattern = regexp.MustCompile(`(?m)^Max open files +(\d+)`)
 
@@ -33,6 +41,42 @@ type fileDescriptorUsage struct {
 	PID     int    `json:"pid"`
 	Open    int    `json:"open"`
 	Limit   int    `json:"most"`
+	// Unit is the systemd service that sets the limit. It is empty if there is none, and in observations of 0.3.0.
+	Unit string `json:"unit,omitempty"`
+}
+
+// remedy returns the steps that raise the limit of the process.
+func (u fileDescriptorUsage) remedy() checks.Remedy {
+	switch {
+	case u.Unit != "":
+		return unitFileLimitRemedy(u.Unit)
+	case slices.Contains(zmcontrolProcessNames, u.Process):
+		return zextrasFileLimitRemedy
+	}
+	return fileDescriptorsCheck.Remedy
+}
+
+var zextrasFileLimitRemedy = checks.Fixf("Raise the open file limit of the zextras user, then restart the service. " +
+	"Carbonio sets it to 524288 in the file below.").
+	RunHere("cat /etc/security/limits.d/10-carbonio.conf").
+	Repeatable()
+
+func unitFileLimitRemedy(unit string) checks.Remedy {
+	return checks.Fixf("Raise LimitNOFILE in a drop-in file for %s, then restart the service. "+
+		"This command shows the current limit.", unit).
+		RunHere("systemctl show -p LimitNOFILESoft %s", unit).
+		Repeatable()
+}
+
+// findServiceUnit returns the systemd service of the process with the given directory in /proc, or "" if it has none.
+// carbonio.service does not count, because it only runs zmcontrol, whose services get the limits of the user zextras.
+func findServiceUnit(host checks.Host, procDir string) string {
+	cgroups, _ := host.ReadFile(procDir + "/cgroup") // Without the file, the unit stays unknown.
+	match := serviceCgroupPattern.FindStringSubmatch(cgroups)
+	if match == nil || match[1] == "carbonio.service" {
+		return ""
+	}
+	return match[1]
 }
 
 // observeFileDescriptors returns the descriptor usage of each daemon, from proc_pid_fd(5) and proc_pid_limits(5).
@@ -69,6 +113,7 @@ func observeFileDescriptors(ctx context.Context, host checks.Host, _ targetWitho
 			PID:     process.PID,
 			Open:    len(descriptors),
 			Limit:   limit,
+			Unit:    findServiceUnit(host, procDir),
 		})
 	}
 	return usages, ctx.Err()
@@ -80,18 +125,27 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	if !result.Proof().IsComplete() {
 		return fileDescriptorsCheck.UnknownFromProbe(result, node)
 	}
+
+	// Observations of 0.3.0 also list PostgreSQL.
 	usages, _ := result.Data()
+	usages = xslices.Filter(usages, func(usage fileDescriptorUsage) bool {
+		return slices.Contains(daemonProcessNames, usage.Process)
+	})
 	if len(usages) == 0 {
 		return fileDescriptorsCheck.Skip(result, node, "none of the monitored server processes is running on %s", node)
 	}
 
 	var nearLimit []string
 	var gotLines checks.TextLines
+	var remedy checks.Remedy
 	for _, usage := range usages {
 		if usage.Limit > 0 && usage.Open*100 >= usage.Limit*fileDescriptorWarnPercent {
 			nearLimit = append(nearLimit, usage.Process)
 			gotLines = append(gotLines,
 				checks.Textf("%s (pid %d): %d of %d open", usage.Process, usage.PID, usage.Open, usage.Limit))
+			if steps := usage.remedy(); !strings.Contains(remedy.String(), steps.String()) {
+				remedy = remedy.Then(steps)
+			}
 		}
 	}
 
@@ -101,5 +155,6 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	return fileDescriptorsCheck.Warn(result, node,
 		"services on %s are running out of file descriptors: %s", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
 		Got("%s", gotLines).
-		Want("less than %d%% of the limit", fileDescriptorWarnPercent)
+		Want("less than %d%% of the limit", fileDescriptorWarnPercent).
+		WithRemedy(remedy)
 }

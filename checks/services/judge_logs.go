@@ -66,7 +66,7 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 	}
 
 	for _, match := range matches {
-		if finding, ok := judgeExhaustedResource(result, match); ok {
+		if finding, ok := judgeExhaustedResource(scope, result, match); ok {
 			findings = append(findings, finding)
 		}
 	}
@@ -80,7 +80,7 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 
 // judgeExhaustedResource returns the warning for a resource that a service has run out of.
 // It returns false if the match is about something else.
-func judgeExhaustedResource(result logResult, match logSignatureMatch) (checks.Finding, bool) {
+func judgeExhaustedResource(scope checks.Scope, result logResult, match logSignatureMatch) (checks.Finding, bool) {
 	log, isKnown := findServiceLog(result.Target.Ask)
 	if !isKnown {
 		return checks.Finding{}, false
@@ -107,13 +107,17 @@ func judgeExhaustedResource(result logResult, match logSignatureMatch) (checks.F
 		causes = dataDiskRefs(log.unit, node)
 	case openFilesResource:
 		name = "file descriptors"
-		remedy = fileDescriptorsCheck.Remedy
+		remedy = unitFileLimitRemedy(log.unit + ".service")
+		if scope.Vantage(node).OS.UsesZmcontrol() && isStartedByZmcontrol(log.unit) {
+			remedy = zextrasFileLimitRemedy
+		}
 	default:
 		return checks.Finding{}, false
 	}
 
-	finding := logsCheck.Warn(result, checks.ServiceTarget(log.unit+" "+match.Pattern, node),
-		"%s on %s ran out of %s in the last hour (logged %s)", log.unit, node, name, formatOccurrences(match.Count)).
+	target := checks.ServiceTarget(name+" for "+log.unit, node)
+	finding := logsCheck.Warn(result, target,
+		"the %s ran out in the last hour (logged %s)", target, formatOccurrences(match.Count)).
 		Got("%s", checks.Amount(match.LastLine)).
 		WithEvidence("log", "%s", result.Target.Name).
 		CausedBy(causes...).

@@ -59,7 +59,7 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 	showSetupLogs := checks.Fixf("If the service is still missing, look for a failed setup script.").
 		RunHere("ls %s /etc/zextras/pending-setups.d", pendingSetupsLogDir)
 	return newFinding(basis, checks.ServiceTarget(service.Name, node),
-		"%s is installed on %s but is not registered in Consul, so %s", service.Name, node, consequence).
+		"%s on %s is installed but is not registered in Consul, so %s", service.Name, node, consequence).
 		Got("not registered").
 		Want("registered").
 		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs.Repeatable()))

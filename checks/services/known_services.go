@@ -162,3 +162,9 @@ func (s serviceDescription) isEssential() bool { return s.isMailService() && !s.
 func (s serviceDescription) dependsOn(unit string) bool {
 	return s.requires != "" && (s.requires == unit || serviceForUnit(s.requires).dependsOn(unit))
 }
+
+// isStartedByZmcontrol reports whether zmcontrol starts the service on the systems that use zmcontrol.
+func isStartedByZmcontrol(unit string) bool {
+	return unit != meshAgentUnit &&
+		slices.ContainsFunc(serviceDescriptions, func(service serviceDescription) bool { return service.unit == unit })
+}

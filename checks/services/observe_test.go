@@ -555,7 +555,7 @@ func TestObserveDescriptors(t *testing.T) {
 
 	got, err := observeFileDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})
 	require.NoError(t, err)
-	require.Equal(t, []fileDescriptorUsage{{"nginx", 12, 2, 1024}}, got)
+	require.Equal(t, []fileDescriptorUsage{{Process: "nginx", PID: 12, Open: 2, Limit: 1024}}, got)
 
 	host.Machine = checkstest.FakeMachine{User: 1000}
 	_, err = observeFileDescriptors(t.Context(), host, checks.Target[checks.NoParams]{})

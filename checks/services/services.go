@@ -326,10 +326,7 @@ var fileDescriptorsCheck = &checks.Check{
 	Why: "A service that runs out of file descriptors cannot serve new clients. Each client uses at least one " +
 		"descriptor, and several on a mailstore. When none are left, the service logs \"Too many open files\".",
 	Manual: "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
-	Remedy: checks.Fixf("Raise the open file limit. Carbonio sets it to 524288 for the zextras user in the file " +
-		"below, and systemd units set it with LimitNOFILE.").
-		RunHere("cat /etc/security/limits.d/10-carbonio.conf").
-		Repeatable(),
+	Remedy: checks.Fixf("Raise the open file limit of the service, then restart it. A systemd unit sets the limit with LimitNOFILE."),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("10-carbonio.conf"),
 		platform.SourceManPages.WithDetail("proc_pid_limits(5)"),
