@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -18,7 +19,10 @@ import (
 //go:embed html
 var htmlFiles embed.FS
 
-var htmlTemplate = browser.ParsePage(htmlFiles, template.FuncMap{
+// htmlTemplate parses the page on first use, because most runs write no HTML and should start quickly.
+var htmlTemplate = sync.OnceValue(func() *template.Template { return browser.ParsePage(htmlFiles, htmlFuncs) })
+
+var htmlFuncs = template.FuncMap{
 	"anchorID":               func(title string) string { return strings.ToLower(strings.ReplaceAll(title, " ", "-")) },
 	"countNoun":              english.Count,
 	"describeCounts":         describeCounts,
@@ -40,7 +44,7 @@ var htmlTemplate = browser.ParsePage(htmlFiles, template.FuncMap{
 	"verdictHeadline":        verdictHeadline,
 	"verdictQualifier":       partialRunSuffix,
 	"worstStatus":            Summary.worstStatus,
-})
+}
 
 // WriteHTML writes the report as one self-contained HTML page.
 // The page is complete even without its style and script, which Jenkins blocks.
@@ -48,7 +52,7 @@ func WriteHTML(w io.Writer, report Report) error { return WriteHTMLWithTrends(w,
 
 // WriteHTMLWithTrends is like [WriteHTML], and adds charts of the values that earlier runs measured.
 func WriteHTMLWithTrends(w io.Writer, report Report, trends []Chart) error {
-	return htmlTemplate.Execute(w, newHTMLPage(report, trends))
+	return htmlTemplate().Execute(w, newHTMLPage(report, trends))
 }
 
 // A Chart shows how one metric has developed over several runs.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"sync"
 	"time"
 
 	"carbonio-check/report/browser"
@@ -13,7 +14,10 @@ import (
 //go:embed html
 var htmlTemplateFiles embed.FS
 
-var htmlReportTemplate = browser.ParsePage(htmlTemplateFiles, template.FuncMap{
+// htmlReportTemplate parses the page on first use, because most runs write no HTML and should start quickly.
+var htmlReportTemplate = sync.OnceValue(func() *template.Template { return browser.ParsePage(htmlTemplateFiles, htmlFuncs) })
+
+var htmlFuncs = template.FuncMap{
 	"blocks":  latencyKindsForGroup,
 	"charts":  buildCharts,
 	"class":   verdictCSSClass,
@@ -28,10 +32,10 @@ var htmlReportTemplate = browser.ParsePage(htmlTemplateFiles, template.FuncMap{
 	"spread":  StepResult.formatSpread,
 	"times":   func(kind latencyKind, step StepResult) []float64 { return kind.extract(step).columnValues() },
 	"title":   StepResult.operationAndSizeTitle,
-})
+}
 
 // WriteHTML writes a result as a self-contained HTML page, without scripts or external resources.
-func WriteHTML(w io.Writer, result Result) error { return htmlReportTemplate.Execute(w, result) }
+func WriteHTML(w io.Writer, result Result) error { return htmlReportTemplate().Execute(w, result) }
 
 // verdictCSSClass returns the CSS class that colours a verdict.
 func verdictCSSClass(verdict string) string {
