@@ -128,7 +128,7 @@ bench-peers: ## compare with traceroute, fping, nmap and others, and update docs
 	$(GO) test -tags real -count=1 -timeout 30m -v -run '^TestSpeedOfFleet$$' ./fixtures/real -fleet-speed-rounds 5
 
 bench-quick: ## run part of bench-peers in half a minute, and fail if we are far too slow
-	$(GO) test -tags real -count=1 -v -run 'Peers/(the_paths_to_14|pings_of_14|140_closed|the_names)' ./fixtures/bench -rounds 3 -slack 5
+	$(GO) test -tags real -count=1 -v -run 'Peers/(paths_to_14|pings_to_14|closed_ports_on_14|records_of_56_nodes$$)' ./fixtures/bench -rounds 3 -slack 5
 
 bench-s3: ## compare s3bench with its peers; as root also on a link of 1 Gbit/s
 	$(GO) run ./fixtures/real/bench
