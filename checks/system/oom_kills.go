@@ -28,12 +28,12 @@ var oomKillsCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{oomKillsProbe},
 }
 
-var oomKillAgeSetting = &checks.Setting[time.Duration]{
+var oomKillAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.oom_kill_age",
-	Default: 24 * time.Hour,
+	Default: platform.Duration(24 * time.Hour),
 	Doc:     "How long an out-of-memory kill is reported as a warning.",
 	Sources: []platform.Source{platform.SourcePolicy},
-	Within:  checks.Between(time.Minute, 30*24*time.Hour),
+	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(30*24*time.Hour)),
 }
 
 var oomKillsProbe = &checks.LocalProbe[oomKillsData]{
@@ -120,7 +120,7 @@ func readLoggedOOMKills(ctx context.Context, host checks.Host, inContainer bool)
 
 func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
 	node, data := result.Vantage, result.data
-	maxAge := oomKillAgeSetting.Value(result.scope)
+	maxAge := time.Duration(oomKillAgeSetting.Value(result.scope))
 	recent := xslices.Filter(data.Logged, func(kill oomKill) bool { return kill.Age <= maxAge })
 
 	switch {
