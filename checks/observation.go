@@ -57,7 +57,7 @@ func (l NodeList) All() iter.Seq2[string, string] {
 // Observations holds the observations of one module from all probing nodes. A judge reads them with [Probe.Results].
 type Observations struct {
 	byKind map[string][]Observation // each slice is sorted by probing node, then by target
-	cache  resultCache
+	cache  *resultCache
 }
 
 // NewObservations indexes the observations of one module.
@@ -74,7 +74,7 @@ func NewObservations(observations []Observation) Observations {
 			)
 		})
 	}
-	return Observations{byKind: byKind, cache: resultCache{}}
+	return Observations{byKind: byKind, cache: &resultCache{}}
 }
 
 // GroupObservations returns the observations grouped by a key.

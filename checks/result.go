@@ -110,7 +110,7 @@ func listObservedTargets(observations []Observation) []targetWithObservationInde
 }
 
 // decodeAll returns a result for each observation, without the name, node and address of its target.
-func (p *Probe[Params, Data]) decodeAll(observations []Observation, cache resultCache) []ProbeResult[Params, Data] {
+func (p *Probe[Params, Data]) decodeAll(observations []Observation, cache *resultCache) []ProbeResult[Params, Data] {
 	results := make([]ProbeResult[Params, Data], len(observations))
 	for i := range observations {
 		observation := &observations[i]
@@ -141,7 +141,7 @@ func (p *Probe[Params, Data]) decode(observation *Observation) ProbeResult[Param
 }
 
 // decodeCached is like decode, but reuses the result of an earlier observation with identical parameters and data.
-func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resultCache) ProbeResult[Params, Data] {
+func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache *resultCache) ProbeResult[Params, Data] {
 	key := resultCacheKey{
 		kind:       observation.Kind,
 		paramsHash: maphash.Bytes(resultCacheHashSeed, observation.Target.Ask),
@@ -149,33 +149,44 @@ func (p *Probe[Params, Data]) decodeCached(observation *Observation, cache resul
 	}
 
 	// The cache key is a hash and can collide, so a cached result is used only if its bytes match too.
-	cached, found := cache[key].(ProbeResult[Params, Data])
+	cached, found := cache.results[key].(ProbeResult[Params, Data])
 	if found && bytes.Equal(cached.source.Target.Ask, observation.Target.Ask) &&
 		bytes.Equal(cached.source.Data, observation.Data) {
 		return cached
 	}
 
-	// The cache fills up only if the data differs from node to node. The cached results are then unlikely to be reused,
-	// so discard them all.
-	if len(cache) == maxCachedResults {
-		clear(cache)
-	}
-
 	result := p.decode(observation)
-	cache[key] = result
+	cache.add(key, result, len(observation.Target.Ask)+len(observation.Data))
 	return result
 }
 
 // A resultCache holds decoded probe results, so that data which is identical on many nodes is decoded only once.
 // See [Probe.Common].
-type resultCache map[resultCacheKey]any
+type resultCache struct {
+	results map[resultCacheKey]any
+	// encodedBytes is the size of the JSON from which the results were decoded.
+	encodedBytes int
+}
+
+// add stores a result. The cache fills up only if the data differs from node to node. The cached results are then
+// unlikely to be reused, so they are all discarded.
+func (c *resultCache) add(key resultCacheKey, result any, encodedBytes int) {
+	if c.results == nil || len(c.results) == maxCachedResults || c.encodedBytes > maxCachedBytes {
+		*c = resultCache{results: map[resultCacheKey]any{}}
+	}
+	c.results[key] = result
+	c.encodedBytes += encodedBytes
+}
 
 type resultCacheKey struct {
 	kind                 string
 	paramsHash, dataHash uint64
 }
 
-const maxCachedResults = 10_000
+const (
+	maxCachedResults = 10_000
+	maxCachedBytes   = 16 << 20
+)
 
 var resultCacheHashSeed = maphash.MakeSeed()
 

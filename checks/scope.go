@@ -32,7 +32,7 @@ type Scope struct {
 	// EveryPass keeps every finding separate. Otherwise similar findings are merged on large platforms; see [Tally].
 	EveryPass bool `json:"-"`
 
-	// isSelected reports whether the user selected a check. It is set only while probes are planned.
+	// isSelected reports whether the user selected a check. It is set for planning probes and for judging.
 	isSelected func(checkID string) bool
 }
 
@@ -42,8 +42,8 @@ func (s Scope) WithSelectedChecks(isSelected func(checkID string) bool) Scope {
 	return s
 }
 
-// IsSelected reports whether the user selected a check. A probe that serves several checks uses it to skip the work
-// that no selected check needs.
+// IsSelected reports whether the user selected a check. A probe or a judge that serves several checks uses it to skip
+// the work that no selected check needs.
 func (s Scope) IsSelected(checkID string) bool { return s.isSelected == nil || s.isSelected(checkID) }
 
 // Self returns the description of the node that this program runs on. Use it only while probes are planned.

@@ -25,6 +25,7 @@ type Judgement struct {
 // apply, reports a check without findings as unknown, applies waivers, and attributes findings to root causes.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c := newFindingCollector(suite, run)
+	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.Has)
 	c.run.Scope.Identities = c.identifyNodes()
 	outputs := c.runJudges()
 
@@ -124,9 +125,11 @@ func (c *findingCollector) runJudges() []judgeOutput {
 	return outputs
 }
 
-// runJudge calls the module's Judge, if it has one. A panic makes all of the module's checks unknown.
+// runJudge calls the module's Judge, if it has one and any of its checks is selected.
+// A panic makes all of the module's checks unknown.
 func (c *findingCollector) runJudge(module *checks.Module) (output judgeOutput) {
-	if module.Judge == nil {
+	isSelected := func(check *checks.Check) bool { return c.run.Asked.Has(check.ID) }
+	if module.Judge == nil || !slices.ContainsFunc(module.Checks, isSelected) {
 		return judgeOutput{}
 	}
 

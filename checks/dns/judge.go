@@ -21,6 +21,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	nodeRecords := newNodeRecordsJudge(scope, tally, vantages)
+	needsNodeRecords := scope.IsSelected(forwardLookupCheck.ID) || scope.IsSelected(reverseLookupCheck.ID) ||
+		scope.IsSelected(hostsFileAgreementCheck.ID)
 	typicalLatency := typicalLatencies(vantages)
 	maxLatency := time.Duration(maxResolverLatencySetting.Value(scope))
 	for _, vantage := range vantages {
@@ -28,7 +30,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			tally.Add(vantage.judgeResolver(resolver, maxLatency, typicalLatency[vantage.resolverIdentityKey(resolver)]))
 		}
 		tally.Add(vantage.judgeExternalNames(scope, vantage.judgeAnyResolverResponds())...)
-		nodeRecords.judgeFromProbingNode(vantage)
+		if needsNodeRecords {
+			nodeRecords.judgeFromProbingNode(vantage)
+		}
 		tally.Add(vantage.judgeExchangerPTRs()...)
 		tally.Add(vantage.judgeWebmailName())
 		tally.Add(vantage.judgeMailDomain()...)

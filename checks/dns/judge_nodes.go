@@ -108,7 +108,7 @@ func (v probingNode) allResolversReturn(question dnsQuestion, value string) bool
 	fromDNS := false
 	for i := range v.Members {
 		resolver := &v.Members[i]
-		answer := resolver.byQuestion[question]
+		answer, _ := resolver.answerTo(question)
 		if value == "" || answer.Rcode != "NOERROR" || len(answer.Values) != 1 || answer.Values[0] != value {
 			return false
 		}

@@ -135,7 +135,7 @@ func TestResolverLatencyThresholds(t *testing.T) {
 
 func TestTypicalLatencies(t *testing.T) {
 	vantage := func(name, server string, latency time.Duration, upstream ...string) probingNode {
-		resolver := resolverState{resolverData: resolverData{MedianLatency: latency}, answerIndex: &answerIndex{}}
+		resolver := resolverState{medianLatency: latency, answerIndex: &answerIndex{}}
 		resolver.Target.Name = server
 
 		if latency > 0 {
@@ -165,7 +165,7 @@ func TestAllResolversReturn(t *testing.T) {
 
 	resolver := func(server, rcode string, isLocal bool) resolverState {
 		answer := dnsAnswer{dnsQuestion: question, Rcode: rcode, Values: []string{"10.0.0.1"}, IsLocal: isLocal}
-		state := resolverState{answerIndex: newAnswerIndex(resolverData{Answers: []dnsAnswer{answer}})}
+		state := resolverState{answerIndex: newAnswerPool().newIndex(resolverData{Answers: []dnsAnswer{answer}})}
 		state.Target.Name = server
 		return state
 	}

@@ -160,7 +160,7 @@ func (r resolverState) mayNeedDefaultRoute() bool {
 // judgeResolverLatency judges the median response time of a resolver that responds.
 func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
 	server := resolver.Target.Name
-	latency := resolver.MedianLatency
+	latency := resolver.medianLatency
 	evidence := checks.Textf("%s (median of %d)", latency, resolver.conclusiveCount)
 	if failures := resolver.describeFailureCounts(); len(failures) > 0 {
 		evidence = checks.Textf("%s; %s", evidence, checks.JoinTexts(failures, ", "))
@@ -210,7 +210,7 @@ func typicalLatencies(vantages []probingNode) map[string]time.Duration {
 		for _, resolver := range vantage.Members {
 			if resolver.conclusiveCount > 0 {
 				key := vantage.resolverIdentityKey(resolver)
-				measured[key] = append(measured[key], resolver.MedianLatency)
+				measured[key] = append(measured[key], resolver.medianLatency)
 			}
 		}
 	}
@@ -245,20 +245,20 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 // exampleQueriedName returns one of the queried names for use in a message. It prefers a name with a
 // domain.
 func (r resolverState) exampleQueriedName() string {
-	return r.answers[max(slices.IndexFunc(r.answers, dnsAnswer.isQualified), 0)].Name
+	return r.answers[max(slices.IndexFunc(r.answers, (*dnsAnswer).isQualified), 0)].Name
 }
 
 // describeFailure returns how a server failed to give a conclusive answer, as text that follows the server's name in a
 // message.
 func (r resolverState) describeFailure() checks.Text {
 	first := r.answers[0]
-	allFailAlike := xslices.All(r.answers, func(answer dnsAnswer) bool { return answer.describe() == first.describe() })
+	allFailAlike := xslices.All(r.answers, func(answer *dnsAnswer) bool { return answer.describe() == first.describe() })
 
 	switch {
 	case !allFailAlike:
 		return checks.Textf("does not answer any query")
 	case first.timedOut():
-		return checks.Textf("%s (waited %s)", first.Contact, r.Waited)
+		return checks.Textf("%s (waited %s)", first.Contact, r.waited)
 	case first.Rcode == "" && first.Contact.String() != "" && !first.Truncated:
 		return checks.Textf("%s", first.Contact)
 	case first.Rcode == "":

@@ -243,27 +243,10 @@ func TestSPF(t *testing.T) {
 				newFollowUpPlanner(nil).followUps)
 			require.NoError(t, err)
 
-			resolver := resolverState{
-				answerIndex: &answerIndex{
-					byQuestion:      map[dnsQuestion]dnsAnswer{},
-					conclusiveCount: 1,
-					answers:         answers,
-				},
-			}
-
-			for _, a := range answers {
-				resolver.byQuestion[a.dnsQuestion] = a
-			}
-
-			resolver.byQuestion[dnsQuestion{"TXT", "example.com"}] = dnsAnswer{
-				Rcode:  "NOERROR",
-				Values: []string{record},
-			}
-
-			resolver.byQuestion[dnsQuestion{"A", "example.com"}] = dnsAnswer{
-				Rcode:  "NOERROR",
-				Values: []string{"203.0.113.1"},
-			}
+			answers = append(answers,
+				dnsAnswer{dnsQuestion: dnsQuestion{"TXT", "example.com"}, Rcode: "NOERROR", Values: []string{record}},
+				dnsAnswer{dnsQuestion: dnsQuestion{"A", "example.com"}, Rcode: "NOERROR", Values: []string{"203.0.113.1"}})
+			resolver := resolverState{answerIndex: newAnswerPool().newIndex(resolverData{Answers: answers})}
 
 			problem, unresolved := probingNode{
 				View: cluster.View[resolverState]{Members: []resolverState{resolver}},

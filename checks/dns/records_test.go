@@ -91,7 +91,13 @@ func TestSPFLimits(t *testing.T) {
 		"TXT bad.example.net": {"v=spf1 ipv4"},
 	})
 
-	resolver := resolverState{answerIndex: &answerIndex{byQuestion: answers, conclusiveCount: len(answers)}}
+	var data resolverData
+	for question, answer := range answers {
+		answer.dnsQuestion = question
+		data.Answers = append(data.Answers, answer)
+	}
+
+	resolver := resolverState{answerIndex: newAnswerPool().newIndex(data)}
 	vantage := probingNode{View: cluster.View[resolverState]{Members: []resolverState{resolver}}}
 
 	lookups := func(n int) string { return strings.Repeat("a:one.example.net ", n) }

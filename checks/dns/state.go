@@ -3,6 +3,7 @@ package dns
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -26,32 +27,15 @@ type probingNode struct {
 
 // A resolverState is one name server as one node observed it.
 type resolverState struct {
-	resolverResult
-	resolverData
+	checks.Origin
+	// Target is the server. Its questions are left out, because the answers repeat them.
+	Target checks.Target[checks.NoParams]
+	// waited and medianLatency are the times in resolverData.
+	waited, medianLatency time.Duration
 	*answerIndex
 	// responds is cluster.Yes if the server gave a conclusive answer from DNS. Answers from /etc/hosts do not count.
 	responds   cluster.Tristate
 	localNames namesResolvedWithoutDNS
-}
-
-// An answerIndex holds the answers of one DNS server. Nodes that got identical answers share the same answerIndex.
-type answerIndex struct {
-	answers []dnsAnswer
-	// conclusiveCount is the number of conclusive answers. If it is 0, the checks of DNS records ignore this server.
-	conclusiveCount int
-	// byQuestion holds the answers by their normalized question.
-	byQuestion map[dnsQuestion]dnsAnswer
-}
-
-func newAnswerIndex(data resolverData) *answerIndex {
-	index := &answerIndex{answers: data.allAnswers(), byQuestion: map[dnsQuestion]dnsAnswer{}}
-	for _, answer := range index.answers {
-		if answer.isConclusive() {
-			index.conclusiveCount++
-		}
-		index.byQuestion[answer.normalized()] = answer
-	}
-	return index
 }
 
 // namesResolvedWithoutDNS holds the names and addresses that a node's local resolver, such as systemd-resolved, can
@@ -94,14 +78,16 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 		externalNames[result.Vantage] = append(externalNames[result.Vantage], result)
 	}
 
-	indexAnswers := checks.MemoizeByData(resolverProbe, newAnswerIndex)
+	indexAnswers := checks.MemoizeByData(resolverProbe, newAnswerPool().newIndex)
 	newResolver := func(result resolverResult) resolverState {
 		data, _ := result.Data()
 		resolver := resolverState{
-			resolverResult: result,
-			resolverData:   data,
-			answerIndex:    indexAnswers(result),
-			localNames:     localNames[result.Vantage],
+			Origin:        result.Origin,
+			Target:        checks.Target[checks.NoParams]{Name: result.Target.Name},
+			waited:        data.Waited,
+			medianLatency: data.MedianLatency,
+			answerIndex:   indexAnswers(result),
+			localNames:    localNames[result.Vantage],
 		}
 		resolver.responds = resolver.respondsFromDNS()
 		return resolver
@@ -143,9 +129,9 @@ func (r resolverState) answeredWithoutDNS(answer dnsAnswer) bool {
 // respondsFromDNS returns Yes if the server answered a question conclusively from DNS, and No if it failed all
 // questions that need DNS. It returns Unknown if the probe was cut short or every answer came from /etc/hosts.
 func (r resolverState) respondsFromDNS() cluster.Tristate {
-	neededDNS := func(answer dnsAnswer) bool { return !r.answeredWithoutDNS(answer) }
+	neededDNS := func(answer *dnsAnswer) bool { return !r.answeredWithoutDNS(*answer) }
 	switch {
-	case slices.ContainsFunc(r.answers, func(answer dnsAnswer) bool { return neededDNS(answer) && answer.isConclusive() }):
+	case slices.ContainsFunc(r.answers, func(answer *dnsAnswer) bool { return neededDNS(answer) && answer.isConclusive() }):
 		return cluster.Yes
 	case r.probeCompleted() && slices.ContainsFunc(r.answers, neededDNS):
 		return cluster.No
@@ -182,7 +168,7 @@ func (v probingNode) repliesTo(recordType, name string) ([]resolverReply, checks
 	bases := make([]checks.Provenance, len(v.Members))
 	for i, resolver := range v.Members {
 		bases[i] = resolver.Proof()
-		answer := resolver.byQuestion[question]
+		answer, _ := resolver.answerTo(question)
 		isWorking := resolver.responds != cluster.No && resolver.conclusiveCount > 0
 		isFinal := answer.Rcode != "" || resolver.probeCompleted() && answer.gotReplyOrFailure()
 		if !isWorking || !isFinal {
@@ -201,7 +187,7 @@ func (v probingNode) repliesTo(recordType, name string) ([]resolverReply, checks
 func (v probingNode) resolvesFromHostsFile(recordType, name string) bool {
 	question := dnsQuestion{recordType, name}.normalized()
 	return slices.ContainsFunc(v.Members, func(resolver resolverState) bool {
-		answer := resolver.byQuestion[question]
+		answer, _ := resolver.answerTo(question)
 		return resolver.answeredWithoutDNS(answer) && len(answer.Values) > 0
 	})
 }
@@ -218,7 +204,7 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 
 	// A node queries the addresses that it knows for its peers, which differ from the platform's if its /etc/hosts is wrong.
 	wasNotAsked := func(resolver resolverState) bool {
-		_, wasAsked := resolver.byQuestion[q.normalized()]
+		_, wasAsked := resolver.answerTo(q.normalized())
 		return resolver.responds == cluster.Yes && !wasAsked
 	}
 	if q.Type == "PTR" && len(v.Members) > 0 && xslices.All(v.Members, wasNotAsked) {
