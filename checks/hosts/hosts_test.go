@@ -153,7 +153,7 @@ func TestObserveUnreadableInput(t *testing.T) {
 }
 
 func TestNewEntry(t *testing.T) {
-	file := nodeHostsFile{hostsIndex: newHostsIndex("", platform.Topology{})}
+	file := nodeHostsFile{hostsIndex: newHostsIndex("", nodeNameIndex{})}
 	a := netip.MustParseAddr("10.0.0.1")
 	tests := map[string][]string{
 		"10.0.0.1 core.example.com core":      {"core.example.com"},

@@ -11,6 +11,7 @@ import (
 
 // A hostsIndex is a parsed hosts file. Nodes whose files are identical share one.
 type hostsIndex struct {
+	nodeNameIndex
 	lines []platform.HostsLine
 	// linesByName maps a lower-case name to the lines on which the system finds it.
 	linesByName map[string][]platform.HostsLine
@@ -18,27 +19,35 @@ type hostsIndex struct {
 	malformedByName map[string][]platform.HostsLine
 	// firstLineByAddress maps an address to the first line on which the system finds it.
 	firstLineByAddress map[netip.Addr]platform.HostsLine
-	// nodeNames maps the lower-case name of each platform node to its name in the topology.
-	nodeNames map[string]string
-	// nodesPerShortName counts the nodes that have each lower-case short name.
-	nodesPerShortName map[string]int
 	// hasNoDuplicates is set once the file has been found free of duplicate names and addresses, so that the identical
 	// files of other nodes are not searched again.
 	hasNoDuplicates bool
 }
 
-func newHostsIndex(content string, topology platform.Topology) *hostsIndex {
+// A nodeNameIndex holds the names of the platform's nodes. All hosts files share one.
+type nodeNameIndex struct {
+	// nodeNames maps the lower-case name of each platform node to its name in the topology.
+	nodeNames map[string]string
+	// nodesPerShortName counts the nodes that have each lower-case short name.
+	nodesPerShortName map[string]int
+}
+
+func newNodeNameIndex(topology platform.Topology) nodeNameIndex {
+	index := nodeNameIndex{nodeNames: map[string]string{}, nodesPerShortName: map[string]int{}}
+	for _, node := range topology.Nodes {
+		index.nodeNames[strings.ToLower(node.Name)] = node.Name
+		index.nodesPerShortName[strings.ToLower(platform.ShortHostname(node.Name))]++
+	}
+	return index
+}
+
+func newHostsIndex(content string, names nodeNameIndex) *hostsIndex {
 	index := &hostsIndex{
+		nodeNameIndex:      names,
 		lines:              platform.ParseHosts(content),
 		linesByName:        map[string][]platform.HostsLine{},
 		malformedByName:    map[string][]platform.HostsLine{},
 		firstLineByAddress: map[netip.Addr]platform.HostsLine{},
-		nodeNames:          map[string]string{},
-		nodesPerShortName:  map[string]int{},
-	}
-	for _, node := range topology.Nodes {
-		index.nodeNames[strings.ToLower(node.Name)] = node.Name
-		index.nodesPerShortName[strings.ToLower(platform.ShortHostname(node.Name))]++
 	}
 
 	for _, line := range index.lines {

@@ -35,20 +35,24 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		tally.Add(finding)
 	}
 
-	addressless := fleet.judgeAddresslessNodes(scope.Topology)
-	unlisted := fleet.nodesMissingFromAnyFile(scope.Topology, addressless)
+	missing := fleet.findMissingNodes(scope)
 	for _, file := range fleet.files {
-		findings := append(file.judgeSingleFileChecks(), file.judgeNodes(tally, addressless, unlisted)...)
+		findings := file.judgeSingleFileChecks()
+		if scope.IsSelected(nodeEntriesCheck.ID) {
+			findings = append(findings, file.judgeNodes(tally, missing)...)
+		}
 		for _, finding := range findings {
 			fix.RedirectTasks(finding.Remedy, hostsPath, file.LinkTarget)
 		}
 		tally.Add(appendStepsToRemedies(findings, fleet.persistRemedies[file.Vantage])...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(addressless)) {
-		tally.Add(addressless[name])
+	for _, name := range slices.Sorted(maps.Keys(missing.addressless)) {
+		tally.Add(missing.addressless[name])
 	}
 
-	tally.Add(fleet.judgeAgreement(scope.Topology)...)
+	if scope.IsSelected(crossNodeAgreementCheck.ID) {
+		tally.Add(fleet.judgeAgreement(scope.Topology)...)
+	}
 	return tally.Findings(), nil
 }
 
@@ -91,6 +95,7 @@ func collectHostsFiles(scope checks.Scope, observations checks.Observations, tal
 		interfaceAddresses: map[string][]netip.Addr{},
 		persistRemedies:    map[string]checks.Remedy{},
 	}
+	nodeNames := newNodeNameIndex(scope.Topology)
 	indexByText := map[string]*hostsIndex{} // Most nodes have the same file, which is then parsed only once.
 	for result := range hostsFileProbe.Results(observations) {
 		data, ok := result.Data()
@@ -101,7 +106,7 @@ func collectHostsFiles(scope checks.Scope, observations checks.Observations, tal
 		}
 
 		if indexByText[data.Text] == nil {
-			indexByText[data.Text] = newHostsIndex(data.Text, scope.Topology)
+			indexByText[data.Text] = newHostsIndex(data.Text, nodeNames)
 		}
 		identity, _ := machines[result.Vantage].Data()
 		fleet.interfaceAddresses[strings.ToLower(result.Vantage)] = identity.Addresses

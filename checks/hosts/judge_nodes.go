@@ -14,17 +14,27 @@ import (
 
 const guessedAddressNote = "taken from ansible_host; do not use this address if it is on a management network"
 
+// maxListedMissingLines is the number of missing lines, in all files together, up to which each gets a finding.
+// A thousand stock machines lack a million lines, whose findings would not fit into memory.
+const maxListedMissingLines = 50_000
+
+// missingNodes describes the nodes that are missing from the /etc/hosts files.
+type missingNodes struct {
+	// addressless maps each node without any known address to the finding that reports this for all files.
+	addressless map[string]checks.Finding
+	// unlisted holds the other nodes that are missing from at least one file.
+	unlisted []platform.Node
+	// areTooManyToList is set if a file that lacks several nodes gets only its summary finding.
+	areTooManyToList bool
+}
+
 // judgeNodes judges whether one /etc/hosts resolves every node correctly, and returns the findings. On a large
-// platform, passes are not returned but added directly to tally. The argument addressless maps each node without any
-// known address to the finding that reports this for all files. The argument unlisted holds the nodes that are missing
-// from the /etc/hosts of at least one node.
-func (f nodeHostsFile) judgeNodes(
-	tally *checks.Tally, addressless map[string]checks.Finding, unlisted []platform.Node,
-) []checks.Finding {
+// platform, passes are not returned but added directly to tally.
+func (f nodeHostsFile) judgeNodes(tally *checks.Tally, missing missingNodes) []checks.Finding {
 	var findings []checks.Finding
-	missingGroup, lacksSeveral := f.judgeMissingNodes(unlisted)
+	summary, lacksSeveral := f.judgeMissingNodes(missing)
 	if lacksSeveral {
-		findings = append(findings, missingGroup)
+		findings = append(findings, summary)
 	}
 
 	for _, node := range f.scope.Topology.Nodes {
@@ -34,11 +44,17 @@ func (f nodeHostsFile) judgeNodes(
 			continue
 		}
 
+		addresslessGroup, isAddressless := missing.addressless[node.Name]
+		isInSummary := !isAddressless && lacksSeveral && f.lacksNode(node)
+		if isInSummary && missing.areTooManyToList {
+			continue
+		}
+
 		finding := f.judgeNode(node, addresses)
-		if group, found := addressless[node.Name]; found {
-			finding = finding.InGroup(group)
-		} else if lacksSeveral && f.lacksNode(node) {
-			finding = finding.InGroup(missingGroup)
+		if isAddressless {
+			finding = finding.InGroup(addresslessGroup)
+		} else if isInSummary {
+			finding = finding.InGroup(summary)
 		}
 
 		// On a large platform, add each pass to the tally of findings at once. When the tally holds MaxListedFindings
@@ -173,24 +189,36 @@ func (f nodeHostsFile) lacksNode(node platform.Node) bool {
 	return len(f.linesByName[name]) == 0 && len(f.malformedByName[name]) == 0 && !f.isOwningNode(name) && f.needsLine(node)
 }
 
-// nodesMissingFromAnyFile returns the nodes that are missing from at least one file, except the nodes that have no
-// known address at all.
-func (fleet allHostsFiles) nodesMissingFromAnyFile(
-	topology platform.Topology, addressless map[string]checks.Finding,
-) []platform.Node {
-	return xslices.Filter(topology.Nodes, func(node platform.Node) bool {
-		if _, found := addressless[node.Name]; found {
-			return false
+// findMissingNodes returns the nodes that are missing from at least one file.
+func (fleet allHostsFiles) findMissingNodes(scope checks.Scope) missingNodes {
+	missing := missingNodes{addressless: fleet.judgeAddresslessNodes(scope.Topology)}
+
+	missingLines := 0
+	for _, node := range scope.Topology.Nodes {
+		if _, isAddressless := missing.addressless[node.Name]; isAddressless {
+			continue
 		}
-		return slices.ContainsFunc(fleet.files, func(file nodeHostsFile) bool { return file.lacksNode(node) })
-	})
+
+		missingBefore := missingLines
+		for _, file := range fleet.files {
+			if file.lacksNode(node) {
+				missingLines++
+			}
+		}
+		if missingLines > missingBefore {
+			missing.unlisted = append(missing.unlisted, node)
+		}
+	}
+
+	missing.areTooManyToList = missingLines > maxListedMissingLines && !scope.EveryPass
+	return missing
 }
 
 // judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
 // Discovered nodes get no summary, because each of them may be retired.
 // The remedy includes the file's own node if that is missing too, so that stock machines all get the same commands.
-func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Finding, bool) {
-	missing := xslices.Filter(unlisted, f.lacksNode)
+func (f nodeHostsFile) judgeMissingNodes(inAnyFile missingNodes) (checks.Finding, bool) {
+	missing := xslices.Filter(inAnyFile.unlisted, f.lacksNode)
 	if len(missing) < 2 || f.scope.Topology.Discovery != nil {
 		return checks.Finding{}, false
 	}
@@ -200,11 +228,17 @@ func (f nodeHostsFile) judgeMissingNodes(unlisted []platform.Node) (checks.Findi
 		"%s on %s is missing %d other nodes", hostsPath, f.Vantage, len(names)).
 		Got("no line for %s", formatList(names)).
 		Want("a line for each node").
-		WithRemedy(f.addNodesRemedy(unlisted...))
+		WithRemedy(f.addNodesRemedy(inAnyFile.unlisted...))
 	if slices.ContainsFunc(missing, f.isAddressGuessed) {
 		finding = finding.WithEvidence("address", guessedAddressNote)
 	}
-	return finding.AsGroup(), true
+	if !inAnyFile.areTooManyToList {
+		return finding.AsGroup(), true
+	}
+
+	// The summary has no members, so it takes their place as a cause and as a consequence.
+	finding = finding.WithAliases(xslices.Map(names, nodeEntriesCheck.Ref)...)
+	return f.withSyntaxCauses(finding, names[0]), true
 }
 
 // judgeAddresslessNodes returns one finding, keyed by node name, for each inventory node whose address is neither in

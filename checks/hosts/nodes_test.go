@@ -68,10 +68,10 @@ func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 	for result := range hostsFileProbe.Results(observations) {
 		hostsFile := nodeHostsFile{
 			LocalResult: result,
-			hostsIndex:  newHostsIndex(lines.String(), scope.Topology),
+			hostsIndex:  newHostsIndex(lines.String(), newNodeNameIndex(scope.Topology)),
 			scope:       scope,
 		}
-		require.Zero(t, len(hostsFile.judgeNodes(tally, nil, nil)))
+		require.Zero(t, len(hostsFile.judgeNodes(tally, missingNodes{})))
 	}
 
 	require.Len(t, tally.Findings(), 1)
@@ -100,7 +100,7 @@ func nodeProblems(testCase checkstest.Case, earlierPasses int) string {
 
 	var findings []checks.Finding
 	for _, file := range collectHostsFiles(testCase.Scope, checks.NewObservations(testCase.Seen), tally).files {
-		findings = append(findings, file.judgeNodes(tally, nil, nil)...)
+		findings = append(findings, file.judgeNodes(tally, missingNodes{})...)
 	}
 
 	return checkstest.RenderFindings(

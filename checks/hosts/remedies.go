@@ -187,17 +187,31 @@ func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
 		Then(completions, f.appendRemedy(unconfirmed), questions, f.findAddressesRemedy(addressless))
 }
 
+const (
+	// maxEntriesPerStep keeps the commands of one step below the 4 KiB at which reports cut a text.
+	maxEntriesPerStep = 20
+	// maxEntriesPerRemedy limits the commands and tasks for one file, whose total grows with the square of the nodes.
+	maxEntriesPerRemedy = 100
+)
+
 // appendRemedy returns the remedy that appends the entries of nodes, or nil if there are none.
 func (f nodeHostsFile) appendRemedy(entries []hostsEntry) checks.Remedy {
 	if len(entries) == 0 {
 		return nil
 	}
-
-	sentence := checks.Fixf("Add the missing nodes to /etc/hosts.")
-	if len(entries) == 1 {
-		sentence = checks.Fixf("Add %s to /etc/hosts with its address.", entries[0].names[0])
+	if len(entries) > maxEntriesPerRemedy {
+		return checks.Fixf("Add a line for each node to /etc/hosts, with its address, its full name and its short name. " +
+			"Use the same lines on all nodes.")
 	}
-	return sentence.Automate(nameChange{AutomatableAction: f.addEntries(entries...), addresses: f.nodeAddresses(entries...)})
+
+	remedy := checks.Fixf("Add the missing nodes to /etc/hosts.")
+	if len(entries) == 1 {
+		remedy = checks.Fixf("Add %s to /etc/hosts with its address.", entries[0].names[0])
+	}
+	for chunk := range slices.Chunk(entries, maxEntriesPerStep) {
+		remedy = remedy.Automate(nameChange{AutomatableAction: f.addEntries(chunk...), addresses: f.nodeAddresses(chunk...)})
+	}
+	return remedy
 }
 
 // findAddressesRemedy returns the remedy for nodes that need a line but have no certain address, or nil if there are none.
