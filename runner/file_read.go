@@ -10,6 +10,7 @@ import (
 	"hash"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -18,9 +19,11 @@ import (
 	textfile "carbonio-check/platform/text"
 )
 
+// MaxNodes is the largest number of nodes whose observations can be judged together.
+// It also limits the nodes that a file may name, because judges produce findings for each of them.
+const MaxNodes = 10_000
+
 const (
-	// maxNodesPerFile limits the nodes that a file may name, because judges produce findings for each of them.
-	maxNodesPerFile = 10_000
 	// maxTargetsPerNode limits the targets of all probes of one node.
 	// A target takes little space in a file, but much more in memory.
 	maxTargetsPerNode = 100_000
@@ -37,6 +40,8 @@ type Reader struct {
 	// dataCache holds the large observations read so far.
 	// Its key is the hash of an observation's JSON line, from the field "data" to the end.
 	dataCache map[[sha256.Size]byte]checks.Observation
+	// paramsCache holds the large parameters read so far, such as a list of all nodes, by their hash.
+	paramsCache map[[sha256.Size]byte]json.RawMessage
 }
 
 // Read reads an observations file, or several concatenated ones, and returns the run of each node.
@@ -66,9 +71,9 @@ func (r *Reader) Read(name string, input io.Reader) ([]Node, error) {
 			parser.addFileError(parser.lineNumber, "the file has more than %d empty lines", maxTargetsPerNode)
 			return parser.runs, errors.Join(parser.fileErrors...)
 
-		case len(parser.runs) > maxNodesPerFile:
+		case len(parser.runs) > MaxNodes:
 			parser.endNodeSection()
-			parser.addFileError(parser.lineNumber, "the file contains observations of more than %d nodes", maxNodesPerFile)
+			parser.addFileError(parser.lineNumber, "the file contains observations of more than %d nodes", MaxNodes)
 			return nil, errors.Join(parser.fileErrors...)
 
 		case errors.Is(err, bufio.ErrTooLong):
@@ -295,8 +300,8 @@ func (p *fileParser) parseTopology(line []byte) {
 		}
 
 		topology := decoded.Topology
-		if len(topology.Nodes) > maxNodesPerFile {
-			p.markNodeDamaged("the file exceeds the limit of %d nodes", maxNodesPerFile)
+		if len(topology.Nodes) > MaxNodes {
+			p.markNodeDamaged("the file exceeds the limit of %d nodes", MaxNodes)
 			return
 		}
 		if topology.Inventory != nil {
@@ -304,10 +309,24 @@ func (p *fileParser) parseTopology(line []byte) {
 			topology.Inventory = topology.Inventory.WithOnlyNeededValues()
 		}
 
-		p.lastTopology = topology
+		p.lastTopology = shareEqualParts(topology, p.lastTopology)
 		p.lastTopologyLine = bytes.Clone(line)
 	}
 	p.runBeingParsed().Scope.Topology = p.lastTopology
+}
+
+// shareEqualParts returns the topology with the memory of the previous one wherever the two are equal. Before the
+// installation they often differ in one address, because a node resolves its own name to a loopback address.
+func shareEqualParts(topology, previous platform.Topology) platform.Topology {
+	if reflect.DeepEqual(topology.Inventory, previous.Inventory) {
+		topology.Inventory = previous.Inventory
+	}
+	for i := range min(len(topology.Nodes), len(previous.Nodes)) {
+		if reflect.DeepEqual(&topology.Nodes[i], &previous.Nodes[i]) {
+			topology.Nodes[i] = previous.Nodes[i]
+		}
+	}
+	return topology
 }
 
 // rejectStrayLine handles a line that is not between a header and its trailer.
@@ -412,8 +431,25 @@ func (p *fileParser) parseObservation(line []byte) {
 		p.markNodeDamaged("an observation from %q is mixed with those from %q", observation.Vantage, run.Name())
 	default:
 		observation.Vantage = run.Name()
+		observation.Target.Ask = p.shareParams(observation.Target.Ask)
 		run.Observations = append(run.Observations, observation)
 	}
+}
+
+// shareParams returns params, or an equal value that was read earlier, so that large parameters are stored only once.
+func (r *Reader) shareParams(params json.RawMessage) json.RawMessage {
+	if len(params) < minCachedObservationBytes {
+		return params
+	}
+	if r.paramsCache == nil {
+		r.paramsCache = map[[sha256.Size]byte]json.RawMessage{}
+	}
+
+	digest := sha256.Sum256(params)
+	if r.paramsCache[digest] == nil {
+		r.paramsCache[digest] = params
+	}
+	return r.paramsCache[digest]
 }
 
 // decodeObservation returns the observation on the line. Many nodes record identical large data, which is decoded only

@@ -149,7 +149,7 @@ func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 			0,
 		},
 		"a giant platform": {
-			strings.Replace(intact, `"nodes":null`, `"nodes":[`+strings.Repeat(`{},`, maxNodesPerFile)+`{}]`, 1),
+			strings.Replace(intact, `"nodes":null`, `"nodes":[`+strings.Repeat(`{},`, MaxNodes)+`{}]`, 1),
 			"limit of 10000 nodes",
 			0,
 		},
@@ -197,8 +197,8 @@ func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 func TestSlowReadingIsBounded(t *testing.T) {
 	header, _, _ := strings.Cut(writeFile(t, newNodeRun("n1")), "\n")
 	tests := map[string]string{
-		strings.Repeat("\n", maxTargetsPerNode+2):      "f:100001: the file has more than 100000 empty lines",
-		strings.Repeat(header+"\n", maxNodesPerFile+2): "f:10001: the file contains observations of more than 10000 nodes",
+		strings.Repeat("\n", maxTargetsPerNode+2): "f:100001: the file has more than 100000 empty lines",
+		strings.Repeat(header+"\n", MaxNodes+2):   "f:10001: the file contains observations of more than 10000 nodes",
 		writeFile(t, newNodeRun("n1")) +
 			strings.Repeat("\n", maxTargetsPerNode+2): "f:100007: the file has more than 100000 empty lines",
 	}

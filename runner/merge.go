@@ -50,6 +50,9 @@ func Merge(runs []Node) (MergedRun, error) {
 	if len(runs) == 0 {
 		return MergedRun{}, errors.New("there are no observations to evaluate")
 	}
+	if len(runs) > MaxNodes {
+		return MergedRun{}, fmt.Errorf("the files hold %d nodes, but at most %d can be judged together", len(runs), MaxNodes)
+	}
 
 	reference, tieNotes := pickRunWithMajorityInventory(runs)
 	merged := MergedRun{

@@ -38,6 +38,10 @@ type ReadOptions struct {
 // Read returns the observation files at paths, merged into one run. The path "-" is standard input.
 // An unreadable file becomes a note and marks the run as partial. Read fails if no file is readable.
 func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, error) {
+	if err := checkFileCount(paths); err != nil {
+		return runner.MergedRun{}, err
+	}
+
 	nodes, readErrs := readFilesConcurrently(env.Stdin, paths)
 	if len(nodes) == 0 {
 		return runner.MergedRun{}, errors.Join(readErrs...)
@@ -66,6 +70,16 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, erro
 
 	record.NoteIncompatibilities(env.Suite, env.Version)
 	return record, nil
+}
+
+// checkFileCount returns an error if the paths are the files of too many nodes. The additional files that
+// fleet --listen writes do not count.
+func checkFileCount(paths []string) error {
+	mainFiles := xslices.Filter(paths, func(path string) bool { return !strings.HasSuffix(path, fleet.ListenerFileSuffix) })
+	if len(mainFiles) > runner.MaxNodes {
+		return fmt.Errorf("%d files were given, but at most %d nodes can be judged together", len(mainFiles), runner.MaxNodes)
+	}
+	return nil
 }
 
 // overrideRelease sets the release of every node to the one that was given with --release.
