@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,6 +43,10 @@ thresholds apply unless you give a configuration file with -c.`,
   carbonio-check judge -c stricter.yaml yesterday.json -o json`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, paths []string) error {
+			if os.Getenv("GOMEMLIMIT") == "" {
+				debug.SetMemoryLimit(judgeMemoryLimit)
+			}
+
 			opts.read.Pseudonymise = opts.report.Pseudonymise
 			return judgeFiles(cmd.Context(), newCommandEnv(cmd, suite), opts, paths)
 		},
@@ -54,6 +60,10 @@ thresholds apply unless you give a configuration file with -c.`,
 	addReportFlags(cmd, &opts.report)
 	return cmd
 }
+
+// judgeMemoryLimit is a soft limit for the garbage collector, which otherwise lets the heap grow to twice the data in
+// use. It keeps the process within 1 GiB for a thousand nodes. A larger platform still gets the memory that it needs.
+const judgeMemoryLimit = 900 << 20
 
 // judgeFiles judges the observation files at paths together, and writes the report.
 func judgeFiles(ctx context.Context, env app.Env, opts judgeOptions, paths []string) error {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -334,34 +335,50 @@ func BenchmarkJudgePlatform(b *testing.B) {
 	require.NoError(b, err)
 	defer p.Close()
 	templates := p.ObserveFrom(b.Context(), suite, []string{"mbox1.example.com"}, runner.Options{})
+
 	for _, n := range []int{15, 100, 300, 1000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			large, files := newLargePlatform(templates[0], n), []string{}
-			for i := range n {
-				file, err := os.Create(filepath.Join(b.TempDir(), "node.json"))
-				require.NoError(b, err)
-				require.NoError(b, runner.WriteObservations(file, large.nodeObservations(i)))
-				require.NoError(b, file.Close())
-				files = append(files, file.Name())
-			}
-
-			env := app.Env{Suite: suite, Version: buildinfo.Version(release)}
-			for b.Loop() {
-				before := processorTime(b)
-				record, err := records.Read(env, files, records.ReadOptions{})
-				require.NoError(b, err)
-				record.Scope.Settings = demo.Settings()
-				r := reporting.Build(suite, record, nil, reporting.Options{})
-				var memory runtime.MemStats
-				runtime.ReadMemStats(&memory)
-				b.ReportMetric(float64(memory.HeapSys)/1e6, "MB-heap")
-				b.ReportMetric(float64(r.Summary.Pass), "passed")
-				b.ReportMetric(float64(r.Summary.Fail+r.Summary.Warn+r.Summary.Unknown), "others")
-				b.ReportMetric(renderedMegabytes(b, report.WriteJUnit, r), "MB-junit")
-				b.ReportMetric(renderedMegabytes(b, report.WriteJSON, r), "MB-json")
-				b.ReportMetric((processorTime(b) - before).Seconds(), "s-CPU")
-			}
+			benchmarkJudge(b, suite, n, newLargePlatform(templates[0], n).nodeObservations)
 		})
+	}
+
+	const stockNodes = 1000
+	b.Run("stock-with-DNS", func(b *testing.B) {
+		benchmarkJudge(b, suite, stockNodes, newStockPlatform(templates[0], stockNodes, true).nodeObservations)
+	})
+	b.Run("stock-without-DNS", func(b *testing.B) {
+		benchmarkJudge(b, suite, stockNodes, newStockPlatform(templates[0], stockNodes, false).nodeObservations)
+	})
+}
+
+func benchmarkJudge(b *testing.B, suite checks.Suite, nodeCount int, observe func(node int) runner.Node) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(judgeMemoryLimit))
+
+	var files []string
+	for i := range nodeCount {
+		file, err := os.Create(filepath.Join(b.TempDir(), "node.json"))
+		require.NoError(b, err)
+		require.NoError(b, runner.WriteObservations(file, observe(i)))
+		require.NoError(b, file.Close())
+		files = append(files, file.Name())
+	}
+
+	env := app.Env{Suite: suite, Version: buildinfo.Version(release)}
+	for b.Loop() {
+		before := processorTime(b)
+		record, err := records.Read(env, files, records.ReadOptions{})
+		require.NoError(b, err)
+		record.Scope.Settings = demo.Settings()
+		r := reporting.Build(suite, record, nil, reporting.Options{})
+
+		var memory runtime.MemStats
+		runtime.ReadMemStats(&memory)
+		b.ReportMetric(float64(memory.HeapSys)/1e6, "MB-heap")
+		b.ReportMetric(float64(r.Summary.Pass), "passed")
+		b.ReportMetric(float64(r.Summary.Fail+r.Summary.Warn+r.Summary.Unknown), "others")
+		b.ReportMetric(renderedMegabytes(b, report.WriteJUnit, r), "MB-junit")
+		b.ReportMetric(renderedMegabytes(b, report.WriteJSON, r), "MB-json")
+		b.ReportMetric((processorTime(b) - before).Seconds(), "s-CPU")
 	}
 }
 
