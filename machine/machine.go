@@ -25,7 +25,13 @@ import (
 
 // errOfflineSystem is returned for every command and kernel fact of a system that is only mounted, as with --root.
 // The facts of the running machine would not describe that system.
-var errOfflineSystem = errors.New("not available with --root, which only reads files")
+var errOfflineSystem error = offlineSystemError{}
+
+// An offlineSystemError matches [errors.ErrUnsupported], so that a probe can tell it from a command that failed.
+type offlineSystemError struct{}
+
+func (offlineSystemError) Error() string        { return "not available with --root, which only reads files" }
+func (offlineSystemError) Is(target error) bool { return target == errors.ErrUnsupported }
 
 // FilesOnlyHost returns a host that can read the files below root, but has no commands, kernel facts or network.
 func FilesOnlyHost(root string) (checks.Host, error) {

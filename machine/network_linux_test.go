@@ -176,7 +176,7 @@ func TestPingNotAllowed(t *testing.T) {
 	becomeNobody(t)
 	_, err := Net{}.Ping(t.Context(), liveAddress, 1)
 	require.ErrorIs(t, err, fs.ErrPermission)
-	require.ErrorContains(t, err, "sysctl -w net.ipv4.ping_group_range")
+	require.ErrorContains(t, err, "sysctl net.ipv4.ping_group_range")
 }
 
 // becomeNobody drops root for the test's own thread, to which netsim has locked the test.

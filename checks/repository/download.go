@@ -56,10 +56,15 @@ type downloadData struct {
 	// UID identifies the user who ran the probe.
 	UID       int                 `json:"uid,omitempty"`
 	Downloads []packages.Download `json:"downloads"`
+	// IsImage is set if the system is only mounted, so that its package manager cannot run.
+	IsImage bool `json:"image,omitempty"`
 }
 
 func observeDownloads(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (downloadData, error) {
 	downloads, err := packages.DownloadReleaseFiles(ctx, host)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return downloadData{IsImage: true}, nil
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return downloadData{}, err
 	}
@@ -91,6 +96,8 @@ func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData],
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "the operating system is neither Ubuntu nor RHEL")}
 	case !hasData:
 		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage)}
+	case data.IsImage:
+		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "downloads cannot be tested with --root")}
 	case len(data.Downloads) == 0:
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage,
 			"%s is not installed, has no enabled repository, or cannot read its configuration", n.managerName())}
