@@ -21,7 +21,8 @@ func addCompletionCommand(root *cobra.Command) {
 	}
 
 	completion.Short = "Print a completion script for your shell"
-	completion.Long = "Print a completion script for your shell. The help of each shell explains how to install it."
+	completion.Long = `Print a completion script for your shell. To see how to install the script, run
+"carbonio-check completion SHELL --help".`
 	completion.Args = cobra.ArbitraryArgs
 	completion.RunE = func(cmd *cobra.Command, _ []string) error {
 		shells := xslices.Map(cmd.Commands(), (*cobra.Command).Name)

@@ -54,7 +54,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	addReleaseFlag(cmd, &opts.Release)
 	addConfigFlag(cmd, &opts.ConfigPaths)
 	flags.StringSliceVar(&opts.Skip, "skip", nil,
-		"Skip `CHECK`, or a whole subject. Can be repeated. The verdict is then PASSED or FAILED instead of READY or NOT READY")
+		"Skip `CHECK`, or a whole subject. Can be repeated. Because the run is then incomplete, the overall result is "+
+			"PASSED or FAILED instead of READY or NOT READY")
 	flags.StringVar(&opts.Root, "root", "/", "Read files from the system image that is mounted at `DIR`")
 	help.GroupFlags(flags, selectionFlagGroup)
 
@@ -113,14 +114,14 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(output.ReportFormats()))
 	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show skipped subjects, all evidence, and long lists in full")
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
-		"Exit with an error at `LEVEL`: fail for failures, warn for warnings too, or new for new failures only "+
-			"(with --changes)")
+		"Exit with a nonzero status for results of the given `LEVEL`: "+
+			`"fail" (failures), "warn" (failures and warnings) or "new" (new failures only; requires --changes)`)
 	completeFlagValues(cmd, "fail-on", reporting.FailOnLevels...)
 	flags.StringVar(&opts.BundlePath, "bundle", "",
 		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support")
 	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "Replace account names with pseudonyms")
 	flags.BoolVar(&opts.EveryPass, "every-pass", false,
-		fmt.Sprintf("List every result, even if a check has more than %d", checks.MaxListedFindings))
+		fmt.Sprintf("List each result separately, even if a check has more than %d results", checks.MaxListedFindings))
 	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,
@@ -133,8 +134,9 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 
 func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) {
 	cmd.Flags().StringArrayVarP(outputs, "output", "o", []string{"tty"},
-		"Write the result as `FORMAT[=FILE]`, to standard output or to the file. Can be repeated. The formats are "+
+		"Write the result in FORMAT to FILE, or to standard output if no file is given. Can be repeated. The formats are "+
 			strings.Join(formatNames, ", "))
+	help.SetPlaceholder(cmd.Flags(), "output", "FORMAT[=FILE]")
 	completeFlagValues(cmd, "output", formatNames...)
 }
 

@@ -25,8 +25,8 @@ platform. Run this command on the Ansible control node. It uses your ansible.cfg
 SSH keys, and passes any options after -- to ansible-playbook.
 
 If a node does not have this version installed, the program is copied there and
-removed afterward. Unreachable nodes are reported as unknown, and the other nodes are
-still checked.`,
+removed afterward. If a node is unreachable, its result is "unknown", and the other nodes
+are still checked.`,
 		Example: `  carbonio-check fleet -i inventory
   carbonio-check fleet -i inventory kafka postgres -o html=report.html
   carbonio-check fleet -i inventory -- --limit mbox1.example.com,mbox2.example.com

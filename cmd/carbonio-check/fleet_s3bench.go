@@ -13,14 +13,15 @@ import (
 func newFleetS3benchCommand(suite checks.Suite) *cobra.Command {
 	var opts bench.FleetOptions
 	cmd := &cobra.Command{
-		Use:   "s3bench -i INVENTORY [-- OPTIONS OF ansible-playbook]",
+		Use:   "s3bench -i INVENTORY [-- OPTIONS]",
 		Short: "Measure the speed of the S3 object storage from all mailstores",
-		Long: `Measure a bucket from every mailstore in the inventory, first from one at a time
-and then from all together. This shows the speed of each mailstore while the
-others are busy, and the total speed of the storage.
+		Long: `Measure the speed of an S3 bucket from each mailstore in the inventory. The mailstores run
+the benchmark one at a time, and then all at the same time. The result shows the speed
+of each mailstore while the others are busy, and the total speed of the storage.
 
-Each mailstore runs the benchmark twice, and writes at most --bytes each time.
-See "carbonio-check s3bench --help" for the bucket, the keys and the limits.`,
+Each mailstore runs the benchmark twice, and the limit of --bytes applies to each run.
+For details on the bucket, the access keys and the requirements, run
+"carbonio-check s3bench --help".`,
 		Example: `  carbonio-check fleet s3bench -i inventory -c config.yaml
   carbonio-check fleet s3bench -i inventory -c config.yaml --sizes 4MiB --threads 4 -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -35,7 +36,8 @@ See "carbonio-check s3bench --help" for the bucket, the keys and the limits.`,
 		},
 	}
 
-	cmd.Flags().StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil, "Ansible inventory `PATH` (repeatable)")
+	cmd.Flags().StringArrayVarP(&opts.InventoryPaths, "inventory", "i", nil,
+		"Read the nodes from the Ansible inventory at `PATH`. Can be repeated")
 	addBucketFlags(cmd, &opts.Bucket)
 	addWorkloadFlags(cmd, &opts.Workload)
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(bench.FleetFormats))

@@ -33,12 +33,12 @@ func newJudgeCommand(suite checks.Suite) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "judge FILE…",
 		Short: "Create a report from collected data",
-		Long: `Evaluate the data files that the observe command wrote, and show a report. Give the files of
-several nodes to check the platform as a whole, or - to read standard input. The same
-files always produce the same report.
+		Long: `Evaluate the data files that the observe command wrote, and show a report. To check the
+whole platform, specify the files of all nodes. To read standard input, use "-" as the
+file name. The same files always produce the same report.
 
-If a file is truncated or damaged, the affected checks report unknown. The default
-thresholds apply unless you give a configuration file with -c.`,
+If a file is truncated or damaged, the affected checks have the result "unknown". The
+default thresholds apply unless you specify a configuration file with -c.`,
 		Example: `  carbonio-check judge node*.json
   carbonio-check judge -c stricter.yaml yesterday.json -o json`,
 		Args: cobra.MinimumNArgs(1),

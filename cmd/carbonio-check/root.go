@@ -20,17 +20,17 @@ import (
 	"carbonio-check/report"
 )
 
-const rootHelp = `Run all checks on this node, or only the given subjects and checks. Each problem is
-reported with why it matters and how to fix it. Run it as root, because a check
-that lacks permission reports unknown.
+const rootHelp = `Run all checks on this node, or only the given subjects and checks. The report explains
+why each problem matters and how to fix it. Run the command as root. Otherwise, checks
+that need root have the result "unknown".
 
 By default, a run changes no configuration and sends no mail. It connects to the
 other nodes and to outside hosts, such as package repositories. If you configure an S3
-bucket, it writes test objects there and deletes them again.
+bucket, the run writes test objects to the bucket and then deletes them.
 
-The exit status is 0 if nothing failed, 1 if a check failed, 2 if the run could not
-start, 3 if a result is unknown or nothing was checked, 4 for warnings with
---fail-on warn, and 130 after an interrupt.`
+The exit status is 0 if no check failed, 1 if a check failed, and 2 if the run could not
+start. It is 3 if a result is unknown or nothing was checked, 4 if there are warnings and
+you used --fail-on warn, and 130 if the run was interrupted.`
 
 const rootExamples = `  carbonio-check all
   carbonio-check all -i inventory

@@ -1,38 +1,37 @@
 package main
 
 import (
-	"strings"
+	"os"
 
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/s3bench"
 )
 
-const s3benchHelp = `Measure the speed of an S3 bucket with an increasing number of threads. Reads
-must meet Carbonio's limits for primary storage: at least 100 MB/s and less than
-50 ms to the first byte, and both must be stable. Slow writes cause a warning.
+const s3benchHelp = `Measure the speed of an S3 bucket. Carbonio requires primary storage to deliver at
+least 100 MB/s, with a time to first byte below 50 ms. Both values must be stable.
+Slow writes cause a warning.
 
-Each step ends as soon as its result is clear, so a run usually takes less than
-a minute. For more precise figures, set --duration or --bytes. Each step then
-runs until its rate has settled or it reaches a limit.
+The benchmark runs in steps, each with a different object size or number of threads.
+A step ends as soon as it is clear whether the requirements are met, so a run usually
+takes less than a minute. For more precise figures, set --duration or --bytes. Each
+step then runs until the speed is stable, or until the time or data limit is reached.
 
-Test objects are written below carbonio-check/<random ID>/ and are deleted
-afterward, even after Ctrl-C. Nothing else in the bucket is changed. A bucket
-with object lock is refused.
+The benchmark writes its test objects below carbonio-check/<random ID>/ and deletes
+them afterward, even if you press Ctrl-C. It changes nothing else in the bucket. It
+does not run on a bucket with object lock, unless you use --allow-object-lock.
 
-The bucket comes from the s3 list in the configuration, or from --endpoint and
---bucket. With --endpoint, the keys are read from key files, or from
-AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+Specify the bucket in the s3 section of the configuration file, or with --endpoint and
+--bucket. With --endpoint, the access keys are read from the key files, or from the
+variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 
-Exit status:
-  0    the limits are met, or the workload has no limits
-  1    a limit is not met
-  2    the benchmark or its cleanup could not run
-  3    too little was measured for a verdict
-  130  interrupted`
+The exit status is 0 if the requirements are met or none apply to the workload, and 1
+if a requirement is not met. It is 2 if the benchmark or its cleanup could not run, 3
+if there is not enough data for a result, and 130 if the run was interrupted.`
 
 const s3benchExamples = `  carbonio-check s3bench -c config.yaml
   carbonio-check s3bench -c config.yaml --bucket carbonio-ha -o tty -o html=bench.html
@@ -59,8 +58,8 @@ func newS3benchCommand(suite checks.Suite) *cobra.Command {
 	addBucketFlags(cmd, &opts.Bucket)
 	addWorkloadFlags(cmd, &opts.Workload)
 	cmd.Flags().DurationVar(&opts.Deadline, "deadline", 0,
-		"time limit for the whole run, including cleanup (default: twice the planned time plus 1m)")
-	cmd.Flags().BoolVarP(&opts.Verbose, "verbose", "v", false, "show the percentiles of each step")
+		"Stop the whole run, including the cleanup, after `DURATION`. Default: twice the planned time plus one minute")
+	cmd.Flags().BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the latency percentiles of each step")
 	addFleetNodeFlags(cmd, &opts.FleetNode)
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(bench.ResultFormats))
 
@@ -73,35 +72,44 @@ func addBucketFlags(cmd *cobra.Command, opts *bench.BucketOptions) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 
-	flags.StringVarP(&opts.ConfigPath, "config", "c", "", "read buckets and limits from this YAML `FILE`")
-	flags.StringVar(&opts.Bucket.Bucket, "bucket", "", "bucket `NAME`; required if the configuration lists several")
-	flags.StringVar(&opts.Bucket.Endpoint, "endpoint", "", "use the object storage at this `URL` instead of a configured one")
-	flags.StringVar(&opts.Bucket.Region, "region", "", "bucket region (default: the region that the server reports)")
-	flags.BoolVar(&opts.Bucket.PathStyle, "path-style", false, "put the bucket name in the URL path instead of the hostname")
-	flags.StringVar(&opts.Bucket.CAFile, "ca-file", "", "also trust the CA certificate in this PEM `FILE`")
+	flags.StringVarP(&opts.ConfigPath, "config", "c", "",
+		"Read the buckets and requirements from the YAML file `FILE`. Default: the file in $"+config.DefaultFileVariable)
+	opts.ConfigPath = os.Getenv(config.DefaultFileVariable)
+
+	flags.StringVar(&opts.Bucket.Bucket, "bucket", "",
+		"Use the bucket `NAME`. This flag is required if the configuration lists more than one bucket")
+	flags.StringVar(&opts.Bucket.Endpoint, "endpoint", "", "Use the S3 server at `URL` instead of a configured server")
+	flags.StringVar(&opts.Bucket.Region, "region", "", "Use the S3 region `REGION`. Default: the region that the server reports")
+	flags.BoolVar(&opts.Bucket.PathStyle, "path-style", false, "Put the bucket name in the URL path instead of the hostname")
+	flags.StringVar(&opts.Bucket.CAFile, "ca-file", "", "Also trust the CA certificate in the PEM file `FILE`")
 
 	flags.StringVar(&opts.AccessKeyPath, "access-key-file", "",
-		"read the access key from `FILE` (default: $AWS_ACCESS_KEY_ID)")
+		"Read the access key from `FILE`. Default: the key in $AWS_ACCESS_KEY_ID")
 	flags.StringVar(&opts.SecretKeyPath, "secret-key-file", "",
-		"read the secret key from `FILE` (default: $AWS_SECRET_ACCESS_KEY)")
+		"Read the secret key from `FILE`. Default: the key in $AWS_SECRET_ACCESS_KEY")
 }
 
 // addWorkloadFlags adds the flags that define the benchmark's load.
 func addWorkloadFlags(cmd *cobra.Command, opts *bench.WorkloadOptions) {
 	flags := cmd.Flags()
 
-	flags.StringVar(&opts.Config.Workload, "workload", s3bench.WorkloadLadder, "workload `NAME`, one of "+strings.Join(s3bench.Workloads, ", "))
+	flags.StringVar(&opts.Config.Workload, "workload", s3bench.WorkloadLadder,
+		"Run the test `NAME`: "+`"ladder" (fixed object sizes with more and more threads), "mail" (simulated mail traffic), `+
+			`"multipart" (multipart uploads) or "list" (object listings)`)
 	completeFlagValues(cmd, "workload", s3bench.Workloads...)
 
-	flags.StringSliceVar(&opts.ObjectSizes, "sizes", nil, "object sizes (default: 64KiB,1MiB,4MiB)")
-	flags.IntSliceVar(&opts.Config.Threads, "threads", []int{2, 4, 6}, "numbers of parallel requests, one for each step")
+	flags.StringSliceVar(&opts.ObjectSizes, "sizes", nil,
+		"Test the object sizes in the comma-separated `LIST`. Default: 64KiB,1MiB,4MiB")
+	flags.IntSliceVar(&opts.Config.Threads, "threads", []int{2, 4, 6},
+		"Run one step for each thread count in the comma-separated `LIST`")
 	flags.DurationVar(&opts.Config.Duration, "duration", s3bench.DefaultStepDuration,
-		"time limit for each step; a step ends earlier if its rate has settled")
-	flags.Int64Var(&opts.Config.Objects, "objects", s3bench.DefaultMaxObjects, "maximum number of requests in each step")
-	flags.StringVar(&opts.MaxBytes, "bytes", "4GiB", "maximum amount of data to write")
-	flags.Uint64Var(&opts.Config.Seed, "seed", 0, "seed for the random content (default: a new seed for each run)")
+		"Run each step for at most `DURATION`. A step ends earlier if the measured speed is stable")
+	flags.Int64Var(&opts.Config.Objects, "objects", s3bench.DefaultMaxObjects, "Send at most `N` requests in each step")
+	flags.StringVar(&opts.MaxBytes, "bytes", "4GiB", "Write at most `SIZE` of data")
+	flags.Uint64Var(&opts.Config.Seed, "seed", 0,
+		"Generate the random test data from the seed `N`. Default: a new seed for each run")
 	flags.BoolVar(&opts.Config.AllowObjectLock, "allow-object-lock", false,
-		"write to a bucket with object lock, even if the objects cannot be deleted")
+		"Write to a bucket with object lock, even if the test objects cannot be deleted")
 }
 
 // addFleetNodeFlags adds the hidden flags with which the playbook of fleet s3bench runs the benchmark on a node.

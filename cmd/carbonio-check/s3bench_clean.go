@@ -23,18 +23,17 @@ func newS3benchCleanCommand(suite checks.Suite) *cobra.Command {
 	var opts bench.CleanOptions
 	cmd := &cobra.Command{
 		Use:   "clean",
-		Short: "List and remove test objects that a killed benchmark left in the bucket",
-		Long: `List the test objects that earlier runs left below carbonio-check/ in the bucket.
-They are removed if you confirm, or if you use --yes.
+		Short: "Remove the test objects that an interrupted benchmark left in the bucket",
+		Long: `List the test objects that earlier benchmarks left below carbonio-check/ in the bucket.
+The objects are removed if you confirm, or if you use --yes.
 
-An object is removed only if both its metadata and the run's manifest show that
-it belongs to a run. Other objects are listed and kept. A run that has no
-manifest is removed only if you select it with --run.
+Each benchmark stores a small file, called a manifest, with its test objects. The
+command removes only objects that have such a manifest and are marked as test objects
+in their metadata. It lists all other objects, but does not remove them. If the
+manifest of a benchmark is missing, use --run to remove that benchmark's objects.
 
-Exit status:
-  0  no test objects remain
-  1  test objects remain
-  2  the objects could not be listed or removed`,
+The exit status is 0 if no test objects remain, 1 if some remain, and 2 if the objects
+could not be listed or removed.`,
 		Example: `  carbonio-check s3bench clean -c config.yaml
   carbonio-check s3bench clean -c config.yaml --yes`,
 		Args: cobra.NoArgs,
@@ -46,10 +45,10 @@ Exit status:
 
 	flags := cmd.Flags()
 	addBucketFlags(cmd, &opts.Bucket)
-	flags.StringVar(&opts.RunID, "run", "", "clean up only the run with this `ID`")
-	flags.BoolVar(&opts.AssumeYes, "yes", false, "remove the objects without asking for confirmation")
+	flags.StringVar(&opts.RunID, "run", "", "Remove only the objects of the benchmark with the given `ID`")
+	flags.BoolVar(&opts.AssumeYes, "yes", false, "Remove the objects without asking for confirmation")
 	flags.DurationVar(&opts.Deadline, "deadline", 10*time.Minute,
-		"time limit; half is for listing and half for removing")
+		"Stop the cleanup after `DURATION`. Half of the time is reserved for removing the objects")
 	return cmd
 }
 

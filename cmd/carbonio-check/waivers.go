@@ -19,8 +19,8 @@ func newWaiversCommand(suite checks.Suite) *cobra.Command {
 		Short: "List the waivers and maintenance windows",
 		Long: `List the waivers and maintenance windows in a configuration file, sorted by end date.
 
-A waiver accepts a problem until a given date, so that it does not affect the verdict. To
-waive a problem, add an entry like this to a YAML file, and pass the file to each run with -c:
+A waiver marks a problem as accepted until a given date. Until then, the problem does not affect
+the overall result. To waive a problem, add an entry like this to a YAML file, and pass the file to each run with -c:
 
   waivers:
     - check: storage.space

@@ -23,7 +23,7 @@ seen from: svc1.example.com
 seen: svc1.example.com 172.16.0.11
 want: 172.16.0.11 svc1.example.com svc1
 fix: sed -i &#39;4s/.*/172.16.0.11 svc1.example.com svc1/&#39; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[svc2.example.com]" time="0.012">
@@ -31,7 +31,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS svc2.example.com svc2
 fix: echo &#39;ADDRESS svc2.example.com svc2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[svc3.example.com]" time="0.012">
@@ -39,7 +39,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS svc3.example.com svc3
 fix: echo &#39;ADDRESS svc3.example.com svc3&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[mbox1.example.com]" time="0.012">
@@ -47,7 +47,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS mbox1.example.com mbox1
 fix: echo &#39;ADDRESS mbox1.example.com mbox1&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[mbox2.example.com]" time="0.012">
@@ -55,7 +55,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS mbox2.example.com mbox2
 fix: echo &#39;ADDRESS mbox2.example.com mbox2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[mta1.example.com]" time="0.012">
@@ -63,7 +63,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS mta1.example.com mta1
 fix: echo &#39;ADDRESS mta1.example.com mta1&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[mta2.example.com]" time="0.012">
@@ -71,7 +71,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS mta2.example.com mta2
 fix: echo &#39;ADDRESS mta2.example.com mta2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[proxy1.example.com]" time="0.012">
@@ -79,7 +79,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS proxy1.example.com proxy1
 fix: echo &#39;ADDRESS proxy1.example.com proxy1&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[proxy2.example.com]" time="0.012">
@@ -87,7 +87,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS proxy2.example.com proxy2
 fix: echo &#39;ADDRESS proxy2.example.com proxy2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[filesdocs1.example.com]" time="0.012">
@@ -95,7 +95,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS filesdocs1.example.com filesdocs1
 fix: echo &#39;ADDRESS filesdocs1.example.com filesdocs1&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[filesdocs2.example.com]" time="0.012">
@@ -103,7 +103,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS filesdocs2.example.com filesdocs2
 fix: echo &#39;ADDRESS filesdocs2.example.com filesdocs2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[video1.example.com]" time="0.012">
@@ -111,7 +111,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS video1.example.com video1
 fix: echo &#39;ADDRESS video1.example.com video1&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[video2.example.com]" time="0.012">
@@ -119,7 +119,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS video2.example.com video2
 fix: echo &#39;ADDRESS video2.example.com video2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[wsc1.example.com]" time="0.012">
@@ -127,7 +127,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS wsc1.example.com wsc1
 fix: echo &#39;ADDRESS wsc1.example.com wsc1&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes[wsc2.example.com]" time="0.012">
@@ -135,7 +135,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 seen from: svc1.example.com
 want: ADDRESS wsc2.example.com wsc2
 fix: echo &#39;ADDRESS wsc2.example.com wsc2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.duplicates[wsc2.example.com]" time="0.012">
@@ -144,7 +144,7 @@ seen from: svc1.example.com
 seen: /etc/hosts:18, /etc/hosts:19
 want: one of these lines
 fix: # keep one line for each node, and comment out the others: a name that has two addresses answers with either
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.hosts" name="hosts.localhost[target 1]" time="0.012"></testcase>
@@ -169,7 +169,7 @@ seen from: svc1.example.com
 seen: 0.0.0.0:25 held by master
 want: free before the installation
 fix: systemctl disable --now postfix nginx
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.system" name="system.ports[80/tcp]" time="0.012">
@@ -178,7 +178,7 @@ seen from: svc1.example.com
 seen: 0.0.0.0:80 held by nginx
 want: free before the installation
 fix: systemctl disable --now postfix nginx
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.system" name="system.ports[443/tcp]" time="0.012">
@@ -187,7 +187,7 @@ seen from: svc1.example.com
 seen: 0.0.0.0:443 held by nginx
 want: free before the installation
 fix: systemctl disable --now postfix nginx
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.system" name="system.rhel-repositories" time="0.012">
@@ -253,7 +253,7 @@ want: 3 of 3
 fix: ip -br addr                # on svc2
 ping -c 3 10.0.0.1         # on svc2
 blocks: network.port, dns.forward and dns.reverse
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:389/tcp]" time="0.012">
@@ -325,7 +325,7 @@ line: 1
 seen: deb https://repo.zextras.io/rc/ubuntu noble main
 want: release
 fix: sed -i &#39;s#/rc/#/release/#&#39; /etc/apt/sources.list.d/zextras.list
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
     </testcase>
   </testsuite>
@@ -338,7 +338,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
     <testcase classname="carbonio.inventory" name="inventory.redundancy[videoServers]" time="0.000">
       <system-out>warning: videoServers has one node: meetings stop with it
 fix: # name a second node in [videoServers]
-source: Carbonio manual, Scenario HA (2025) (https://github.com/zextras/tech-doc/blob/4e2d95bd3908/source/carbonio/install/scenarios/scenario-ha.rst)
+source: Carbonio documentation, Scenario HA (2025) (https://github.com/zextras/tech-doc/blob/4e2d95bd3908/source/carbonio/install/scenarios/scenario-ha.rst)
 </system-out>
     </testcase>
   </testsuite>

@@ -23,7 +23,7 @@ seen from: svc1.example.com, svc3.example.com, mbox1.example.com, mbox2.example.
 seen: 0 of 3 answered
 fix: ip -br addr    # on svc2
 blocks: network.port
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.network" name="network.port[svc2.example.com:8301/tcp]" time="0.012">
@@ -160,7 +160,7 @@ seen from: svc1.example.com, svc2.example.com, svc3.example.com, mbox1.example.c
 line of: svc1
 seen: no line
 fix: echo &#39;172.16.0.25 wsc2.example.com wsc2&#39; &gt;&gt; /etc/hosts
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
   </testsuite>
@@ -177,14 +177,14 @@ seen from: mbox1.example.com
 seen: /dev/sda1 /
 want: a file system for /opt
 fix: mount /dev/sdb1 /opt
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.clock" name="clock.offset[ntp.example.com]" time="0.012">
       <system-out>warning: the clock is 240 ms off
 seen from: mta1.example.com, mta2.example.com and proxy1.example.com
 fix: chronyc makestep
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
     </testcase>
     <testcase classname="carbonio.clock" name="clock.service" time="0.012">

@@ -18,13 +18,13 @@ fix: rm -rf �[8m/ # hidden
 echo fine
 the same target, another message
 seen from: svc1.example.com
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.mx[�example.com]" time="0.012">
       <system-out>warning: ends in a lone �
 seen from: svc1.example.com
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.mx[forged]" time="0.012">

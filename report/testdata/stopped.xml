@@ -21,7 +21,7 @@ ip -br addr; ip route
 stopped: kafka.quorum: the quorum is lost
 stopped: kafka.transactions: transactions cannot be committed
 blocks: kafka.brokers
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.quorum[kafka]" time="0.012">
@@ -38,7 +38,7 @@ seen from: svc1.example.com
       <failure type="mesh.leader" message="the mesh has no leader">the mesh has no leader
 seen from: svc1.example.com
 fix: systemctl restart service-discover
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.brokers[svc2.example.com]" time="0.012">

@@ -14,16 +14,16 @@
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.system" name="system.ports[25/tcp]" time="0.012">
-      <system-out>warning: its waiver expires soon: 2027-01-31
+      <system-out>warning: the waiver for this check expires on 2027-01-31
 seen from: svc1.example.com
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </system-out>
     </testcase>
     <testcase classname="carbonio.network" name="network.mtu[svc3.example.com]" time="0.012">
       <skipped type="network.mtu" message="waived until 2027-01-31: the relay moves &lt;soon&gt; | in January">waived until 2027-01-31: the relay moves &lt;soon&gt; | in January
 warn: the path MTU is 1400
 seen from: svc1.example.com
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
@@ -31,7 +31,7 @@ source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/
 fail: svc2.example.com does not respond
 seen from: svc1.example.com
 blocks: kafka.brokers
-source: Carbonio manual, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </skipped>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.brokers[svc2.example.com]" time="0.012">

@@ -8,8 +8,17 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// groupAnnotation is the key of the annotation that holds the title of a flag's group.
-const groupAnnotation = "help-group"
+// These keys name the annotations of a flag.
+const (
+	groupAnnotation       = "help-group"
+	placeholderAnnotation = "help-placeholder"
+)
+
+// SetPlaceholder sets the name that the help shows for a flag's value. By default it is the word in backticks in the
+// flag's description.
+func SetPlaceholder(flags *pflag.FlagSet, flagName, placeholder string) {
+	_ = flags.SetAnnotation(flagName, placeholderAnnotation, []string{placeholder})
+}
 
 // GroupFlags puts all flags that have no group yet into the group with the given title.
 // The help lists the groups in the order of their first flags.
@@ -68,6 +77,9 @@ func newFlagRow(flag *pflag.Flag) Row {
 // DescribeFlag returns the placeholder for the flag's value, and sentences that describe the flag and its default.
 func DescribeFlag(flag *pflag.Flag) (placeholder, text string) {
 	placeholder, usage := pflag.UnquoteUsage(flag)
+	if annotation := flag.Annotations[placeholderAnnotation]; annotation != nil {
+		placeholder = annotation[0]
+	}
 	text = AsSentence(usage)
 
 	defaultValue := strings.Trim(flag.DefValue, "[]")
