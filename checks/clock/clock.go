@@ -99,11 +99,11 @@ var offsetMetric = &checks.Metric{
 var offsetCheck = &checks.Check{
 	ID:    checks.ClockOffsetID,
 	Title: "The clock is correct and consistent across all nodes",
-	Why: "With a wrong clock, LDAP replicates changes in the wrong order, and logs from different nodes cannot be " +
+	Why: "If a clock is wrong, LDAP replicates changes in the wrong order, and logs from different nodes cannot be " +
 		"correlated. Kerberos rejects a difference of 5 minutes, and S3 rejects a difference of 15 minutes.",
 	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # does not " +
 		"change the clock",
-	Remedy: checks.Fixf("Let the time service correct the clock. A jump in time can harm a running Carbonio, so stop it first."),
+	Remedy: checks.Fixf("Use the time service to correct the clock. Stop Carbonio first, because a sudden time change can harm its running services."),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("clock_warn and clock_fail; Carbonio's documentation " +
 		"states no limit")},
 	Needs:   []*checks.Check{timeSourcesCheck},
@@ -117,7 +117,7 @@ var rtcCheck = &checks.Check{
 	Why: "A hardware clock in local time can be wrong by an hour at the first boot after a daylight saving time " +
 		"change. Carbonio's documentation requires UTC only for HA, so this is a warning in other scenarios.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
-	Remedy:  checks.Fixf("Keep the hardware clock in UTC.").Automate(setHardwareClockToUTC{}),
+	Remedy:  checks.Fixf("Set the hardware clock to UTC.").Automate(setHardwareClockToUTC{}),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("timedatectl must show RTC in local TZ: no")},
 	Probes:  clockStateProbeList,
 }
@@ -152,8 +152,8 @@ var warnOffsetSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.clock_warn",
 	Default: platform.Duration(500 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
-	Doc: "The clock offset, from a time server or from another node, above which the check warns. Time servers that " +
-		"differ by no more than this are considered to agree.",
+	Doc: "The check warns if the clock differs from a time server or from another node by more than this value. Time servers that " +
+		"differ by no more than this value are considered to agree.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Hour)),
 }
@@ -162,7 +162,7 @@ var failOffsetSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.clock_fail",
 	Default: platform.Duration(5 * time.Second),
 	Unit:    "a duration, such as 5s",
-	Doc: "The clock offset, from a time server or from another node, above which the check fails. Kerberos rejects a " +
+	Doc: "The check fails if the clock differs from a time server or from another node by more than this value. Kerberos rejects a " +
 		"difference of 5 minutes.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(24*time.Hour)),

@@ -39,7 +39,7 @@ func TestConfigWithInvisibleCharacters(t *testing.T) {
 		},
 		{file: chrony, content: "\ufeff# ours\n" + good, wantStatus: checks.Fail, wantText: "a byte order mark"},
 		{file: chrony, content: "# ours\r" + good, wantStatus: checks.Fail, wantText: "a carriage return"},
-		{file: chrony, content: "# “ours”\r\nRTCsync\r\n" + good, wantStatus: checks.Pass, wantText: "follows SHM 0"},
+		{file: chrony, content: "# “ours”\r\nRTCsync\r\n" + good, wantStatus: checks.Pass, wantText: "is synchronized to SHM 0"},
 		{
 			file:       chrony,
 			content:    good + "restrict default\n",

@@ -62,7 +62,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	switch {
 	case len(differences) > 0:
 		finding = timezoneCheck.Warn(basis, allNodesTargetName,
-			"the time zone is %s, but %s on the other nodes", strings.Join(differences, ", "),
+			"the time zone is %s, but the other nodes use %s", strings.Join(differences, ", "),
 			common).
 			Got("%s", strings.Join(differences, "\n")).
 			Want("%s", common).

@@ -37,7 +37,7 @@ func judgeTimeService(node nodeClock) checks.Finding {
 	switch {
 	case machine.Container != "":
 		return timeServiceCheck.Skip(node.basis, node.name,
-			"this container (%s) uses the clock of its host, so the time service must run there", machine.Container)
+			"this container (%s) uses the clock of its host, so the time service must run on the host", machine.Container)
 	case len(competing) > 1:
 		return timeServiceCheck.Warn(node.basis, node.name,
 			"%s are running at the same time and interfere with each other", strings.Join(competing, " and ")).
@@ -50,7 +50,7 @@ func judgeTimeService(node nodeClock) checks.Finding {
 		return timeServiceCheck.Pass(node.basis, node.name, "systemd reports the time service as active")
 	case !machine.AllProcesses && machine.Timedatectl["NTP"] == "":
 		return timeServiceCheck.Unknown(node.basis, node.name,
-			"no time service is visible, but this user cannot see all processes")
+			"could not check whether a time service is running, because this user cannot see all processes")
 	}
 
 	verdict := timeServiceCheck.Fail
@@ -91,7 +91,7 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 		Want("System clock synchronized: yes")
 	if machine.Container != "" {
 		return finding.WithRemedy(checks.Fixf("Start a time service on the container's host. This may immediately " +
-			"change the time in all its containers."))
+			"change the time in all containers on that host."))
 	}
 
 	watch := checks.Fixf("Then wait until the system clock is shown as synchronized.").RunHere("timedatectl").Repeatable()

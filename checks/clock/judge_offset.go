@@ -34,10 +34,10 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	limit := l.warn
 	switch {
 	case minOffset > l.fail:
-		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, but the limit is %s", description, l.fail)
+		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, but the allowed difference is %s", description, l.fail)
 		limit = l.fail
 	case minOffset > l.warn:
-		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, but the limit is %s", description, l.warn)
+		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, but the allowed difference is %s", description, l.warn)
 	case reply.Offset.Abs() > l.warn:
 		return offsetCheck.Unknown(basis, node.name,
 			"%s took %v to respond, which is too slow for an accurate measurement",
@@ -69,7 +69,7 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 	switch {
 	case len(node.servers) == 0 && refclocks != "":
 		return offsetCheck.Skip(node.basis, node.name,
-			"the clock follows %s, and no time server is configured to compare it with", refclocks)
+			"the clock is synchronized to %s, and no time server is configured for comparison", refclocks)
 	case len(readings) == 0:
 		return offsetCheck.Unknown(node.basis, node.name,
 			"the clock could not be checked because no time server returned a usable time").
@@ -86,7 +86,7 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 
 	return offsetCheck.Warn(basis, node.name, "the clock could not be checked because the time servers disagree").
 		Got("%s", checks.JoinTexts(readings, ", ")).
-		WithRemedy(checks.Fixf("Configure at least three time servers, so that a majority can outvote a wrong one."))
+		WithRemedy(checks.Fixf("Configure at least three time servers, so that the time service can detect and ignore one that is wrong."))
 }
 
 // hasAccurateClock reports whether the node's clock agrees with its trusted time servers.
@@ -131,7 +131,7 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 
 		isPlainHostname := shell.IsPlain(otherServer) && !strings.Contains(otherServer, ":")
 		if slices.Contains(node.machine.Services, "chronyd") && isPlainHostname {
-			compare = checks.Fixf("Measure the clock against %s, without changing it.", otherServer).
+			compare = checks.Fixf("Compare the clock with %s. This command does not change the clock.", otherServer).
 				RunHere("chronyd -Q 'server %s iburst'", otherServer)
 		}
 	}

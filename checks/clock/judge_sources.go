@@ -70,7 +70,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 
 	for _, server := range node.outliers {
 		name := server.Node()
-		remedy := checks.Fixf("Replace %s in %s, or correct its clock.", name, node.timeSourcesFilePath())
+		remedy := checks.Fixf("Replace the time server %s in %s, or correct that server's clock.", name, node.timeSourcesFilePath())
 		findings = append(findings, timeSourcesCheck.Warn(server, name,
 			"%s disagrees with most of the other time servers", name).
 			Got("according to %s the clock is %s", name, formatOffset(server.Best.Offset)).
@@ -89,14 +89,14 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", node.machineErr)
 	case node.usesHostClock():
 		return timeSourcesCheck.Skip(node.basis, node.name,
-			"this container (%s) uses the clock of its host, so the time servers must be configured there",
+			"this container (%s) uses the clock of its host, so the time servers must be configured on the host",
 			node.machine.Container)
 	case config.ReadErr.Code != "":
 		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", config.ReadErr)
 
 	case len(config.Servers) == 0 && refclocks != "":
 		return timeSourcesCheck.Pass(node.basis, node.name,
-			"the clock follows %s, a local reference clock that is configured in %s", refclocks, config.File)
+			"the clock is synchronized to %s, a local reference clock that is configured in %s", refclocks, config.File)
 	case len(config.Servers) == 0 && config.Denied:
 		return timeSourcesCheck.Unknown(node.basis, node.name,
 			"this user cannot read the configuration of %s", config.Service)
@@ -117,7 +117,7 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 			CausedBy(lookupCauses(node.name)...)
 	case refclocks != "":
 		return timeSourcesCheck.Warn(node.basis, node.name,
-			"no time server responds, so the clock follows only %s", refclocks).
+			"no time server responds, so the clock is synchronized only to %s", refclocks).
 			WithRemedy(node.addServerRemedy())
 	}
 
@@ -195,7 +195,7 @@ func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 // The finding replaces a pass if chronyd could not be run to validate the line.
 func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 	_, file := n.serviceUnitAndFile()
-	remedy := checks.Fixf("Let chronyd check its configuration. It prints nothing if the file is valid.").
+	remedy := checks.Fixf("Validate the chronyd configuration. The command prints nothing if the file is valid.").
 		RunHere("chronyd -p -f %s >/dev/null", file).Repeatable()
 
 	return timeSourcesCheck.Unknown(n.basis, n.name,
@@ -221,11 +221,11 @@ func (s timeServerResult) unusableReason() checks.Text {
 	case reply.Stratum == 0:
 		return checks.Textf("it refuses requests (kiss-o'-death code %q)", reply.Kiss)
 	case reply.Stratum >= 16 || reply.Leap == 3:
-		return checks.Textf("it is not synchronized itself (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
+		return checks.Textf("its own clock is not synchronized (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
 	case reply.FailedTest == rejectReasonNegativeDelay:
 		return checks.Textf("its timestamps show a processing time that is longer than the whole round trip")
 	case reply.FailedTest == rejectReasonBeforeReferenceTime:
-		return checks.Textf("its reply is dated before its own reference time")
+		return checks.Textf("the time in its reply is earlier than its last synchronization")
 	case reply.RootDistance >= s.maxDistance:
 		return checks.Textf("its own time may be off by %v", roundDuration(reply.RootDistance))
 	case reply.FailedTest != "":

@@ -22,7 +22,7 @@ func (n nodeClock) guardAgainstStep(remedy checks.Remedy, command shell.Command)
 	}
 
 	return checks.Fixf("Compare the clock with a reliable time source.").RunHere("date -u").Repeatable().
-		Then(checks.Fixf("The next command may make the clock jump, which harms LDAP replication and the databases. "+
+		Then(checks.Fixf("The next command may change the time abruptly, which can harm LDAP replication and the databases. "+
 			"If the time is wrong, stop Carbonio on this node first. Then run the command without the leading #.").
 			RunHere("# %s", command))
 }
@@ -30,7 +30,7 @@ func (n nodeClock) guardAgainstStep(remedy checks.Remedy, command shell.Command)
 // stopCarbonioClause returns the words that precede a command which steps the clock.
 func (n nodeClock) stopCarbonioClause() string {
 	if n.isInstalled {
-		return "stop Carbonio on this node because the clock will jump, and then "
+		return "stop Carbonio on this node (the time will change abruptly) and then "
 	}
 	return ""
 }
@@ -74,7 +74,7 @@ func (n nodeClock) stepClockCommand() shell.Command {
 
 func (n nodeClock) stepClockRemedy() checks.Remedy {
 	command := n.stepClockCommand()
-	return n.guardAgainstStep(checks.Fixf("Let the time service set the clock now.").RunHere("%s", command), command)
+	return n.guardAgainstStep(checks.Fixf("Force the time service to set the clock now.").RunHere("%s", command), command)
 }
 
 // restartServiceRemedy returns the step that makes the time service read its configuration again.
@@ -86,7 +86,7 @@ func (n nodeClock) restartServiceRemedy() checks.Remedy {
 
 // keepOneServiceRemedy returns a remedy that stops all of the time services but the first.
 func (n nodeClock) keepOneServiceRemedy(services []string) checks.Remedy {
-	remedy := checks.Fixf("Keep only %s running, unless other machines get their time from one of the other services.",
+	remedy := checks.Fixf("Keep %s running and stop the other time services, unless they provide the time to other machines.",
 		services[0])
 	for _, service := range services[1:] {
 		remedy = remedy.Do(fix.DisableUnit{Unit: n.unitOf(service)})
@@ -133,14 +133,14 @@ func (n nodeClock) correctSyntaxRemedy() checks.Remedy {
 	restart := shell.Commandf("chronyd -p -f %s >/dev/null && systemctl restart %s", file, unit)
 
 	return checks.Fixf("Correct the line that chronyd rejects.").Then(n.guardAgainstStep(
-		checks.Fixf("Then restart chronyd, if it accepts the file.").RunHere("%s", restart), restart))
+		checks.Fixf("If the file is valid, restart chronyd.").RunHere("%s", restart), restart))
 }
 
 // replaceMissingRefclocksRemedy returns a remedy that replaces each missing reference clock with a public time server.
 func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	file, server := n.timeSourcesFilePath(), n.publicTimeServer()
 
-	remedy := checks.Fixf("If the reference clock was removed permanently and the node may use a public server, use "+
+	remedy := checks.Fixf("If the reference clock was removed permanently and public time servers are allowed, use "+
 		"%s instead.", server)
 	for _, device := range n.machine.Config.MissingDevices {
 		remedy = remedy.RunHere(`sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
@@ -155,7 +155,7 @@ func (n nodeClock) addTimeSectionRemedy() checks.Remedy {
 		return file
 	})
 
-	remedy := checks.Fixf("Insert the line [Time] above the time servers.")
+	remedy := checks.Fixf("Add the line [Time] above the line that lists the time servers.")
 	for _, file := range xslices.SortedUnique(files) {
 		remedy = remedy.Automate(insertTimeSection{Path: file})
 	}
@@ -204,8 +204,8 @@ func (n nodeClock) addServerRemedy() checks.Remedy {
 		}
 	}
 
-	return checks.Fixf("If the node may get its time from the Internet, add the public server %s. "+
-		"Otherwise repair your own time servers, or allow outgoing 123/udp to them in the firewall.", public).
+	return checks.Fixf("If the node is allowed to get its time from the Internet, add the public "+
+		"server %s. Otherwise, repair your own time servers, or allow outgoing 123/udp to them in the firewall.", public).
 		Do(addServer).
 		Then(n.restartServiceRemedy())
 }
@@ -216,7 +216,7 @@ func alignTimeZonesRemedy(nodes []nodeClock, common string) checks.Remedy {
 	isAligned := func(node nodeClock) bool { return canonicalTimeZone(node.timeZone()) == common }
 	action := setTimeZone{Zone: common}
 
-	remedy := checks.Fixf("If the different time zones are not intended, set the zone to %s, or choose another one for all nodes. "+
+	remedy := checks.Fixf("If the nodes should use the same time zone, set it to %s, or choose another time zone for all nodes. "+
 		"Scheduled jobs will then follow the new local time.", common)
 	for _, node := range nodes {
 		if !isAligned(node) && node.timeZone() != "" {

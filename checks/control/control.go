@@ -61,8 +61,8 @@ var (
 var ansibleCheck = &checks.Check{
 	ID:    "control.ansible",
 	Title: "The control node has a supported version of the full Ansible package",
-	Why: "With an old Ansible or with ansible-core alone, Carbonio's playbooks stop halfway or skip tasks whose modules " +
-		"are missing.",
+	Why: "If Ansible is too old or only ansible-core is installed, Carbonio's playbooks stop partway or skip " +
+		"tasks.",
 	Manual:  "ansible --version; ansible-community --version",
 	Remedy:  installAnsibleRemedy("python3"),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},

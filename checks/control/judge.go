@@ -190,7 +190,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	case m.Program == "":
 		return ansibleCheck.Warn(m, m.Vantage,
 			"%s is not in the PATH of the user %s, who has the Carbonio collections", ansiblePlaybookProgram, m.User).
-			Want("Ansible installed, or its virtual environment activated").
+			Want("Ansible is installed, or its virtual environment is activated").
 			WithRemedy(reinstall)
 	case m.VersionErr.Code != "":
 		return ansibleCheck.Unknown(m, m.Vantage, "could not determine the version of %s: %s", m.Program, m.VersionErr)
@@ -211,7 +211,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	case cannotInstallOnRHEL8(coreVersion) && slices.ContainsFunc(m.scope.Vantages, m.isRHEL8Node):
 		return blocked(m, m.Vantage, "ansible-core %s cannot install packages on RHEL 8", coreVersion).
 			Got("%s", m.Program).
-			Want("%s to 2.16", minAnsibleCoreVersion).
+			Want("ansible-core %s to 2.16", minAnsibleCoreVersion).
 			WithRemedy(reinstall)
 	case lacksNetaddr && m.needsNetaddrPackage():
 		return blocked(m, m.Vantage, "netaddr is missing from Ansible's virtual environment, so Carbonio's installer will stop").
@@ -227,7 +227,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			WithRemedy(reinstall)
 	case lacksNetaddr:
 		return ansibleCheck.Warn(m, m.Vantage,
-			"netaddr is missing from Ansible's virtual environment, and the playbooks need it from 26.6 on").
+			"netaddr is missing from Ansible's virtual environment, and the playbooks for Carbonio 26.6 and later need it").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceHAPlaybook.WithDetail("ansible_controller_dependencies")).

@@ -126,7 +126,7 @@ func (m controllerResult) judgeCollection(
 	case err != nil:
 		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
 	case !expected.IsZero() && (release.Year != expected.Year || release.Month != expected.Month):
-		return mismatchVerdict(m, name, "the installed collection %s is for Carbonio %s, but the release is %s", name, release.Series(), expected.Series()).
+		return mismatchVerdict(m, name, "the installed collection %s is for Carbonio %s, but the expected release is %s", name, release.Series(), expected.Series()).
 			Got("%s in %s", active.Version, active.Path).
 			Want("%s.x", expected.Series()).
 			WithRemedy(installCollectionRemedy(name, expected))
@@ -148,7 +148,7 @@ func (m controllerResult) judgeDuplicateCollection(active, shadowed collection) 
 	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses %s", active.Name,
 		active.Version).
 		Got("%s in %s\n%s in %s", active.Version, active.Path, shadowed.Version, shadowed.Path).
-		Want("only the newer one").
+		Want("only the newer version is installed").
 		WithRemedy(older.removeRemedy())
 }
 
@@ -167,7 +167,7 @@ func installCollectionRemedy(name string, release platform.Release) checks.Remed
 // version has replaced it in the meantime. The copy is hidden and not deleted, because it may hold someone's changes.
 func (c collection) removeRemedy() checks.Remedy {
 	hiddenPath := path.Join(path.Dir(c.Path), "."+path.Base(c.Path)+"-"+c.Version)
-	return checks.Fixf("Move the older copy out of Ansible's search path, if it is still version %s.", c.Version).
+	return checks.Fixf("If the older copy of the collection is still version %s, move it out of Ansible's search path.", c.Version).
 		RunHere("! grep -qswF %s %s/MANIFEST.json %[2]s/galaxy.yml || mv -T %[2]s %s", c.Version, c.Path, hiddenPath)
 }
 

@@ -78,7 +78,7 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdic
 	case loginHostKeyChanged:
 		return verdict(result, node, "the SSH host key of %s has changed", node).
 			Got("%s", outcome.Message).
-			Want("the key in known_hosts, unless the node was reinstalled").
+			Want("the host key matches the one in known_hosts, unless the node was reinstalled").
 			WithRemedy(forgetHostKeyRemedy(params).Then(acceptHostKeyRemedy(params)))
 	case loginHostKeyUnknown:
 		return verdict(result, node, "the SSH host key of %s is unknown, so Ansible will wait for a confirmation", node).
@@ -88,7 +88,7 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdic
 	case loginTooManyKeys:
 		return verdict(result, node, "%s closes the connection because ssh offers too many keys", node).
 			Got("%s", outcome.Message).
-			Want("only the key for this node").
+			Want("ssh offers only the key for this node").
 			WithRemedy(tryEachSSHKeyRemedy(params))
 	case loginKeyRefused:
 		return verdict(result, node, "%s does not accept any of your SSH keys for the user %s", node, params.User).

@@ -60,8 +60,8 @@ func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working wor
 		return checks.Fixf("Log in manually, and change the expired password of the user %s.", params.User).
 			RunHere("ssh %s", params.sshDestination())
 	case !outcome.isBlockedByCloudInit():
-		return checks.Fixf("Remove the forced command for %s on %s, or correct that user's login shell. The command is "+
-			"either in ~/.ssh/authorized_keys or in the ForceCommand option of sshd.", params.User, node)
+		return checks.Fixf("Remove the forced command for %s on %s, or correct that user's login shell. A forced "+
+			"command is set either in ~/.ssh/authorized_keys or in the ForceCommand option of sshd.", params.User, node)
 	case slices.Contains(working.nodes, node):
 		return working.visit.ansibleRemedy(allowRoot, strings.Join(working.nodes, ","),
 			`-b -m replace -a 'path=/root/.ssh/authorized_keys regexp="^no-port-forwarding.*exit 142. " backup=true'`)
@@ -84,7 +84,7 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 			RunHere("ssh-copy-id %s", params.sshDestination())
 	}
 
-	addKey := checks.Fixf("Add your public key to ~%s/.ssh/authorized_keys, from the node's console or as another user.", params.User)
+	addKey := checks.Fixf("Log in on the node's console or as another user, and add your public key to ~%s/.ssh/authorized_keys.", params.User)
 	if params.User != rootUser {
 		return addKey
 	}

@@ -90,7 +90,7 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 		// Ansible could not parse the output of its Python discovery on the node.
 		remedy := checks.Fixf("Remove the commands that print text at login from ~/.bashrc on the node, or set " +
 			"ansible_python_interpreter.").
-			Then(visit.ansibleRemedy(checks.Fixf("This command shows the printed text."), node, "-m raw -a true"))
+			Then(visit.ansibleRemedy(checks.Fixf("Run this command to see the text that is printed at login."), node, "-m raw -a true"))
 		return FleetNodesCheck.Unknown(result, node,
 			"Ansible cannot find Python on %s, probably because the shell prints text at login", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).

@@ -20,7 +20,7 @@ var maxResolverLatencySetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.resolver_time",
 	Default: platform.Duration(200 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
-	Doc:     "The longest acceptable median response time of a resolver. A longer time is a warning.",
+	Doc:     "The longest acceptable median response time of a resolver. A longer time causes a warning.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Minute)),
 }
@@ -28,8 +28,8 @@ var maxResolverLatencySetting = &checks.Setting[platform.Duration]{
 var dkimSelectorSetting = &checks.Setting[string]{
 	Key:  "dkim_selector",
 	Unit: "a name",
-	Doc: "The DKIM selector of the mail domain. If it is not set, it is read from LDAP, which requires running as " +
-		"root or zextras on an MTA.",
+	Doc: "The DKIM selector of the mail domain. By default, the selector is read from LDAP. This requires running " +
+		"the check as root or zextras on an MTA.",
 	Sources: []platform.Source{platform.SourceRFC6376.WithDetail("§3.1")},
 	Sample:  "2025mail",
 	Check: func(s string) error {
@@ -43,7 +43,7 @@ var dkimSelectorSetting = &checks.Setting[string]{
 var senderIPsSetting = &checks.Setting[[]string]{
 	Key:  "mail_addresses",
 	Unit: "a list of addresses",
-	Doc: "The public addresses from which receivers see the platform's mail arrive. Set this if the MTAs are behind " +
+	Doc: "The public source addresses of the platform's outgoing mail, as receiving servers see them. Set this if the MTAs are behind " +
 		"NAT. By default, each MTA's own public addresses are used.",
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
@@ -69,7 +69,7 @@ var resolversCheck = &checks.Check{
 		"first resolver is down, every lookup waits for seconds before the next one is tried. A resolver that fails " +
 		"only for external names is a failure if network.outbound needs such a name, so an air-gapped platform passes.",
 	Manual: "cat /etc/resolv.conf\nresolvectl status\ndig mbox1.example.com @10.0.0.53",
-	Remedy: checks.Fixf("Configure resolvers that respond, with %s. This command shows the current ones.", networkTool).
+	Remedy: checks.Fixf("Use %s to configure working resolvers. The following command shows the current resolvers.", networkTool).
 		RunHere("%s", showResolvers).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
@@ -82,7 +82,7 @@ var resolversCheck = &checks.Check{
 
 var forwardLookupCheck = &checks.Check{
 	ID:    "dns.forward",
-	Title: "Every node resolves to its address on every resolver",
+	Title: "Every resolver returns the correct address for every node",
 	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
 		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others.",
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
@@ -98,7 +98,7 @@ var forwardLookupCheck = &checks.Check{
 var hostsFileAgreementCheck = &checks.Check{
 	ID:      "dns.hosts-agree",
 	Title:   "/etc/hosts and DNS have the same address for every node",
-	Why:     "If /etc/hosts and DNS disagree, different programs connect to different machines under the same name.",
+	Why:     "If /etc/hosts and DNS disagree, programs that use the same hostname may connect to different machines.",
 	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
 	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
@@ -108,7 +108,7 @@ var hostsFileAgreementCheck = &checks.Check{
 
 var reverseLookupCheck = &checks.Check{
 	ID:    "dns.reverse",
-	Title: "Every address has a PTR record with its name",
+	Title: "Every node's address has a PTR record with the node's name",
 	Why: "Many mail servers reject mail from a public address that has no PTR record. The platform's logs and " +
 		"services also use PTR records to identify other nodes.",
 	Manual: "dig +short -x 203.0.113.124",
@@ -200,7 +200,7 @@ var outgoingMailCheck = &checks.Check{
 	Why: "Large providers reject mail from an address that has no matching PTR record or that SPF does not allow. The " +
 		"PTR record should be the MTA's HELO name, and must resolve back to the address.",
 	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",
-	Remedy: checks.Fixf("Ask the provider of the address to set its PTR record to the MTA's HELO name, and add the " +
+	Remedy: checks.Fixf("Ask the provider that assigned the address to set its PTR record to the MTA's HELO name, and add the " +
 		"address to " +
 		"the SPF record."),
 	Phases:     []checks.Phase{checks.Health},

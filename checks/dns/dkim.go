@@ -245,7 +245,7 @@ func judgeDKIM(scope checks.Scope, result dkimResult, strictAlignment bool) chec
 
 	case !isDKIMAligned(data.Domain, domain, strictAlignment):
 		replaceKey := checks.Fixf("To replace the key, run this command without the leading #, and immediately "+
-			"publish the TXT record that it prints. It discards the current key, so receivers cannot verify "+
+			"publish the TXT record that it prints. The command discards the current key, so receivers cannot verify "+
 			"signatures until they see the new record.").
 			RunHere("# %s", fix.AsZextras("%s -u -d %s", dkimKeyToolPath, domain))
 		return dkimCheck.Warn(result, domain,

@@ -83,7 +83,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 		return report(basis, target, "the resolver of %s (%s) fails for every external name%s", v.Vantage, servers, consequence).
 			Got("%s", evidence).
 			Want("an address").
-			WithRemedy(checks.Fixf("Repair the forwarding or recursion on %s, or configure another resolver with %s.",
+			WithRemedy(checks.Fixf("Fix DNS forwarding or recursion on %s, or use %s to configure another resolver.",
 				servers, networkTool).
 				RunHere("getent ahosts %s\n%s", packageRepositoryHostname, showResolvers).Repeatable())
 	}

@@ -22,7 +22,7 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 	if _, problem := mailDomain(v.topology); problem != "" {
 		var remedy checks.Remedy
 		if v.topology.Inventory != nil {
-			remedy = checks.Fixf("Set default_domain in [masterDirectoryServers:vars] of the inventory.")
+			remedy = checks.Fixf("Set default_domain in the [masterDirectoryServers:vars] section of the inventory.")
 		}
 		return xslices.Map(domainChecks, func(check *checks.Check) checks.Finding {
 			return check.Skip(checks.Unobserved(v.Vantage), "mail domain", "%s", problem).WithRemedy(remedy)
@@ -132,7 +132,7 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 		return mxCheck.Fail(basis, domain,
 			"%s has both a null MX (RFC 7505) and other MX records, so some senders will not deliver mail", domain)
 	case name == ".":
-		return mxCheck.Fail(basis, domain, "the MX record of %s declares that it accepts no mail (RFC 7505)", domain)
+		return mxCheck.Fail(basis, domain, "the MX record of %s declares that the domain accepts no mail (RFC 7505)", domain)
 	case isAddress(name):
 		return mxCheck.Fail(basis, domain, "the MX record of %s is the address %s, but it must be a hostname", domain, name)
 	case noAnswer != nil:

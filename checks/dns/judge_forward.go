@@ -145,7 +145,7 @@ func (r resolverReply) aRecordProblem(configured string, actual []string) string
 	case configured == "" && len(actual) == 0, len(r.Values) == 1 && belongsToNode(r.Values[0]):
 		return ""
 	case !slices.ContainsFunc(r.Values, belongsToNode):
-		return "resolves to a different address from the one that the platform uses"
+		return "does not resolve to the address that the platform uses"
 	}
 	return "resolves to other addresses in addition to its own"
 }
@@ -211,9 +211,9 @@ func aRecordRemedy(node platform.Node, address string, reply resolverReply) chec
 			RunHere("%s", lookupCommand("A", node.Name)).Repeatable()
 	}
 
-	advice := checks.Fixf("On the DNS server, give %s one A record, with the address that the other nodes use.", node.Name)
+	advice := checks.Fixf("On the DNS server, create a single A record for %s with the address that the other nodes use to reach it.", node.Name)
 	if address != "" {
-		advice = checks.Fixf("On the DNS server, set this as the only A record of the name.").
+		advice = checks.Fixf("On the DNS server, add the following A record, and remove any other A records for this name.").
 			Run("# %s. IN A %s", node.Name, address)
 	}
 	return advice.Then(verifyHereRemedy("A", node.Name))
@@ -251,14 +251,14 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	if xslices.All(listed, isOnInterface) && v.looksTranslated(node, withAddress) {
 		return hostsFileAgreementCheck.Warn(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 			Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
-			Want("the same address in both").
+			Want("the same address in /etc/hosts and in DNS").
 			WithRemedy(natRemedy(node)).
 			CausedBy(forwardLookupCheck.Ref(node.Name))
 	}
 
 	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 		Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
-		Want("the same address in both").
+		Want("the same address in /etc/hosts and in DNS").
 		WithRemedy(compareWithHostsRemedy(node)).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
 }
@@ -289,13 +289,13 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 			continue
 		}
 
-		remedy := checks.Fixf("Set the same A record on all resolvers. Run these commands on each node to see its "+
-			"answer and its resolvers.").
+		remedy := checks.Fixf("Set the same A record on all resolvers. Run these commands on each node to see "+
+			"which address it gets and which resolvers it uses.").
 			Run("%s\n%s", lookupCommand("A", node.Name), showResolvers)
 		findings = append(findings, forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
 			Got("%s", strings.Join(evidence, "\n")).
-			Want("the same address everywhere").
+			Want("the same address on all nodes").
 			WithRemedy(remedy))
 	}
 	return findings

@@ -217,15 +217,15 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 			finding = report(gap.basis, gap.findingTarget(),
 				"%d of the %d nodes have no %s record in DNS", len(gap.nodeIndexes), len(j.expected), recordType).
 				Got("no record on %s", gap.servers)
-			remedy = checks.Fixf("Add these records on the DNS server. If it already has them, the nodes use the " +
-				"wrong resolvers.")
+			remedy = checks.Fixf("Add these records on the DNS server. If the records already exist, the nodes " +
+				"are using the wrong resolvers.")
 		} else {
 			finding = report(gap.basis, gap.findingTarget(),
 				"the %s records of %d of the %d nodes cannot be looked up: %s",
 				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
 				Got("%s from %s", gap.failureReason, gap.servers)
-			remedy = checks.Fixf("Configure the resolvers to serve the zone with these records, or to forward it to a " +
-				"server that does.")
+			remedy = checks.Fixf("Configure the resolvers to serve the zone with these records, or to forward queries " +
+				"to a server that has the zone.")
 		}
 
 		var records []shell.Command

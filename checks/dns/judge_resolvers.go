@@ -41,7 +41,7 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 			WithRemedy(remedy.Repeatable())
 
 	case conf.NoUpstream:
-		remedy := checks.Fixf("Add the network's DNS servers with %s. This command shows the current ones.", networkTool).
+		remedy := checks.Fixf("Use %s to add the network's DNS servers. The following command shows the current DNS settings.", networkTool).
 			RunHere("resolvectl status")
 		return resolversCheck.Fail(result, resolvConfPath,
 			"systemd-resolved has no DNS server configured, so it resolves only the names in /etc/hosts").
@@ -84,7 +84,7 @@ func brokenLinkRemedy(target string) checks.Remedy {
 // warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
 func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Finding {
 	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' %s`
-	remedy := checks.Fixf("Put each address on a separate nameserver line. If the file is generated, use %s instead.",
+	remedy := checks.Fixf("Put each address on a separate nameserver line. If the file is generated, make the change with %s.",
 		networkTool).RunHere(splitLines, resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
@@ -96,7 +96,7 @@ func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Fin
 
 // warnOfSurplusServers returns the warning for a resolv.conf with more servers than the C library uses.
 func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
-	remedy := checks.Fixf("Keep at most %d name servers. If the file is generated, use %s.", maxNameservers, networkTool).
+	remedy := checks.Fixf("List at most %d name servers. If the file is generated, make the change with %s.", maxNameservers, networkTool).
 		RunHere("grep -n nameserver %s", resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
@@ -120,7 +120,7 @@ func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLa
 		return resolversCheck.Unknown(resolver, server, "no query was sent to %s", server)
 	case resolver.responds == cluster.Unknown && len(v.upstreamResolvers()) == 0:
 		return v.withNoUpstreamCause(resolversCheck.Unknown(resolver, server,
-			"could not check whether %s can query DNS, because it answered only from /etc/hosts", server))
+			"could not check whether %s can query DNS, because all its answers came from /etc/hosts", server))
 	}
 	return judgeResolverLatency(resolver, maxLatency, typicalLatency)
 }
@@ -128,7 +128,7 @@ func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLa
 // failUnresponsiveResolver returns the failure for a resolver that could not answer any query that needs DNS.
 func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Finding {
 	server := resolver.Target.Name
-	remedy := checks.Fixf("Repair the resolver %s, or configure another one with %s.", server, networkTool).
+	remedy := checks.Fixf("Repair the resolver %s, or use %s to configure another resolver.", server, networkTool).
 		RunHere("%s", showResolvers)
 	finding := resolversCheck.Fail(resolver, server, "the resolver %s %s", server, resolver.describeFailure()).
 		Got("%s", checks.JoinTexts(resolver.describeFailureCounts(), ", ")).
@@ -178,8 +178,8 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 			Got("on this node, %s", evidence)
 	}
 
-	remedy := checks.Fixf("Measure the round-trip time to the resolver. If it is far away, configure a closer one "+
-		"first with %s.", networkTool).
+	remedy := checks.Fixf("Measure the round-trip time to the resolver. If the resolver is far away, use %s to "+
+		"configure a closer one as the first resolver.", networkTool).
 		RunHere("ping -c 3 %s", server)
 	return resolversCheck.Warn(resolver, server,
 		"the resolver %s responds in %s, but the limit is %s", server, latency, maxLatency).

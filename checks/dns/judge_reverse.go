@@ -84,7 +84,7 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 		return finding.CausedBy(forwardLookupCheck.Ref(node.Name))
 	case node.HasGuessedAddress() && v.resolvesToOtherAddress(node):
 		return reverseLookupCheck.Skip(unobserved, node.Name,
-			"the ansible_host of %s (%s) is not its address in DNS", node.Name, node.Address)
+			"the ansible_host value of %s (%s) differs from the node's address in DNS", node.Name, node.Address)
 	}
 	return finding
 }

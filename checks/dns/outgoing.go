@@ -189,7 +189,7 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 	}
 
 	mta := result.Target.Name
-	setPTR := checks.Fixf("Ask the provider of the address to set the PTR record of %s to %s.", address, helo).
+	setPTR := checks.Fixf("Ask the provider that assigned the address to set the PTR record of %s to %s.", address, helo).
 		Then(verifyRemedy("PTR", address))
 	switch {
 	case len(ptrNames) == 0:
@@ -203,8 +203,8 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 
 	case len(confirmed) == 0:
 		return outgoingMailCheck.Fail(result, address,
-			"the PTR record of the sending address %s is %s, which does not resolve back to it, so many servers "+
-				"reject its mail",
+			"the PTR record of the sending address %s is %s, but that name does not resolve to the address, so "+
+				"many servers reject mail from it",
 			address, strings.Join(ptrNames, ", ")).
 			Want("an %s record that maps the name to the sending address", recordType).
 			WithRemedy(setPTR)
@@ -246,7 +246,7 @@ func judgeSenderSPF(result outgoingMailResult, answers answersByQuestion, addres
 	if parseAddress(address).Is6() {
 		mechanism = "ip6"
 	}
-	remedy := checks.Fixf("On the DNS server, add this term to the SPF record, before its last term.").
+	remedy := checks.Fixf("On the DNS server, insert the following term before the last term of the SPF record.").
 		Run("# %s:%s", mechanism, address).
 		Then(verifyRemedy("TXT", domain))
 	return chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,

@@ -272,7 +272,7 @@ func TestOutgoing(t *testing.T) {
 		"a name that leads away": {
 			zone:    map[string]fakedns.Answer{name: records("A 203.0.113.9")},
 			status:  checks.Fail,
-			message: "does not resolve back",
+			message: "does not resolve to the address",
 		},
 		"another HELO": {
 			helo:    "mta1.example.com",
@@ -300,7 +300,7 @@ func TestOutgoing(t *testing.T) {
 			addresses: ipv6Addresses,
 			zone:      dualStack("mx -all", "2001:db8::26"),
 			status:    checks.Fail,
-			message:   "does not resolve back",
+			message:   "does not resolve to the address",
 		},
 		"by a":                    {zone: record("a:mail.example.com -all"), status: checks.Pass},
 		"by a network of a":       {zone: record("a:webmail.example.com/24 -all"), status: checks.Pass},

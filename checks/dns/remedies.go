@@ -41,7 +41,7 @@ func verifyHereRemedy(recordType, name string) checks.Remedy {
 }
 
 func mxRemedy(domain string) checks.Remedy {
-	return checks.Fixf("On the DNS server, add an MX record like this one. Its target must have an A record.").
+	return checks.Fixf("On the DNS server, add an MX record like this one. The host that it points to must have an A record.").
 		Run("# %s. IN MX 10 mail.%[1]s.", domain).
 		Then(verifyRemedy("MX", domain))
 }

@@ -37,10 +37,10 @@ func (a OpenPorts) Remedy() checks.Remedy {
 			ports, a.Firewall.Program).
 			Do(ShowRules{})
 	case a.Firewall.priorityToOpen(a.connections()) < 0:
-		return checks.Fixf("Unless the %s rule that closes these ports is meant to block the other nodes, open the "+
-			"ports to them. The new rules take precedence over that rule.", a.Firewall.Program).Do(a)
+		return checks.Fixf("A %s rule blocks these ports. Open them to the other nodes, unless the rule is meant to "+
+			"block those nodes. The new rules take precedence over the existing rule.", a.Firewall.Program).Do(a)
 	}
-	return checks.Fixf("Open the blocked ports in %s, only to the nodes that need them.%s",
+	return checks.Fixf("In %s, open the blocked ports only to the nodes that need them.%s",
 		a.Firewall.Program, a.Firewall.zoneHint()).Do(a)
 }
 
@@ -124,10 +124,10 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 	var remedy checks.Remedy
 	if len(a.Ports) > 0 {
 		remedy = checks.Fixf("If clients connect from the Internet, open %s to everyone. If they connect only through "+
-			"a VPN, a load balancer or a mail gateway, open the ports only to its addresses.", portTexts(a.Ports)).Do(a)
+			"a VPN, a load balancer or a mail gateway, allow access only from the addresses of that system.", portTexts(a.Ports)).Do(a)
 	}
 	if len(closedByRule) > 0 {
-		remedy = remedy.Then(checks.Fixf("Find the rule that closes %s, and delete it unless it is intended.",
+		remedy = remedy.Then(checks.Fixf("Find the rule that blocks %s, and delete the rule unless it is intentional.",
 			portTexts(closedByRule)).Do(ShowRules{a.Firewall.Program}))
 	}
 	return remedy
@@ -183,19 +183,19 @@ type ClosePorts struct {
 func (a ClosePorts) Remedy() checks.Remedy {
 	switch {
 	case a.Firewall.Program == None:
-		return checks.Fixf("Close %s at %s in a firewall in front of the node. Neither ufw nor firewalld is active on it. "+
-			"Before you enable one, allow SSH, the client ports and the other nodes.", portTexts(a.Ports), a.Address)
+		return checks.Fixf("Block access to %s on %s in a firewall in front of the node. Neither ufw nor firewalld is "+
+			"active on the node. Before you enable either one, add rules that allow SSH, the client ports and traffic from the other nodes.", portTexts(a.Ports), a.Address)
 	case a.repeatsUFWRule(), a.overridesChosenSource(), slices.Contains(a.Except, netip.Addr{}):
 		return a.Advice()
 	}
-	return checks.Fixf("Close the internal ports at %s, unless a firewall in front of the node already blocks them. "+
-		"First allow any administrator, monitoring system or other program that connects to them.%s",
+	return checks.Fixf("Block the internal ports on %s, unless a firewall in front of the node already blocks them. "+
+		"Before you do, allow access for any administrator, monitoring system or other program that needs these ports.%s",
 		a.Address, a.Firewall.zoneHint()).Do(a)
 }
 
 // Advice returns a remedy that leaves the change to a person. Use it if Except may lack a node.
 func (a ClosePorts) Advice() checks.Remedy {
-	return checks.Fixf("Close %s at %s to everyone except the other nodes and the administrators.",
+	return checks.Fixf("Allow access to %s on %s only from the other nodes and the administrators.",
 		portTexts(a.Ports), a.Address).
 		Do(ShowRules{a.Firewall.Program})
 }
@@ -270,8 +270,8 @@ func (s State) zoneHint() shell.Command {
 	if s.Program != Firewalld || s.HasRules() {
 		return shell.Command{}
 	}
-	return shell.Sentencef(" The commands change the default zone. If firewall-cmd --get-active-zones shows that another " +
-		"zone has the interface or the sources, add --zone with its name.")
+	return shell.Sentencef(" The commands change the default zone. If firewall-cmd --get-active-zones shows that the " +
+		"interface or the source addresses belong to another zone, add --zone with the name of that zone.")
 }
 
 // zoneNamesFor returns the names of the zones that may handle a connection. If the zones are not known, it returns the

@@ -51,7 +51,7 @@ var groupsCheck = &checks.Check{
 var groupSizesCheck = &checks.Check{
 	ID:    "inventory.sizes",
 	Title: "Every group has the number of hosts that Carbonio's installer expects",
-	Why: "With the wrong number of hosts in a group, Carbonio's installer stops or configures only some of them. " +
+	Why: "If a group has the wrong number of hosts, Carbonio's installer stops or configures only some of the hosts. " +
 		"HAProxy is configured for two PostgreSQL servers and two LDAP servers, and Consul needs one or three " +
 		"servers.",
 	Manual: "ansible postgresServers:masterDirectoryServers:serviceDiscoverServers -i carbonio-inventory --list-hosts",
@@ -70,8 +70,8 @@ var replicationRolesCheck = &checks.Check{
 	Why: "If roles are missing, duplicated or swapped, Carbonio's HA playbooks stop or overwrite your data with an " +
 		"empty copy. They copy the data from the first host of a group to the others.",
 	Manual: "grep -E 'patroni_role|ldap_role' carbonio-inventory",
-	Remedy: checks.Fixf("In the inventory, set patroni_role to primary for the first PostgreSQL host and ldap_role to master for " +
-		"the first LDAP host, and to secondary and mmr for the others."),
+	Remedy: checks.Fixf("In the inventory, set patroni_role to \"primary\" for the first PostgreSQL host and to \"secondary\" for " +
+		"the other PostgreSQL hosts. Set ldap_role to \"master\" for the first LDAP host and to \"mmr\" for the other LDAP hosts."),
 	Sources: []platform.Source{platform.SourceManualHAConfiguration, platform.SourceHAPlaybook.WithDetail("README")},
 	Needs:   []*checks.Check{groupsCheck},
 	Probes:  inventoryProbes,
@@ -106,11 +106,11 @@ var hostNamesCheck = &checks.Check{
 var variableValuesCheck = &checks.Check{
 	ID:    "inventory.values",
 	Title: "The inventory variables have valid values",
-	Why: "Carbonio's installer copies these values into the configuration, so a wrong one breaks mail, webmail or " +
+	Why: "Carbonio's installer copies these values into the configuration, so a wrong value breaks mail, webmail or " +
 		"video calls. Common mistakes are a placeholder from the documentation, and a comment after a value in a " +
 		":vars section.",
 	Manual:  "ansible-inventory -i carbonio-inventory --list | jq ._meta.hostvars",
-	Remedy:  checks.Fixf("Correct the value in the inventory, and put comments in a :vars section on separate lines."),
+	Remedy:  checks.Fixf("Correct the value in the inventory, and make sure that each comment in a :vars section is on a separate line."),
 	Sources: []platform.Source{valueValidationSource, trailingCommentSource},
 	Probes:  inventoryProbes,
 	Lines:   true,
@@ -149,8 +149,8 @@ var secretFilesCheck = &checks.Check{
 var redundancyCheck = &checks.Check{
 	ID:    "inventory.redundancy",
 	Title: "Every component of a redundant platform survives the loss of a node",
-	Why: "A component that runs on only one node is unavailable when that node fails, even if the rest is " +
-		"redundant.",
+	Why: "A component that runs on only one node is unavailable when that node fails, even if the other " +
+		"components are redundant.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",
 	Remedy:  checks.Fixf("Add a second host to the group in the inventory, and install the component there."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualScenarioRedundant},

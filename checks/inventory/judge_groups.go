@@ -93,7 +93,7 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 			WithRemedy(l.declareGroupRemedy(name)))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,
-			"%s is missing, but Carbonio's documentation keeps it as an empty group for older installers", target).
+			"%s is missing, but Carbonio's documentation includes it as an empty group for compatibility with older installers", target).
 			WithRemedy(l.declareGroupRemedy(name)).
 			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}
@@ -115,7 +115,7 @@ func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 		return checks.Fixf("In %s, add these lines under all.children, followed by the group's hosts if it has any.", file).
 			Run("%s:\n  hosts:", name)
 	}
-	return checks.Fixf("Add the group to the inventory, and list its hosts below it if it has any.").
+	return checks.Fixf("Add the group to the inventory. If the group has hosts, list them below its name.").
 		Run(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)
 }
 
@@ -194,7 +194,7 @@ func (l *linter) judgeGroupConflicts() {
 	replicas := l.hostsIn(platform.ComponentDirectoryReplica)
 	if len(l.hostsIn(platform.ComponentDirectory)) > 1 && len(replicas) > 0 {
 		target := sectionHeader(platform.ComponentDirectoryReplica)
-		remedy := checks.Fixf("Remove the hosts of %s from the inventory. To turn an installed replica into a "+
+		remedy := checks.Fixf("In the inventory, remove all hosts from %s. To turn an installed replica into a "+
 			"master, first promote it with the playbook zxbot.carbonio_ldap.carbonio_promote_mmr, which reconfigures "+
 			"the running LDAP servers.", target)
 		l.addFinding(groupConflictsCheck.Warn(l, target,

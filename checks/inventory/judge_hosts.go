@@ -69,7 +69,7 @@ func (l *linter) judgeHostListedTwice(
 func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine int) {
 	section := sectionHeader(group)
 	l.addFinding(hostNamesCheck.Warn(l, host+" in "+section,
-		"%s is listed twice in %s, so one entry may be meant for another host", host, section).
+		"%s is listed twice in %s, so one of the entries may have the wrong hostname", host, section).
 		Got("lines %d and %d", firstLine, secondLine))
 }
 
@@ -148,7 +148,7 @@ func (l *linter) playbookHostNameProblem(name string) (problem, want string) {
 		return "does not end in a top-level domain of two or more letters, so Carbonio's installer will stop",
 			"a top-level domain with only the letters a to z"
 	case name != lower:
-		return "has capital letters, so Carbonio's installer will stop", lower
+		return "contains uppercase letters, so Carbonio's installer will stop", lower
 	}
 	return "", ""
 }
@@ -177,7 +177,7 @@ func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 		intended := commonDomains[i]
 		host := hostsByDomain[rare][0]
 		shortName, _, _ := strings.Cut(host, ".")
-		l.addFinding(hostNamesCheck.Warn(l, host, "%s may be misspelled, because it is the only host in %s while %s are in %s",
+		l.addFinding(hostNamesCheck.Warn(l, host, "%s may be misspelled, because it is the only host in the domain %s, while %s are in %s",
 			host, rare, formatHostCount(len(hostsByDomain[intended])), intended).
 			Got("%s", host).
 			Want("%s.%s", shortName, intended))

@@ -57,13 +57,13 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 		return redundancyCheck.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), critical).
 			Got("%s", nodeList)
 	case info.HA == 1:
-		return redundancyCheck.Pass(l, name, "%s is not redundant by design", name).Got("%s", nodeList)
+		return redundancyCheck.Pass(l, name, "%s is designed to run without redundancy", name).Got("%s", nodeList)
 	case canLose == 0:
 		return redundancyCheck.Warn(l, name, "%s runs only on %s, so it stops if that node fails", name, nodes[0]).
 			Got("1 node").
 			Want("%d nodes", info.HA)
 	}
-	return redundancyCheck.Pass(l, name, "%s has %d nodes and can lose %d", name, len(nodes), canLose).Got("%s", nodeList)
+	return redundancyCheck.Pass(l, name, "%s has %d nodes and can tolerate the loss of %d", name, len(nodes), canLose).Got("%s", nodeList)
 }
 
 // chatsSinglePointsOfFailure returns the nodes that run the only instance of a service that Chats needs.
@@ -87,7 +87,7 @@ func (l *linter) chatsSinglePointsOfFailure(chatsNodes []string) []string {
 func (l *linter) redundancyCaveat(component platform.Component, nodes []string) string {
 	switch {
 	case component == platform.ComponentKafka:
-		return "topics have 2 replicas, so transactions wait while a broker with one of them is down"
+		return "topics have 2 replicas, so transactions wait while a broker that holds a replica is down"
 	case component == platform.ComponentProxy && !l.scope.Release.Before(platform.Release26_3):
 		return "memcached runs only on " + nodes[0]
 	}

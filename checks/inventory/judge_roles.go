@@ -54,7 +54,7 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	case len(leaders) == 0:
 		problem = fmt.Sprintf("no host in %s has the role %s", target, leaderRole)
 	case len(leaders) > 1:
-		problem = fmt.Sprintf("%d hosts in %s have the role %s, but only one may have it: %s", len(leaders), target, leaderRole, strings.Join(leaders, ", "))
+		problem = fmt.Sprintf("%d hosts in %s have the role %s, but only one host may have this role: %s", len(leaders), target, leaderRole, strings.Join(leaders, ", "))
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
 	default:
@@ -140,7 +140,7 @@ func (l *linter) judgeBrokers() {
 	default:
 		l.addFinding(l.judgeClusterMemberIDs(platform.ComponentKafka, "broker_id", true))
 		if len(l.hostsIn(platform.ComponentZooKeeper)) > 0 {
-			remedy := checks.Fixf("Remove the hosts of %s, and keep the empty group in the inventory.",
+			remedy := checks.Fixf("Remove all hosts from %s, but keep the empty group in the inventory.",
 				sectionHeader(platform.ComponentZooKeeper))
 			l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentZooKeeper,
 				"Kafka no longer needs ZooKeeper since Carbonio 25.9", noHostsPhrase).

@@ -68,7 +68,7 @@ func (l *linter) judgeGroupSizes() {
 	l.judgeDBConnectorPlacement()
 	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
 		l.addFinding(l.groupSizeFinding(groupSizesCheck.Warn, platform.ComponentSyslog,
-			"only the first one receives logs",
+			"only the first host receives logs",
 			formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
@@ -105,11 +105,11 @@ func (l *linter) judgeDBConnectorPlacement() {
 		l.addFinding(l.groupSizeFinding(groupSizesCheck.Fail, platform.ComponentDBConnector,
 			"it must be empty for a standard installation", noHostsPhrase).
 			WithSources(installerSources("dbconnectors_checks")...).
-			WithRemedy(checks.Fixf("Empty %s for the standard installation, and add the hosts again before you run the HA playbooks.",
+			WithRemedy(checks.Fixf("Remove all hosts from %s for the standard installation. Add them again before you run the HA playbooks.",
 				target)))
 	case l.isRedundant() && !onMailstores:
 		finding := groupSizesCheck.Warn(l, target,
-			"%s differs from [applicationServers], but Carbonio's documentation puts the connectors on the mailstores", target).
+			"%s does not list the same hosts as [applicationServers], but according to Carbonio's documentation the connectors run on the mailstores", target).
 			Got("%s", strings.Join(connectors, ", ")).
 			Want("%s", strings.Join(mailstores, ", ")).
 			WithSources(dbConnectorPlacementSources...)

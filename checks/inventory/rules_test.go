@@ -168,7 +168,7 @@ func TestHostRules(t *testing.T) {
 	runRuleCases(t, map[string]ruleCase{
 		"capital letters stop an installation of 26.6": {
 			base: singleServerInventory, replace: upperCase,
-			want: []string{"fail inventory.hosts Srv1.example.com: Srv1.example.com has capital letters"},
+			want: []string{"fail inventory.hosts Srv1.example.com: Srv1.example.com contains uppercase letters"},
 		},
 		"capital letters stop an upgrade to 26.6": {
 			base: singleServerInventory, replace: upperCase, phase: checks.Health, release: "26.3", upgrade: "26.6",

@@ -51,7 +51,7 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 
 // lostConnectionsFailure returns the failure for a service to which only some connections succeed.
 func lostConnectionsFailure(basis checks.Provenance, target string, data backendsData) checks.Finding {
-	remedy := checks.Fixf("Enable health checks for each backend on the load balancer (in HAProxy, the check option of each server).")
+	remedy := checks.Fixf("Enable health checks for each backend on the load balancer (in HAProxy, add the \"check\" option to each server line).")
 	if down := data.classifyBackends().down; len(down) > 0 {
 		return backendsCheck.Fail(basis, target,
 			"%d of %d connections through %s fail because the load balancer still uses %s, which cannot be reached",
@@ -71,7 +71,7 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 	switch {
 	case data.SessionsShared, len(backends.unrecognizable) > 0:
 		return backendsCheck.Skip(basis, target,
-			"the backends of %s cannot be identified because they have no separate TLS session caches", name)
+			"the backends of %s cannot be identified because they do not have separate TLS session caches", name)
 
 	case len(backends.reached) == 0:
 		return backendsCheck.Skip(basis, target,
@@ -80,7 +80,7 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 
 	case len(backends.unreached) > 0:
 		return backendsCheck.Warn(basis, target,
-			"none of %d connections through %s reached %s, so the load balancer does not use that backend or keeps each client on the same one",
+			"none of %d connections through %s reached %s, so the load balancer either does not use that backend or always sends a client to the same backend",
 			data.Attempts, target, strings.Join(backends.unreached, " or ")).
 			Got("%s", strings.Join(backends.reached, ", ")).
 			Want("%s", strings.Join(slices.Concat(backends.reached, backends.unreached), ", "))

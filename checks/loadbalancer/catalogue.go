@@ -14,7 +14,7 @@ var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 	Key: "loadbalancer",
 	Doc: "The load balancer's public hostnames for the proxies and for the MTAs, which may be the same. By " +
 		"default, the proxy hostname comes from webmailHostname in the inventory or from LDAP, and the MTAs are " +
-		"not checked. A single server is checked only if this is set.",
+		"not checked. A single server is checked only if you configure this setting.",
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("load balancers"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
@@ -59,7 +59,7 @@ var proxyProtocolCheck = &checks.Check{
 	Why: "Carbonio's nginx and Postfix do not expect a PROXY header, so TLS handshakes and the client's first " +
 		"command fail.",
 	Manual: "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
-	Remedy: checks.Fixf("Turn off the PROXY protocol on the load balancer (in HAProxy, the send-proxy and send-proxy-v2 options)."),
+	Remedy: checks.Fixf("Turn off the PROXY protocol on the load balancer (in HAProxy, remove the send-proxy and send-proxy-v2 options)."),
 	Sources: []platform.Source{
 		platform.SourceProxyRepo.WithDetail("nginx templates"),
 		platform.SourceHAProxyDocs.WithDetail("send-proxy"),
@@ -71,8 +71,8 @@ var proxyProtocolCheck = &checks.Check{
 
 var backendsCheck = &checks.Check{
 	ID:    "loadbalancer.backends",
-	Title: "The load balancer uses all working proxies and MTAs, and no others",
-	Why: "An unused backend provides no redundancy, and a dead backend that is still in use makes some connections " +
+	Title: "The load balancer uses every working proxy and MTA, and no failed ones",
+	Why: "An unused backend provides no redundancy, and a failed backend that is still in use makes some connections " +
 		"fail.",
 	Manual: "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
 	Remedy: checks.Fixf("On the load balancer, review the state and the health check of each backend."),
@@ -110,7 +110,7 @@ var idleTimeoutCheck = &checks.Check{
 		"repeatedly. Clients that use IMAP IDLE wait for new mail on a silent connection for up to 30 minutes.",
 	Manual: "time openssl s_client -connect mail.example.com:993 -quiet   # repeat this directly against a proxy",
 	Remedy: checks.Fixf("Raise the load balancer's idle timeout to 30 minutes " +
-		"(in HAProxy, both the client and the server timeout)."),
+		"(in HAProxy, set both the client timeout and the server timeout)."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: 30 minutes"),
 		platform.SourceRFC2177,

@@ -127,7 +127,7 @@ func judgeIdleTimeout(result idleTimeoutResult) checks.Finding {
 
 	case direct.State != peer.Open:
 		return idleTimeoutCheck.Unknown(result, target,
-			"%s closes an idle connection after %s, but it is unknown whether the load balancer or the backend does this",
+			"%s closes an idle connection after %s, but it is unclear whether the load balancer or the backend closes it",
 			target, public.OpenFor)
 
 	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+idleTimeoutTolerance:

@@ -43,9 +43,9 @@ func judgePublicNames(scope checks.Scope, observations checks.Observations) []ch
 
 	var findings []checks.Finding
 	hasPublicName := publicName(scope, platform.ComponentProxy) != "" || publicName(scope, platform.ComponentMTA) != ""
-	skipReason := "no public hostname is known; set webmailHostname in the inventory or loadbalancer in the configuration"
+	skipReason := "no public hostname is known; set webmailHostname in the inventory, or the \"loadbalancer\" setting in the configuration file"
 	if scope.IsSingleServer() {
-		skipReason = "no load balancer is configured for this single server (setting loadbalancer)"
+		skipReason = "no load balancer is configured for this single server (see the \"loadbalancer\" setting)"
 	}
 
 	for _, vantage := range scope.Vantages {

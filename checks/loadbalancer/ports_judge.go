@@ -37,7 +37,7 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 			Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health")
 		return []checks.Finding{
 			forwardedPortsCheck.Unknown(basis, name,
-				"%s does not respond to this node, but its backends do; many firewalls block connections from inside to the public address",
+				"%s does not respond to this node, but its backends do; many firewalls block connections from the internal network to the public address",
 				name).WithRemedy(runOutside),
 			proxyProtocolCheck.Skip(basis, name, "%s does not respond to this node", name),
 		}
@@ -90,7 +90,7 @@ func judgePort(name string, result serviceResult) checks.Finding {
 	case !ok:
 		return forwardedPortsCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(name))
 	case data.UnsolicitedReply != "":
-		return forwardedPortsCheck.Fail(result, target, "%s (%s) replies to a command that was not sent", target, service.purpose).
+		return forwardedPortsCheck.Fail(result, target, "%s (%s) sends a reply although the client sent no command", target, service.purpose).
 			Got("%s", data.UnsolicitedReply).
 			CausedBy(proxyProtocolCheck.Ref(name))
 	case data.State == peer.Open:
@@ -118,7 +118,7 @@ func judgePort(name string, result serviceResult) checks.Finding {
 	}
 	if data.State == peer.HungUp {
 		finding = finding.CausedBy(proxyProtocolCheck.Ref(name)).WithRemedy(checks.Fixf(
-			"Check whether the load balancer considers every backend down, or sends the PROXY protocol on this port " +
+			"Check whether the load balancer has marked all backends as down, or whether it sends the PROXY protocol on this port " +
 				"(send-proxy in HAProxy)."))
 	}
 	return finding

@@ -57,7 +57,7 @@ var mtuCheck = &checks.Check{
 		"response. The check sends packets as large as the node's interface allows. A smaller MTU that a router or an " +
 		"interface announces only reduces speed, so it is a warning, and only below policy.mtu.",
 	Manual: "tracepath -n mbox2.example.com\nping -M do -s 1472 -c3 mbox2.example.com",
-	Remedy: checks.Fixf(`Give every node the same MTU, and set policy.mtu if it is below 1500. ` +
+	Remedy: checks.Fixf(`Set the same MTU on every node. If that MTU is below 1500, also set policy.mtu. ` +
 		`Allow ICMP "fragmentation needed" in every firewall.`),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
 	Needs:   []*checks.Check{pingCheck},
@@ -70,7 +70,7 @@ var portCheck = &checks.Check{
 	Why: "A blocked port can leave a cluster without a leader, stop replication or keep mail in the queue. Before the " +
 		"installation, a refused connection passes, because it shows that no firewall is in the way.",
 	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
-	Remedy:  checks.Fixf("Open the port in every firewall between the nodes, but only to the other nodes."),
+	Remedy:  checks.Fixf("In every firewall between the nodes, allow access to the port from the other nodes only."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
 	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe},
@@ -126,7 +126,7 @@ var outboundCheck = &checks.Check{
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
 		"unless it uses a relay.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
-	Remedy: checks.Fixf("Open the port to this host in the outbound firewall, or set a proxy for apt or dnf."),
+	Remedy: checks.Fixf("Allow outgoing connections to this host and port in the firewall, or configure a proxy for apt or dnf."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceManualRequirements,

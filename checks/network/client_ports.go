@@ -109,14 +109,14 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 		return firewallCheck.Warn(result, target,
 			"%s on %s blocks %s for all machines outside the platform", program, target, formatPortRanges(closed)).
 			Got("closed: %s", strings.Join(closedServices, ", ")).
-			Want("open to clients, or to the load balancer or mail gateway in front of the node").
+			Want("the ports are open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy())
 	case len(uncertain) > 0:
 		return firewallCheck.Skip(result, target,
 			"the %s rules for %s could not be interpreted", program, formatPortRanges(uncertain))
 	case len(restricted) > 0:
 		return firewallCheck.Skip(result, target,
-			"%s has rules that restrict %s, which is assumed to be intentional", program, formatPortRanges(restricted))
+			"%s has rules that restrict access to %s, and the check assumes that this is intentional", program, formatPortRanges(restricted))
 	case len(open) == 0:
 		return firewallCheck.Skip(result, target, "no service listens on a client port")
 	}

@@ -95,12 +95,12 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 			WithRemedy(showNetwork(checks.Fixf("Check the addresses, routes and firewall rules of %s.", node.Name)))
 	case len(node.ListedIn) > 0:
 		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
-			WithRemedy(showNetwork(checks.Fixf("If it is running, check its network configuration."))), node.Node)
+			WithRemedy(showNetwork(checks.Fixf("If the node is running, check its network configuration."))), node.Node)
 	default:
 		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf(
-				"Start %s, or remove it from the inventory if it no longer exists. If it is running, check its network "+
-					"configuration.", node.Name)))
+				"Start %s, or remove it from the inventory if it no longer exists. If the node is running, check its "+
+					"network configuration.", node.Name)))
 	}
 
 	if node.Address.IsValid() {
@@ -165,8 +165,8 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			"large packets between groups of nodes are dropped silently").
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
-		showMTU := checks.Fixf("Set the same MTU as on the other nodes for the interface of %s, its switch port and "+
-			"any tunnel.",
+		showMTU := checks.Fixf("Set the MTU of the interface of %s, its switch port and any tunnel to the value that "+
+			"the other nodes use.",
 			node.Name).RunOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are dropped silently",
@@ -186,7 +186,7 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []trafficEdge) checks.Finding {
 	others := nodesAtOtherEnd(node.index, edges)
 	otherAddress := nodeAddress(d.nodes[others[0]].Node)
-	measureLoss := checks.Fixf("Measure the loss, and then check the cable and the switch port of %s.", node.Name).
+	measureLoss := checks.Fixf("Measure the packet loss, and then check the cable and the switch port of %s.", node.Name).
 		RunOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
@@ -211,8 +211,8 @@ func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []traffi
 		return edge.from == node.index && d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
 	})
 	if mayDropOutgoing {
-		remedy = checks.Fixf("Check whether the firewall on %s drops outgoing packets or their replies. Continue only "+
-			"if it does not.", node.Name).
+		remedy = checks.Fixf("Check whether the firewall on %s drops outgoing packets or their replies. Continue with "+
+			"the next steps only if that firewall is not the cause.", node.Name).
 			DoOn(node.Name, firewall.ShowRules{}).Repeatable().
 			Then(remedy)
 	}
@@ -234,7 +234,7 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 	switch {
 	case len(otherNodes) > 1 && !answersAnyNode:
 		return check.Fail(inferredFromAllNodes, node.Name,
-			"%s reached the other nodes but does not respond to them, so a firewall blocks them or it has since gone down",
+			"%s reached the other nodes but does not respond to them, so either a firewall blocks incoming traffic or the node went down during the check",
 			node.Name)
 	case !slices.Contains(sourceNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),

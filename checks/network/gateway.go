@@ -236,10 +236,10 @@ func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteDat
 func judgeUnneededOrWorkingRoute(basis checks.Provenance, node string, route defaultRouteData) checks.Finding {
 	switch {
 	case route.IsMissing:
-		return gatewayCheck.Skip(basis, node, "%s has no IPv4 default route, but no checked service requires one", node)
+		return gatewayCheck.Skip(basis, node, "%s has no IPv4 default route, but none of the checked services requires one", node)
 	case route.GatewayIsSilent:
 		return gatewayCheck.Skip(basis, node,
-			"the default gateway %s has not responded, but no checked service requires it", route.Gateway)
+			"the default gateway %s has not responded, but none of the checked services requires it", route.Gateway)
 	case route.Gateway.IsValid():
 		return gatewayCheck.Pass(basis, node, "%s has a default route through %s on %s", node, route.Gateway, route.Interface)
 	}

@@ -125,7 +125,7 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 			name, resolved, node.Address, node.AddressFrom)
 	case !local.IsPrivate():
 		finding = interfaceCheck.Warn(result, name, "the address %s of %s is not private", local, name)
-		remedy = checks.Fixf("Give the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, " +
+		remedy = checks.Fixf("Assign the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, " +
 			"and use it in the inventory and in /etc/hosts.").RunHere("ip -br addr").Repeatable()
 	default:
 		return interfaceCheck.Pass(result, name, "%s resolves to %s on %s", name, local, data.interfaceWith(local).Name)

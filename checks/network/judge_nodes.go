@@ -165,7 +165,7 @@ func (p measuredPeer) missingMeasurementFinding(check *checks.Check, reasons ...
 		return check.CouldNotCheck(p, p.name, "%s", reason)
 	}
 	if p.ProbeError() == (checks.ProbeError{}) {
-		return check.Unknown(p, p.name, "the measurement was not made")
+		return check.Unknown(p, p.name, "no measurement was taken")
 	}
 	return check.UnknownFromProbe(p, p.name)
 }
@@ -267,7 +267,7 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 		finding = pingCheck.Warn(p, p.name,
 			"pings to %s are rejected by %s (%s), although %s",
 			p.name, p.from.icmpSenderName(ping.By), ping.Stop, signOfLife).
-			WithRemedy(checks.Fixf("In the firewall on %s, allow ICMP to %s. Path MTU discovery also needs it.",
+			WithRemedy(checks.Fixf("In the firewall on %s, allow ICMP to %s. Path MTU discovery also needs ICMP.",
 				p.from.icmpSenderName(ping.By), address))
 	case signs.isAlive():
 		finding = pingCheck.Warn(p, p.name, "%s does not reply to pings, although %s", p.name, signOfLife).
@@ -306,7 +306,7 @@ func (p measuredPeer) judgePath() checks.Finding {
 		finding = tracePathCheck.Warn(p, p.name, "%s responds, but %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
 	case p.answeredPing():
-		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping, and its path could be traced for %s", p.name, hops)
+		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping, but only the first part of the path (%s) could be traced", p.name, hops)
 	case !p.wasPinged() && path.Stop == traceStopNoReply:
 		finding = tracePathCheck.Unknown(p, p.name,
 			"%s does not respond to traceroute, and this user is not allowed to ping", p.name)

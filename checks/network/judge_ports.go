@@ -97,7 +97,7 @@ func (v *probingNode) portPassMessageFormat(result *portResult, spec *platform.P
 	case targetIsJoining || neitherIsInstalled:
 		return "%s (%s) is reachable, but no service listens on it yet"
 	case spec.Last != 0:
-		return "%[1]s is reachable but unused, because the sidecars take ports from this range only as needed"
+		return "%[1]s is reachable but unused, because the sidecars use ports from this range only as needed"
 	case result.idleReason != "":
 		return "%[1]s is reachable but unused, because " + result.idleReason
 	}
@@ -148,7 +148,7 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 		behaviour = "does not respond as expected"
 	}
 
-	showListener := checks.Fixf("Find out which program listens on port %d, and whether it hangs.", p.number).
+	showListener := checks.Fixf("Find out which program listens on port %d, and whether it has stopped responding.", p.number).
 		RunOn(p.to.Name, "ss -ltnp 'sport = :%d'", p.number)
 	return portCheck.Warn(p.basis, p.target, "%s (%s) %s", p.target, p.spec.Purpose, behaviour).
 		Got("%s", cmp.Or(p.Words, "no greeting")).
@@ -231,7 +231,7 @@ func (p probedPort) withFirewallRemedy(finding checks.Finding) checks.Finding {
 	if p.from.Phase == checks.Health {
 		return finding.Want("open").WithRemedy(p.openFirewallRemedy())
 	}
-	return finding.Want("open, or refused if no service listens yet").WithRemedy(p.openFirewallRemedy())
+	return finding.Want("the port is open, or refuses connections if no service is listening yet").WithRemedy(p.openFirewallRemedy())
 }
 
 // judgeSilentUDP judges a UDP port that did not respond to an empty datagram. A listening service may ignore such a
@@ -254,7 +254,7 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 	return portCheck.Warn(p.basis, p.target,
 		"%s (%s) does not return \"port unreachable\", so a firewall drops the packets", p.target, purpose).
 		Got("no response").
-		Want("port unreachable").
+		Want("an ICMP \"port unreachable\" reply").
 		WithRemedy(p.openFirewallRemedy())
 }
 

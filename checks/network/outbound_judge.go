@@ -42,7 +42,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		for _, finding := range judgeServiceOrMirrors(result, service) {
 			if mayBeUnneeded && finding.Status == checks.Warn {
 				finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf(
-					"Only %s needs this service. If you install the other edition, set edition in the configuration file.",
+					"Only %s needs this service. If you are installing the other edition, specify it with the \"edition\" setting in the configuration file.",
 					service.Edition.Title())))
 			}
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
@@ -164,7 +164,7 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 	proxyLine := shell.PerOS(
 		shell.Commandf(`# Acquire::https::Proxy "http://HOST:PORT";`),
 		shell.Commandf("# proxy=http://HOST:PORT"))
-	return checks.Fixf("Open %d/tcp to %s in the outbound firewall, or configure a proxy in %s with a line like this.",
+	return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall, or configure a proxy in %s with a line like this.",
 		service.Port, service.Host, proxyFile).
 		RunHere("%s", proxyLine)
 }

@@ -18,9 +18,9 @@ func withRetirementHint(finding checks.Finding, node platform.Node) checks.Findi
 	}
 
 	sources := xslices.Map(node.ListedIn, func(source platform.DiscoverySource) string { return string(source) })
-	finding.Message = checks.Textf("%s; it is either down, or retired but still listed in %s",
+	finding.Message = checks.Textf("%s; it is either down, or no longer in use but still listed in %s",
 		finding.Message, strings.Join(sources, ", "))
 
-	return finding.WithRemedy(checks.Fixf("Start %s. If it is retired, make sure that no account or service depends "+
+	return finding.WithRemedy(checks.Fixf("Start %s. If the node is no longer in use, make sure that no account or service depends "+
 		"on it, and remove it from %s.", node.Name, sources).Then(finding.Remedy))
 }

@@ -12,8 +12,8 @@ var maxRTTSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.ping_rtt",
 	Default: platform.Duration(10 * time.Millisecond),
 	Unit:    "a duration, such as 10ms",
-	Doc: "The longest acceptable round-trip time between two nodes. A longer time is a warning, and 0 " +
-		"disables the limit.",
+	Doc: "The longest acceptable round-trip time between two nodes. A longer time causes a warning. " +
+		"The value 0 disables the limit.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(0, platform.Duration(time.Minute)),
 }
@@ -22,7 +22,7 @@ var minMTUSetting = &checks.Setting[int]{
 	Key:     "policy.mtu",
 	Default: 1500,
 	Unit:    "bytes",
-	Doc:     "The smallest acceptable path MTU between two nodes. A smaller MTU is a warning.",
+	Doc:     "The smallest acceptable path MTU between two nodes. A smaller MTU causes a warning.",
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the Ethernet MTU")},
 	Within:  checks.Clamped(576, 65535),
 }

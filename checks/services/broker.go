@@ -55,7 +55,7 @@ var brokerAlarms = []brokerAlarm{
 		effect:      "accepts no messages because it has reached its memory limit",
 		valueName:   "in use",
 		limitName:   "less than",
-		remedy: checks.Fixf("Start any stopped service whose messages are piling up, or correct vm_memory_high_watermark if it is too low.").
+		remedy: checks.Fixf("If messages are accumulating for a stopped service, start that service. Otherwise, raise vm_memory_high_watermark if it is too low.").
 			RunHere(listUnitsCommand + "\ngrep vm_memory_high_watermark " + brokerConfigPath),
 	},
 	{

@@ -60,7 +60,7 @@ func TestHealthOfEachService(t *testing.T) {
 		"auth":                         "pass .* is healthy",
 		"ws-collaboration":             "pass .* is healthy",
 		"clamav-signature-provider":    "pass .* is healthy",
-		"storages":                     "pass .* is alive, but its readiness was not checked",
+		"storages":                     "pass .* is running, but its readiness was not checked",
 		"files.storages-down":          "fail .* it cannot use carbonio-storages",
 		"tasks.database-down":          "fail .* it cannot use database",
 		"preview.storages-down":        "warn .* cannot use carbonio-storages",
@@ -80,7 +80,7 @@ func TestHealthOfEachService(t *testing.T) {
 	assert.Regexp(t, "^fail ", got, "a release that requires the broker reports an error")
 
 	_, got = runHealthCheck(t, scope, "auth", "/ready", "/other")
-	assert.Regexp(t, "^pass .* is alive,", got, "a release without that path")
+	assert.Regexp(t, "^pass .* is running,", got, "a release without that path")
 }
 
 func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {

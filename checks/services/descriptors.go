@@ -57,7 +57,7 @@ func (u fileDescriptorUsage) remedy() checks.Remedy {
 }
 
 var zextrasFileLimitRemedy = checks.Fixf("Raise the open file limit of the zextras user, then restart the service. " +
-	"Carbonio sets it to 524288 in the file below.").
+	"Carbonio sets the limit to 524288 in the file below.").
 	RunHere("cat /etc/security/limits.d/10-carbonio.conf").
 	Repeatable()
 

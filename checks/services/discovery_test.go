@@ -68,7 +68,7 @@ func TestPackagesOfADiscoveredNode(t *testing.T) {
 	assert.Equal(t, "pass a has the packages for all its components", got)
 
 	_, got = runCheck(t, packagesCheck, scope, hostWithPackages("carbonio-core"))
-	assert.Equal(t, "fail LDAP lists a as MTA, but carbonio-mta is not installed there", got)
+	assert.Equal(t, "fail LDAP lists a as MTA, but carbonio-mta is not installed on that node", got)
 }
 
 func TestChatsOnASingleServerNeedNoVideoServer(t *testing.T) {

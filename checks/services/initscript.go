@@ -67,11 +67,11 @@ func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
 	switch d.Init {
 	case initScriptMissing:
 		faults = []string{initScriptPath + " is missing"}
-		remedy = checks.Fixf("Restore Carbonio's init script, and link it into the boot sequence.").
+		remedy = checks.Fixf("Restore Carbonio's init script, and enable it so that it runs at boot.").
 			RunHere("install -m 755 /opt/zextras/libexec/carbonio " + initScriptPath + "\n" + linkCommands)
 	case initScriptUnlinked:
 		faults = []string{"no link in /etc/rc*.d starts " + initScriptPath}
-		remedy = checks.Fixf("Link Carbonio's init script into the boot sequence.").RunHere(linkCommands)
+		remedy = checks.Fixf("Enable Carbonio's init script so that it runs at boot.").RunHere(linkCommands)
 	case initScriptLinked:
 	}
 

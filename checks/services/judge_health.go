@@ -116,7 +116,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			WithRemedy(inspectDependencies)
 
 	case path.Base(url) == "live":
-		return healthCheck.Pass(result, target, "%s on %s is alive, but its readiness was not checked", service, node)
+		return healthCheck.Pass(result, target, "%s on %s is running, but its readiness was not checked", service, node)
 	}
 
 	finding := healthCheck.Pass(result, target, "%s on %s is healthy", service, node)

@@ -95,7 +95,7 @@ func judgeExhaustedResource(scope checks.Scope, result logResult, match logSigna
 	switch resource(match.Pattern) {
 	case heapResource:
 		name = "Java heap space"
-		remedy = checks.Fixf("Give %s a larger heap, or find out what uses its memory.", log.unit)
+		remedy = checks.Fixf("Increase the heap size of %s, or find out what is using its memory.", log.unit)
 		if log.unit == mailboxUnit {
 			remedy = remedy.RunHere("%s", fix.AsZextras("zmlocalconfig mailboxd_java_heap_size"))
 		}
@@ -117,7 +117,7 @@ func judgeExhaustedResource(scope checks.Scope, result logResult, match logSigna
 
 	target := checks.ServiceTarget(name+" for "+log.unit, node)
 	finding := logsCheck.Warn(result, target,
-		"the %s ran out in the last hour (logged %s)", target, formatOccurrences(match.Count)).
+		"%s on %s ran out of %s in the last hour (logged %s)", log.unit, node, name, formatOccurrences(match.Count)).
 		Got("%s", checks.Amount(match.LastLine)).
 		WithEvidence("log", "%s", result.Target.Name).
 		CausedBy(causes...).

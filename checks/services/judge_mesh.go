@@ -61,6 +61,6 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 	return newFinding(basis, checks.ServiceTarget(service.Name, node),
 		"%s on %s is installed but is not registered in Consul, so %s", service.Name, node, consequence).
 		Got("not registered").
-		Want("registered").
+		Want("registered in Consul").
 		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs.Repeatable()))
 }

@@ -84,7 +84,7 @@ func judgeDiscoveredNodePackages(node platform.Node, result packagesResult) []ch
 
 		packageName := info.Packages[0]
 		finding := packagesCheck.Fail(result, checks.ServiceTarget(info.Name, node.Name),
-			"LDAP lists %s as %s, but %s is not installed there", node.Name, info.Name, packageName).
+			"LDAP lists %s as %s, but %s is not installed on that node", node.Name, info.Name, packageName).
 			Got("not installed").
 			Want("%s", packageName).
 			WithRemedy(checks.Fixf("Install %s, or remove its service from the zimbraServiceEnabled attribute of %s.", packageName, node.Name))

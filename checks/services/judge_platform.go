@@ -70,7 +70,7 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 
 	if len(enabledTargets) > 0 {
 		targets := strings.Join(enabledTargets, " ")
-		remedy := checks.Fixf("Disable the targets, so that only zmcontrol starts the mail services.").
+		remedy := checks.Fixf("Disable Carbonio's systemd targets, so that only zmcontrol starts the mail services.").
 			RunHere("systemctl disable %s", enabledTargets)
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"zmcontrol manages the services on %s, but these systemd targets are also enabled: %s", n.Node, targets).
@@ -81,11 +81,11 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 
 	if len(activeServices) > 0 {
 		services := strings.Join(activeServices, ", ")
-		remedy := checks.Fixf("Stop the units and start the services with zmcontrol. Choose a quiet time, because "+
-			"this interrupts them.").
+		remedy := checks.Fixf("Stop the units and start the services with zmcontrol. This interrupts the services, "+
+			"so do it when usage is low.").
 			RunHere("systemctl stop %s\n%s", activeServices, fix.AsZextras("zmcontrol start"))
 		return serviceManagerCheck.Fail(n.units, n.Node,
-			"zmcontrol manages the services on %s, but these were started with systemctl: %s", n.Node, services).
+			"zmcontrol manages the services on %s, but these services were started with systemctl: %s", n.Node, services).
 			Got("%s: %s active", system, services).
 			Want("only zmcontrol starts the mail services").
 			WithRemedy(remedy)

@@ -92,7 +92,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 	case peer.WrongProtocol:
 		finding = portsCheck.Fail(result, target, "the program listening on %s does not use the %s protocol", target, protocol.Name).
 			Got("%s", contact.Words)
-		remedy = checks.Fixf("Check whether another program has taken the port.")
+		remedy = checks.Fixf("Check whether another program is using the port.")
 	case peer.AcceptsButSilent:
 		finding = portsCheck.Fail(result, target, "%s accepts connections but does not respond (%s)", target, protocol.Name).
 			Got("no response").

@@ -88,7 +88,7 @@ func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string
 			Got("%s", nodes[0])
 	}
 
-	remedy := checks.Fixf("Find out which of %s is in use, and disable %s on the other nodes. Stopping the "+
+	remedy := checks.Fixf("Find out which of the instances on %s is in use, and disable %s on the other nodes. Stopping the "+
 		"instance that is in use interrupts the service.", nodes, s.packageName)
 	return singletonCheck.Warn(basis, s.name,
 		"%s is installed on %s, but only one instance is supported", s.name, strings.Join(nodes, " and ")).

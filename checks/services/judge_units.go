@@ -82,7 +82,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 	units := xslices.Map(down, func(service serviceStatus) string { return service.unit })
 	finding := unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
-		Want("all services running").
+		Want("all services are running").
 		WithRemedy(n.startAllRemedy(down))
 	for _, service := range xslices.Filter(down, serviceStatus.mayHaveCrashed) {
 		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)

@@ -45,12 +45,12 @@ var serviceDescriptions = []serviceDescription{
 		unit:           "carbonio-openldap",
 		zmcontrolNames: "directory-server,directory server",
 		ldapServices:   []string{"directory-server", "ldap"},
-		impact:         "LDAP on this node, which logins and service startup need",
+		impact:         "LDAP on this node, which is needed for logins and for starting services",
 	},
 	{
 		unit:           "carbonio-configd",
 		zmcontrolNames: "config service,zmconfigd",
-		impact:         "the startup of other services, which wait for it",
+		impact:         "the startup of other services that depend on this service",
 	},
 	{
 		unit:         "carbonio-appserver-db",

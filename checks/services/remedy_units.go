@@ -118,7 +118,7 @@ func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy 
 		return nil
 	}
 
-	remedy := checks.Fixf("The service %s is down, but one of its ports is in use. If another program has taken it, stop that program.",
+	remedy := checks.Fixf("The service %s is down, but one of its ports is in use. If another program is using the port, stop that program.",
 		service.unit)
 	for _, port := range ports {
 		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port.number)

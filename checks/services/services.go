@@ -138,7 +138,7 @@ var (
 
 const listUnitsCommand = "systemctl list-units --all 'carbonio*' 'service-discover*'"
 
-var pendingSetupsRemedy = checks.Fixf("Run the pending setups. The command prompts for the cluster credential password.").
+var pendingSetupsRemedy = checks.Fixf("Run the pending-setups command. It prompts for the cluster credential password.").
 	RunHere("pending-setups -a")
 
 var unitsCheck = &checks.Check{
@@ -232,7 +232,7 @@ var meshRegistrationCheck = &checks.Check{
 var portsCheck = &checks.Check{
 	ID:    checks.ServicesPortsID,
 	Title: "Each service port responds with the expected protocol",
-	Why: "Clients cannot use a service if its port is closed, does not respond, or is taken by another program. " +
+	Why: "Clients cannot use a service if its port is closed, does not respond, or is used by another program. " +
 		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped if they are disabled in LDAP.",
 	Manual: "ss -ltnp\nnc 10.0.0.21 25     # expect 220; postscreen delays new clients by up to 6 seconds",
 	Remedy: checks.Fixf("Find out which program is listening on the port.").RunHere("ss -ltnp").Repeatable(),
@@ -262,7 +262,7 @@ var brokerCheck = &checks.Check{
 
 var packagesCheck = &checks.Check{
 	ID:    "services.packages",
-	Title: "Each node has the packages for its components, in the same versions as the other nodes",
+	Title: "Each node has the packages for its components, and the versions match on all nodes",
 	Why:   "A component cannot run without its packages, and different versions of a service may not work together.",
 	Manual: "dpkg -l 'carbonio*' 'service-discover*'     # on each Ubuntu node\n" +
 		"rpm -qa 'carbonio*' 'service-discover*'     # on each RHEL node",
@@ -275,11 +275,11 @@ var packagesCheck = &checks.Check{
 var singletonCheck = &checks.Check{
 	ID:    "services.alone",
 	Title: "Each single-instance service is installed on exactly one node",
-	Why: "The message broker, the message dispatcher and memcached must run exactly once, because two instances do " +
-		"not share data. They have no redundancy even on an HA platform, so they stop if their node fails.",
+	Why: "The message broker, the message dispatcher and memcached must each run on one node only, because " +
+		"instances do not share data. They have no redundancy even on an HA platform, so they stop if their node fails.",
 	Manual: "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each Ubuntu node\n" +
 		"rpm -q carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each RHEL node",
-	Remedy: checks.Fixf("Keep the instance that the other nodes use, and disable the service everywhere else."),
+	Remedy: checks.Fixf("Keep the instance that the other nodes use, and disable all other instances of the service."),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioRedundant,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 26.3"),
@@ -310,7 +310,7 @@ var configConsistencyCheck = &checks.Check{
 var exposedPortsCheck = &checks.Check{
 	ID:    "services.exposed",
 	Title: "No internal ports are open on a public address",
-	Why: "Anyone who can reach LDAP, the databases, Kafka or Consul can use them or guess passwords without limit. " +
+	Why: "Anyone who can reach LDAP, the databases, Kafka or Consul can use these services or make unlimited attempts to guess passwords. " +
 		"Only mail, webmail, Chats, the address book and video need to be reachable from the Internet. The Admin " +
 		"Panel on port 6071 should be behind a VPN.",
 	Manual:  "ip -br addr\nss -ltnup",

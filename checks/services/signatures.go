@@ -56,7 +56,7 @@ var (
 				RunHere("grep ^log.dirs /opt/kafka/config/server.properties\nfindmnt --real").
 				Repeatable()
 	compareClusterIDsRemedy = checks.Fixf(
-		"Compare the cluster ID with the ID on the other brokers. If all brokers fail, ZooKeeper has lost its data.").
+		"Compare this broker's cluster ID with the ID on the other brokers. If all brokers report this error, ZooKeeper has lost its data.").
 		RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue").
 		Repeatable()
 )
@@ -93,7 +93,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "refusing to rejoin cluster because server has been offline",
 		meaning: "the Consul server was offline for too long and cannot rejoin the cluster automatically",
-		remedy: checks.Fixf("If the server is still down, delete the file that records when it last ran, and start the server.").
+		remedy: checks.Fixf("If the Consul server is still down, delete server_metadata.json, which records when the server last ran. Then start the server.").
 			RunHere("rm -f /var/lib/service-discover/data/server_metadata.json").
 			Do(fix.StartUnit{Unit: meshAgentUnit}),
 		source: platform.SourceManualTroubleshooting.WithDetail("mesh, rejoin the cluster"),
@@ -102,7 +102,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "UDP probes failed, network may be misconfigured",
 		meaning: "a firewall or NAT blocks port 8301/udp between this node and another node",
-		remedy: checks.Fixf("Do the same on the node named in the log, and check that there is no NAT between the nodes.").
+		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
 			RunHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'").
 			Repeatable(),
 		source:      platform.SourceConsulDocs,
@@ -140,7 +140,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to query ldap",
 		meaning: "the Consul agent cannot start because it cannot search LDAP",
-		remedy: checks.Fixf("Repeat the search to see why it fails.").
+		remedy: checks.Fixf("Run the LDAP search manually to see why it fails.").
 			RunHere("%s", fix.AsZextras("carbonio prov -l gas service-discover")).
 			Repeatable(),
 		source: platform.SourceServiceDiscoverRepo,
@@ -206,7 +206,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: "carbonio-configd"},
 		pattern: "libbsd.so.0",
 		meaning: "netcat is missing a library, so services that depend on configd cannot start",
-		remedy: checks.Fixf("Install the library.").
+		remedy: checks.Fixf("Install the missing library, libbsd.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
 		source: platform.SourceReleaseNotes.WithDetail("known issues"),
 	},
