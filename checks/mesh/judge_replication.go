@@ -41,6 +41,18 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	server := s.serverAtAddress(stalled.Address)
 	node := server.Node()
 
+	if stalled.Unreachable {
+		remedy := checks.Fixf("Check that the firewalls allow TCP port 8300 between the Consul servers, and read the "+
+			"log of the unreachable server.").
+			RunOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n"+agentLogCommand)
+		return replicationCheck.Fail(s.replication, node,
+			"the Consul leader cannot reach the server on %s, so that server receives no changes", node).
+			Got("no response from %s, last known Raft index %d", stalled.Address, stalled.Index).
+			Want("index %d", stalled.LeaderIndex).
+			WithRemedy(remedy.Repeatable()).
+			CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
+	}
+
 	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").
 		RunOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
 	return replicationCheck.Fail(s.replication, node,
@@ -56,6 +68,12 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 func (s meshState) stalledServers() []serverName {
 	report, _ := s.replication.Data()
 	return xslices.Map(report.Stalled, func(server stalledServer) serverName { return s.serverAtAddress(server.Address) })
+}
+
+// isReplicationUnknown reports whether the replication probe failed although autopilot's report was readable, and
+// succeeded on no other node. Any follower may then be stalled.
+func (m *allAgentsSummary) isReplicationUnknown() bool {
+	return m.someReplicationProbeFailed && !m.someReplicationProbeSucceeded
 }
 
 // cannotCommit reports whether stalled servers leave too few others to commit a change.

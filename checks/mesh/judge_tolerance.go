@@ -43,7 +43,11 @@ func (s meshState) classifyVotersByHealth() cluster.PollResult[serverName] {
 
 		hasVote := (isPeer[server] || !s.Peers.succeeded()) && !slices.Contains(s.nonVoters, server)
 		isHealthy := !slices.Contains(s.summary.unhealthy, server)
-		return cluster.FromBool(s.isAliveServer(server) && hasVote && isHealthy)
+		isWorking := s.isAliveServer(server) && hasVote && isHealthy
+		if isWorking && s.summary.isReplicationUnknown() && server.Node() != s.leaderNode() {
+			return cluster.Unknown
+		}
+		return cluster.FromBool(isWorking)
 	})
 }
 
@@ -94,7 +98,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 			AsOutage()
 	}
 
-	tolerance, _ := cluster.FailureTolerance(servers)
+	tolerance, bestCaseTolerance := cluster.FailureTolerance(servers)
 	got := checks.Textf("%d of %d servers working, %d needed", len(servers.Able), len(servers.Members), servers.Needs)
 	if servers.Needs > s.quorum() {
 		got = checks.Textf("%s (FailureTolerance: %d, according to autopilot)", got, s.summary.failureTolerance)
@@ -131,6 +135,10 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 		return failureToleranceCheck.Pass(s, wholeMeshTargetName,
 			"Consul can lose %d more of its %d servers", tolerance, len(servers.Members)).
 			Got("%s", got)
+	case bestCaseTolerance >= 1 && s.summary.isReplicationUnknown():
+		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
+			"the redundancy is unknown, because replication between the Consul servers could not be checked").
+			CausedBy(replicationCheck.Ref(wholeMeshTargetName))
 	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
 		return failureToleranceCheck.Warn(s, wholeMeshTargetName,
 			"Consul has no redundancy until %s becomes a voting member", joinServerNames(s.awaitingVote)).

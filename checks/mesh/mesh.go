@@ -205,7 +205,7 @@ var replicationCheck = &checks.Check{
 	ID:    "mesh.replication",
 	Title: "Every Consul server stores the leader's changes",
 	Why: "A server that stores no changes provides no redundancy, so all writes to Consul may hang when another server fails. " +
-		"The usual cause is a full disk. Consul itself reports such a server as healthy until it is 250 changes " +
+		"The usual causes are a full disk and a blocked port 8300. Consul itself reports such a server as healthy until it is 250 changes " +
 		"behind. This check needs the administration token, so by default it runs only on the Consul servers.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health | " +
 		"jq '.Servers[] | {Name, LastIndex}'",

@@ -18,6 +18,7 @@ const (
 	// (maxFailureScale in replication.go of hashicorp/raft), so a healthy server may stand still for that long.
 	stallDuration = 13 * time.Second
 	// minStallRefreshes is how often autopilot must have polled a server anew while it stood still.
+	// A server that has missed as many polls is unreachable.
 	// Autopilot polls every two seconds, and repeats its old figures if a server does not reply in time.
 	minStallRefreshes = 3
 )
@@ -34,6 +35,8 @@ type stalledServer struct {
 	Address     string `json:"address"`
 	Index       uint64 `json:"index"`
 	LeaderIndex uint64 `json:"leader_index"`
+	// Unreachable is set if the server did not respond to autopilot's polls. Index is then the last known index.
+	Unreachable bool `json:"unreachable,omitempty"`
 }
 
 // raftProgress is the part of autopilot's report that shows how far each server's Raft log reaches.
@@ -63,6 +66,13 @@ func (p raftProgress) leaderIndex() uint64 {
 func (p raftProgress) liveVoters() []serverProgress {
 	return xslices.Filter(p.Servers, func(server serverProgress) bool {
 		return server.Voter && server.SerfStatus == serfStatusAlive
+	})
+}
+
+// isNewerThan reports whether autopilot has polled the servers since the previous report.
+func (p raftProgress) isNewerThan(previous raftProgress) bool {
+	return slices.ContainsFunc(p.Servers, func(server serverProgress) bool {
+		return !slices.Contains(previous.Servers, server)
 	})
 }
 
@@ -128,26 +138,39 @@ func watchLaggingServers(ctx context.Context, client consulClient) (replicationR
 	}
 
 	latest := first
+	polls := 0
 	for start := time.Now(); len(lagging) > 0 && time.Since(start) < stallDuration; {
-		if lagging = dropServersWithNormalLag(ctx, client, lagging, first.leaderIndex()); len(lagging) == 0 {
-			break
+		if polls == 0 {
+			if lagging = dropServersWithNormalLag(ctx, client, lagging, first.leaderIndex()); len(lagging) == 0 {
+				break
+			}
 		}
 		if !checks.WaitBeforeRetry(ctx) {
 			return replicationReport{}, ctx.Err()
 		}
+
+		previous := latest
 		if latest, err = fetchRaftProgress(ctx, client); err != nil {
 			return replicationReport{}, err
+		}
+		if latest.isNewerThan(previous) {
+			polls++
 		}
 		lagging = dropServersThatMoved(lagging, latest)
 	}
 
 	report := replicationReport{Voters: len(latest.liveVoters())}
 	for _, server := range lagging {
-		if server.refreshes < minStallRefreshes {
+		isUnreachable := server.refreshes < minStallRefreshes
+		if isUnreachable && polls-server.refreshes < minStallRefreshes {
 			return replicationReport{}, errors.New("autopilot does not refresh its data about " + server.Address)
 		}
-		report.Stalled = append(report.Stalled,
-			stalledServer{Address: server.Address, Index: server.LastIndex, LeaderIndex: latest.leaderIndex()})
+		report.Stalled = append(report.Stalled, stalledServer{
+			Address:     server.Address,
+			Index:       server.LastIndex,
+			LeaderIndex: latest.leaderIndex(),
+			Unreachable: isUnreachable,
+		})
 	}
 	return report, nil
 }
@@ -175,14 +198,10 @@ func fetchRaftProgress(ctx context.Context, client consulClient) (raftProgress, 
 
 // dropServersWithNormalLag spares a busy cluster the wait for autopilot's next poll. Followers in such a cluster are
 // always a few entries behind. If more entries than that were written since the poll, the lag was less than one poll
-// interval. reportedIndex is the leader's index at the time of the poll.
+// interval. reportedIndex is the leader's index at the time of the poll, which must be autopilot's latest.
 func dropServersWithNormalLag(
 	ctx context.Context, client consulClient, lagging []laggingServer, reportedIndex uint64,
 ) []laggingServer {
-	if slices.ContainsFunc(lagging, func(server laggingServer) bool { return server.refreshes > 0 }) {
-		return lagging
-	}
-
 	localIndex := fetchLocalRaftIndex(ctx, client)
 	return slices.DeleteFunc(lagging, func(server laggingServer) bool { return localIndex > reportedIndex+server.lag })
 }

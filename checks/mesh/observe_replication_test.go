@@ -23,8 +23,9 @@ import (
 type indexFunc func(elapsed time.Duration) (leader, follower int)
 
 // watchFakeCluster runs the replication probe against a leader whose autopilot polls at the given interval.
+// If the follower does not respond to the polls, autopilot repeats its old LastContact.
 func watchFakeCluster(
-	t *testing.T, pollInterval time.Duration, indexes indexFunc,
+	t *testing.T, pollInterval time.Duration, indexes indexFunc, followerResponds bool,
 ) (report replicationReport, took time.Duration, err error) {
 	t.Helper()
 
@@ -35,6 +36,10 @@ func watchFakeCluster(
 			current, _ := indexes(elapsed)
 			polledAt := elapsed.Truncate(pollInterval)
 			leader, follower := indexes(polledAt)
+			lastContact := time.Millisecond
+			if followerResponds {
+				lastContact = polledAt / 1000
+			}
 
 			return map[string]string{
 				leaderAPIPath:    `"a:8300"`,
@@ -43,7 +48,7 @@ func watchFakeCluster(
 					{"Address": "a:8300", "SerfStatus": "alive", "Voter": true, "Leader": true, "LastIndex": %d},
 					{"Address": "b:8300", "SerfStatus": "alive", "Voter": true, "LastIndex": %d, "LastContact": "%s"},
 					{"Address": "c:8300", "SerfStatus": "failed", "Voter": true, "LastIndex": 1}]}`,
-					leader, follower, polledAt/1000),
+					leader, follower, lastContact),
 			}[path]
 		}
 
@@ -94,7 +99,7 @@ func TestReplicationOfHealthyClusters(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		report, took, err := watchFakeCluster(t, 2*time.Second, test.indexes)
+		report, took, err := watchFakeCluster(t, 2*time.Second, test.indexes, true)
 		require.NoError(t, err, name)
 		require.Equal(t, replicationReport{Voters: 2}, report, name)
 		require.LessOrEqual(t, took, test.maxWait, name)
@@ -104,10 +109,35 @@ func TestReplicationOfHealthyClusters(t *testing.T) {
 func TestReplicationOfAStalledServer(t *testing.T) {
 	stalled := func(elapsed time.Duration) (int, int) { return 125 + int(5*elapsed.Seconds()), 93 }
 
-	report, _, err := watchFakeCluster(t, 2*time.Second, stalled)
+	report, _, err := watchFakeCluster(t, 2*time.Second, stalled, true)
 	require.NoError(t, err)
 	require.Equal(t, []stalledServer{{Address: "b:8300", Index: 93, LeaderIndex: 185}}, report.Stalled)
 
-	_, _, err = watchFakeCluster(t, time.Hour, func(time.Duration) (int, int) { return 125, 93 })
+	_, _, err = watchFakeCluster(t, time.Hour, func(time.Duration) (int, int) { return 125, 93 }, true)
 	require.ErrorContains(t, err, "does not refresh", "old figures prove nothing")
+}
+
+// The writes during the probe soon exceed the follower's first lag, which must not pass for the lag of a busy cluster.
+func TestReplicationOfAnUnreachableServer(t *testing.T) {
+	for _, followerIndex := range []int{93, 120} {
+		indexes := func(elapsed time.Duration) (int, int) { return 125 + int(elapsed.Seconds()), followerIndex }
+
+		report, _, err := watchFakeCluster(t, 2*time.Second, indexes, false)
+		require.NoError(t, err)
+		require.Len(t, report.Stalled, 1)
+		require.Contains(t, fmt.Sprintf("%+v", report.Stalled), "Unreachable:true")
+	}
+}
+
+func TestUnknownReplicationLeavesNoSpareServer(t *testing.T) {
+	testCase := checkstest.ReadCase(t, Module, "real-server-stalled")
+	state := buildMeshStates(testCase.Scope, checks.NewObservations(testCase.Seen))[0]
+	state.replication = checks.ProbeResult[agentParams, replicationReport]{}
+	state.replication.Vantage = state.Vantage
+	state.summary = &allAgentsSummary{failureTolerance: -1}
+	state.summary.addAgentReport(state)
+
+	servers := state.serverCluster()
+	require.Equal(t, []string{"svc1.example.com"}, servers.Able)
+	require.Equal(t, checks.Unknown, state.judgeFailureTolerance(servers).Status)
 }

@@ -59,6 +59,9 @@ type allAgentsSummary struct {
 	unhealthy []serverName
 	// stalled lists the servers that any node saw standing still behind the leader.
 	stalled []serverName
+	// someReplicationProbeFailed is set only by nodes that could read autopilot's report.
+	someReplicationProbeFailed    bool
+	someReplicationProbeSucceeded bool
 	// pendingChecks lists the health checks that have not run yet, according to their own agents.
 	pendingChecks []healthCheckKey
 	// failureTolerance is the number of servers that the mesh can lose, according to Consul's autopilot.
@@ -150,6 +153,11 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 	stalled := state.stalledServers()
 	m.stalled = append(m.stalled, stalled...)
 	m.unhealthy = slices.Concat(m.unhealthy, state.unhealthy, stalled)
+	if _, ok := state.replication.Data(); ok {
+		m.someReplicationProbeSucceeded = true
+	} else if state.replication.Vantage != "" && state.Autopilot.Value != nil {
+		m.someReplicationProbeFailed = true
+	}
 
 	health := state.Autopilot.Value
 	if health == nil || health.lacksHealthData() {
