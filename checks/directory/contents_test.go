@@ -111,3 +111,24 @@ func TestContentsIgnoresAnEntryThatIsDeletedMeanwhile(t *testing.T) {
 		func() { clear(bob.Attributes) })
 	require.Equal(t, checks.Pass, finding.Status, finding.Message)
 }
+
+func TestEntryCountNamesTheServerThatIsMissingEntries(t *testing.T) {
+	tests := map[string][]masterContents{
+		"b has 7 entries and a has 9":                               nil,
+		"b has 7 entries and a has 9,":                              {{Name: "a"}, {Name: "b", Missing: 1}},
+		"b is missing 2 entries, although":                          {{Name: "a"}, {Name: "b", Missing: 2}},
+		"a is missing 1 entry and b is missing 3 entries, although": {{Name: "a", Missing: 1}, {Name: "b", Missing: 3}},
+	}
+
+	for message, masters := range tests {
+		state := stateWithInventory(t, serverWithEntries("a", 9, new(true)), serverWithEntries("b", 7, new(true)))
+		for _, server := range state.Members {
+			server.StoresRootEntry = new(false)
+		}
+		state.comparedMasters = masters
+
+		finding := state.judgeEntryCounts()
+		require.Contains(t, finding.Message.String(), message)
+		require.Contains(t, finding.Remedy[:2].String(), "diff <(")
+	}
+}

@@ -18,7 +18,15 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	var clusters []checks.Cluster
 	isServerListComplete := knowsAllServers(scope, false)
 
+	var comparedMasters []masterContents
+	for result := range contentsProbe.Results(observations) {
+		if comparison, _ := result.Data(); comparison.Differing > 0 {
+			comparedMasters = comparison.Masters
+		}
+	}
+
 	for _, state := range buildDirectoryStates(scope, observations) {
+		state.comparedMasters = comparedMasters
 		isServerListComplete = isServerListComplete && state.knowsAllServers
 
 		stateFindings, stateClusters := state.judgeAllChecks()

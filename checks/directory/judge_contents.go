@@ -70,11 +70,17 @@ func reportDifferingEntries(scope checks.Scope, result contentsResult, compariso
 	state.Vantage = result.Vantage
 	servers := newServerStates(listLDAPServers(scope.Topology))
 
+	var remedy checks.Remedy
+	if masters := newServerStates(result.Target.Ask.Servers); len(masters) > 0 {
+		remedy = listDifferencesRemedy(masters[0], masters[1:])
+	}
+	remedy = remedy.Then(exportEntriesRemedy(servers), state.mergeEntriesRemedy(servers, servers))
+
 	finding := contentsCheck.Fail(result, directoryTarget,
 		"the LDAP masters differ in %s, although they agree on their latest changes", count).
 		Got("%s", evidence).
 		Want("the same entries on every master").
-		WithRemedy(exportEntriesRemedy(servers).Then(state.mergeEntriesRemedy(servers, servers))).
+		WithRemedy(remedy).
 		CausedBy(entryCountCheck.Ref(directoryTarget), futureCSNCheck.Ref(directoryTarget))
 	for _, master := range comparison.Masters {
 		finding = finding.CausedBy(serverIDCheck.Ref(master.Name)).CausedBy(outOfSpaceCauses(master.Name)...)

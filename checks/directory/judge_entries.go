@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -66,11 +67,11 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 
 	switch {
 	case slices.ContainsFunc(incomplete, lacksEntries):
+		fullest := slices.MaxFunc(counted, compareByEntryCount)
 		return entryCountCheck.Fail(d, directoryTarget,
-			"the LDAP servers have between %d and %d entries, although they agree on their latest changes",
-			slices.Min(xslices.Map(counted, (*serverState).approximateEntryCount)), highest).
+			"%s, although the servers agree on their latest changes", d.describeMissingEntries(fullest, incomplete)).
 			Want("the same number of entries").
-			WithRemedy(d.restoreEntriesRemedy(incomplete))
+			WithRemedy(listDifferencesRemedy(fullest, incomplete).Then(d.restoreEntriesRemedy(incomplete)))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
 			"the entry counts cannot be compared, because the count on %s may include an internal entry",
@@ -82,6 +83,36 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 			"the entries on %s could not be counted: %s", server.Name, reason)
 	}
 	return entryCountCheck.Pass(d, directoryTarget, "all %d LDAP servers have the same number of entries", len(d.Members))
+}
+
+// describeMissingEntries returns a clause on which servers are missing entries. It uses the comparison of the masters'
+// entries if that explains every lower count. The comparison covers neither replicas nor recent entries.
+func (d directoryState) describeMissingEntries(fullest *serverState, incomplete []*serverState) checks.Text {
+	isExplained := xslices.All(incomplete, func(server *serverState) bool {
+		shortfall := fullest.approximateEntryCount() - server.approximateEntryCount()
+		return slices.ContainsFunc(d.comparedMasters, func(master masterContents) bool {
+			return master.Name == server.Name && int64(master.Missing) >= shortfall
+		})
+	})
+	if !isExplained {
+		emptiest := slices.MinFunc(incomplete, compareByEntryCount)
+		return checks.Textf("%s has %s and %s has %d", emptiest.Name,
+			formatEntryCount(int(emptiest.approximateEntryCount())), fullest.Name, fullest.approximateEntryCount())
+	}
+
+	var description checks.Text
+	for i, master := range xslices.Filter(d.comparedMasters, func(m masterContents) bool { return m.Missing > 0 }) {
+		clause := checks.Textf("%s is missing %s", master.Name, formatEntryCount(master.Missing))
+		if i > 0 {
+			clause = checks.Textf("%s and %s", description, clause)
+		}
+		description = clause
+	}
+	return description
+}
+
+func compareByEntryCount(a, b *serverState) int {
+	return cmp.Compare(a.approximateEntryCount(), b.approximateEntryCount())
 }
 
 // approximateEntryCount returns the server's entry count, which may include the root entry.

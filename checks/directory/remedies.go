@@ -120,11 +120,31 @@ var (
   END { print $entry{$_}[1] for @order }'`)
 )
 
+// listDifferencesRemedy returns the commands that print the DN of each entry that differs between the reference server
+// and one of the others. The report itself contains no DNs. The searches run one after the other, because each prompts
+// for the password.
+func listDifferencesRemedy(reference *serverState, others []*serverState) checks.Remedy {
+	search := func(server *serverState) shell.Command {
+		return shell.Commandf("%s -LLL -o ldif-wrap=no -b '' entryCSN", ldapClientCommand("ldapsearch", server.Name))
+	}
+
+	var remedy checks.Remedy
+	for _, other := range others {
+		remedy = remedy.Then(checks.Fixf(`List the entries that differ. These commands change nothing. In the output, `+
+			`"<" marks an entry on %s, and ">" marks an entry on %s.`, reference.Name, other.Name).
+			RunOn(reference.Name, `a=$(%s) &&
+b=$(%s) &&
+diff <(echo "$a" | paste - - - | sort) <(echo "$b" | paste - - - | sort) | sed -n '/^[<>]/p'`,
+				search(reference), search(other)))
+	}
+	return remedy
+}
+
 // exportEntriesRemedy returns the commands that export each server's LDAP entries. The export must precede all other
 // repair steps, because a repair can delete entries. When a server resynchronizes with another server, it deletes every
 // entry that the other server lacks.
 func exportEntriesRemedy(servers []*serverState) checks.Remedy {
-	remedy := checks.Fixf("First export the entries on every server, because the next steps can delete entries.")
+	remedy := checks.Fixf("Before the repair, export the entries on every server, because the next steps can delete entries.")
 	commands := shell.Commandf("install -d -o zextras -g zextras -m 700 %s &&\n%s",
 		ldifMergeDir, fix.AsZextras("/opt/zextras/libexec/zmslapcat %s", ldifMergeDir))
 	return cluster.RunOnMembers(remedy, servers, commands)

@@ -25,6 +25,8 @@ type directoryState struct {
 	knowsAllServers bool
 	// serversFromAllVantages holds the servers as observed from every node, including this one.
 	serversFromAllVantages []*serverState
+	// comparedMasters holds the result of comparing the masters' entries, if any node found a difference.
+	comparedMasters []masterContents
 }
 
 // buildDirectoryStates returns one state for each node that probed the LDAP servers.

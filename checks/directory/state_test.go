@@ -42,11 +42,11 @@ func TestEntries(t *testing.T) {
 		},
 		"one is lost": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &yes)},
-			want:    "fail the LDAP servers have between",
+			want:    "fail b has ",
 		},
 		"behind the root": {
 			members: []*serverState{serverWithEntries("a", 9, &no), serverWithEntries("b", 9, &yes)},
-			want:    "fail the LDAP servers have between",
+			want:    "fail b has ",
 		},
 		"nobody knows": {
 			members: []*serverState{serverWithEntries("a", 9, nil), serverWithEntries("b", 8, nil)},
@@ -58,7 +58,7 @@ func TestEntries(t *testing.T) {
 		},
 		"two are lost": {
 			members: []*serverState{serverWithEntries("a", 10, nil), serverWithEntries("b", 8, nil)},
-			want:    "fail the LDAP servers have between",
+			want:    "fail b has ",
 		},
 		"a placeholder": {
 			members: []*serverState{
