@@ -44,10 +44,10 @@ var (
 var modulesCheck = &checks.Check{
 	ID:    checks.AdvancedModulesID,
 	Title: "Carbonio Advanced responds, and all licensed modules that are in use are running",
-	Why: "Logins, mail storage and backups depend on these modules. They run inside the mailbox service, which is " +
-		"reported as running even if none of them has started.",
+	Why: "Logins, mail storage and backups depend on the Carbonio Advanced modules. The modules run inside the mailbox service. That service is " +
+		"reported as running even if no module has started.",
 	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
-	Remedy: checks.Fixf("Check the mailbox log to see why Carbonio Advanced has not started. It needs its " +
+	Remedy: checks.Fixf("Check the mailbox log to see why Carbonio Advanced has not started. It cannot start without its " +
 		"PostgreSQL databases and Consul.").
 		RunHere("grep -E 'FATAL|PSQLException' /opt/zextras/log/mailbox.log").
 		Repeatable(),

@@ -252,7 +252,7 @@ func judgeStoppedModule(
 	var finding checks.Finding
 	switch {
 	case !isKnown:
-		return modulesCheck.Skip(result, target, "the %s module is not running, but it is not a known required module", module.Name)
+		return modulesCheck.Skip(result, target, "the %s module is not running, but it may be optional", module.Name)
 	case module.Licensed == nil:
 		return modulesCheck.CouldNotCheck(result, target, "the %s module is stopped, and its license status could "+
 			"not be read (%s)", module.Name, licenceErr).

@@ -116,10 +116,10 @@ var moduleRunningCheck = &checks.Check{
 var smartScanCheck = &checks.Check{
 	ID:    "backup.smartscan",
 	Title: "The last SmartScan is recent",
-	Why: "Only SmartScan backs up accounts, domains and the configuration, so changes since its last run cannot be " +
-		"restored. It runs once a day, and a missed run is not repeated.",
+	Why: "Changes to accounts, domains and the configuration since the last SmartScan cannot be restored. Only SmartScan backs up this data. " +
+		"It runs once a day, and a missed run is not repeated.",
 	Manual: "su - zextras -c 'carbonio --json backup getBackupInfo'",
-	Remedy: checks.Fixf("Start a SmartScan. It reads every changed mailbox, so choose a quiet hour on a busy server.").
+	Remedy: checks.Fixf("Start a SmartScan. It reads every changed mailbox, so on a busy server, run it outside peak hours.").
 		RunHere("%s", fix.AsZextras("carbonio backup doSmartScan start")),
 	Sources:    []platform.Source{platform.SourceManualBackup, platform.SourcePolicy.WithDetail("backup_age")},
 	Phases:     healthPhaseList,
@@ -147,7 +147,7 @@ var separateFilesystemCheck = &checks.Check{
 var spaceCheck = &checks.Check{
 	ID:    "backup.space",
 	Title: "The backup file system is large enough for the stored mail",
-	Why: "Backups stop when their file system is full. Carbonio's documentation requires at least 80% of the size " +
+	Why: "Backups stop when their file system is full. Carbonio's documentation requires the backup file system to be at least 80% of the size " +
 		"of the mail volumes.",
 	Manual: "df -h /opt/zextras/backup/zextras /opt/zextras/store",
 	Remedy: checks.Fixf("Enlarge the backup file system."),
@@ -162,8 +162,8 @@ var spaceCheck = &checks.Check{
 var ldapDumpCheck = &checks.Check{
 	ID:    "backup.ldap",
 	Title: "The backup contains a recent LDAP dump",
-	Why: "Without an LDAP dump, the accounts, domains and configuration stored in LDAP may be lost. If its LDAP " +
-		"password is wrong, SmartScan skips the dump and reports no error.",
+	Why: "Without an LDAP dump, the accounts, domains and configuration stored in LDAP may be lost. If the LDAP " +
+		"password on the mailstore is wrong, SmartScan skips the dump and reports no error.",
 	Manual: "su - zextras -c 'carbonio backup check-ldap-dump'\n" +
 		"find /opt/zextras/backup/zextras -maxdepth 2 -iname '*ldap*' -mtime -2",
 	Remedy: checks.Fixf("Add an LDAP dump to the backup.").
@@ -181,8 +181,8 @@ var ldapDumpCheck = &checks.Check{
 var separateBucketCheck = &checks.Check{
 	ID:    "backup.bucket",
 	Title: "Backups and mail use separate object storage buckets",
-	Why: "If a shared bucket is emptied or lost, both the mail and its backup are gone. Carbonio does not " +
-		"support sharing a bucket.",
+	Why: "If mail and backups share a bucket, both are lost when that bucket is emptied or deleted. Carbonio does not " +
+		"support using one bucket for both.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'",
 	Remedy: checks.Fixf("Create a separate bucket, and move the backup there with the backup module's " +
 		"migrateBackupVolume command."),

@@ -148,7 +148,7 @@ func judgeBackupAge(
 			Got("%s UTC", date).
 			Want("at most %s old", formatHours(maxAge))
 	}
-	return check.Pass(provenance, node, "%s dates from %s UTC", item, date)
+	return check.Pass(provenance, node, "%s is dated %s UTC", item, date)
 }
 
 // judgeSeparateFilesystem returns a warning if the backup shares a file system with the mail store or its database.
@@ -165,8 +165,8 @@ func judgeSeparateFilesystem(result destinationResult) checks.Finding {
 			WithEvidence("path", "%s", data.Path)
 	}
 
-	remedy := checks.Fixf("Copy the files in %s to a separate disk, and mount that disk at the same path. First, "+
-		"list the disks.", data.Path).
+	remedy := checks.Fixf("Copy the files in %s to a separate disk, and mount that disk at the same path. This command lists "+
+		"the disks.", data.Path).
 		RunOn(node, "lsblk -f")
 	return separateFilesystemCheck.Warn(result, node, "the backup on %s is on the same file system as the mail", node).
 		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
@@ -188,14 +188,14 @@ func judgeSpace(result destinationResult) checks.Finding {
 	}
 	store := data.Mail[i]
 	if store.Source == data.Backup.Source {
-		return spaceCheck.Skip(result, node, "the backup shares a file system with the mail, so storage.space "+
-			"checks its free space")
+		return spaceCheck.Skip(result, node, "the backup shares a file system with the mail, so the check storage.space "+
+			"covers its free space")
 	}
 
 	mailBytes := store.Size - min(store.Free, store.Size)
 	sizes := checks.Textf("%d GB for %d GB of mail", data.Backup.Size/1e9, mailBytes/1e9)
 	if float64(data.Backup.Size) < minBackupToMailSizeRatio*float64(mailBytes) {
-		remedy := checks.Fixf("Enlarge the file system that holds %s. First, compare its size with the amount of mail.", data.Path).
+		remedy := checks.Fixf("Enlarge the file system that holds %s. This command shows its size and the space that the mail uses.", data.Path).
 			RunOn(node, "df -h %s %s", data.Path, mailDir)
 		return spaceCheck.Warn(result, node, "the backup file system on %s has %d GB, but %d GB of mail needs at least %.0f GB", node,
 			data.Backup.Size/1e9, mailBytes/1e9, math.Ceil(minBackupToMailSizeRatio*float64(mailBytes)/1e9)).

@@ -24,8 +24,8 @@ var Module = &checks.Module{
 
 var certToDeploySetting = &checks.Setting[platform.CertificateFiles]{
 	Key: "certificate",
-	Doc: "A certificate to check before you deploy it. These are the same files that `zmcertmgr verifycrt comm` " +
-		"takes. The chain file contains the intermediate certificates, followed by the root.",
+	Doc: "A certificate to check before you deploy it. Specify the same files that you would pass to `zmcertmgr verifycrt comm`." +
+		" The chain file contains the intermediate certificates, followed by the root.",
 	Sample:  `{certificate: commercial.crt, key: commercial.key, chain: commercial_ca.crt}`,
 	Sources: []platform.Source{platform.SourceManualCertificates},
 	Check:   platform.CertificateFiles.Validate,
@@ -98,11 +98,11 @@ var pemCheck = &checks.Check{
 
 var keyCheck = &checks.Check{
 	ID:    "certificate.key",
-	Title: "Each private key matches its certificate, and its service can read it",
+	Title: "Each private key matches its certificate and is readable by the service that uses it",
 	Why: "A service does not start if its key does not match the certificate, has a passphrase, or is not " +
-		"readable. nginx and slapd run as the user zextras, so they cannot read a key that only root can read.",
+		"readable. nginx and slapd run as the user zextras, so they cannot use a key that only root can read.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
-	Remedy: checks.Fixf("Use the key from the certificate request, remove its passphrase, and make it readable by the user " +
+	Remedy: checks.Fixf("Use the private key that was created with the certificate request. Remove its passphrase, and make the key readable by the user " +
 		"zextras."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
@@ -117,10 +117,10 @@ var chainCheck = &checks.Check{
 	ID:    "certificate.chain",
 	Title: "Each certificate chain is complete and in the correct order",
 	Why: "If the chain is incomplete, some browsers, phones and mail servers refuse to connect. Clients store only " +
-		"root certificates, but some still connect because they have cached the intermediate certificate.",
+		"root certificates, so the server must send the intermediate certificates. Some clients still connect because they have cached the missing certificate.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
 		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
-	Remedy: checks.Fixf("Get the chain from the CA that issued the certificate, and put it in one file with the root certificate " +
+	Remedy: checks.Fixf("Get the chain from the CA that issued the certificate. Put the chain in one file, with the root certificate " +
 		"last."),
 	Sources: []platform.Source{
 		platform.SourceManualCertificates,
@@ -157,8 +157,8 @@ var expiryCheck = &checks.Check{
 	ID:    checks.CertificateExpiryID,
 	Title: "No certificate has expired or is about to expire",
 	Why: "Clients and other services refuse to connect to a service whose certificate has expired. Carbonio's " +
-		"internal CA signs the LDAP, mailbox and MTA certificates of all nodes, so they all stop trusting each " +
-		"other when it expires. zmcertmgr does not check the expiry of that CA or of domain certificates.",
+		"internal CA signs the LDAP, mailbox and MTA certificates of all nodes, so these services stop trusting each " +
+		"other when that CA expires. zmcertmgr does not check the expiry of that CA or of domain certificates.",
 	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
 		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
 	Remedy: checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").

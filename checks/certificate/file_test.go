@@ -62,7 +62,7 @@ func TestCausesAreNamed(t *testing.T) {
 		"pkcs7 -print_certs -inform der":                 {crt, key, pkcs7},
 		"contains a certificate request":                 {encodePEM("CERTIFICATE REQUEST", csr), key, chain},
 		"contains a public key":                          {crt, encodePEM("PUBLIC KEY", leaf.cert.RawSubjectPublicKeyInfo), chain},
-		"use ssh-keygen": {
+		"Use ssh-keygen": {
 			crt,
 			encodePEM("OPENSSH PRIVATE KEY", []byte("openssh-key-v1\x00")),
 			chain,

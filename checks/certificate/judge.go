@@ -127,7 +127,7 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 
 	case data.KeyFormat == formatEncryptedKey:
 		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).
-			WithRemedy(checks.Fixf("Remove the passphrase; the original file is kept as a numbered backup.").
+			WithRemedy(checks.Fixf("Remove the passphrase. The original file is kept as a numbered backup.").
 				RunHere("%s", convertInPlaceCommand(keyFile, kindPrivateKey, shell.Commandf("openssl pkey"))))
 	case data.KeyFormat == formatUnparsableKey:
 		return keyCheck.Unknown(result, certFile,
@@ -142,11 +142,11 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 	case data.KeyOwner > 1:
 		remedy := checks.Fixf("In %s, put the server certificate before the CA certificates.", certFile)
 		return keyCheck.Fail(result, certFile,
-			"the private key matches certificate %d in %s, but services use the first one", data.KeyOwner, certFile).
+			"the private key matches certificate %d in %s, but services use the first certificate in the file", data.KeyOwner, certFile).
 			WithRemedy(remedy)
 	}
 
-	remedy := checks.Fixf("Find the key that was used for the certificate request; with the correct key, both commands print the same output.").
+	remedy := checks.Fixf("Find the key that was used for the certificate request. If the key is correct, both commands print the same output.").
 		RunHere("openssl x509 -noout -pubkey -in %s\nopenssl pkey -pubout -in %s", certFile, keyFile)
 	return keyCheck.Fail(result, certFile, "the private key %s does not match %s", keyFile, certFile).
 		WithRemedy(remedy.Repeatable())
@@ -163,7 +163,7 @@ func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.
 		"the user zextras cannot read %s, so %s will fail at its next start", barrier.File, program)
 	if use == purposeToBeDeployed {
 		finding = keyCheck.Warn(result, certFile,
-			"the user zextras cannot read %s, so %s cannot deploy it from there", barrier.File, program)
+			"the user zextras cannot read %s, so %s cannot deploy the file from that location", barrier.File, program)
 	}
 
 	denied := barrier.DeniedAt
@@ -194,10 +194,10 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		return chainCheck.Unknown(result, certFile, "the chain %s cannot be read", params.Chain).
 			CausedBy(pemCheck.Ref(params.Chain))
 	case data.Detour != nil:
-		remedy := checks.Fixf("Remove the cross-signed certificate from %s, which is the block whose text ends in %s.",
+		remedy := checks.Fixf("Remove the cross-signed certificate from %s. It is the PEM block that ends with %s.",
 			chainFile, data.Detour.Base64Tail)
 		return chainCheck.Fail(result, certFile,
-			"%s has a cross-signed certificate before the root certificate with the same name, so zmcertmgr rejects the chain",
+			"%s lists a cross-signed certificate before a root certificate that has the same name, so zmcertmgr rejects the chain",
 			chainFile).
 			Got("%s, signed by %s", data.Detour.Subject, data.Detour.Issuer).
 			WithRemedy(remedy)
@@ -299,7 +299,7 @@ func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult
 		return append(findings,
 			judgeExpiry(scope, result, cert),
 			servedCertificateCheck.Skip(result, socket,
-				"the mailbox keystore is not read, so only %s checks this certificate", expiryCheck.ID))
+				"carbonio-check does not read the mailbox keystore, so only %s checks this certificate", expiryCheck.ID))
 	}
 	return append(findings, judgeServedCertificate(scope, result, data.Leaf, deployed))
 }

@@ -77,7 +77,7 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert, validFrom)
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
-			WithRemedy(checks.Fixf("Check the clock, and if it is correct, wait until the certificate becomes valid.").
+			WithRemedy(checks.Fixf("Check the system clock. If it is correct, wait until the certificate becomes valid.").
 				RunHere("date -u").Repeatable())
 	case daysLeft < min(expiryFailDaysSetting.Value(scope), cert.LifetimeDays/8):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
@@ -107,12 +107,12 @@ func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCe
 
 	if !inUse {
 		finding.Status = checks.Warn
-		finding.Message = checks.Textf("%s, but none of the checked certificates is signed by it", finding.Message)
+		finding.Message = checks.Textf("%s, but none of the checked certificates is signed by this CA", finding.Message)
 		return finding
 	}
 
 	finding.Message = checks.Textf(
-		"%s; services whose certificates it signed cannot trust each other without it", finding.Message)
+		"%s, so services that use certificates from this CA cannot trust each other", finding.Message)
 	if ca.observedAt.After(ca.Until) {
 		return finding.AsOutage()
 	}

@@ -122,7 +122,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 			WithRemedy(file.wrongContentRemedy())
 	case file.format == formatWrongPEMType:
 		return pemCheck.Fail(basis, name, "%s contains no %s", name, file.expected).
-			WithRemedy(checks.Fixf("Check what the file contains, and replace it with one that contains a %s.", file.expected).
+			WithRemedy(checks.Fixf("Check the file's contents, and replace it with a file that contains a %s.", file.expected).
 				RunHere("grep BEGIN %s", name).Repeatable())
 	case file.format == formatDER:
 		subcommand := map[cryptoObjectKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
@@ -196,10 +196,10 @@ func (f observedFile) wrongContentRemedy() checks.Remedy {
 	switch {
 	case f.expected == kindPrivateKey && f.Holds == kindOpenSSHKey:
 		// This is no command to paste, because the file may be somebody's SSH key, named by mistake.
-		return checks.Fixf("If this is the certificate's key, use ssh-keygen to convert a copy of it to PEM " +
-			"without a passphrase (options -p and -m; RSA and ECDSA keys only).")
+		return checks.Fixf("If this is the certificate's key, convert a copy of it to PEM " +
+			"format without a passphrase. Use ssh-keygen with the options -p and -m. This works only for RSA and ECDSA keys.")
 	case f.expected == kindPrivateKey:
-		return checks.Fixf("Use the key from the certificate request, which zmcertmgr stores in /opt/zextras/ssl/carbonio/commercial/commercial.key.")
+		return checks.Fixf("Use the private key that was created with the certificate request. zmcertmgr stores it in /opt/zextras/ssl/carbonio/commercial/commercial.key.")
 	case f.Holds == kindPKCS7 && f.format == formatDER:
 		return convertToPEMRemedy(f, shell.Commandf("openssl pkcs7 -print_certs -inform der"))
 	case f.Holds == kindPKCS7 && f.format == formatWrongPEMType:
@@ -230,7 +230,7 @@ func extractPKCS12Remedy(archive observedFile, allFiles []observedFile) checks.R
 	}
 
 	commands = append(commands, convertInPlaceCommand(archive.name, kind, shell.Commandf("openssl pkcs12 "+options)))
-	return checks.Fixf("Extract PEM files from the archive, which is kept as a numbered backup. OpenSSL prompts for the password. "+
+	return checks.Fixf("Extract PEM files from the PKCS #12 archive. The archive is kept as a numbered backup. OpenSSL prompts for the password. "+
 		"For an old archive, OpenSSL 3 also needs the -legacy option.").
 		RunHere("%s", shell.Join(" &&\n", commands...))
 }

@@ -156,7 +156,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	findings = judgeInstalledNode(t, platform.ComponentMailstore, map[string]string{"7071": serveTLS(t, nil, old)},
 		files)
 	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:7071"],
-		"skip the mailbox keystore is not read")
+		"skip carbonio-check does not read the mailbox keystore")
 	assert.Contains(t, verdictsByTarget(findings, expiryCheck)["node1.example.com:7071"],
 		"pass the certificate from node1.example.com:7071 is valid until")
 }

@@ -56,7 +56,7 @@ func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.C
 
 // convertToPEMRemedy returns the remedy that replaces a file with the converter's output.
 func convertToPEMRemedy(file observedFile, converter shell.Command) checks.Remedy {
-	return checks.Fixf("Convert the file to PEM; the original is kept as a numbered backup.").
+	return checks.Fixf("Convert the file to PEM format. The original file is kept as a numbered backup.").
 		RunHere("%s", convertInPlaceCommand(file.name, file.expected, converter))
 }
 
@@ -110,8 +110,8 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 	}
 
 	if !isCarbonioCA(c.Issuer) {
-		return checks.Fixf("Renew the certificate with its CA, deploy it and its chain with zmcertmgr, " +
-			"then restart this node's services.")
+		return checks.Fixf("Request a renewed certificate from the CA. Deploy the certificate and its chain with zmcertmgr, " +
+			"then restart the services on this node.")
 	}
 
 	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.
@@ -131,14 +131,14 @@ func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy 
 		master = node.Name
 	}
 
-	remedy := checks.Fixf("Renew the CA on the LDAP master; its key does not change, so existing certificates stay valid.").
+	remedy := checks.Fixf("Renew the CA on the LDAP master. The CA's key does not change, so existing certificates stay valid.").
 		RunOn(master, "%s", fix.AsZextras("zmcertmgr createca -new && zmcertmgr deployca"))
 	if scope.Scenario() == checks.SingleServer {
 		return remedy.Then(checks.Fixf("Then restart Carbonio."))
 	}
 
 	return remedy.Then(
-		checks.Fixf("Then, on each other node, rename the old CA file and fetch the new one from LDAP.").
+		checks.Fixf("Then, on every other node, rename the old CA file and download the new one from LDAP.").
 			Run("%s", shell.Lines(
 				fix.AsZextras("mv --backup=numbered %s %[1]s.old", localCAPath),
 				fix.AsZextras("zmcertmgr createca && zmcertmgr deployca"),

@@ -46,7 +46,7 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 			Want("250 Ok").
 			AsOutage()
 	default:
-		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because the session breaks off at %s",
+		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because the SMTP session is interrupted at %s",
 			endpoint, data.Command).
 			Want("250 Ok")
 	}

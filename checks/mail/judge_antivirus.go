@@ -20,7 +20,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.UnknownFromProbe(result, mta)
 	case clamd.Running:
 		return antivirusCheck.Warn(result, mta,
-			"clamd is running but not listening yet, because loading its signatures takes up to a minute").
+			"clamd is running but not listening yet; it can take up to a minute to load its signatures").
 			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd is still not listening.").
 				RunHere(clamdLogCommand).
 				Repeatable())
@@ -47,7 +47,7 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 
 	// A restart is enough, because freshclam downloads new signatures when it starts.
 	updateRemedy := freshclamDaemon.restartRemedy(scope.Vantage(mta).OS).
-		Then(checks.Fixf("Check its log to confirm that it has downloaded new signatures.").
+		Then(checks.Fixf("Check the freshclam log to confirm that new signatures have been downloaded.").
 			RunHere("tail /opt/zextras/log/freshclam.log"))
 	if clamd.Signatures.IsZero() {
 		return antivirusCheck.Fail(result, mta, "the virus scanner has no daily signatures").

@@ -55,7 +55,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	if len(data.Lists) == 0 {
 		return blocklistsCheck.Pass(result, mta, "%s uses no blocklist", mta)
 	}
-	return blocklistsCheck.Pass(result, mta, "a clean test address is not listed by %s", joinBlocklistZones(data.Lists))
+	return blocklistsCheck.Pass(result, mta, "a test address that should never be listed is not on %s", joinBlocklistZones(data.Lists))
 }
 
 // listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender.

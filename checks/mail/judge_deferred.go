@@ -27,7 +27,7 @@ const (
 
 // deferredMailRemedy does not flush the queue. While the cause remains, a flush only adds load, and makes a provider
 // that throttles the MTA do so for longer.
-var deferredMailRemedy = checks.Fixf("Fix the cause of the deferrals, which the log shows. Postfix then retries automatically.").
+var deferredMailRemedy = checks.Fixf("Find the cause of the deferrals in the mail log, and fix it. Postfix then retries automatically.").
 	RunHere("grep status=deferred %s | tail", mailLogPath)
 
 // findDeferralProblems returns the problems of the deferred queue.
@@ -56,7 +56,7 @@ func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Settin
 		problem.remedy = deferredMailRemedy
 	}
 	if len(q.Reasons) > 0 {
-		problem.text = checks.Textf("%s, and the most frequent reason is: %s", problem.text, checks.Amount(q.Reasons[0].Text))
+		problem.text = checks.Textf("%s, and the most frequent reason for deferral is: %s", problem.text, checks.Amount(q.Reasons[0].Text))
 	}
 
 	for _, group := range q.progress.Groups {
@@ -82,7 +82,7 @@ func (q queueJudge) findOutgoingOutage() []queueProblem {
 		return []queueProblem{{
 			status: checks.Fail,
 			text: checks.Textf(
-				"no mail leaves for the Internet because port 25 of other mail servers is unreachable (%s)", waiting),
+				"no mail can be sent to the Internet because port 25 of other mail servers is unreachable (%s)", waiting),
 			remedy: checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
 				"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically."),
 			causes: []checks.FindingRef{checks.OutboundSMTPRef()},
@@ -90,7 +90,7 @@ func (q queueJudge) findOutgoingOutage() []queueProblem {
 	case q.isResolverBroken():
 		return []queueProblem{{
 			status: checks.Fail,
-			text:   checks.Textf("no mail leaves for the Internet because outside names do not resolve (%s)", waiting),
+			text:   checks.Textf("no mail can be sent to the Internet because external domain names do not resolve (%s)", waiting),
 			remedy: checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
 				RunHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger),
 			causes: []checks.FindingRef{checks.ResolversRef(q.mta), checks.DefaultRouteRef(q.mta)},

@@ -49,7 +49,7 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:
 		// This is only a warning, because a busy amavis sends no greeting until one of its worker processes is free.
 		return filtersCheck.Warn(basis, target,
-			"%s at %s sends no greeting, so it is either fully busy or hanging", daemon.name, target)
+			"%s at %s sends no greeting, so it is either overloaded or hung", daemon.name, target)
 	}
 
 	finding := filtersCheck.Fail(basis, target,

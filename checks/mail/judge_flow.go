@@ -30,7 +30,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
 		remedy := checks.Fixf(`Delete the message with the subject "%s" from the test mailbox.`, testMessageSubject)
 		return mailFlowCheck.Warn(result, mta,
-			"a test message through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
+			"a test message sent through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID).
 			WithRemedy(remedy)
 	case result.ProbeError() != checks.ProbeError{}:
@@ -41,10 +41,10 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 
 	case cleanupFailed:
 		return mailFlowCheck.Unknown(result, mta,
-			"could not check whether a test message through %s arrived: %s", mta, delivery.CleanupErr).
+			"could not check whether a test message sent through %s arrived: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID)
 	case delivery.ArrivedAfter == 0:
-		return mailFlowCheck.Fail(result, mta, "a test message through %s to %s did not arrive within %s",
+		return mailFlowCheck.Fail(result, mta, "a test message sent through %s to %s did not arrive within %s",
 			mta, result.Target.Ask.User, delivery.Waited.Round(time.Second)).
 			WithEvidence("message", "%s", messageID).
 			Want("delivery within seconds").
@@ -54,10 +54,10 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
 			RunOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,
-			"a test message through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
+			"a test message sent through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy.Repeatable())
 	}
-	return mailFlowCheck.Pass(result, mta, "a test message through %s arrived after %s, and was removed", mta, transitTime)
+	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s, and was removed", mta, transitTime)
 }
 
 // traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.

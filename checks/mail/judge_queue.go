@@ -57,7 +57,7 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks
 }
 
 func judgeBrokenSpool(basis checks.Basis, mta string, data queueData) checks.Finding {
-	remedy := checks.Fixf("Give the queue directories and their files back to the user postfix. "+
+	remedy := checks.Fixf("Make the user postfix the owner of the queue directories and their files. "+
 		"These commands show the current owners and the errors.").
 		RunOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, mailLogPath).
 		Repeatable()
@@ -140,8 +140,8 @@ var untriedQueues = []struct {
 	},
 	{
 		name:   activeQueueName,
-		reason: "the mail filter or another next hop is too slow or hangs",
-		remedy: checks.Fixf("Find the slow server in the log, which shows the next hop and the delay of each delivery.").
+		reason: "the mail filter or another destination server is slow or not responding",
+		remedy: checks.Fixf("Find the slow server in the mail log. The log shows the destination server and the delay for each delivery.").
 			RunHere("grep -E 'amavis|status=' %s | tail", mailLogPath),
 	},
 }
@@ -198,8 +198,8 @@ func (q queueJudge) minUntriedMessages() int {
 
 // heldMailRemedy neither releases nor deletes anything. Putting mail on hold is the usual first step after an account
 // was hijacked, so the messages may be spam, or a mix of spam and wanted mail.
-var heldMailRemedy = checks.Fixf("Find out who put the messages on hold, and why, before you release or delete any. "+
-	"They may be spam. This command lists them with their senders.").
+var heldMailRemedy = checks.Fixf("Before you release or delete any messages, find out who put them on hold and why. The messages "+
+	"may be spam. This command lists them with their senders.").
 	RunHere("%s | grep -F '!'", fix.AsZextras(postqueuePath+" -p"))
 
 var dominantSenderRemedy = checks.Fixf("Check whether the sender meant to send this mail. If not, lock the account and "+

@@ -51,8 +51,8 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 
 	mynetworks := strings.Join(data.Networks, " ")
 	if invalid := xslices.Filter(data.Networks, hasHostBits); len(invalid) > 0 {
-		advice := checks.Fixf("Replace %s in mynetworks with single addresses. Use the network address instead "+
-			"only if every machine in that network may relay mail.", invalid)
+		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
+			"every machine in that network should be allowed to relay mail, you can use the network address instead.", invalid)
 		return openRelayCheck.Fail(result, mta,
 			"%s defers all mail from outside because mynetworks has an entry with host bits set: %s",
 			mta, strings.Join(invalid, ", ")).
@@ -66,7 +66,7 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 			Got("%s", mynetworks)
 	}
 
-	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add any other machine that must relay mail.")
+	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add other machines only if they need to relay mail.")
 	return openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
 		Got("%s", mynetworks).
 		Want("only the platform's own networks").

@@ -42,7 +42,7 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 	case onlyBounces(data.Outbound):
 		return trafficCheck.Warn(result, mta, "other mail servers rejected mail for %s in the last hour and accepted none: %s",
 			countOf(data.Outbound.BouncedRecipients, "recipient"), checks.Amount(data.Outbound.Reason)).
-			WithRemedy(checks.Fixf("Read the replies in the log. They may name a blocklist that lists this server's address.").
+			WithRemedy(checks.Fixf("Read the other servers' replies in the mail log. They may mention a blocklist that contains this server's address.").
 				RunOn(mta, "grep status=bounced %s | tail", data.Log.Path).
 				Repeatable())
 	}
@@ -71,7 +71,7 @@ func judgeBouncingMailstore(
 	finding := trafficCheck.Fail(result, mta,
 		"mail to the mailstore %s bounced for %s in the last hour, and none was delivered: %s",
 		mailstore.Name, countOf(mailstore.BouncedRecipients, "recipient"), checks.Amount(mailstore.Reason)).
-		WithRemedy(checks.Fixf("Fix the cause of the bounces, which this log and the mailstore's mailbox.log show. "+
+		WithRemedy(checks.Fixf("Find the cause of the bounces in the mail log and in the mailstore's mailbox.log, and fix it. "+
 			"Postfix does not retry bounced mail.").
 			RunOn(mta, "grep status=bounced %s | tail", log.Path).
 			Repeatable())

@@ -67,16 +67,16 @@ var (
 	heldWarnSetting = newCountSetting("policy.mail_held", 0, 0, "messages",
 		"Warn if an MTA has more messages on hold than this.")
 	stalledMessagesSetting = newCountSetting("policy.mail_stalled_messages", 10, 1, "messages",
-		"The number of waiting messages that shows a stalled mailstore, filter or relay host if the mail log is inconclusive.")
+		"If the mail log is inconclusive, a mailstore, filter or relay host is considered stalled when this many messages are waiting for it.")
 	throttledMessagesSetting = newCountSetting("policy.mail_throttled", 20, 1, "messages",
-		"Warn if one provider keeps deferring at least this many messages with the same status code.")
+		"Warn if one email provider keeps deferring at least this many messages with the same status code.")
 	dominantSenderSetting = newCountSetting("policy.mail_one_sender", 500, minMessagesForDominantSender, "messages",
 		"Warn if at least this many messages are deferred or on hold, and one local sender has sent most of them.")
 	refusedClientsSetting = newCountSetting("policy.mail_refused_clients", 5, 1, "clients",
-		"Fail if at least this many outside clients got a 4.3.x reply in the last hour, and none was accepted.")
+		"Fail if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour and accepted none.")
 	bouncedRecipientsSetting = newCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
-			"The same count gives a warning for outgoing mail.")
+			"If other servers reject outgoing mail in the same way, the result is a warning.")
 )
 
 // newCountSetting returns a setting that limits a number of things, such as "messages".
@@ -98,8 +98,8 @@ var (
 		"How long a new message may wait before Postfix first tries to deliver it.",
 		platform.SourcePolicy)
 	stalledAgeSetting = newAgeSetting("policy.mail_stalled", time.Hour,
-		"How long mail may wait for a mailstore, filter or relay host that delivers nothing. "+
-			"The default allows for a restart and the next retry.",
+		"How long mail may wait for a mailstore, filter or relay host that is not accepting mail. "+
+			"The default allows enough time for a restart and the next delivery attempt.",
 		platform.SourcePolicy)
 	signatureAgeWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
 		"Warn if the virus signatures are older than this. New signatures are published almost every day.",
@@ -125,8 +125,8 @@ func newAgeSetting(key string, limit time.Duration, doc string, source platform.
 
 var testMailboxSetting = &checks.Setting[testMailAccount]{
 	Key: "mailbox",
-	Doc: "The mailbox that receives the test messages of --mail-flow, and its IMAP server, which must use TLS. " +
-		"The test messages are removed again. Other messages are not changed.",
+	Doc: "The mailbox that receives the test messages sent by --mail-flow. Its IMAP server must use TLS. " +
+		"The test messages are deleted after they arrive. Other messages are not changed.",
 	Sample: `server: mail.example.com        # port 993, or server: name:port
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}`,
@@ -136,8 +136,8 @@ password: {file: /root/mailbox.password}`,
 
 var mailFlowSetting = &checks.Setting[bool]{
 	Flag: "mail-flow",
-	Doc: "On an MTA, send a test message through each MTA to the mailbox set in the configuration, " +
-		"check that it arrives, and delete it.",
+	Doc: "Send a test message through each MTA to the test mailbox in the configuration, " +
+		"check that it arrives, and then delete it. This option works only when carbonio-check runs on an MTA node.",
 }
 
 var (
@@ -248,10 +248,10 @@ var deferredMessagesMetric = &checks.Metric{
 var acceptanceCheck = &checks.Check{
 	ID:    "mail.accepts",
 	Title: "The MTA accepts mail from its own node",
-	Why: "While Postfix refuses mail, no messages arrive, although the service is running. " +
-		"The MTA connects to port 25 of its own address and offers a sender and a recipient, but sends no message. " +
-		"It uses the address in the local setting smtp_destination if Postfix knows it, and otherwise the postmaster. " +
-		"Outside senders pass through more restrictions, which mail.policy and mail.traffic cover.",
+	Why: "If Postfix refuses mail, users receive no messages, even though the service is running. " +
+		"The check connects to port 25 on the MTA's own address and specifies a sender and a recipient, but sends no message. " +
+		"It uses the email address in the local setting smtp_destination, or the postmaster address if Postfix does not recognize that address. Additional restrictions apply to external senders. The checks " +
+		"mail.policy and mail.traffic cover those restrictions.",
 	Manual: "# on the MTA, with its own address and an existing account\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<ann@example.com>, RCPT TO:<ann@example.com>, QUIT",
 	Remedy: checks.Fixf("Fix the error that Postfix has logged.").
@@ -265,12 +265,12 @@ var acceptanceCheck = &checks.Check{
 
 var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",
-	Title: "The mail log shows that mail gets through",
+	Title: "The mail log shows that mail is accepted and delivered",
 	Why: "Users get no mail while Postfix refuses outside senders or a mailstore bounces every message. " +
 		"Neither problem leaves anything in the queue, so the check reads this host's Postfix log of the last hour. " +
-		"It also warns if other servers reject all outgoing mail. It is skipped if there is no log or no traffic.",
+		"It also warns if other servers reject all outgoing mail. The check is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject: .* 4\\.3\\.|status=bounced' " + mailLogPath + " | tail",
-	Remedy: checks.Fixf("Read the refusals and bounces in the mail log.").
+	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
 		RunHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath).
 		Repeatable(),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
@@ -284,10 +284,10 @@ var policyServicesCheck = &checks.Check{
 	Title: "The Postfix policy services respond",
 	Why: "While a policy service such as cbpolicyd is down, Postfix refuses mail with a temporary error. " +
 		"Often only outside senders are affected, because local clients are accepted before the service is queried. " +
-		"Each service that the restrictions in main.cf name gets a request without a sender or a recipient.",
+		"The check sends a request without a sender or a recipient to each policy service listed in main.cf.",
 	Manual: fix.AsZextras("%s -n", carbonio.PostconfPath).String() + " | grep check_policy_service\n" +
 		"nc -zv localhost 10031     # cbpolicyd",
-	Remedy: checks.Fixf("Restart the policy service, or remove it from the Postfix restrictions that this command shows.").
+	Remedy: checks.Fixf("Restart the policy service, or remove it from the Postfix restrictions. This command shows the restrictions.").
 		RunHere("%s | grep check_policy_service", fix.AsZextras("%s -n", carbonio.PostconfPath)).
 		Repeatable(),
 	Sources: []platform.Source{
@@ -302,12 +302,12 @@ var policyServicesCheck = &checks.Check{
 var queueCheck = &checks.Check{
 	ID:    "mail.queue",
 	Title: "No mail is stuck in the MTA queue",
-	Why: "Mail in the queue has not reached its recipients, and the senders do not know that. " +
+	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. " +
 		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
-		"The check fails if a mailstore, a filter or the relay host has accepted nothing for an hour while mail waits for it, " +
-		"if Postfix does not pass mail for your domains to a mailstore for that long, " +
-		"if no mail can leave for the Internet, or if Postfix cannot use its queue directories. " +
-		"Throttling by a provider, held mail and one sender who fills the queue are warnings. " +
+		"The check fails if a mailstore, a filter or the relay host has accepted none of its waiting mail for an hour. It also fails " +
+		"if Postfix has not passed mail for your domains to a mailstore for an hour. Other failures are that " +
+		"no mail can be sent to the Internet, and that Postfix cannot use its queue directories. " +
+		"The check warns if a provider throttles mail, if messages are on hold, or if one sender fills the queue. " +
 		"Full or locked mailboxes are not counted as stalled delivery.",
 	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
@@ -328,10 +328,10 @@ var ldapLookupsCheck = &checks.Check{
 	ID:    "mail.lookups",
 	Title: "Postfix can query LDAP",
 	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
-		"It still runs and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
+		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
 		"after a few days.",
 	Manual: fix.AsZextras(ldapLookupCommand).String() + "     # prints nothing",
-	Remedy: checks.Fixf("Run the query yourself to see whether the password, the certificate or the network is the cause.").
+	Remedy: checks.Fixf("Run the LDAP query manually to see whether the problem is caused by the password, the certificate or the network.").
 		RunHere("%s", fix.AsZextras(ldapLookupCommand)).
 		Repeatable().
 		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix so that its lookup tables are regenerated.")),
@@ -366,8 +366,8 @@ var filtersCheck = &checks.Check{
 var unixSocketsCheck = &checks.Check{
 	ID:    "mail.sockets",
 	Title: "ClamAV and MariaDB respond on their Unix sockets",
-	Why: "Local programs, such as Carbonio's database tools, connect through these sockets and fail without them. " +
-		"A socket file can be deleted while the server runs, or remain after it is killed, so the check connects to it.",
+	Why: "Local programs, such as Carbonio's database tools, connect through these Unix sockets and fail without them. " +
+		"A socket file can be deleted while the server is running, or be left behind after the server is killed. The check therefore connects to each socket.",
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
 	Remedy: checks.Fixf("Compare the listening sockets with the socket files.").
@@ -403,12 +403,12 @@ var antivirusCheck = &checks.Check{
 var openRelayCheck = &checks.Check{
 	ID:    "mail.relay",
 	Title: "No MTA is an open relay",
-	Why: "A wrong relay setting either lets spammers send mail through your server or keeps all outside mail out. " +
+	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. " +
 		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
 		"An invalid entry in mynetworks makes Postfix defer all mail from outside.",
 	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
-	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks may relay mail.").
+	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks are allowed to relay mail.").
 		Run("%s\n%s",
 			fix.AsZextras("%s mynetworks smtpd_relay_restrictions", carbonio.PostconfPath),
 			fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaMyNetworks")),
@@ -421,7 +421,7 @@ var openRelayCheck = &checks.Check{
 }
 
 var useLocalDNSResolverRemedy = checks.Fixf(
-	"Give the MTA its own recursive resolver, such as Unbound or BIND, or subscribe to the blocklist. " +
+	"Set up a dedicated recursive DNS resolver for the MTA, such as Unbound or BIND, or subscribe to the blocklist. " +
 		"Remove any blocklist that has shut down.")
 
 var blocklistsCheck = &checks.Check{
@@ -429,8 +429,8 @@ var blocklistsCheck = &checks.Check{
 	Title: "The MTA's DNS blocklists work correctly",
 	Why: "A broken blocklist can make Postfix refuse all outside mail, and other servers reject mail from a listed address. " +
 		"Spamhaus returns 127.255.255.254 for every sender if it is queried through a public resolver, and a list that " +
-		"has shut down may return anything. Postfix treats such a reply as a listing. The same lists are queried for the " +
-		"MTA's own public IPv4 address, unless it uses a relay host. Behind NAT, that is the address of its HELO name.",
+		"has shut down may return anything. Postfix treats such a reply as a listing. The check also looks up the " +
+		"MTA's own public IPv4 address in these lists, unless the MTA uses a relay host. Behind NAT, the check uses the address that the MTA's HELO name resolves to.",
 	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -n' | grep -E 'rbl|rhsbl|dnsbl_sites'\ndig +short 1.0.0.127.zen.spamhaus.org     # should print nothing for each list",
 	Remedy: useLocalDNSResolverRemedy,
 	Sources: []platform.Source{
@@ -444,7 +444,7 @@ var blocklistsCheck = &checks.Check{
 
 var mailFlowCheck = &checks.Check{
 	ID:    "mail.flow",
-	Title: "A test message through each MTA arrives in the test mailbox",
+	Title: "A test message sent through each MTA arrives in the test mailbox",
 	Why: "If the test message does not arrive, your users' mail probably does not arrive either. " +
 		"Even with all services running, mail can wait for a filter, be refused by a mailstore or be classified as spam.",
 	Manual: "printf 'Subject: test\n" +

@@ -80,5 +80,5 @@ func warnOfOwnListing(basis checks.Basis, mta string, lists []blocklist) checks.
 
 	return blocklistsCheck.Warn(basis, mta, "the MTA's address %s is listed by %s, so other servers may reject its mail",
 		strings.Join(xslices.SortedUnique(addresses), ", "), joinBlocklistZones(lists)).
-		WithRemedy(checks.Fixf("Look up the reason on the blocklist's website, fix it, and then request removal."))
+		WithRemedy(checks.Fixf("Look up the reason for the listing on the blocklist's website. Fix the cause, then request removal from the list."))
 }

@@ -157,7 +157,7 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 		finding = unixSocketsCheck.Pass(result, target, "%s responds on %s", server.name, data.Path)
 	case data.PortAlsoDown:
 		finding = unixSocketsCheck.Skip(result, target,
-			"%s does not respond on its TCP port either, which mail.antivirus checks", server.name)
+			"%s does not respond on its TCP port either; see the check mail.antivirus", server.name)
 	case data.Starting:
 		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.name)
 	case data.State == peer.Refused:

@@ -109,7 +109,7 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 		if len(others) == 0 {
 			return nil
 		}
-		return checks.Fixf("Create a replica of these accounts on %s, unless they should not have one. Each "+
+		return checks.Fixf("Create a replica on %s for each of these accounts that needs one. Each "+
 			"replicated account counts against the license.", others[0]).
 			RunOn(result.Vantage, "%s",
 				fix.AsZextras("carbonio %s setAccountDestination %s 10 accounts %s", params.Command, others[0], accounts))
@@ -119,13 +119,13 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 			RunOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka").
 			Repeatable()
 	case problemPaused:
-		return checks.Fixf("Resume replication when it no longer needs to be paused.").
+		return checks.Fixf("Resume replication as soon as the pause is no longer needed.").
 			RunOn(result.Vantage, "%s", restart)
 	case problemUnavailable, problemStalled:
 		return checks.Fixf("Restart replication for these accounts.").RunOn(result.Vantage, "%s", restart)
 	case problemEqualPriority:
-		return checks.Fixf("Decide which replica should be promoted first, and give it the lowest priority number "+
-			"with the setAccountDestination command of the %s module.", params.Command)
+		return checks.Fixf("Decide which replica should be promoted first. Give that replica the lowest priority number "+
+			"by using the setAccountDestination command of the %s module.", params.Command)
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func orphanRemedy(result accountsResult, orphan problemAccount) checks.Remedy {
 	return checks.Fixf("Find out whether %s is still a mailstore.", orphan.Destination).
 		RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l gas mailbox")).
 		Repeatable().
-		Then(checks.Fixf("If it has been removed permanently, delete its replicas with the "+
+		Then(checks.Fixf("If the mailstore has been removed permanently, delete its replicas with the "+
 			"removeAccountDestination command of the %s module. This cannot be undone.", result.Target.Ask.Command))
 }
 

@@ -33,7 +33,7 @@ func judgeActivateScript(scope checks.Scope, result checks.LocalResult[activateS
 // scheduleActivateScriptRemedy returns the remedy that runs activateReplica with a valid configuration file.
 func scheduleActivateScriptRemedy(config activateScriptConfig) checks.Remedy {
 	job := "*/30 * * * * root " + activateScriptPath + " " + config.Path
-	return checks.Fixf("If every account should have a replica on %s, run the script from cron.", config.Destination).
+	return checks.Fixf("If every account should have a replica on %s, schedule the activateReplica script as a cron job.", config.Destination).
 		Do(fix.WriteFile{Path: "/etc/cron.d/carbonio-check-activate-replica", Lines: []string{job}})
 }
 

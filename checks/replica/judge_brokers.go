@@ -98,7 +98,7 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	case len(foreign) > 0:
 		finding = brokersCheck.Warn(result, target,
 			"Carbonio's list of Kafka brokers includes %s, but the inventory does not", strings.Join(foreign, ", ")).
-			WithRemedy(checks.Fixf("Add the broker to the inventory. If it is no longer used, remove it from " +
+			WithRemedy(checks.Fixf("If the broker is still in use, add it to the inventory. Otherwise, remove it from " +
 				"Carbonio's global setting \"brokers\"."))
 	default:
 		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", countOf(len(configured), "Kafka broker"))

@@ -21,7 +21,7 @@ const maxHabeatRunInterval = 20 * time.Minute
 
 // grantConsulNodeReadRemedy gives the Consul agent's default token permission to read the member list.
 // The failover tool habeat needs that, because its requests use this token.
-var grantConsulNodeReadRemedy = checks.Fixf("Create a policy that allows reading the list of nodes. "+
+var grantConsulNodeReadRemedy = checks.Fixf("Create a Consul ACL policy that allows reading the list of nodes. "+
 	"CONSUL_HTTP_TOKEN must contain a management token.").
 	RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'`).
 	Then(
@@ -30,7 +30,7 @@ var grantConsulNodeReadRemedy = checks.Fixf("Create a policy that allows reading
 		checks.Fixf("Add the habeat policy to the token with that ID. Use the -policy-name and -merge-policies "+
 			"options of consul acl token update, so that the token keeps its other policies."),
 		checks.Fixf("If there is no default token, use the anonymous token, whose ID is "+
-			"00000000-0000-0000-0000-000000000002. Any client of any agent can then list the nodes."),
+			"00000000-0000-0000-0000-000000000002. In that case, any client that can reach a Consul agent can list the nodes."),
 	)
 
 // judgeHabeat returns findings on the failover tool habeat: its timer, its last run, its lock files and the mailstore
@@ -82,8 +82,8 @@ func startHabeatRemedy(habeat habeatData) checks.Remedy {
 	isSeenAlive := answersPing && (habeat.Provider != habeatConsulProvider || habeat.Member.Alive)
 
 	if canPromote && !isSeenAlive {
-		return checks.Fixf("Start %s only when %s responds to ping and Consul shows it as alive. Otherwise habeat "+
-			"may promote all of its accounts.", habeatTimerUnit, habeat.Watched)
+		return checks.Fixf("Start %s only when %s responds to ping and Consul shows it as alive. If you start it earlier, habeat "+
+			"may promote all of that mailstore's accounts.", habeatTimerUnit, habeat.Watched)
 	}
 	return checks.Fixf("Start the timer, unless it was stopped for maintenance.").
 		Do(fix.EnableUnit{Unit: habeatTimerUnit, Now: true})
@@ -140,10 +140,10 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 	}
 
 	finding := habeatCheck.Fail(result, lock.Path,
-		"habeat has a lock file that is %s old, so it still treats %s as down although that node responds",
+		"habeat has a lock file that is %s old, so it still treats %s as down even though that node is responding",
 		formatAge(age), habeat.Watched).
 		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
-		WithRemedy(checks.Fixf("Delete the lock file. The command keeps it if habeat has updated it since this check.").
+		WithRemedy(checks.Fixf("Delete the lock file. This command deletes the file only if habeat has not updated it since this check.").
 			RunHere("%s", lock.removalCommand()))
 	return finding, true
 }
@@ -181,11 +181,11 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 			CausedBy(checks.MeshAgentRef(result.Vantage))
 	case habeat.Member.Alive:
 		return habeatCheck.Pass(result, configPath,
-			"Consul reports to habeat that %s is alive, so a lost ping alone does not start a promotion", watched)
+			"habeat sees %s as alive in Consul, so a single lost ping does not trigger a promotion", watched)
 
 	case habeat.AnswersPing == nil:
 		return habeatCheck.Unknown(result, configPath,
-			"Consul does not report to habeat that %s is alive, and the node's real state could not be checked", watched)
+			"habeat does not see %s as alive in Consul, and the node's actual state could not be checked", watched)
 	case !*habeat.AnswersPing:
 		return habeatCheck.Skip(result, configPath, "%s is not responding, so habeat is expected to promote its accounts", watched)
 	}
@@ -206,7 +206,7 @@ func isFullMailstoreName(scope checks.Scope, name string) bool {
 func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watched string) checks.Finding {
 	configPath := result.Target.Name
 	finding := habeatCheck.Fail(result, configPath,
-		"habeat monitors %q, which is not the fully qualified name of a mailstore, so it cannot find the node in "+
+		"habeat monitors %q, which is not the fully qualified name of a mailstore, so habeat cannot find the node in "+
 			"Consul or promote its accounts",
 		watched).
 		Got("appserver_vmname: %s", watched)
@@ -235,7 +235,7 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 	}
 
 	finding := habeatCheck.Fail(result, result.Target.Name,
-		"habeat cannot find %s in Consul, so a single lost ping would promote all of its accounts while it is still running",
+		"habeat cannot find %s in Consul, so a single lost ping would trigger a promotion of all accounts on that mailstore, even while it is running",
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).

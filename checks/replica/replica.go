@@ -32,7 +32,7 @@ var allChecks = []*checks.Check{
 
 var targetMailstoreSetting = &checks.Setting[string]{
 	Flag: "of",
-	Doc: "Check the replicas of the accounts on this `MAILSTORE`, even if it is down. By default, each mailstore " +
+	Doc: "Check the replicas of the accounts that belong to `MAILSTORE`, even if MAILSTORE is down. By default, each mailstore " +
 		"checks its own accounts.",
 }
 
@@ -40,8 +40,8 @@ var maxLagSetting = &checks.Setting[int]{
 	Key:     "policy.replica_lag",
 	Default: 100,
 	Unit:    "changes",
-	Doc: "The maximum number of mailbox changes that a replica may lag behind. Beyond this, a stalled replica is a " +
-		"failure, and one that is catching up is a warning.",
+	Doc: "The maximum number of mailbox changes that a replica may lag behind. Above this limit, the check fails if the replica is stalled, " +
+		"and warns if the replica is catching up.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0, 1_000_000_000),
 }
@@ -124,7 +124,7 @@ var brokersCheck = &checks.Check{
 		"available. If only one of three brokers is configured, replication stops when that broker fails.",
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +
 		"su - zextras -c 'carbonio MailReplica test svc1.example.com:9092,svc2.example.com:9092,svc3.example.com:9092'     # before 25.9: carbonio ha test",
-	Remedy: checks.Fixf("List all Kafka brokers in Carbonio's global setting \"brokers\", as HOST:9092 and separated by commas."),
+	Remedy: checks.Fixf("List all Kafka brokers in Carbonio's global setting \"brokers\", as a comma-separated list of HOST:9092 entries."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("port 9092 reachable from each mailstore"),
 		platform.SourceManualHAStatus,
@@ -154,7 +154,7 @@ var replicationServiceCheck = &checks.Check{
 var accountReplicasCheck = &checks.Check{
 	ID:    "replica.accounts",
 	Title: "Each account on this mailstore has an up-to-date replica",
-	Why: "If the mailstore fails, accounts without a replica have no mail until it is back. An account whose " +
+	Why: "If the mailstore fails, users whose accounts have no replica cannot access their mail until it is restored. An account whose " +
 		"replica is paused, disconnected or behind loses its latest changes.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
 	Remedy: checks.Fixf("Create a replica of each account on another mailstore, with the setAccountDestination " +
@@ -175,8 +175,8 @@ var orphanedReplicasCheck = &checks.Check{
 	Why: "A replica on a removed mailstore can never be promoted. A replica of a deleted account wastes disk space " +
 		"and counts against the license.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
-	Remedy: checks.Fixf("Find out whether the account or the mailstore has been removed permanently. Only then " +
-		"remove the replica, because it may be the last copy of the mailbox."),
+	Remedy: checks.Fixf("Find out whether the account or the mailstore has been removed permanently. Do not " +
+		"remove the replica until you are sure, because it may be the last copy of the mailbox."),
 	Sources: []platform.Source{
 		platform.SourceManualActiveReplica.WithDetail("deletion"),
 		platform.SourceHAUtilsRepo.WithDetail("purgedb.sh"),
@@ -189,11 +189,11 @@ var orphanedReplicasCheck = &checks.Check{
 var promotableCheck = &checks.Check{
 	ID:    "replica.promotable",
 	Title: "The replicas of a mailstore can be promoted now",
-	Why: "If any prerequisite is missing when a mailstore fails, its replicas cannot take over and its users have " +
-		"no mail. A promotion needs the license, Kafka, the object storage, a writable LDAP master, PostgreSQL, " +
+	Why: "If any prerequisite is missing when a mailstore fails, its replicas cannot take over and its users cannot access their " +
+		"mail. A promotion needs the license, Kafka, the object storage, a writable LDAP master, PostgreSQL, " +
 		"Consul, and the replication service on the destination.",
 	Manual: "carbonio-check replica.promotable --of mbox1.example.com",
-	Remedy: checks.Fixf("Check the prerequisites, and fix those that fail.").
+	Remedy: checks.Fixf("Run the checks for the prerequisites, and fix any failures.").
 		RunHere("carbonio-check replica kafka directory postgres mesh s3").Repeatable(),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("promotion"), platform.SourceHabeatRepo},
 	Phases:     healthPhaseList,
@@ -225,10 +225,10 @@ var notificationsCheck = &checks.Check{
 
 var habeatCheck = &checks.Check{
 	ID:    "replica.habeat",
-	Title: "habeat is ready to promote replicas when its mailstore fails, and only then",
-	Why: "A misconfigured habeat either does not fail over when a mailstore is down, or fails over while it is " +
-		"still running. It does nothing if its timer is stopped or an old lock file remains. If it cannot see " +
-		"the mailstore in Consul, a single lost ping makes it promote all of the mailstore's accounts.",
+	Title: "habeat is set up to promote replicas only when the monitored mailstore fails",
+	Why: "If habeat is misconfigured, it may not fail over when a mailstore is down, or may fail over while the mailstore is " +
+		"running. habeat does nothing if its timer is stopped or an old lock file remains. If habeat cannot find " +
+		"the mailstore in Consul, a single lost ping causes it to promote all of the mailstore's accounts.",
 	Manual: "systemctl status habeat.timer\ntail /var/log/habeat.log\nls -l /var/tmp/appserver*\ncurl -s " +
 		"http://127.0.0.1:8500/v1/agent/members     # without a token, like habeat",
 	Remedy: checks.Fixf("Set appserver_vmname in habeat.yml to the fully qualified name of the mailstore, as it " +
@@ -242,9 +242,9 @@ var activateScriptCheck = &checks.Check{
 	ID:    "replica.activate",
 	Title: "activateReplica creates a replica for each new account",
 	Why: "New accounts have no replica until a destination is set, so they cannot fail over. The activateReplica " +
-		"script sets the destination if it is scheduled and its configuration file specifies a mailstore.",
+		"script sets the destination. The script must be scheduled, and its configuration file must specify a mailstore.",
 	Manual: "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",
-	Remedy: checks.Fixf("Correct the configuration file of activateReplica.pl, then run the script with that file from cron."),
+	Remedy: checks.Fixf("Correct the configuration file of activateReplica.pl, then schedule a cron job that runs the script with that file."),
 	Sources: []platform.Source{
 		platform.SourceManualReplicaActivation,
 		platform.SourceHAUtilsRepo.WithDetail("activateReplica.pl"),

@@ -90,7 +90,7 @@ func TestDialects(t *testing.T) {
 		"a code that is not known": {
 			options:      refuseRequests("", 403, "NotSignedUp", ""),
 			wantProblems: "fail s3.credentials",
-			wantText:     "denies all their requests",
+			wantText:     "denies all requests signed with them",
 		},
 		"Garage, a quota": {
 			options: refuseRequests("PUT", 403, "AccessDenied",

@@ -80,7 +80,7 @@ func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 	basis := b.Proof().AcceptPartial()
 	return []checks.Finding{
 		regionCheck.Pass(basis, target, "the object storage accepts requests signed for %s", signedFor),
-		credentialsCheck.Pass(basis, target, "the object storage accepts the keys"),
+		credentialsCheck.Pass(basis, target, "the object storage accepts the access keys"),
 	}
 }
 
@@ -188,9 +188,9 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	config := b.Target.Ask
 	reason := badCredentialsReasons[first.Code]
 
-	remedy := checks.Fixf("Store valid keys in the files or variables that access_key and secret_key refer to, then test them.")
+	remedy := checks.Fixf("Store valid keys in the files or environment variables that the settings access_key and secret_key refer to. Then test the keys.")
 	if reason == accountBlockedReason || reason == "" {
-		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another account, then test the keys.")
+		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another account. Then test the keys.")
 	}
 	remedy = remedy.RunHere("%s s3 ls s3://%s", b.awsCommand(), config.Bucket)
 	if first.Code == codeSignatureMismatch {
@@ -198,7 +198,7 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	}
 
 	return credentialsCheck.Fail(b, b.Target.Name, "the keys were rejected because %s",
-		cmp.Or(reason, "the object storage denies all their requests")).
+		cmp.Or(reason, "the object storage denies all requests signed with them")).
 		Got("%s", first.Error).
 		Want("the keys in %s and %s are accepted", config.AccessKey, config.SecretKey).
 		WithRemedy(remedy)
@@ -232,7 +232,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 			WithRemedy(remedy)
 	}
 	if unknown := strings.Join(b.unknownBucketProperties(), ", "); unknown != "" {
-		return bucketCheck.Pass(b, target, "the bucket exists, but the keys are not allowed to read these settings: %s", unknown).
+		return bucketCheck.Pass(b, target, "the bucket exists, but the access keys do not have permission to read these settings: %s", unknown).
 			WithEvidence("not seen", "%s", unknown)
 	}
 	return bucketCheck.Pass(b, target, "the bucket exists, and has no versioning or object lock")
@@ -246,7 +246,7 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	return bucketCheck.Fail(b, b.Target.Name, "the object storage returns server errors: %s", failed[0].Error).
 		Got("%s", strings.Join(messages, "\n")).
 		Want("every request succeeds").
-		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online; on SeaweedFS, also check the bucket quota.")).
+		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).
 		AsOutage()
 }
@@ -262,7 +262,7 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 
 	if b.Lock {
 		problems = append(problems, checks.Textf("the bucket has object lock, so deleted mail is kept until its retention period ends"))
-		remedy = checks.Fixf("Use a new bucket without object lock, because the lock cannot be turned off. " +
+		remedy = checks.Fixf("Object lock cannot be turned off, so create a new bucket without it. " +
 			"Keep the old bucket until its mail has been moved.")
 	} else if versioned {
 		remedy = checks.Fixf("Suspend versioning for the bucket %s, unless a backup or replication "+
@@ -275,7 +275,7 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 	if throttled := xslices.Filter(b.Steps, func(step stepOutcome) bool { return step.Throttled }); len(throttled) > 0 {
 		problems = append(problems,
 			checks.Textf("the object storage throttled %d of %d requests: %s", len(throttled), len(b.Steps), throttled[0].Error))
-		remedy = remedy.Then(checks.Fixf("Raise the request limits of the object storage for these keys."))
+		remedy = remedy.Then(checks.Fixf("On the object storage, raise the request rate limits for these access keys."))
 	}
 	return problems, remedy
 }

@@ -65,7 +65,7 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 	case len(currentLocal) > 0:
 		var remedy checks.Remedy
 		if len(centralized) == 1 {
-			remedy = checks.Fixf("Store new mail on the centralized volume %s, once s3.carbonio passes for its bucket.", destination.Name).
+			remedy = checks.Fixf("Store new mail on the centralized volume %s. Before you do, make sure that the check s3.carbonio passes for its bucket.", destination.Name).
 				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true",
 					strings.ToUpper(destination.Store), destination.Name))
 		}
@@ -79,8 +79,8 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 
 	case len(olderLocal) > 0:
 		remedy := checks.Fixf("Move the mail to a centralized volume with Carbonio's doVolumeToVolumeMove operation. " +
-			"That deletes the local copies and may take hours, so check the backup first.")
-		return volumesCheck.Warn(result, node, "older mail on %s is not centralized", strings.Join(olderLocal, ", ")).
+			"This operation deletes the local copies and may take hours, so check the backup first.")
+		return volumesCheck.Warn(result, node, "older mail on %s is not stored on a centralized volume", strings.Join(olderLocal, ", ")).
 			Got("%s", strings.Join(olderLocal, "\n")).
 			Want("%s", want).
 			WithRemedy(remedy)
@@ -178,7 +178,7 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 		return carbonioConnectionCheck.Unknown(result, target, "the bucket could not be tested: %s", test.RunErr).
 			WithAnswerSample(test.Sample)
 	case !test.OK:
-		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then repeat Carbonio's test.").
+		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then run Carbonio's connection test again.").
 			RunHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
 			"Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).

@@ -61,8 +61,8 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 
 	for _, bucket := range e.buckets {
 		if reason := bucket.notS3Reason(); reason != "" {
-			remedy := checks.Fixf("Set endpoint in the configuration to the address and port of the S3 API, "+
-				"not of a console or a web server.").
+			remedy := checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do "+
+				"not use the address of a management console or a web server.").
 				RunHere("curl -sSi %s/", e.Target.Ask.Endpoint).
 				Repeatable()
 			return endpointCheck.Fail(bucket, target, "the endpoint is not an S3 API: %s", reason).
@@ -76,7 +76,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 	switch {
 	case len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, isUntested):
 		return endpointCheck.CouldNotCheck(e, target, "%s",
-			cmp.Or(e.ProbeError().String(), "not every address was tried"))
+			cmp.Or(e.ProbeError().String(), "some addresses of the object storage were not tested"))
 	case usesPlainHTTP(e.Target.Ask):
 		return endpointCheck.Warn(e, target, "the endpoint uses plain HTTP, so mail crosses the network unencrypted").
 			Got("http").
@@ -182,7 +182,7 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 		return "it uses plain HTTP instead of TLS",
 			checks.Fixf("Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.")
 	case address.Status >= 500 && !address.Throttled:
-		remedy = checks.Fixf("Check the object storage and any proxy in front of it, starting with the error that they return.").
+		remedy = checks.Fixf("Read the error response, then check the object storage and any proxy in front of it.").
 			RunHere("curl -sS %s/", e.Target.Ask.Endpoint)
 		return fmt.Sprintf("it responds with HTTP %d", address.Status), remedy.Repeatable()
 
@@ -192,7 +192,7 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 		remedy = checks.Fixf("Start the object storage and its proxy, or correct the endpoint's port in the configuration.")
 	case !contact.ReachedHost():
 		host, port, _ := net.SplitHostPort(address.Address)
-		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test it.").
+		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test the connection.").
 			RunHere("nc -vz %s %s", host, port).Repeatable()
 	}
 	return "it " + contact.String(), remedy
@@ -212,7 +212,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 
 	case peer.NameMismatch:
 		problem += ", only for " + cmp.Or(strings.Join(cert.Names, ", "), cert.Subject)
-		remedy = checks.Fixf("Use a name from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
+		remedy = checks.Fixf("Use a hostname from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
 		if e.isValidForPathStyle(cert) {
 			remedy = checks.Fixf("Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname.")
 		}
@@ -222,7 +222,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		if e.CAFileErr != "" {
 			problem += "; " + e.CAFileErr
 		}
-		remedy = checks.Fixf("Set ca_file in the configuration to that CA's certificate, and add the CA to Carbonio's trust store.")
+		remedy = checks.Fixf("Set ca_file in the configuration to the certificate of the issuing CA, and add the CA to Carbonio's trust store.")
 	}
 	return problem, remedy
 }

@@ -66,7 +66,7 @@ func (b bucketResult) inspectTieringRemedy() checks.Remedy {
 		if slices.ContainsFunc(rule.Moves, func(move store.LifecycleTransition) bool {
 			return move.Class == "INTELLIGENT_TIERING"
 		}) {
-			return checks.Fixf("List the bucket's archive tiers; if there are none, INTELLIGENT_TIERING is harmless.").
+			return checks.Fixf("List the bucket's archive tiers. If there are none, the storage class INTELLIGENT_TIERING is safe to use.").
 				Run("%s s3api list-bucket-intelligent-tiering-configurations --bucket %s", b.awsCommand(), b.Target.Ask.Bucket)
 		}
 	}
@@ -145,7 +145,7 @@ func (b bucketResult) disableLifecycleRulesRemedy() checks.Remedy {
 	return checks.Fixf("Download the lifecycle rules.").
 		Run("%s s3api get-bucket-lifecycle-configuration --bucket %s --query '{Rules: Rules}' --output json > %s",
 			b.awsCommand(), name, file).
-		Then(checks.Fixf("In %s, set the Status of each rule that affects mail to Disabled, then upload the file.", file).
+		Then(checks.Fixf("In %s, set \"Status\" to \"Disabled\" for each rule that affects mail, then upload the file.", file).
 			Run("%s s3api put-bucket-lifecycle-configuration --bucket %s --lifecycle-configuration file://%s",
 				b.awsCommand(), name, file))
 }

@@ -95,7 +95,7 @@ func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
 			"(in nginx, raise client_max_body_size).", address)
 	}
 	return checks.Fixf("Check whether a proxy in front of %s refuses these requests. "+
-		"If not, use an object storage that supports them.", address)
+		"If the object storage itself refuses them, switch to one that supports them.", address)
 }
 
 // A permissionsAudit groups the test requests to a bucket by whether the credentials allow them.
@@ -159,7 +159,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case denied != "":
-		finding = permissionsCheck.Fail(b, target, "the keys are missing permissions that Carbonio needs: %s", denied).
+		finding = permissionsCheck.Fail(b, target, "the access keys are missing permissions that Carbonio needs: %s", denied).
 			Want("all actions are allowed").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
@@ -169,7 +169,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 		finding = permissionsCheck.Unknown(b, target, "these requests could not be tested: %s", strings.Join(audit.untested, ", ")).
 			CausedBy(operationsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(b.Leftovers) > 0:
-		remedy := checks.Fixf("Delete the test objects below carbonio-check/ in the bucket.")
+		remedy := checks.Fixf("Delete the test objects under carbonio-check/ in the bucket.")
 		if b.Versioned || b.Versioning != "" {
 			remedy = checks.Fixf("Allow s3:DeleteObjectVersion on %s/carbonio-check/*, then delete the test objects there.", arn)
 		}
@@ -177,7 +177,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 			CausedBy(consistencyCheck.Ref(target)).
 			WithRemedy(remedy.Run("carbonio-check s3bench clean -c carbonio-check.yaml"))
 	default:
-		return permissionsCheck.Pass(b, target, "the keys allow put, get, head, list, delete and multipart uploads")
+		return permissionsCheck.Pass(b, target, "the access keys allow these operations: PUT, GET, HEAD, LIST, DELETE and multipart upload")
 	}
 
 	return withLeftoverObjects(finding, b.Leftovers).Got("%s", strings.Join(audit.lines, "\n"))
@@ -193,7 +193,7 @@ func (b bucketResult) judgeIntegrity() checks.Finding {
 	}
 
 	return b.judgeReadBack(integrityCheck,
-		"a 64 KiB object was read back exactly as written, whole and in ranges",
+		"a 64 KiB object was read back exactly as written, both in full and in byte ranges",
 		describeMismatch, steps...)
 }
 
@@ -251,7 +251,7 @@ func (b bucketResult) judgeReadBack(
 func (b bucketResult) judgeWriteTime(limit time.Duration) checks.Finding {
 	target := b.Target.Name
 	if len(b.WriteMillis) == 0 {
-		return writeTimeCheck.Skip(b, target, "no write was timed")
+		return writeTimeCheck.Skip(b, target, "the write time was not measured")
 	}
 
 	sorted := slices.Sorted(slices.Values(b.WriteMillis))

@@ -65,7 +65,7 @@ func judgeSharedBucket(expected []string, target string, results []sharedBucketR
 	if separated := findPairsWithDifferentBuckets(groupsByMarker); len(separated) > 0 {
 		return sharedBucketCheck.Fail(basis, target, "the mailstores do not use the same bucket").
 			Got("%s", strings.Join(separated, "\n")).
-			Want("each mailstore sees the objects of the others")
+			Want("each mailstore can see the objects that the other mailstores write")
 	}
 
 	groupsByContent := groupLinkedMailstores(results, func(a, b sharedBucketResult) bool {
@@ -84,7 +84,7 @@ func judgeSharedBucket(expected []string, target string, results []sharedBucketR
 			len(results))
 	}
 	return sharedBucketCheck.Unknown(basis, target,
-		"the mailstores were checked at different times, and the existing objects do not show whether they share the bucket; check them together in a fleet run")
+		"the mailstores were checked at different times, and the existing objects do not show whether the bucket is shared; check all mailstores in one fleet run")
 }
 
 // exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.

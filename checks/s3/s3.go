@@ -92,8 +92,8 @@ var (
 // BucketsSetting lists the buckets that Carbonio uses or will use.
 var BucketsSetting = &checks.Setting[[]platform.Bucket]{
 	Key: "s3",
-	Doc: "The buckets that Carbonio uses or will use. Do not put the keys here; refer to an environment variable, " +
-		"or to a file with the key on its first line. carbonio-check writes only below carbonio-check/ in the " +
+	Doc: "The buckets that Carbonio uses or will use. Do not put the keys in the configuration file. Instead, refer to an environment variable, " +
+		"or to a file with the key on its first line. carbonio-check writes only under carbonio-check/ in the " +
 		"bucket, and deletes its objects afterward. It does not write to a bucket with object lock.",
 	Sources: []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Check:   validateBuckets,
@@ -126,7 +126,7 @@ var maxTTFBSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.s3_ttfb",
 	Default: platform.Duration(50 * time.Millisecond),
 	Unit:    "duration",
-	Doc:     "The limit on the average time to the first byte of an object.",
+	Doc:     "The limit for the average time to first byte when an object is read.",
 	Sources: []platform.Source{platform.SourceManualS3Benchmark},
 	Within:  checks.Clamped(platform.Duration(time.Microsecond), platform.Duration(time.Minute)),
 }
@@ -194,7 +194,7 @@ var clockSkewCheck = &checks.Check{
 	Why: "S3 rejects every request if the clocks are more than 15 minutes apart, so mail cannot be stored or read. " +
 		"The error is easy to mistake for a wrong key.",
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
-	Remedy: checks.Fixf("Check this node's clock, and if it is correct, fix the object storage's clock.").
+	Remedy: checks.Fixf("Check this node's clock. If it is correct, fix the object storage's clock.").
 		RunHere("carbonio-check clock").Repeatable(),
 	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
 	Components: mailstoreComponentList,
@@ -219,7 +219,7 @@ var credentialsCheck = &checks.Check{
 	Title:  "The object storage accepts the access key and the secret key",
 	Why:    "Without valid keys, Carbonio cannot store or read any message in the bucket.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
-	Remedy: checks.Fixf("Create new keys on the object storage, and store them in the files or variables that access_key and " +
+	Remedy: checks.Fixf("Create new keys on the object storage, and store them in the files or environment variables that the settings access_key and " +
 		"secret_key refer to."),
 	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
 	Needs:      []*checks.Check{regionCheck},
@@ -231,7 +231,7 @@ var credentialsCheck = &checks.Check{
 var bucketCheck = &checks.Check{
 	ID:    "s3.bucket",
 	Title: "The bucket exists, accepts data, and has no versioning or object lock",
-	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in one with versioning or " +
+	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in a bucket with versioning or " +
 		"object lock. Carbonio does not create the bucket itself.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-versioning --bucket carbonio-ha\n" +
@@ -253,7 +253,7 @@ var lifecycleCheck = &checks.Check{
 	Why: "A lifecycle rule that expires or archives objects makes mail disappear or become unreadable, and " +
 		"Carbonio does not notice. Rules that remove only incomplete uploads or old versions are harmless.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
-	Remedy: checks.Fixf("Remove the lifecycle rules that delete or archive objects from the bucket."),
+	Remedy: checks.Fixf("Remove the bucket's lifecycle rules that delete or archive objects."),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("no bucket rules that affect mail"),
 		platform.SourceAmazonS3Docs.WithDetail("LifecycleRule"),
@@ -271,7 +271,7 @@ var operationsCheck = &checks.Check{
 	Why: "If the object storage or a proxy refuses one type of request, some mail cannot be stored or read. For " +
 		"example, large messages are uploaded in parts, and a proxy may limit the size of a part.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
-	Remedy: checks.Fixf("Check whether a proxy in front of the object storage refuses these requests; if not, use an object storage that supports them."),
+	Remedy: checks.Fixf("Check whether a proxy in front of the object storage refuses these requests. If the object storage itself refuses them, switch to one that supports them."),
 	Sources: []platform.Source{
 		platform.SourceManualStorages.WithDetail("the minimal actions"),
 		platform.SourceAmazonS3Docs,
@@ -284,10 +284,10 @@ var operationsCheck = &checks.Check{
 
 var permissionsCheck = &checks.Check{
 	ID:    "s3.permissions",
-	Title: "The keys have all permissions that Carbonio needs",
-	Why: "A missing permission prevents Carbonio from storing, reading or deleting mail. Some effects appear late: " +
-		"without DeleteObject the bucket keeps growing, and without AbortMultipartUpload incomplete uploads " +
-		"remain.",
+	Title: "The access keys have all permissions that Carbonio needs",
+	Why: "A missing permission prevents Carbonio from storing, reading or deleting mail. Some effects appear only later. Without DeleteObject, " +
+		"the bucket keeps growing. Without AbortMultipartUpload, incomplete uploads " +
+		"are never removed.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 rm s3://carbonio-ha/probe",
 	Remedy:     checks.Fixf("Allow s3:PutObject, s3:GetObject, s3:DeleteObject, s3:AbortMultipartUpload and s3:ListBucket on the bucket and on bucket/*."),
 	Sources:    []platform.Source{platform.SourceManualStorages.WithDetail("the minimal actions")},
@@ -302,11 +302,11 @@ var readBackPrerequisites = []*checks.Check{permissionsCheck, bucketCheck, crede
 
 var integrityCheck = &checks.Check{
 	ID:     "s3.integrity",
-	Title:  "Objects are read back exactly as written, whole and in ranges",
+	Title:  "Objects are read back exactly as written, both in full and in byte ranges",
 	Why:    "A gateway or cache that changes objects corrupts mail, and nobody notices until the message is opened.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
-	Remedy: checks.Fixf("Repeat the check without any proxy or cache in front of the object storage, and contact its vendor if " +
-		"the problem remains."),
+	Remedy: checks.Fixf("Repeat the check without any proxy or cache in front of the object storage. If " +
+		"the problem persists, contact the storage vendor."),
 	Sources:    []platform.Source{platform.SourcePolicy},
 	Needs:      readBackPrerequisites,
 	Components: mailstoreComponentList,
@@ -320,7 +320,7 @@ var consistencyCheck = &checks.Check{
 	Why: "If a new object is not visible immediately, users get errors when they open new mail. A common cause is " +
 		"a load balancer in front of separate object stores.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
-	Remedy: checks.Fixf("Make sure that all servers behind the endpoint share one storage, with no cache or delayed replication between them."),
+	Remedy: checks.Fixf("Make sure that all servers behind the endpoint share the same storage, with no cache or delayed replication between them."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceAmazonS3Docs.WithDetail("strong read-after-write consistency"),
@@ -407,7 +407,7 @@ const benchmarkCommand = "carbonio-check s3bench -c carbonio-check.yaml"
 
 var slowStorageRemedy = checks.Fixf("Repeat the benchmark while nothing else is running.").
 	RunHere(benchmarkCommand).
-	Then(checks.Fixf("Then check the object storage's disks and load, and the network to it (network.path, network.mtu)."))
+	Then(checks.Fixf("Then check the object storage's disks and load. To test the network connection, run the checks network.path and network.mtu."))
 
 var readRateMetric = &checks.Metric{
 	Name: "s3_read_bytes_per_second",
@@ -417,8 +417,8 @@ var readRateMetric = &checks.Metric{
 var throughputCheck = &checks.Check{
 	ID:    "s3.throughput",
 	Title: "Reads from the object storage reach 100 MB/s or more",
-	Why: "With slow reads, opening and moving mail is slow for all users. Carbonio's documentation recommends " +
-		"storage below 100 MB/s only for secondary volumes.",
+	Why: "If reads are slow, opening and moving mail is slow for all users. According to Carbonio's documentation, " +
+		"storage slower than 100 MB/s is suitable only for secondary volumes.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
 	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("at least 100 MB/s for primary storage")},
@@ -437,7 +437,7 @@ var firstByteMetric = &checks.Metric{
 var ttfbCheck = &checks.Check{
 	ID:         "s3.ttfb",
 	Title:      "The first byte arrives in less than 50 ms on average",
-	Why:        "Users wait for the first byte each time they open a message.",
+	Why:        "A long time to first byte delays users each time they open a message.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
 	Sources:    []platform.Source{platform.SourceManualS3Benchmark.WithDetail("average time to first byte below 50 ms")},
@@ -450,7 +450,7 @@ var ttfbCheck = &checks.Check{
 
 var benchmarkStabilityCheck = &checks.Check{
 	ID:     "s3.stability",
-	Title:  "Throughput and time to first byte are stable with more threads",
+	Title:  "Throughput and time to first byte remain stable as the number of threads increases",
 	Why:    "Storage that slows down under parallel reads makes mail slow at peak times.",
 	Manual: benchmarkCommand,
 	Remedy: slowStorageRemedy,

@@ -79,7 +79,7 @@ func rejectNullListItems(entry *platform.YAMLNode) error {
 	isNull := func(item *platform.YAMLNode) bool { return item.ShortTag() == "!!null" }
 	for _, field := range entry.Content {
 		if platform.IsYAMLList(field) && slices.ContainsFunc(field.Content, isNull) {
-			return errors.New("the values ~ and null, and empty values, must be quoted in a list")
+			return errors.New("in a list, put quotes around empty values and the values ~ and null")
 		}
 	}
 	return nil

@@ -140,8 +140,8 @@ func addConfiguredTexts(finding checks.Finding, entries []Entry) checks.Finding 
 	if reason := toSingleLine(entry.Reason); reason != "" {
 		finding = finding.WithEvidence("why", "%s", reason)
 	}
-	fallback := checks.Fixf("To see the full output, run the command of the custom check %s manually. It is in the "+
-		"site section of the configuration.", entry.Name)
+	fallback := checks.Fixf("To see the full output, run the command of the custom check %s manually. The command is defined in the "+
+		"\"site\" section of the configuration.", entry.Name)
 	return finding.WithRemedy(parseRemedy(entry.Remedy).Or(fallback))
 }
 
@@ -188,8 +188,8 @@ func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.F
 				"the collected data has no result for this custom check, so collect it again with the current configuration"))
 		case len(entry.Components) > 0 && scope.Topology.Inventory == nil:
 			findings = append(findings, commandCheck.Skip(basis, entry.Name,
-				"the components that this custom check applies to were not found on this node; pass an inventory "+
-					"with -i to confirm this"))
+				"the components that this custom check applies to were not found on this node; to confirm the node's components, specify an inventory "+
+					"with -i"))
 		}
 	}
 

@@ -24,10 +24,10 @@ var Module = &checks.Module{
 
 var siteCommandsSetting = &checks.Setting[[]Entry]{
 	Key: "site",
-	Doc: "Custom checks: Nagios plugins, or scripts with the same exit statuses (0 pass, 1 warn, 2 fail, 3 " +
+	Doc: "Custom checks to run. Each one is a Nagios plugin, or a script that uses the same exit statuses (0 pass, 1 warn, 2 fail, 3 " +
 		"unknown). Each entry needs a name, a command (a list, run without a shell), and the components (Ansible " +
-		"groups) or nodes to run on. The fields title, reason, remedy and user are optional. A command does not " +
-		"run if the configuration, the program or their directories are writable by the group or by others.",
+		"groups) or nodes to run on. The fields \"title\", \"reason\", \"remedy\" and \"user\" are optional. A command is not " +
+		"run if the configuration file, the program or their directories are group-writable or world-writable.",
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Check:   validateUniqueNames,
 	Sample: `- name: relay
@@ -53,11 +53,11 @@ var commandProbe = &checks.Probe[commandParams, commandData]{
 var commandCheck = &checks.Check{
 	ID:    "site.command",
 	Title: "All custom checks report OK",
-	Why: "Your administrators added this check for something that the platform depends on, such as a relay or " +
+	Why: "This custom check tests something that your platform depends on, such as a mail relay or " +
 		"another product. Each Nagios plugin or script in the site section of the configuration is a separate " +
 		"target. Running a command as another user requires root.",
 	Manual:  "/usr/lib/nagios/plugins/check_smtp -H relay.example.com; echo $?",
-	Remedy:  checks.Fixf("Run the command manually to see its full output. It is in the site section of the configuration."),
+	Remedy:  checks.Fixf("Run the command manually to see its full output. The command is defined in the \"site\" section of the configuration."),
 	Sources: []platform.Source{platform.SourceMonitoringPluginsDocs},
 	Probes:  []checks.AnyProbe{commandProbe},
 	Wants:   siteCommandsSetting,

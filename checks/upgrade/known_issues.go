@@ -31,8 +31,8 @@ var conffilePrompts = []struct {
 	{
 		packageName: "carbonio-prometheus",
 		file:        "/etc/carbonio/carbonio-prometheus/prometheus.yml",
-		answer: checks.Fixf("Answer Y to install the new file. The upgrade playbook keeps the old file, so " +
-			"after using it, replace the file with prometheus.yml.dpkg-dist."),
+		answer: checks.Fixf("Answer Y to install the new file. If you use the upgrade playbook, it keeps the old file. In that case, " +
+			"replace the file with prometheus.yml.dpkg-dist after the upgrade."),
 	},
 	{
 		packageName: "carbonio-message-dispatcher",
@@ -102,7 +102,7 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 	for _, prompt := range conffilePrompts {
 		if slices.Contains(data.ModifiedConffiles, prompt.file) {
 			findings = append(findings, manualStepsCheck.Warn(result, path.Base(prompt.file),
-				"%s on %s has been modified, so a manual upgrade will prompt you if the new package also changes it",
+				"%s on %s has been modified, so a manual upgrade may prompt you to choose between this file and the new version",
 				prompt.file, node).
 				WithRemedy(prompt.answer).
 				WithSources(knownIssuesManualSection))

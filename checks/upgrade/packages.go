@@ -137,7 +137,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 
 	if len(data.UnmergedConfigs) > 0 {
 		findings = append(findings, packagesCheck.Warn(result, "configuration files",
-			"the last upgrade of %s left new versions of configuration files that have not been merged", node).
+			"the last upgrade of %s installed new versions of configuration files, and they have not been merged", node).
 			Got("%s", strings.Join(data.UnmergedConfigs, "\n")).
 			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs)))
 	}
@@ -172,7 +172,7 @@ func mergeConfigsRemedy(newFiles []string) checks.Remedy {
 	diffs := xslices.Map(newFiles[:min(len(newFiles), maxDiffs)], func(newFile string) shell.Command {
 		return shell.Commandf("diff %s %s", strings.TrimSuffix(newFile, path.Ext(newFile)), newFile)
 	})
-	return checks.Fixf("Compare each file with its new version, merge what you need, and then delete the new version.").
+	return checks.Fixf("Compare each file with its new version, and merge the changes that you need. Then delete the new version.").
 		RunHere("%s", shell.Lines(diffs...)).
 		Repeatable()
 }
@@ -181,5 +181,5 @@ func rebootRemedy(scope checks.Scope) checks.Remedy {
 	if scope.IsSingleServer() {
 		return checks.Fixf("Reboot the server at a time when mail and webmail can be down for a few minutes.")
 	}
-	return checks.Fixf("Reboot one node at a time. This command shows which services stop with each node.").Run("carbonio-check resilience").Repeatable()
+	return checks.Fixf("Reboot one node at a time. This command shows which services become unavailable when each node restarts.").Run("carbonio-check resilience").Repeatable()
 }

@@ -27,7 +27,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 			"%d of %d nodes could not be included because no data was collected from them",
 			len(unchecked), len(scope.Topology.Nodes)).
 			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")).
-			WithRemedy(checks.Fixf("Collect data on every node with the observe command, and evaluate the files together.")))
+			WithRemedy(checks.Fixf("Run the \"observe\" command on every node to collect its data, then evaluate all the resulting files together.")))
 	}
 
 	if newRelease := scope.Upgrade; platform.Newest.Before(newRelease.Series()) {

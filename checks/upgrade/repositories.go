@@ -59,7 +59,7 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 	}
 
 	remedy := checks.Fixf("Disable these repositories until the upgrade is finished, unless they are mirrors that " +
-		"it needs. Their packages get no updates until you enable them again.")
+		"the upgrade needs. Packages from these repositories are not updated until you enable the repositories again.")
 	if thirdParty[0].IsDNF() {
 		return remedy.RunHere("dnf config-manager --set-disabled %s", xslices.Map(thirdParty, repositoryName))
 	}

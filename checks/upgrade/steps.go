@@ -85,7 +85,7 @@ func manualStepApplies(step platform.UpgradeStep, scope checks.Scope, results []
 // manualStepCommands has the remedy for each step with a command, by the step's name. Package platform states the
 // command as plain text, which no remedy accepts. A test keeps the two alike.
 var manualStepCommands = map[string]checks.Remedy{
-	"memcached": checks.Fixf("After the upgrade and before the reboot, remove the bind address.").
+	"memcached": checks.Fixf("After the upgrade and before the reboot, remove the memcached bind address.").
 		Run("%s", fix.AsZextras(`carbonio prov -l ms $(zmhostname) zimbraMemcachedBindAddress ""`)),
 }
 

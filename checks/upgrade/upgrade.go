@@ -145,9 +145,9 @@ var upgradePhaseList = []checks.Phase{checks.Upgrade}
 var upgradePathCheck = &checks.Check{
 	ID:    "upgrade.path",
 	Title: "Every node can be upgraded to the new release on its current operating system",
-	Why: "A single node that cannot be upgraded breaks the platform. The packages of a release exist only for the " +
-		"operating systems that it supports. To change the operating system, first upgrade Carbonio, then the " +
-		"system, and then Carbonio's packages again from the repository for the new system.",
+	Why: "If even one node cannot be upgraded, the platform stops working correctly. The packages of a release exist only for the " +
+		"operating systems that it supports. To change the operating system, first upgrade Carbonio, " +
+		"and then upgrade the operating system. Finally, upgrade Carbonio's packages again from the repository for the new operating system.",
 	Manual: "cat /opt/zextras/.version /etc/os-release     # on every node",
 	Remedy: checks.Fixf("Upgrade the operating system first, as described under \"Operating System Upgrade\" in " +
 		"Carbonio's documentation."),
@@ -162,9 +162,9 @@ var upgradePathCheck = &checks.Check{
 var manualStepsCheck = &checks.Check{
 	ID:    "upgrade.steps",
 	Title: "The upgrade needs no manual steps",
-	Why: "The upgrade playbook only upgrades packages, so a missed manual step can leave features broken. Other " +
-		"changes, such as to quotas, Kafka's metadata or the PostgreSQL version, are left to the administrator. " +
-		"They are listed in the release notes of each intermediate release.",
+	Why: "The upgrade playbook only upgrades packages, so a missed manual step can leave features broken. The administrator must make all other " +
+		"changes, for example to quotas, Kafka's metadata or the PostgreSQL version. These steps " +
+		"are listed in the release notes of each intermediate release.",
 	Manual: "cat /opt/zextras/.version     # then read the release notes of all later releases\nls -d " +
 		"/var/lib/postgresql/*/main\ngrep -E '^(process.roles|zookeeper.connect)=' /opt/kafka/config/server.properties",
 	Remedy: checks.Fixf("Follow the release notes of the new release and of each intermediate release."),
@@ -181,7 +181,7 @@ var licenceCheck = &checks.Check{
 	ID:    "upgrade.licence",
 	Title: "The license is active and covers the new release",
 	Why: "Without a license for the new release, the upgrade stops at a prompt, and the platform may be " +
-		"unsupported afterward. Since 26.9, the upgrade playbook checks the license on each mailstore. If it is " +
+		"unsupported afterward. Since 26.9, the upgrade playbook checks the license on each mailstore. If the license is " +
 		"missing, has expired or covers only older releases, the playbook continues only after someone types IAMSURE.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo' | grep -iE 'carbonioVersion|expired'",
 	Remedy: checks.Fixf("Before the upgrade, get a license for the new release from Zextras, and activate it in " +
@@ -198,7 +198,7 @@ var licenceCheck = &checks.Check{
 var s3ConnectorsCheck = &checks.Check{
 	ID:    "upgrade.stores",
 	Title: "The new release supports all configured S3 connector types",
-	Why: "Mail and backups behind an unsupported connector may be unavailable after the upgrade. Carbonio 26.9 " +
+	Why: "Mail and backups stored through an unsupported S3 connector may be unavailable after the upgrade. Carbonio 26.9 " +
 		"supports local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require connectors for " +
 		"Custom S3, Scality, Ceph and MinIO to be migrated to Standard S3.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all' | grep -E 'bucketName|storeType'",
@@ -213,14 +213,14 @@ var s3ConnectorsCheck = &checks.Check{
 var packagesCheck = &checks.Check{
 	ID:    "upgrade.packages",
 	Title: "The package manager is ready for the upgrade, and the previous upgrade is complete",
-	Why: "A held, half-configured or locked package leaves this node on the old release while the others are " +
+	Why: "If a package is held, half-configured or locked, this node stays on the old release while the other nodes are " +
 		"upgraded. A pending reboot makes it hard to tell whether a later problem comes from the upgrade or from " +
 		"earlier updates.",
 	Manual: "# On Ubuntu:\napt-mark showhold\ndpkg --audit\nls /run/reboot-required\n" +
 		"# On RHEL:\ngrep -rE '^(exclude|includepkgs)' /etc/dnf/dnf.conf /etc/yum.repos.d\ndnf versionlock list\n" +
 		"dnf check --duplicates\ndnf needs-restarting -r\n" +
 		"# On both:\nfind /etc/carbonio /etc/zextras /etc/janus /opt/zextras/conf -name '*.dpkg-dist' -o -name '*.rpmnew'",
-	Remedy:  checks.Fixf("Unhold any held packages, finish interrupted installations, and merge new configuration files."),
+	Remedy:  checks.Fixf("Release any held packages, finish interrupted installations, and merge new configuration files."),
 	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8), dnf.conf(5)")},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
@@ -255,8 +255,8 @@ var clustersSettledCheck = &checks.Check{
 	ID:    "upgrade.settled",
 	Title: "The clusters are stable, and each node can be restarted without an unexpected outage",
 	Why: "If a cluster member is down or not ready, restarting another one during the upgrade causes an outage. " +
-		"The upgrade restarts the nodes one at a time. A replica that is still catching up and a pending setup " +
-		"also count as not ready.",
+		"The upgrade restarts the nodes one at a time. A member is also considered not ready if its replica is still catching up or if it has a pending setup." +
+		"",
 	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
 	Remedy: checks.Fixf("Postpone the upgrade until these checks report no warnings.").
 		Run("carbonio-check kafka zookeeper postgres directory mesh resilience"),
@@ -270,7 +270,7 @@ var clustersSettledCheck = &checks.Check{
 var backupCheck = &checks.Check{
 	ID:    "upgrade.backup",
 	Title: "A recent LDAP dump exists, and /bck has enough space for the upgrade backup",
-	Why: "An LDAP upgrade can be undone only from a dump. The upgrade playbook writes a dump and a copy of the " +
+	Why: "Without an LDAP dump, you cannot roll back the LDAP upgrade. The upgrade playbook writes a dump and a copy of the " +
 		"configuration to /bck on each node. If that file system fills up, the upgrade stops and the node may stop working.",
 	Manual: "ls -l /bck/*/ldap.bak; df -h /bck /\n" +
 		"du -shc /opt/zextras/conf /opt/zextras/common/conf /etc/zextras /etc/carbonio /opt/zextras/data/ldap/mdb",
@@ -300,17 +300,17 @@ var diskSpaceCheck = &checks.Check{
 
 var maintenanceWindowCheck = &checks.Check{
 	ID:    checks.UpgradeWindowID,
-	Title: "The restart order of the nodes and its impact are known",
+	Title: "The restart order of the nodes and the impact of each restart are known",
 	Why: "Users lose access to a service while its nodes restart during the upgrade. The upgrade playbook restarts " +
-		"some nodes one at a time, and others all at once, even if they are redundant.",
+		"some nodes one at a time, but it restarts other nodes all at once, even if they are redundant.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
-	Remedy:  checks.Fixf("Find out which services stop with each node.").Run("carbonio-check resilience"),
+	Remedy:  checks.Fixf("Find out which services become unavailable when each node restarts.").Run("carbonio-check resilience"),
 	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
 	Phases:  upgradePhaseList,
 }
 
 // dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.
-var dumpLDAPRemedy = checks.Fixf("Dump LDAP and its configuration.").
+var dumpLDAPRemedy = checks.Fixf("Create a dump of the LDAP data and the LDAP configuration.").
 	Run("%s\n%s", fix.AsZextras("/opt/zextras/libexec/zmslapcat /tmp"), fix.AsZextras("/opt/zextras/libexec/zmslapcat -c /tmp")).
 	Then(checks.Fixf("Then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to " +
 		"another machine. They contain passwords, so do not let anyone else read them."))

@@ -85,7 +85,7 @@ func inventoryPublicAddresses(inventory *platform.Inventory) map[string]string {
 
 func judgeMissingConfig(result checks.LocalResult[janusConfig]) []checks.Finding {
 	node := result.Vantage
-	remedy := checks.Fixf("Run the pending setups to create the file. The command prompts for the cluster credential password.").
+	remedy := checks.Fixf("Run the pending-setups command to create the file. The command prompts for the cluster credential password.").
 		RunHere("pending-setups -a")
 
 	return []checks.Finding{
@@ -123,7 +123,7 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 	case mapping == "" && xnetip.IsPublic(node.Address):
 		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address, so it needs no NAT mapping", s.Vantage)
 	case mapping == "":
-		return s.publicAddressFailure("%s announces no public address, so calls will have no audio or video", s.Vantage)
+		return s.publicAddressFailure("%s does not announce a public address, so calls will have no audio or video", s.Vantage)
 	case err != nil:
 		return s.publicAddressFailure("the public address configured on %s is not a valid IP address", s.Vantage)
 	case s.inventoryAddress != "" && !matchesInventory:
@@ -180,7 +180,7 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 		return withFix(udpPortRangeCheck.Fail(s, s.Vantage, "the UDP port range configured on %s is not valid", s.Vantage))
 	case first < firstForwardedUDPPort || last > lastForwardedUDPPort:
 		return withFix(udpPortRangeCheck.Warn(s, s.Vantage,
-			"%s uses UDP ports %s-%s, but Carbonio's documentation forwards only %s", s.Vantage,
+			"%s uses UDP ports %s-%s, but Carbonio's documentation specifies forwarding only %s", s.Vantage,
 			strconv.Itoa(first), strconv.Itoa(last), forwardedRange))
 	}
 

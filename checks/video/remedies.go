@@ -6,7 +6,7 @@ import (
 )
 
 // restartJanusRemedy uses try-restart, which leaves a video server stopped if somebody has stopped it.
-var restartJanusRemedy = checks.Fixf("Restart the video server at a quiet time, because a restart ends all its calls.").
+var restartJanusRemedy = checks.Fixf("Restart the video server outside peak hours, because a restart ends all active calls.").
 	RunHere("systemctl try-restart carbonio-videoserver")
 
 // setValueRemedy returns the remedy that sets a key in janus.jcfg and restarts Janus.

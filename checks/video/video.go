@@ -24,7 +24,7 @@ var (
 const (
 	janusConfigPath = janus.ConfigPath
 	// restartJanusAdvice ends a remedy in which a person edits the configuration.
-	restartJanusAdvice = "Then restart carbonio-videoserver, which ends all its calls."
+	restartJanusAdvice = "Then restart carbonio-videoserver. This ends all active calls."
 )
 
 var (
@@ -35,9 +35,9 @@ var (
 var publicAddressCheck = &checks.Check{
 	ID:    "video.nat",
 	Title: "The video server announces its public address",
-	Why: "If the announced address is missing or wrong, calls connect but have no audio or video. The installation " +
-		"gets the address from a service on the Internet. It stays empty without Internet access, and is wrong " +
-		"if outgoing connections use a different address.",
+	Why: "If the video server announces a wrong public address or none at all, calls connect but have no audio or video. During installation, " +
+		"the address is obtained from a service on the Internet. Without Internet access, the setting stays empty. The setting is wrong " +
+		"if outgoing connections use a different address from incoming ones.",
 	Manual: "grep nat_1_1_mapping " + janusConfigPath + "\ncurl -s http://127.0.0.1:8088/janus/info | grep public-ip",
 	Remedy: checks.Fixf("Set nat_1_1_mapping in %s to the address at which users reach this node. "+restartJanusAdvice,
 		janusConfigPath),
@@ -73,7 +73,7 @@ var udpPortRangeCheck = &checks.Check{
 		"behind one public address each need half of the range, because a load balancer cannot tell which server " +
 		"a shared port belongs to.",
 	Manual: "grep rtp_port_range " + janusConfigPath + "   # on each video server",
-	Remedy: checks.Fixf("Set rtp_port_range in %s to the forwarded range (20000-40000), or to this server's share of it. "+restartJanusAdvice,
+	Remedy: checks.Fixf("Set rtp_port_range in %s to the forwarded range (20000-40000), or to the part of that range that is forwarded to this server. "+restartJanusAdvice,
 		janusConfigPath),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioFullRedundant.WithDetail("UDP video streaming"),
