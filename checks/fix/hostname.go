@@ -56,11 +56,12 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 	case MayRename(scope, node), current == node:
 		return checks.Fixf("Set the host name to the node's full name.").Automate(SetHostname{Name: node, Current: current})
 	case scope.Vantage(node).Phase != checks.Preinstall:
-		return checks.Fixf("Find out which host name Carbonio was installed with, because it does not work with any other. "+
-			"If it is %s, restore that name with hostnamectl. Otherwise correct the inventory.", node).
+		return checks.Fixf("Carbonio works only with the host name that it was installed with. If that name was %s, "+
+			"restore it with hostnamectl. Otherwise correct the inventory.", node).
 			RunHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname")).Repeatable()
 	}
-	return checks.Fixf("Decide which name is correct. If this machine should be %s, rename it with hostnamectl and check "+
+	return checks.Fixf("Decide which host name is correct. If this machine should be named %s, rename it with "+
+		"hostnamectl and check "+
 		"again. Otherwise correct the node's name in the inventory or in /etc/hosts.", node)
 }
 
@@ -77,11 +78,11 @@ func IdentityConflictRemedy(scope checks.Scope, node string) checks.Remedy {
 
 	switch {
 	case scope.Identity(node).BlamesAnsibleHost:
-		return checks.Fixf("Correct or remove ansible_host for %s in the inventory, and check again. Do not change "+
-			"anything on the machine before that.", node)
+		return checks.Fixf("Correct or remove ansible_host for %s in the inventory, and check again. Until then, do "+
+			"not change anything on the machine.", node)
 	case identity.HasUnconfirmedName(scope.Identity(node)):
-		return checks.Fixf("Decide which name is correct, because %s. If the inventory has a typo, correct it. Otherwise "+
-			"add %s to DNS. Then check again.", conflict, node)
+		return checks.Fixf("The node's name is in doubt because %s. If the inventory has a typo, correct it. "+
+			"Otherwise, add %s to DNS. Then check again.", conflict, node)
 	}
 
 	return checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, or a mistake in DNS "+

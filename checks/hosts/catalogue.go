@@ -31,9 +31,10 @@ var syntaxCheck = &checks.Check{
 var localhostCheck = &checks.Check{
 	ID:    "hosts.localhost",
 	Title: "localhost is listed once, with the address 127.0.0.1 and not ::1",
-	Why: "Wrong localhost lines can stop Carbonio's installer and disrupt its services. From 25.12 on, the installer " +
+	Why: "Incorrect localhost entries in /etc/hosts can stop Carbonio's installer and disrupt its services. From " +
+		"release 25.12, the installer " +
 		"requires exactly one line with the word localhost. Services can fail if localhost is also on the ::1 line. " +
-		"Before 26.6, zmconfigd does not start on a mailstore unless localhost has the address 127.0.0.1. The package " +
+		"Before release 26.6, zmconfigd does not start on a mailstore unless localhost has the address 127.0.0.1. The package " +
 		"carbonio-core adds localhost to the ::1 line again, so repeat this check after the installation.",
 	Manual: `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # exactly 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
 	Remedy: checks.Fixf("Keep localhost only on the line for 127.0.0.1. The line for ::1 can keep the names ip6-localhost " +
@@ -54,8 +55,8 @@ var ownHostnameCheck = &checks.Check{
 		"carbonio-bootstrap reject a loopback address, such as the 127.0.1.1 that Debian and Ubuntu use by default. " +
 		"The full name must also come first on its line. Otherwise certificates, Consul and Kafka use the short name.",
 	Manual: "hostname -f\ngetent ahostsv4 $(hostname -f)\nip -br address",
-	Remedy: checks.Fixf("List the node with its real address, full name and short name, and remove its names from all " +
-		"loopback lines."),
+	Remedy: checks.Fixf("Add a line with the node's real address, full name and short name to /etc/hosts. Remove both " +
+		"names from all lines that have a loopback address."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
@@ -66,9 +67,10 @@ var ownHostnameCheck = &checks.Check{
 }
 
 var nodeEntriesCheck = &checks.Check{
-	ID:      "hosts.nodes",
-	Title:   "/etc/hosts lists every node with its correct address",
-	Why:     "If a node's line is missing or wrong, Consul, LDAP, database and mail connections to that node fail.",
+	ID:    "hosts.nodes",
+	Title: "/etc/hosts lists every node with its correct address",
+	Why: "If a node's entry in /etc/hosts is missing or wrong, connections to that node fail for Consul, LDAP, " +
+		"databases and mail.",
 	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",
 	Remedy:  checks.Fixf("Add a line with the node's address, full name and short name to /etc/hosts."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualPreliminaries},
@@ -78,10 +80,10 @@ var nodeEntriesCheck = &checks.Check{
 var duplicatesCheck = &checks.Check{
 	ID:    "hosts.duplicates",
 	Title: "Each name has one address, and each node has a different address",
-	Why: "If a name has two addresses, some connections go to the wrong machine. Most programs use the first address in " +
-		"the file, but some use either one.",
+	Why: "If a name has two addresses, some connections go to the wrong machine. Most programs use the first address " +
+		"in the file, but some may use the second.",
 	Manual: "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
-	Remedy: checks.Fixf("Keep one line for each node in /etc/hosts, and comment out the others."),
+	Remedy: checks.Fixf("Keep one line for each node in /etc/hosts, and comment out the duplicate lines."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("one line for each node"),
 		platform.SourceManPages.WithDetail("hosts(5)"),
@@ -105,7 +107,7 @@ var crossNodeAgreementCheck = &checks.Check{
 	Title:   "The hosts files of all nodes have the same address for each node",
 	Why:     "If the nodes have different addresses for the same name, some of them cannot reach the services on that node.",
 	Manual:  "ansible all -i inventory -m command -a 'getent ahostsv4 mbox1.example.com'",
-	Remedy:  checks.Fixf("Use the same line for this node in /etc/hosts on every node."),
+	Remedy:  checks.Fixf("Make sure that /etc/hosts has the same entry for this node on all nodes."),
 	Sources: []platform.Source{platform.SourceManualRequirements, platform.SourceManualScenarioHA},
 	Probes:  fileAndIdentityProbes,
 }
@@ -113,13 +115,14 @@ var crossNodeAgreementCheck = &checks.Check{
 var lookupOrderCheck = &checks.Check{
 	ID:    "hosts.precedence",
 	Title: "Name lookups use /etc/hosts first, and then DNS",
-	Why: "With the wrong lookup order, the system ignores /etc/hosts or cannot resolve any other names. The hosts line in " +
+	Why: "With the wrong lookup order, the system either ignores /etc/hosts or cannot resolve names that are not in " +
+		"that file. The hosts line in " +
 		"/etc/nsswitch.conf sets the order. It must list both files and dns, and files must come first.",
 	Manual: "grep ^hosts: /etc/nsswitch.conf\ngetent ahostsv4 $(hostname -f)",
 	Remedy: checks.Fixf("On the hosts line in /etc/nsswitch.conf, put files before dns."),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("nsswitch.conf(5)"),
-		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
+		platform.SourceManualRequirements.WithDetail("each node must resolve the names of all other nodes"),
 	},
 	Probes: []checks.AnyProbe{nsswitchProbe},
 }
@@ -131,8 +134,8 @@ var rewrittenAtBootCheck = &checks.Check{
 		"manage_etc_hosts, cloud-init either rewrites the file from a template or maps the host name to 127.0.1.1. In " +
 		"a container, Proxmox rewrites the lines for localhost and the host name.",
 	Manual: "grep -rnE 'manage_etc_hosts|BEGIN PVE' /etc/cloud/cloud.cfg /etc/cloud/cloud.cfg.d /etc/hosts",
-	Remedy: checks.Fixf("Set manage_etc_hosts to false where it is currently set, either in the machine's user data or in " +
-		"/etc/cloud."),
+	Remedy: checks.Fixf("Change the cloud-init setting manage_etc_hosts to false. It is set either in the machine's " +
+		"user data or in /etc/cloud."),
 	Sources: []platform.Source{
 		platform.SourceCloudInitDocs.WithDetail("Update Etc Hosts"),
 		platform.SourceProxmoxContainerRepo,

@@ -45,5 +45,5 @@ func TestDiscoveredPeerThatNothingResolvesFails(t *testing.T) {
 	problems := problemsAfterDiscovery(t, localLine+coreLine, platform.Node{Name: "old.example.com"})
 
 	require.Len(t, problems, 1)
-	require.Contains(t, problems[0].Remedy.String(), "retired")
+	require.Contains(t, problems[0].Remedy.String(), "no longer in use")
 }

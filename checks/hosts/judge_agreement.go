@@ -61,14 +61,14 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 		if remedy := fleet.correctAllFilesRemedy(node, actual); len(remedy) > 0 {
 			return finding.Want("%s", formatList(xslices.Filter(actual, netip.Addr.IsGlobalUnicast))).WithRemedy(remedy)
 		}
-		showAddresses := checks.Fixf("Find out the node's correct address, and update /etc/hosts on the nodes that have a "+
-			"different one.").
+		showAddresses := checks.Fixf("Find out the node's correct address, and update /etc/hosts on the nodes that "+
+			"list a different address.").
 			RunOn(node.Name, "ip -br -4 address").Repeatable()
 		return finding.Want("the same address on every node").WithRemedy(showAddresses)
 
 	case len(fleet.unreadableOn) > 0:
 		return crossNodeAgreementCheck.Unknown(basis, node.Name,
-			"the hosts files that were read have the same address for %s, but the file on %s could not be read",
+			"the nodes that were checked have the same address for %s, but /etc/hosts on %s could not be read",
 			node.Name, formatList(fleet.unreadableOn))
 
 	case len(addresses) == 0:

@@ -100,7 +100,7 @@ func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 		} else if firstLine.Line != nodeLine.Line {
 			merged := f.newEntry(address, slices.Concat(nodeLine.Names, firstLine.Names)...).String()
 			findings = append(findings, duplicatesCheck.Warn(f, address.String(),
-				"%s resolves to %s, because that line comes before the line for %s",
+				"%s resolves to %s, because that name is listed in /etc/hosts before %s",
 				address, truncateText(firstLine.Names[0]), nodes[0]).
 				Got("%s before %s", lineLocation(firstLine), lineLocation(nodeLine)).
 				Want("%s", truncateText(merged)).

@@ -122,7 +122,8 @@ func (f nodeHostsFile) localhostProblems(
 		addProblem(true, checks.Textf("/etc/hosts maps localhost to an IPv6 address"), "")
 	}
 	if len(counted) == 0 && playbookWantsOne && vantage.Phase == checks.Preinstall {
-		problem := checks.Textf("Carbonio's installer will stop because no line has localhost as a separate, lowercase word")
+		problem := checks.Textf("Carbonio's installer will stop because no line in /etc/hosts contains localhost as a " +
+			"separate, lowercase word")
 		addProblem(true, problem, "")
 	}
 	if len(counted) > 1 {

@@ -119,7 +119,7 @@ func (f nodeHostsFile) needsLine(node platform.Node) bool {
 
 // unresolvedPeerRemedy returns the remedy for a node that Carbonio's configuration names, but that has no address.
 func unresolvedPeerRemedy(node platform.Node) checks.Remedy {
-	return checks.Fixf("If %s is retired, remove it from Carbonio's configuration. Otherwise add it to DNS, and to "+
+	return checks.Fixf("If %s is no longer in use, remove it from Carbonio's configuration. Otherwise add it to DNS, and to "+
 		"/etc/hosts on each node.", node.Name)
 }
 
@@ -147,11 +147,11 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 
 	case len(actual) > 0 && !slices.Contains(actual, address):
 		return f.failWrongAddress(node, line,
-			fmt.Sprintf("/etc/hosts has the address %s for %s, but that node has %s", address, node.Name, formatList(actual)))
+			fmt.Sprintf("/etc/hosts lists the address %s for %s, but that node uses %s", address, node.Name, formatList(actual)))
 
 	case len(actual) == 0 && inInventory && address != node.Address:
 		return f.failWrongAddress(node, line,
-			fmt.Sprintf("%s has the address %s in /etc/hosts, but %s in the inventory", node.Name, address, node.Address))
+			fmt.Sprintf("%s has the address %s in /etc/hosts, but the inventory lists %s", node.Name, address, node.Address))
 
 	// Only the lines of other nodes are tested for the order of their names.
 	// The check hosts.self covers this node's line. A discovery may know a node only by its short name.
@@ -164,12 +164,13 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 			WithRemedy(f.replaceLineRemedy(line, want))
 
 	case len(actual) > 0:
-		return nodeEntriesCheck.Pass(f, node.Name, "the node is listed with %s, which is one of its addresses", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to %s, which is one of the "+
+			"node's addresses", address)
 
 	case inInventory:
-		return nodeEntriesCheck.Pass(f, node.Name, "the node is listed with %s, which matches the inventory", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to %s, which matches the inventory", address)
 	}
-	return nodeEntriesCheck.Pass(f, node.Name, "the node is listed with the address %s", address)
+	return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to the address %s", address)
 }
 
 // failWrongAddress returns the failure for a line that gives node the wrong address.
@@ -225,7 +226,7 @@ func (f nodeHostsFile) judgeMissingNodes(inAnyFile missingNodes) (checks.Finding
 
 	names := xslices.Map(missing, func(node platform.Node) string { return node.Name })
 	finding := nodeEntriesCheck.Fail(f, checks.ServiceTarget(hostsPath, f.Vantage),
-		"%s on %s is missing %d other nodes", hostsPath, f.Vantage, len(names)).
+		"%s on %s has no entries for %d other nodes", hostsPath, f.Vantage, len(names)).
 		Got("no line for %s", formatList(names)).
 		Want("a line for each node").
 		WithRemedy(f.addNodesRemedy(inAnyFile.unlisted...))
@@ -261,7 +262,7 @@ func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map
 		findings[node.Name] = nodeEntriesCheck.Fail(checks.Combine(fleet.files...), node.Name,
 			"%s is in the inventory, but no node has an address for it", node.Name).
 			Got("no line in %s on %s", hostsPath, checks.Amount(english.Count(len(fleet.files), "node"))).
-			Want("a line on each node, and a record in DNS").
+			Want("an entry in /etc/hosts on each node, and a DNS record").
 			WithRemedy(remedy).
 			AsGroup()
 	}

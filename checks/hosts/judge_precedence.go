@@ -90,7 +90,8 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 		return lookupOrderCheck.Fail(result, nsswitchPath,
 			"line %s of %s is malformed, so all lookups fail",
 			strconv.Itoa(order.MalformedLine), nsswitchPath).
-			WithRemedy(checks.Fixf("Correct the brackets on that line of %s. They must contain a status, an equals sign "+
+			WithRemedy(checks.Fixf("Correct the text in square brackets on the malformed line of %s. The brackets must "+
+				"contain a status, an equals sign "+
 				"and an action; see nsswitch.conf(5).",
 				nsswitchPath))
 	}
@@ -163,11 +164,11 @@ func (o nssLookupOrder) filesFirstRemedy(isDotLocal bool) checks.Remedy {
 		note = shell.Sentencef(" This removes the action in brackets after %s, which would stop the lookup before it reaches DNS.", lostActions)
 	}
 	remedy := checks.Fixf("Change the lookup order on the hosts line in %s to \"%s\".%s%s", nsswitchPath, wanted, note,
-		shell.PerOS(shell.Command{}, shell.Sentencef(" If authselect manages the file, change its profile too.")))
+		shell.PerOS(shell.Command{}, shell.Sentencef(" If authselect manages the file, also change the authselect profile.")))
 
 	if !isUnderstood {
-		return remedy.Then(checks.Fixf("The current line has a word that is not a valid service name. If it was a typo, " +
-			"add the correct name afterwards."))
+		return remedy.Then(checks.Fixf("The current hosts line contains a word that is not a valid service name. If " +
+			"that word is a typo, add the correct service name to the new line."))
 	}
 	observedNames := xslices.Map(observed, func(service nssService) string { return service.Name })
 	return remedy.Automate(nameChange{AutomatableAction: setLookupOrder(observedNames, wanted, hasComment)})

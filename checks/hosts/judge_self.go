@@ -58,8 +58,8 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 func (f nodeHostsFile) failIdentityConflict() checks.Finding {
 	ipv4Addresses := xslices.Filter(f.Addresses, netip.Addr.Is4)
 	return ownHostnameCheck.Fail(f, f.Vantage, "%s", f.scope.Identity(f.Vantage).Conflict).
-		Got("a machine called %s, at %s", truncateText(f.Hostname), cmp.Or(formatList(ipv4Addresses), "no IPv4 address")).
-		Want("the same machine according to the inventory, DNS and the host name").
+		Got("host name %s, with %s", truncateText(f.Hostname), cmp.Or(formatList(ipv4Addresses), "no IPv4 address")).
+		Want("the inventory, DNS and the host name all identify the same machine").
 		WithRemedy(fix.IdentityConflictRemedy(f.scope, f.Vantage))
 }
 
@@ -76,7 +76,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 
 	case !isLocalAddress && len(f.Addresses) > 0:
 		return ownHostnameCheck.Fail(f, name,
-			"/etc/hosts maps the host name to %s, but this node has %s", address, formatList(f.Addresses)).
+			"/etc/hosts maps the host name to %s, but this node's interfaces have only %s", address, formatList(f.Addresses)).
 			Got("%s", formatLines(line)).
 			Want("%s", want).
 			WithRemedy(f.correctAddressRemedy(f.owningNode(), line)).
@@ -137,7 +137,8 @@ func (f nodeHostsFile) looksCloned() bool {
 // not edit /etc/hosts, because a line with the machine's current address would give two nodes the same address.
 func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Finding {
 	other := f.otherNodeWithThisAddress()
-	remedy := checks.Fixf("If this machine is %s, give it the address %s, or correct the lines of both nodes.",
+	remedy := checks.Fixf("If this machine should be %s, assign it the address %s, or correct the entries for both "+
+		"nodes in /etc/hosts.",
 		f.Vantage, line.Address)
 
 	// Renaming is only safe before the installation, because Carbonio identifies a node by its name.
@@ -145,9 +146,9 @@ func (f nodeHostsFile) judgeClonedMachine(line platform.HostsLine) checks.Findin
 		remedy = remedy.Then(f.renameMachineRemedy())
 	}
 
-	return ownHostnameCheck.Fail(f, f.Vantage, "this machine has the name of %s, but the address of %s", f.Vantage, other).
+	return ownHostnameCheck.Fail(f, f.Vantage, "this machine is named %s, but its IP address belongs to %s", f.Vantage, other).
 		Got("%s", formatList(f.Addresses)).
-		Want("the name and the address of the same node").
+		Want("a host name and an IP address that belong to the same node").
 		WithRemedy(remedy).
 		CausedBy(crossNodeAgreementCheck.Ref(f.Vantage))
 }

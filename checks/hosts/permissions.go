@@ -17,7 +17,8 @@ import (
 var permissionsCheck = &checks.Check{
 	ID:    "hosts.permissions",
 	Title: "All users can read /etc/hosts",
-	Why: "Carbonio's services do not run as root, so they cannot resolve the names in a file that only root can read. " +
+	Why: "If only root can read /etc/hosts, Carbonio's services cannot resolve the names in it, because they do not " +
+		"run as root. " +
 		"Tests that you run as root still succeed.",
 	Manual:  "ls -lL /etc/hosts\nrunuser -u nobody -- head -1 /etc/hosts",
 	Remedy:  checks.Fixf("Make /etc/hosts readable by all users.").Do(makeHostsReadable{}),
@@ -91,7 +92,7 @@ func judgePermissions(result checks.LocalResult[permissionsData]) checks.Finding
 
 	var changeRule checks.Remedy
 	if data.RestrictingRule != "" {
-		changeRule = checks.Fixf("Remove the line for /etc/hosts from %s.", data.RestrictingRule)
+		changeRule = checks.Fixf("Remove the rule that sets the permissions of /etc/hosts from %s.", data.RestrictingRule)
 	}
 
 	switch {
@@ -110,7 +111,8 @@ func judgePermissions(result checks.LocalResult[permissionsData]) checks.Finding
 	case data.ClosedDir != "":
 		return permissionsCheck.Fail(result, hostsPath,
 			"/etc/hosts is a link to a file in %s, which Carbonio's services cannot access", data.ClosedDir).
-			WithRemedy(checks.Fixf("Replace the link /etc/hosts with a copy of its target that all users can read."))
+			WithRemedy(checks.Fixf("Replace the symbolic link /etc/hosts with a copy of its target file, and make the " +
+				"copy readable by all users."))
 
 	case data.RestrictingRule != "":
 		return permissionsCheck.Fail(result, hostsPath,

@@ -108,9 +108,9 @@ func addressText(line platform.HostsLine) string {
 // manualEditRemedy returns the advice to correct line in an editor. It quotes the line only if that is safe to paste.
 func manualEditRemedy(line platform.HostsLine) checks.Remedy {
 	if !isPlainEntry(entryText(line)) {
-		return checks.Fixf("Correct this line in /etc/hosts with an editor.")
+		return checks.Fixf("Edit /etc/hosts, and correct this line.")
 	}
-	return checks.Fixf("Correct the line \"%s\" in /etc/hosts with an editor.", entryText(line))
+	return checks.Fixf("Edit /etc/hosts, and correct the line \"%s\".", entryText(line))
 }
 
 // repairEncodingRemedy returns the remedy for odd characters in a file. The system may read more lines afterwards.
@@ -174,8 +174,8 @@ func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
 				completions = completions.Then(f.replaceLineRemedy(line, f.entryWithNameFirst(line, node.Name)))
 			} else {
 				questions = questions.Then(checks.Fixf(
-					"/etc/hosts already has a line for %s with other names. If they belong to %s, put that name first "+
-						"on the line. Otherwise correct the line.", entry.address, node.Name))
+					"/etc/hosts already has a line for %s with other names. If those names are aliases of %s, put the "+
+						"node's full name before them. Otherwise, correct the line.", entry.address, node.Name))
 			}
 		case f.scope.Identity(node.Name).IsConfirmed:
 			confirmed = append(confirmed, entry)
@@ -222,13 +222,13 @@ func (f nodeHostsFile) findAddressesRemedy(nodes []platform.Node) checks.Remedy 
 	case len(nodes) > 1:
 		names := xslices.Map(nodes, func(node platform.Node) string { return node.Name })
 		return checks.Fixf("Add a line with the address, full name and short name to /etc/hosts for each of these nodes: "+
-			"%s. Use the addresses at which the nodes reach each other.", formatList(names))
+			"%s. Use the addresses that the nodes use to connect to each other.", formatList(names))
 	case f.scope.Identity(nodes[0].Name).MayBeOtherMachine:
 		return fix.IdentityConflictRemedy(f.scope, nodes[0].Name)
 	}
 
-	return checks.Fixf("Add a line with the address, full name and short name of %s to /etc/hosts. Use the address at "+
-		"which the other nodes reach it. This command lists its addresses.", nodes[0].Name).
+	return checks.Fixf("Add a line with the address, full name and short name of %s to /etc/hosts. Use the address "+
+		"that the other nodes connect to. The following command lists the node's addresses.", nodes[0].Name).
 		RunOn(nodes[0].Name, "ip -br -4 address").Repeatable()
 }
 
@@ -243,15 +243,15 @@ func (f nodeHostsFile) correctAddressRemedy(node platform.Node, line platform.Ho
 	case isLoopbackLine(line) && f.isOwningNode(node.Name):
 		return f.addOwnHostnameRemedy()
 	case !identity.Address.IsValid() && !line.Address.IsGlobalUnicast():
-		return checks.Fixf("In /etc/hosts, map %s to the address at which the other nodes reach it. This command lists its "+
-			"addresses.", node.Name).RunOn(node.Name, "ip -br -4 address").Repeatable()
+		return checks.Fixf("In /etc/hosts, map %s to the address that the other nodes connect to. The following "+
+			"command lists the node's addresses.", node.Name).RunOn(node.Name, "ip -br -4 address").Repeatable()
 	case !identity.Address.IsValid() || identity.Address == line.Address:
-		return checks.Fixf("Find out which address %s should have. If it is %s, restore that address on the node, where an "+
-			"interface may be down. Otherwise correct the line in /etc/hosts.", node.Name, line.Address).
+		return checks.Fixf("Find out which address %s should have. If %s is correct, restore that address on the node, "+
+			"and check whether a network interface is down. Otherwise, correct the line in /etc/hosts.", node.Name, line.Address).
 			RunOn(node.Name, "ip -br -4 address").Repeatable()
 	case len(otherNamesOnLine(line, node.Name)) > 0:
-		return checks.Fixf("In /etc/hosts, move %s to a line with the address %s. Move the other names of its line too "+
-			"if they belong to this node.", node.Name, identity.Address)
+		return checks.Fixf("In /etc/hosts, move %s to a line with the address %s. If other names on the old line "+
+			"belong to the same node, move them too.", node.Name, identity.Address)
 	}
 	return f.replaceLineRemedy(line, f.newEntry(identity.Address, append([]string{node.Name}, line.Names...)...))
 }
@@ -311,13 +311,13 @@ func (f nodeHostsFile) dropIPv6Remedy(line platform.HostsLine, name string) chec
 		return manualEditRemedy(line)
 	}
 	if !f.isNodeName(name) {
-		return checks.Fixf("Comment out the line in /etc/hosts, unless a program needs its names.")
+		return checks.Fixf("Comment out the line in /etc/hosts, unless a program needs the names on that line.")
 	}
 
 	node := f.scope.Node(f.nodeNames[normalizeName(name)])
 	drop := commentOutRemedy(checks.Fixf("Comment out the IPv6 line for %s in /etc/hosts.", node.Name), line)
 	if len(otherNamesOnLine(line, node.Name)) > 0 {
-		drop = checks.Fixf("Remove %s and its short name from the IPv6 line in /etc/hosts with an editor.", node.Name)
+		drop = checks.Fixf("Edit /etc/hosts, and remove %s and its short name from the line with the IPv6 address.", node.Name)
 	}
 
 	switch {

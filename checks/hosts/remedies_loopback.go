@@ -21,7 +21,7 @@ var localhostEntry = hostsEntry{address: netip.AddrFrom4([4]byte{127, 0, 0, 1}),
 // node, it suggests that node's name.
 func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
 	if name := f.otherNodeWithThisAddress(); name != "" {
-		return checks.Fixf("If this machine is %s, set that host name with hostnamectl.", name)
+		return checks.Fixf("If this machine should be %s, change its host name with hostnamectl.", name)
 	}
 	return checks.Fixf("Use hostnamectl to set a full host name that includes the domain.")
 }
@@ -45,7 +45,8 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 		// The machine's current name must keep its line until a person has decided which name is right.
 		return fix.HostnameRemedy(f.scope, node.Name, f.Hostname)
 	case !isListed && !entry.address.IsValid():
-		return f.addNodesRemedy(node).Then(checks.Fixf("Then remove the node's names from any line that starts with 127."))
+		return f.addNodesRemedy(node).Then(checks.Fixf("Then remove the node's names from any line whose address " +
+			"starts with 127."))
 	}
 
 	var remedy checks.Remedy
@@ -187,8 +188,8 @@ func (f nodeHostsFile) localhostRemedy(counted []platform.HostsLine) checks.Reme
 // withdrawLocalhostRemedy returns the remedy that takes the name localhost away from an address other than 127.0.0.1.
 // That changes how the name resolves, so it is no task on an installed node.
 func (f nodeHostsFile) withdrawLocalhostRemedy(line platform.HostsLine) checks.Remedy {
-	remedy := checks.Fixf("Remove only the name localhost from the line for %s, because the installer allows that name on "+
-		"only one line.",
+	remedy := checks.Fixf("Remove the name localhost from the line for %s, but keep the other names. Carbonio's "+
+		"installer allows localhost on only one line.",
 		line.Address)
 	for _, action := range f.removeLocalhost(line, platform.HostsLine{}) {
 		remedy = remedy.Automate(nameChange{AutomatableAction: action})

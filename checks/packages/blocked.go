@@ -93,11 +93,12 @@ func (s dnfSection) findBlock(name string) Block {
 // A pattern of dnf may be meant for other packages too, so a person must edit it.
 func UnblockRemedy(blocks []Block) checks.Remedy {
 	if len(blocks) > 0 && blocks[0].Setting == "" {
-		return checks.Fixf("If the reason for holding these packages no longer applies, release them.").
+		return checks.Fixf("If these packages no longer need to be held, remove the hold.").
 			RunHere("apt-mark unhold %s", xslices.Map(blocks, func(b Block) string { return b.Package }))
 	}
 
 	files := xslices.SortedUnique(xslices.Map(blocks, func(b Block) string { return b.File }))
-	return checks.Fixf("Edit %s so that dnf no longer hides these packages. You can exclude them again after the installation.",
+	return checks.Fixf("Edit %s so that dnf no longer excludes these packages. You can exclude them again after the "+
+		"installation.",
 		strings.Join(files, " and "))
 }

@@ -33,14 +33,14 @@ func ReleaseRemedy(held []Package) checks.Remedy {
 
 	var remedy checks.Remedy
 	if names := namesHeldBy(""); len(names) > 0 {
-		remedy = checks.Fixf("If the reason for holding these packages no longer applies, release them right before the upgrade, "+
-			"which will then replace them.").
+		remedy = checks.Fixf("If these packages no longer need to be held, remove the hold just before the upgrade. "+
+			"The upgrade will then replace them.").
 			RunHere("apt-mark unhold %s", names)
 	}
 	if names := namesHeldBy(HeldByVersionLock); len(names) > 0 {
 		remedy = remedy.Then(
-			checks.Fixf("If the reason for locking these packages no longer applies, unlock them right before the upgrade, "+
-				"which will then replace them.").
+			checks.Fixf("If these packages no longer need to be locked, unlock them just before the upgrade. The "+
+				"upgrade will then replace them.").
 				RunHere("dnf versionlock delete %s", names))
 	}
 
@@ -50,8 +50,8 @@ func ReleaseRemedy(held []Package) checks.Remedy {
 		if filter := (hold{p.HeldBy, p.HeldIn}); p.HeldBy != "" && p.HeldBy != HeldByVersionLock && !slices.Contains(filters, filter) {
 			filters = append(filters, filter)
 			remedy = remedy.Then(checks.Fixf(
-				"To allow these packages to be upgraded, change the option %s in %s right before the upgrade, so that it "+
-					"no longer hides them.", p.HeldBy, p.HeldIn))
+				"Just before the upgrade, change the option %s in %s so that dnf no longer excludes "+
+					"these packages.", p.HeldBy, p.HeldIn))
 		}
 	}
 	return remedy

@@ -21,7 +21,7 @@ var downloadCheck = &checks.Check{
 	ID:    checks.RepositoryDownloadID,
 	Title: "The package manager can download from every configured repository",
 	Why: "An installation or upgrade stops if apt or dnf cannot refresh one of its repositories, even an unrelated one. " +
-		"The check downloads each repository's release file with the node's own proxy, logins and trusted CAs. " +
+		"The check downloads each repository's release file with the node's own proxy, credentials and trusted CAs. " +
 		"It does not verify the file's signature.",
 	Manual: "# On Ubuntu:\napt-get update --error-on=any\n# On RHEL:\ndnf makecache --refresh",
 	Remedy: checks.Fixf("Make the repository reachable, or disable it if it is no longer needed."),
@@ -155,7 +155,8 @@ func (n nodeDownloads) judgeServer(worst packages.Download, all []packages.Downl
 			CausedBy(checks.FreeSpaceRef("/tmp"), checks.FreeSpaceRef("/"))
 	case mayNeedRoot && n.UID != 0:
 		return downloadCheck.Unknown(n, server,
-			"the download from %s may need a login or a certificate that only root can read, so run carbonio-check as root", server).
+			"the download from %s may need credentials or a certificate that only root can read, so run "+
+				"carbonio-check as root", server).
 			Got("%s", worst.Error)
 	}
 
@@ -195,10 +196,10 @@ func describeFault(download packages.Download) string {
 		packages.FaultRefused:     peer + " refuses the connection",
 		packages.FaultUnreachable: peer + " is unreachable",
 		packages.FaultTimeout:     "the download timed out",
-		packages.FaultProxyLogin:  "the proxy requires a valid login",
+		packages.FaultProxyLogin:  "the proxy requires valid credentials",
 		packages.FaultCertificate: "a TLS certificate is not accepted",
 		packages.FaultDenied:      "access is denied",
-		packages.FaultMissing:     "the repository does not exist there",
+		packages.FaultMissing:     "the repository was not found on the server",
 		packages.FaultWebPage:     "a web page is returned instead of the release file",
 	}
 	return cmp.Or(clauses[download.Fault], "the request failed")
@@ -249,25 +250,27 @@ func (n nodeDownloads) faultRemedy(download packages.Download) checks.Remedy {
 	case download.Fault == packages.FaultMissing:
 		return checks.Fixf("Correct the repository's entry in %s, or disable the entry if it is no longer needed.", file)
 	case download.Proxy != "":
-		return checks.Fixf("Allow %s on the proxy %s, or correct or disable the repository's entry in %s.",
+		return checks.Fixf("Allow access to %s through the proxy %s, or correct or disable the repository's entry in %s.",
 			download.Server, download.Proxy, file)
 	case download.Fault == packages.FaultDenied:
-		return checks.Fixf("Check the login or subscription for this repository, or correct or disable its entry in %s.", file)
+		return checks.Fixf("Check the credentials or the subscription for this repository. Alternatively, correct or "+
+			"disable its entry in %s.", file)
 	}
 	return checks.Fixf("Make sure that this node can reach %s, or change the entry in %s to a working mirror. "+
 		"Disable the entry if it is no longer needed.", download.Server, file)
 }
 
-var certificateRemedy = checks.Fixf("If a firewall or proxy inspects TLS, or the mirror has a private CA, copy that CA's certificate "+
-	"to %s and update the trusted CAs. Otherwise the server needs a valid certificate.",
+var certificateRemedy = checks.Fixf("If a private CA issued the certificate, copy the CA certificate to %s and update "+
+	"the trust store. Private CAs are common with mirrors and with firewalls or proxies that inspect TLS. In all other "+
+	"cases, the repository server needs a valid certificate.",
 	shell.PerOS(shell.Sentencef("/usr/local/share/ca-certificates as a .crt file"), shell.Sentencef("/etc/pki/ca-trust/source/anchors"))).
 	RunHere("%s", shell.PerOS(shell.Commandf("update-ca-certificates"), shell.Commandf("update-ca-trust"))).
 	Repeatable()
 
 func (n nodeDownloads) proxyRemedy(download packages.Download) checks.Remedy {
 	places := shell.PerOS(shell.Commandf("/etc/apt/apt.conf /etc/apt/apt.conf.d"), shell.Commandf("/etc/dnf/dnf.conf /etc/yum.repos.d"))
-	return checks.Fixf("Make sure that the proxy %s works for this node, or correct or remove the proxy setting. "+
-		"This command lists the files that mention a proxy.", download.Proxy).
+	return checks.Fixf("Make sure that this node can use the proxy %s. If the proxy setting is wrong, correct or "+
+		"remove it. The following command lists the files that mention a proxy.", download.Proxy).
 		RunHere("grep -rils proxy /etc/environment %s", places).
 		Repeatable()
 }
@@ -326,7 +329,8 @@ func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []fai
 	if len(ofNetwork) > 1 {
 		addGroup(ofNetwork, downloadCheck.Fail(n, checks.ServiceTarget("connections", n.Vantage),
 			"%s cannot connect to the repository servers %s", manager, listServers(ofNetwork)).
-			WithRemedy(checks.Fixf("Allow these servers in the outbound firewall, or configure a proxy or a mirror for %s. "+
+			WithRemedy(checks.Fixf("Allow outbound connections to these servers in the firewall, or configure a proxy "+
+				"or a mirror for %s. "+
 				"Disable any repository that is no longer needed.", manager)))
 	}
 	return findings

@@ -127,7 +127,8 @@ func (n nodeSources) guard(action checks.Action) checks.Action {
 
 // foreignEntryAdvice returns a sentence about a foreign entry, with the condition under which it applies.
 func foreignEntryAdvice(sentence checks.Remedy) checks.Remedy {
-	return checks.Fixf("This repository does not use the vendor's URL, so first check that the following applies to it.").Then(sentence)
+	return checks.Fixf("This repository does not use the vendor's URL, so make sure that the following advice applies " +
+		"before you use it.").Then(sentence)
 }
 
 // foreignKeyAdvice is the remedy for the key of a foreign entry.

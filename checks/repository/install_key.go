@@ -175,7 +175,7 @@ func (a makeReadable) Command() shell.Command { return shell.Commandf("chmod 644
 // Automation implements [checks.AutomatableAction].
 func (a makeReadable) Automation() checks.Automation {
 	return checks.Automation{Tasks: []checks.Task{{
-		Name:   "Let apt read the signing key",
+		Name:   "Make the signing key readable by apt",
 		Module: "ansible.builtin.file",
 		Args:   map[string]checks.TaskValue{"path": checks.TaskText(a.path), "mode": checks.TaskText("0644")},
 	}}}

@@ -28,8 +28,8 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 			Got("%s", urls).
 			Want("the RELEASE channel").
 			WithRemedy(n.propose(
-				checks.Fixf("Unless this node tests release candidates, change the channel in %s from rc to "+
-					"release. Installed packages keep their versions.", entry.File),
+				checks.Fixf("Unless this node tests release candidates, change the channel in %s from \"rc\" to "+
+					"\"release\". Installed packages keep their versions.", entry.File),
 				n.replaceURLSegment(entry, channelRC, channelRelease)))
 
 	case len(unknownChannels) > 0:
@@ -196,7 +196,7 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 	})
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
-		"some nodes use a different channel than %s: %s", labels[0], strings.Join(outliers, "; ")).
+		"some nodes use a channel other than %s: %s", labels[0], strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same channel on all nodes")
 }

@@ -101,7 +101,8 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 
 // showConfigErrorsRemedy returns the remedy for a mistake in the configuration that only a person can correct.
 func (s packageSystem) showConfigErrorsRemedy() checks.Remedy {
-	sentence := checks.Fixf("Correct the errors that %s reports, and repeat this command until there are none.", s.managerName())
+	sentence := checks.Fixf("Correct the errors that %s reports, and repeat the following command until it "+
+		"reports no errors.", s.managerName())
 	if s.usesApt {
 		return sentence.RunHere("apt-get update --print-uris >/dev/null\napt-cache policy >/dev/null")
 	}

@@ -74,7 +74,8 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 
 	case entry.Unsigned:
 		return signingKeyCheck.Pass(n, target,
-			"no key is needed because signature checking is off, as it is in the installer's own repository file")
+			"no key is needed because signature checking is disabled, which matches the repository file that "+
+				"Carbonio's installer creates")
 
 	case !n.usesApt:
 		return signingKeyCheck.Warn(n, target, "dnf is configured to verify signatures, but the repository has no key").
@@ -106,14 +107,15 @@ func (n nodeSources) findSystemKeyringWithZextrasKey() string {
 func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) checks.Finding {
 	if !strings.HasSuffix(strings.TrimSuffix(strings.ToUpper(fingerprint), "!"), zextrasKeyID) {
 		return signingKeyCheck.Unknown(n, entry.String(),
-			"could not look up the entry's key in the system-wide keyring, because its fingerprint is not that of Zextras' key")
+			"could not look up the key in the system-wide keyring, because the repository entry specifies a "+
+				"fingerprint other than that of Zextras' key")
 	}
 
 	if keyring := n.findSystemKeyringWithZextrasKey(); keyring != "" {
 		return signingKeyCheck.Pass(n, entry.String(), "the signing key is in the system-wide keyring %s", keyring)
 	}
 	return signingKeyCheck.Fail(n, entry.String(),
-		"the key with the fingerprint in the entry is not in the system-wide keyring").
+		"the repository entry specifies a key fingerprint, but that key is not in the system-wide keyring").
 		Got("%s", fingerprint).
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
 		WithRemedy(n.useVendorKeyRemedy(entry))

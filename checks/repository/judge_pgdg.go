@@ -51,7 +51,7 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 		return pgdgCheck.Unknown(n, pgdgTarget, "no PostgreSQL repository was found, but %s", n.incompleteReason)
 	}
 	return pgdgCheck.Warn(n, pgdgTarget,
-		"the PostgreSQL repository is missing, and only Carbonio's Ansible installer adds it automatically").
+		"the PostgreSQL repository is missing and must be added unless you use Carbonio's Ansible installer").
 		Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").
 		WithRemedy(n.addPGDGRemedy())
 }
@@ -83,11 +83,11 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 				e.Components = slices.Concat([]string{"main"}, e.Components)
 			}
 		})
-		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s does not include the component main for amd64, which "+
+		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s does not include the component \"main\" for amd64, which "+
 			"contains PostgreSQL 16", first).
 			Got("%s", truncateQuotedText(first.Raw)).
 			Want("%s main", wantSuite).
-			WithRemedy(n.automate(checks.Fixf("Add the component main for amd64 to the entry in %s.", first.File), addMain))
+			WithRemedy(n.automate(checks.Fixf("Add the component \"main\" for amd64 to the entry in %s.", first.File), addMain))
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "%s", first)
 }
@@ -116,8 +116,8 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 
 	case moduleState != "disabled" && n.osRelease == "8":
 		return pgdgCheck.Warn(n, pgdgTarget,
-			"the distribution's postgresql module overrides the PostgreSQL repository, and only Carbonio's Ansible "+
-				"installer disables it automatically").
+			"the distribution's postgresql module overrides the PostgreSQL repository and must be disabled unless you "+
+				"use Carbonio's Ansible installer").
 			Want("state=disabled in %s", postgresModulePath).
 			WithRemedy(disableModuleRemedy)
 	}

@@ -37,7 +37,7 @@ func (n nodeSources) judgeSuites() []checks.Finding {
 func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 	suites := strings.Join(entry.Suites, " ")
 	if strings.HasSuffix(suites, "/") {
-		return osSuiteCheck.Skip(n, entry.String(), "the entry has a path instead of a suite")
+		return osSuiteCheck.Skip(n, entry.String(), "the repository entry specifies a directory path instead of a suite name")
 	}
 	if suites == n.osRelease {
 		return osSuiteCheck.Pass(n, entry.String(), "the repository is for %s, which matches the operating system", suites)

@@ -53,7 +53,8 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 	switch {
 	case entry.ConflictsWith != "":
 		return syntaxCheck.Warn(n, entry.File,
-			"the entry at %s has the same URL and suite but no key, so apt will fail if the order of the two entries changes",
+			"another entry at %s has the same URL and suite but no signing key, so apt will fail if the order of the "+
+				"two entries changes",
 			entry.ConflictsWith).
 			Got("%s", truncateQuotedText(entry.Raw)).
 			Want("one entry").
@@ -70,10 +71,10 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 	case entry.mentionsAnyKeyword("repo.zextras.io") && !entry.isForeign() && lacksMain:
 		useMain := rewriteEntry(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
-			"the entry on line %d does not include the component main, which contains Carbonio's packages", entry.Line).
+			"the entry on line %d does not include the component \"main\", which contains Carbonio's packages", entry.Line).
 			Got("%s", truncateQuotedText(strings.Join(entry.Components, " "))).
 			Want("main").
-			WithRemedy(n.automate(checks.Fixf("Set the component of the entry in %s to main.", entry.File), useMain)), true
+			WithRemedy(n.automate(checks.Fixf("Set the component of the entry in %s to \"main\".", entry.File), useMain)), true
 	}
 	return n.judgeURLs(syntaxCheck, entry.File, entry)
 }

@@ -140,7 +140,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras-old.list": "deb [arch=amd64] https://repo.zextras.io/release/ubuntu jammy main\n",
 			},
 			want: []string{
-				"warn repository.syntax [/etc/apt/sources.list.d/zextras.list]: the entry at /etc/apt/sources.list.d/zextras-old.list:1 has the same URL and suite but no key",
+				"warn repository.syntax [/etc/apt/sources.list.d/zextras.list]: another entry at /etc/apt/sources.list.d/zextras-old.list:1 has the same URL and suite but no signing key",
 				"warn repository.key",
 				"warn repository.mixed [db1.example.com]: the same repository is configured more than once",
 			},
@@ -234,7 +234,7 @@ func TestRealWorldLists(t *testing.T) {
 		"apt-pgdg-without-main": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},
 			want: []string{
-				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 does not include the component main",
+				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 does not include the component",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG) + ` 15\1%' /etc/apt/sources.list.d/pgdg.list`,
 		},
@@ -252,7 +252,7 @@ func TestRealWorldLists(t *testing.T) {
 					"5DC7680BC4378C471A7FA80F52FD40243E584A21", 1),
 			},
 			want: []string{
-				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the key with the fingerprint in the entry",
+				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the repository entry specifies a key fingerprint",
 			},
 			fix: "%signed-by=/usr/share/keyrings/zextras.gpg",
 		},

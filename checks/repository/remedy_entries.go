@@ -130,7 +130,8 @@ func (n nodeSources) disableRivalsRemedy(action addRepository) checks.Remedy {
 	added := parseAptListLine(action.lines[0])
 	for _, rival := range n.entriesOfSameArchive(added) {
 		if !rival.providesPackages() && !maps.Equal(rival.archiveOptions(), added.archiveOptions()) {
-			sentence := checks.Fixf("If you do not need the entry at %s, disable it, because its options conflict with the new one.", rival)
+			sentence := checks.Fixf("If you do not need the entry at %s, disable it, because its options conflict with "+
+				"those of the new entry.", rival)
 			remedy = remedy.Then(sentence.Do(n.guard(n.disableEntry(rival))).Or(sentence))
 		}
 	}
@@ -151,7 +152,8 @@ func (n nodeSources) entriesOfSameArchive(entry repoEntry) []repoEntry {
 // addCarbonioRemedy returns the remedy for a node whose source files have no entry for Carbonio.
 func (n nodeSources) addCarbonioRemedy() checks.Remedy {
 	if n.CarbonioMirror != "" {
-		return checks.Fixf("Keep the mirror in %s. Carbonio's playbooks recognize it only if its URL contains the word zextras.", n.CarbonioMirror)
+		return checks.Fixf("Keep the mirror in %s. Carbonio's playbooks recognize it only if its URL contains the word "+
+			"\"zextras\".", n.CarbonioMirror)
 	}
 	if !n.usesApt && n.hasContent(n.standardPath) {
 		return n.replaceFileRemedy(n.standardPath)
@@ -187,8 +189,8 @@ func (n nodeSources) replaceFileRemedy(file string) checks.Remedy {
 		return checks.Fixf("Correct the Carbonio entry in %s. See Preliminaries > Repositories in Carbonio's documentation.", file)
 	}
 
-	remedy := checks.Fixf("Correct %s. If it contains nothing that you need, such as a mirror's address, you can disable "+
-		"it by renaming it instead.", file).Do(disableFile{file})
+	remedy := checks.Fixf("Correct %s. Alternatively, rename the file to disable it. First make sure that it contains "+
+		"nothing that you need, such as a mirror's address.", file).Do(disableFile{file})
 	if !slices.ContainsFunc(n.carbonioEntries, func(entry repoEntry) bool { return entry.File != file }) {
 		remedy = remedy.Then(n.restoreCarbonioRemedy(file))
 	}
@@ -230,7 +232,8 @@ func (n nodeSources) resolveConflictRemedy(file, raw, earlierLocation string) ch
 		disableLater = n.replaceFileRemedy(file)
 	}
 
-	advice := checks.Fixf("Give the entry in %s the same options as the one at %s, or remove one of them.", file, earlierLocation)
+	advice := checks.Fixf("Use the same options for the entry in %s and the entry at %s, or remove one of the "+
+		"two entries.", file, earlierLocation)
 
 	// The entry in the file that the Carbonio manual names is the one to keep.
 	if file == n.standardPath {
@@ -242,7 +245,8 @@ func (n nodeSources) resolveConflictRemedy(file, raw, earlierLocation string) ch
 // disableKeylessRivalRemedy returns the remedy for an entry that follows one without a key for the same URL and suite.
 func (n nodeSources) disableKeylessRivalRemedy(entry repoEntry) checks.Remedy {
 	return n.disableEntryAtRemedy(entry.ConflictsWith).
-		Or(checks.Fixf("Remove the entry at %s, or give it the same key.", entry.ConflictsWith))
+		Or(checks.Fixf("Remove the entry at %s, or configure it to use the same signing key as the "+
+			"other entry.", entry.ConflictsWith))
 }
 
 // disableEntryAtRemedy returns the remedy that disables the recorded entry at a location, or nil if there is none.
@@ -255,7 +259,8 @@ func (n nodeSources) disableEntryAtRemedy(location string) checks.Remedy {
 }
 
 func (n nodeSources) disableOneOfTwoRemedy(file string, disable checks.Action) checks.Remedy {
-	return n.withRefresh(checks.Fixf("If the other entry is the right one, disable the entry in %s.", file).Do(n.guard(disable)))
+	return n.withRefresh(checks.Fixf("Disable the entry in %s, but only if the other entry for this repository "+
+		"is correct.", file).Do(n.guard(disable)))
 }
 
 // disableRejectedRemedy returns the remedy that disables the line or file that the package manager rejects. If that
@@ -275,14 +280,14 @@ func (n nodeSources) disableRejectedRemedy(rejected rejectedSourceList) checks.R
 	case isSystemSourceFile(file):
 		return checks.Fixf("Correct %s. Do not disable it, because it provides the operating system's packages.", file)
 	}
-	return n.propose(checks.Fixf("Correct %s. If you need no updates from any of its repositories, you can disable it by "+
-		"renaming it instead.", file), disableFile{file})
+	return n.propose(checks.Fixf("Correct %s. If you do not need updates from the repositories in this file, you can "+
+		"rename the file instead to disable it.", file), disableFile{file})
 }
 
 // commentOutRejectedRemedy returns the remedy for a line of a .list file that cannot be repaired.
 func (n nodeSources) commentOutRejectedRemedy(rejected rejectedSourceList) checks.Remedy {
 	file := rejected.Path
-	sentence := checks.Fixf("Correct the rejected line in %s. If you need no updates from that repository, you can comment "+
+	sentence := checks.Fixf("Correct the rejected line in %s. If you do not need updates from that repository, you can comment "+
 		"out the line instead.", file)
 
 	remedy := sentence.Do(n.guard(commentOutLine(file, rejected.Raw)))
@@ -348,7 +353,7 @@ func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
 	best := slices.MaxFunc(n.carbonioEntries, func(a, b repoEntry) int { return n.rankEntry(a) - n.rankEntry(b) })
 	isSameLine := func(entry repoEntry) bool { return isOneLineList(entry.File) && entry.Raw == best.Raw }
 
-	sentence := checks.Fixf("If the entry at %s is the correct one for this node, disable the others.", best)
+	sentence := checks.Fixf("If the entry at %s is the correct one for this node, disable the other Carbonio entries.", best)
 	remedy := sentence
 	isHandled := map[string]bool{}
 	for _, entry := range n.carbonioEntries {

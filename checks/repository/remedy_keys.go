@@ -151,7 +151,7 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 		return n.automate(checks.Fixf("%s", sentence), actions)
 	}
 
-	edit := checks.Fixf("Set signed-by to %s in each entry for this repository, and remove the option trusted.", keyringPath)
+	edit := checks.Fixf("Set signed-by to %s in each entry for this repository, and remove the option \"trusted\".", keyringPath)
 	if len(install) == 0 {
 		return n.withRefresh(edit)
 	}
@@ -217,7 +217,7 @@ func dnfKeyRemedy(entry repoEntry) checks.Remedy {
 		return checks.Fixf("Reinstall the package that contains the PostgreSQL signing keys.").RunHere("dnf reinstall pgdg-redhat-repo")
 	}
 
-	return checks.Fixf("Configure the signing key from Carbonio's documentation.").
+	return checks.Fixf("Configure the repository to use the signing key that is given in Carbonio's documentation.").
 		Do(setDNFOption{repoID: entry.ID, option: "gpgkey", value: zextrasDNFKeyURL}).
 		Then(confirmDNFKeyRemedy)
 }

@@ -73,7 +73,7 @@ var syntaxCheck = &checks.Check{
 	Title: "The package manager's configuration is valid, and the Carbonio entry is enabled",
 	Why: "Carbonio cannot be installed or updated if the package manager rejects or ignores its repository. One malformed " +
 		"line in any source list, in apt.conf or in a preferences file stops apt completely. dnf skips a malformed " +
-		"file. Both ignore a disabled entry.",
+		"file. Both apt and dnf ignore a disabled entry.",
 	Manual: "# On Ubuntu:\napt-get update --print-uris\napt-cache policy\n# On RHEL:\ndnf repolist -v zextras",
 	Remedy: checks.Fixf("Write the entry in %s as described under Preliminaries > Repositories in Carbonio's documentation.",
 		shell.PerOS(shell.Sentencef("zextras.list"), shell.Sentencef("zextras.repo"))),
@@ -111,8 +111,8 @@ var signingKeyCheck = &checks.Check{
 	ID:    "repository.key",
 	Title: "The repository's signing key exists and is readable",
 	Why: "Without a usable signing key, the package manager rejects the repository, so Carbonio cannot be installed or " +
-		"updated. apt reads keys as the user _apt. It cannot use a key file that only root can read, that is empty or " +
-		"that has the wrong format.",
+		"updated. apt reads keys as the user _apt. It cannot use a key file that is empty, has the wrong format or is " +
+		"readable only by root.",
 	Manual: "ls -lL /usr/share/keyrings/zextras.gpg\ngpg --show-keys /usr/share/keyrings/zextras.gpg",
 	Remedy: checks.Fixf("Install the key as described under Preliminaries > Repositories in Carbonio's documentation, and "+
 		"check that its fingerprint is %s.",
@@ -142,9 +142,10 @@ var pgdgCheck = &checks.Check{
 var mixedChannelsCheck = &checks.Check{
 	ID:    "repository.mixed",
 	Title: "All nodes install Carbonio from the same channel",
-	Why: "Mixing channels installs a combination of package versions that nobody has tested. From 26.9 on, the " +
-		"installation and upgrade playbooks also stop unless all nodes have the same single repository URL. They count " +
-		"only URLs that contain the word zextras.",
+	Why: "Mixing channels installs a combination of package versions that nobody has tested. From release 26.9, the " +
+		"installation and upgrade playbooks also require exactly one repository URL, which must be the same on all " +
+		"nodes. They count " +
+		"only URLs that contain the word \"zextras\".",
 	Manual: "ansible all -i carbonio-inventory -m shell -a 'grep -rh zextras /etc/apt/sources.list.d /etc/yum.repos.d'",
 	Remedy: checks.Fixf("Keep one Carbonio entry on each node, and use the same URL on all nodes."),
 	Sources: []platform.Source{

@@ -71,9 +71,10 @@ func (a setFstabField) Automation() checks.Automation {
 	return checks.Automation{
 		Tasks: []checks.Task{fix.ReplaceTask("Correct the entry in /etc/fstab", fstabPath, pattern, `\g<1>`+a.Value+`\g<2>`)},
 		Preconditions: []checks.Precondition{{
-			Path:     fstabPath,
-			Pattern:  fmt.Sprintf("%s(%s|%s)(%s)", before, old, regexp.QuoteMeta(a.Value), after),
-			Expected: "the entry for " + a.Fields[pointSetting.fstabField] + " is as observed, or already has " + a.Value,
+			Path:    fstabPath,
+			Pattern: fmt.Sprintf("%s(%s|%s)(%s)", before, old, regexp.QuoteMeta(a.Value), after),
+			Expected: "the entry for " + a.Fields[pointSetting.fstabField] + " has not changed since the check, or " +
+				"already has " + a.Value,
 		}},
 	}
 }

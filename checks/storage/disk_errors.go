@@ -179,8 +179,8 @@ func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemRe
 	}
 
 	remedy := checks.Fixf("Look for a failed disk or file server in the kernel log.").RunHere(kernelErrorsCommand).Repeatable().
-		Then(checks.Fixf("When it works again, stop the services that use %s, then unmount and mount it. "+
-			"Copy the disk before any repair, because a repair may discard files.", point))
+		Then(checks.Fixf("When the disk or file server works again, stop the services that use %s. Then unmount the "+
+			"file system and mount it again. Back up the disk before any repair, because a repair may discard files.", point))
 	return finding.WithRemedy(remedy).WithAliases(dataDiskRefs(stores, filesystem.Vantage)...), true
 }
 

@@ -30,7 +30,8 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 		return l.judgeUnitFault(volume)
 
 	case l.InContainer && !isConfigured:
-		return check.Skip(l, point, "this node is a container, so its host decides whether %s is mounted after a reboot", point)
+		return check.Skip(l, point, "this node is a container, so the container's host controls whether %s is mounted "+
+			"after a reboot", point)
 
 	case boot.Flaw != text.EncodingProblem{}:
 		return l.judgeFstabEncodingFlaw(volume)
@@ -63,7 +64,8 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 			"could not check whether %s is mounted at boot: %s", point, boot.ReadErr)
 
 	case volume.isBindMount() && boot.BindSource == "":
-		remedy := checks.Fixf("Add the bind mount to /etc/fstab. This command shows its source directory in brackets.").
+		remedy := checks.Fixf("Add the bind mount to /etc/fstab. The following command shows the mount's source "+
+			"directory in brackets.").
 			RunHere("findmnt -o SOURCE %s", point).Repeatable()
 		return check.Fail(l, point, "the bind mount %s is not in /etc/fstab, so it will be missing after a reboot", point).
 			Got("%s", volume.Mount).
@@ -134,12 +136,12 @@ func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding 
 	check := volume.responsibleCheck()
 	point, boot := volume.Mount.Point, volume.Boot
 
-	enableMount := checks.Fixf("Mount %s at boot.", point).Automate(mountAtBoot{Point: point})
+	enableMount := checks.Fixf("Configure %s to be mounted at boot.", point).Automate(mountAtBoot{Point: point})
 
 	switch {
 	case boot.AutofsMap != "":
-		enableAutofs := checks.Fixf("Start autofs at boot.").Automate(fix.EnableUnit{Unit: "autofs"})
-		return check.Fail(l, point, "%s is mounted by autofs (%s), but autofs does not start at boot", point, boot.AutofsMap).
+		enableAutofs := checks.Fixf("Enable autofs so that it starts at boot.").Automate(fix.EnableUnit{Unit: "autofs"})
+		return check.Fail(l, point, "%s is mounted by autofs (%s), but autofs is not enabled at boot", point, boot.AutofsMap).
 			WithRemedy(enableAutofs)
 
 	case boot.Unit != "":
@@ -159,7 +161,7 @@ func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding 
 	}
 
 	return check.Fail(l, point,
-		"/etc/fstab mounts %s only together with %s, which does not start at boot", point, strings.Join(boot.Fstab.unitsThatStartMount(), ", ")).
+		"/etc/fstab mounts %s only when %s starts, but that does not happen at boot", point, strings.Join(boot.Fstab.unitsThatStartMount(), ", ")).
 		Got("%s", strings.Join(boot.Fstab.Options, ",")).
 		WithRemedy(enableMount)
 }
@@ -179,13 +181,14 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 
 	case boot.BootDevice != "" && boot.CurrentDevice != "" && boot.BootDevice != boot.CurrentDevice:
 		return check.Fail(l, point,
-			"the next boot will mount %s on %s (set in %s), but %s is mounted there now", entry.Spec, point, file, mount.Source).
+			"at the next boot, %s will be mounted on %s (set in %s), but %s is mounted there now", entry.Spec, point, file, mount.Source).
 			Got("%s: %s", entry.Spec, boot.BootDevice).
 			Want("%s", volume.preferredFstabSource()).
 			WithRemedy(volume.changeSettingRemedy(deviceSetting, volume.preferredFstabSource(), byHand))
 
 	case !entry.acceptsFilesystemType(mount.Type):
-		return check.Fail(l, point, "the next boot will mount %s as %s (set in %s), but its file system is %s", point, entry.Type, file, mount.Type).
+		return check.Fail(l, point, "at the next boot, %s will be mounted as %s (set in %s), but its file "+
+			"system type is %s", point, entry.Type, file, mount.Type).
 			Got("%s", entry.Type).
 			Want("%s", mount.Type).
 			WithRemedy(volume.changeSettingRemedy(typeSetting, mount.Type, byPlaybook))
@@ -193,7 +196,8 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 	case wrongSubvolume != "":
 		remedy := volume.replaceOptionsRemedy(map[string]string{wrongSubvolume: "subvol=" + mount.Root}, byHand)
 		return check.Fail(l, point,
-			"the next boot will mount a different subvolume on %s (set in %s), instead of the current %s", point, file, mount.Root).
+			"the next boot will mount a different subvolume on %s (set in %s), but the current "+
+				"subvolume is %s", point, file, mount.Root).
 			Got("%s", wrongSubvolume).
 			Want("subvol=%s", mount.Root).
 			WithRemedy(remedy)

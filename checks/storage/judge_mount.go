@@ -110,7 +110,8 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 	case mount.Type == "autofs":
 		finding = optMountCheck.Warn(l, optDir,
 			"the automount point /opt is not mounted yet, so its file system could not be checked").
-			WithRemedy(checks.Fixf("Access /opt to mount it, then run the check again.").RunHere("ls /opt").Repeatable())
+			WithRemedy(checks.Fixf("List the contents of /opt to trigger the automount, then run the " +
+				"check again.").RunHere("ls /opt").Repeatable())
 
 	case afterBoot.Status == checks.Fail:
 		return afterBoot
@@ -193,9 +194,9 @@ func (l mountLayout) judgeDataDisks() []checks.Finding {
 	switch {
 	case l.FstabErr != checks.ProbeError{}:
 		findings = append(findings, dataDisksCheck.Unknown(l, l.Vantage,
-			"could not check for missing mounts below /opt or /var: %s", l.FstabErr))
+			"could not check for missing mounts under /opt or /var: %s", l.FstabErr))
 	case len(findings) == 0:
-		findings = append(findings, dataDisksCheck.Pass(l, l.Vantage, "no disk is mounted below /opt or /var"))
+		findings = append(findings, dataDisksCheck.Pass(l, l.Vantage, "no separate disk is mounted under /opt or /var"))
 	}
 	return findings
 }

@@ -42,7 +42,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
 		return optMountOptionsCheck.Fail(l, dir,
-			"the next boot will mount %s with %s (set in %s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
+			"at the next boot, %s will be mounted with %s (set in %s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
 			WithRemedy(configured.askIfShared(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
@@ -81,8 +81,8 @@ func (v mountedVolume) askIfShared(lift checks.Remedy) checks.Remedy {
 	for i := range steps {
 		steps[i].Automation = nil
 	}
-	return checks.Fixf("If your security policy allows you to lift the restrictions for all of %s, follow the next "+
-		"steps. Otherwise, move /opt to a separate file system.", point).Then(steps)
+	return checks.Fixf("If your security policy allows you to remove the restrictive mount options from the whole %s "+
+		"file system, follow the next steps. Otherwise, move /opt to a separate file system.", point).Then(steps)
 }
 
 // oppositeMountOptions maps each mount option that restricts a mount to the option that lifts the restriction.
@@ -108,8 +108,8 @@ func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []
 	if slices.Contains(now, "ro") && !slices.Contains(atBoot, "ro") {
 		return checks.Fixf("Check the kernel log for disk errors, which can make a file system read-only.").
 			RunHere(kernelErrorsCommand).Repeatable().
-			Then(checks.Fixf("If there are errors, repair the file system first, because writing could damage it further. "+
-				"Otherwise, remount %s with %s.", point, joinPermissiveOptions(now)))
+			Then(checks.Fixf("If the kernel log shows errors, repair the file system first, because writing could "+
+				"damage it further. If there are no errors, remount %s with %s.", point, joinPermissiveOptions(now)))
 	}
 
 	// A remount fails while the entry in fstab is wrong, and a failed task would end the node's play.

@@ -68,8 +68,8 @@ func (d filesystemData) growRemedy() checks.Remedy {
 	if !shell.IsPlain(d.LogicalVolume) {
 		return nil
 	}
-	return checks.Fixf("If you do not need the volume group's free space for other volumes or snapshots, add all of it "+
-		"to this file system. This is hard to undo.").
+	return checks.Fixf("If you do not need the volume group's free space for other volumes or snapshots, extend this "+
+		"file system to use all of that space. This is hard to undo.").
 		RunHere("lvextend --resizefs --extents +100%%FREE /dev/mapper/%s", d.LogicalVolume)
 }
 
@@ -98,8 +98,8 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 		fix.ReloadSystemd{}.Command(),
 		shell.Commandf("mount /opt"),
 	)
-	return checks.Fixf("If you do not need the free %s in %s for other volumes or snapshots, use it to create a volume "+
-		"for /opt. The commands do nothing unless /opt is empty.",
+	return checks.Fixf("Create a volume for /opt from the %s of free space in %s, unless you need that space for other "+
+		"volumes or snapshots. The commands make changes only if /opt is empty.",
 		formatBytes(l.rootFilesystem.SpareBytes), group).
 		RunHere("%s", commands)
 }

@@ -50,7 +50,7 @@ func withStore(mounts []readOnlyMount, point string, store checks.DataStore) []r
 func judgeReadOnlyMount(filesystem filesystemResult, mount readOnlyMount) checks.Finding {
 	point := mount.Point
 	remedy := checks.Fixf("Unless %s was made read-only on purpose, remount it read-write. "+
-		"If its entry in /etc/fstab has the option ro, remove that option.", point).
+		"If its entry in /etc/fstab has the option \"ro\", remove that option.", point).
 		RunHere("mount -o remount,bind,rw %s", point)
 
 	finding := diskErrorsCheck.Fail(filesystem, point, "%s holds a service's data, but is mounted read-only", point).

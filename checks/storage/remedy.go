@@ -74,7 +74,7 @@ func (v mountedVolume) addToFstabRemedy() checks.Remedy {
 	remedy := checks.Fixf("If this disk will stay attached, add %s to /etc/fstab. The node will then wait for the disk at boot.", v.Mount.Point)
 	remedy = changeConfig(remedy, addFstabEntry{Point: v.Mount.Point, Line: v.fstabLine()}, canAutomate)
 
-	return remedy.Then(checks.Fixf("Then verify the file.").RunHere("findmnt --verify").Repeatable())
+	return remedy.Then(checks.Fixf("Then check /etc/fstab for errors.").RunHere("findmnt --verify").Repeatable())
 }
 
 // The values of the parameter canAutomate. A change is made by hand if it needs a decision, such as which disk is right.
@@ -158,14 +158,15 @@ func unmaskRemedy(point, suffix string) checks.Remedy {
 
 // mountIfEmptyRemedy returns a remedy that mounts a configured file system, unless that would hide files.
 func mountIfEmptyRemedy(point string) checks.Remedy {
-	return checks.Fixf("Move the files in %s elsewhere, then mount it. The second command does nothing until the directory is empty.", point).
+	return checks.Fixf("Move the files in %s to another directory, then mount the file system. The second command "+
+		"mounts it only if the mount point is empty.", point).
 		RunHere("ls -A %s", point).
 		RunHere("%s && mount %s", isEmptyCommand(point), point)
 }
 
 // attachDiskRemedy returns the remedy for a mount whose configured disk does not exist.
 func attachDiskRemedy(point string, boot nextBootMount) checks.Remedy {
-	return checks.Fixf("Attach the disk, or correct its name in %s.", boot.configFilePath()).RunHere("lsblk -f").Repeatable().
+	return checks.Fixf("Attach the disk, or correct the device name in %s.", boot.configFilePath()).RunHere("lsblk -f").Repeatable().
 		Then(mountIfEmptyRemedy(point))
 }
 

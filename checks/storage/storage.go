@@ -85,7 +85,7 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 	return &checks.Setting[float64]{
 		Key:     key,
 		Default: 10,
-		Doc:     "The minimum share of " + resource + " that must be free on each file system.",
+		Doc:     "The minimum percentage of " + resource + " that must be free on each file system.",
 		Unit:    "percent",
 		Sources: []platform.Source{platform.SourcePolicy},
 		Within:  checks.Clamped(0.0, 100),
@@ -93,8 +93,9 @@ func newMinFreeSetting(key, resource string) *checks.Setting[float64] {
 }
 
 var plannedUsersSetting = &checks.Setting[int]{
-	Key:     "policy.users",
-	Doc:     "The number of users that a mailstore needs disk space for. With 0, mail is not included in the required disk size.",
+	Key: "policy.users",
+	Doc: "The number of users that a mailstore needs disk space for. If the value is 0, mail is not included in " +
+		"the required disk size.",
 	Unit:    "users",
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("the sizing example")},
 	Within:  checks.Clamped(0, 1_000_000_000),
@@ -125,13 +126,13 @@ var (
 var optMountCheck = &checks.Check{
 	ID:    "storage.opt-mount",
 	Title: "On a mailstore, /opt is a separate mount, now and after a reboot",
-	Why: "Mail is stored in /opt, so it can fill a shared system disk, and it is unavailable if the mount is missing " +
-		"after a reboot. Carbonio's documentation requires a separate /opt only for HA. In other scenarios, a shared " +
-		"disk is a warning.",
+	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
+		"unavailable. Carbonio's documentation requires a separate /opt only for HA. In other scenarios, a shared disk " +
+		"causes only a warning.",
 	Manual: "df -h /opt\n" +
 		"findmnt -T /opt\n" +
 		"grep /opt /etc/fstab\n" +
-		"systemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system is stronger than fstab",
+		"systemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system overrides fstab",
 	Remedy: checks.Fixf("Put /opt on a local disk with ext4 or XFS, and add the disk to /etc/fstab by its UUID. Move " +
 		"the files in /opt to that disk before you mount it.").
 		RunHere("lsblk -f").Repeatable(),
@@ -146,7 +147,7 @@ var optMountCheck = &checks.Check{
 
 var dataDisksCheck = &checks.Check{
 	ID:    "storage.disks",
-	Title: "The disks below /opt and /var are mounted, now and after a reboot",
+	Title: "The disks under /opt and /var are mounted, now and after a reboot",
 	Why: "If a data disk is not mounted, its service fails or starts with an empty directory. Anything that the " +
 		"service writes there is hidden when the disk is mounted again. Mail volumes, Kafka, ZooKeeper, PostgreSQL " +
 		"and logs often have separate disks.",
@@ -163,11 +164,12 @@ var dataDisksCheck = &checks.Check{
 var optMountOptionsCheck = &checks.Check{
 	ID:    "storage.opt-options",
 	Title: "/opt is mounted read-write, with exec and suid, now and after a reboot",
-	Why: "Carbonio's programs run from /opt/zextras, so they cannot be installed or started if /opt is mounted with " +
-		"restrictions. The option ro prevents the installation, and noexec stops every program. The option nosuid " +
-		"prevents nginx and slapd from opening ports below 1024.",
+	Why: "Carbonio's programs run from /opt/zextras, so restrictive mount options on /opt prevent them from being " +
+		"installed or started. The option \"ro\" prevents the installation, and \"noexec\" stops every program. The " +
+		"option \"nosuid\" prevents nginx and slapd from opening ports below 1024.",
 	Manual: "findmnt -n -o OPTIONS -T /opt",
-	Remedy: checks.Fixf("Remove the options ro, noexec, nosuid and user from the mount's configuration, and remount it.").
+	Remedy: checks.Fixf("Remove the mount options \"ro\", \"noexec\", \"nosuid\" and \"user\" from the configuration, " +
+		"and remount the file system.").
 		RunHere("findmnt -T /opt").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("postinst, setcap"),
@@ -196,7 +198,7 @@ var tmpExecutableCheck = &checks.Check{
 var diskErrorsCheck = &checks.Check{
 	ID:    "storage.errors",
 	Title: "The file systems work and have no errors, and no RAID array is missing a disk",
-	Why: "A failing disk stops the services that store data on it, and can lose mail. The check fails if a file system " +
+	Why: "A failing disk stops the services that store data on it, and mail can be lost. The check fails if a file system " +
 		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
 		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
@@ -214,8 +216,9 @@ var freeSpaceCheck = &checks.Check{
 	ID:    checks.StorageSpaceID,
 	Title: "The file systems have free space",
 	Why: "A full file system stops mail delivery, the databases and Consul. The check covers the system directories, " +
-		"the mounts below /opt, and every disk that holds a service's data. It fails below 100 MB, or below 10 % on a " +
-		"file system smaller than 1 GB. If /boot is full, kernel updates fail and block all later package " +
+		"the mounts under /opt, and every disk that holds a service's data. The check fails if less than 100 MB is " +
+		"free. On a file system smaller than 1 GB, it fails if less than 10 % is free. If /boot is full, kernel " +
+		"updates fail and block all later package " +
 		"installations.",
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
 	Remedy: checks.Fixf("Delete files that you no longer need, or enlarge the file system.").RunHere("df -h").Repeatable(),
@@ -242,7 +245,8 @@ var diskSizeCheck = &checks.Check{
 	Title: "The disks are large enough for the node's components and users",
 	Why: "A disk that is too small fills up, which stops mail delivery. The required size is the number of users times " +
 		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +
-		"780 GB. Sizes are in GB of 10^9 bytes, and up to 5 % less still passes. Ubuntu's installer uses half of the " +
+		"780 GB. Sizes are in GB of 10^9 bytes, and a disk that is up to 5 % smaller still passes. Ubuntu's installer " +
+		"uses half of the " +
 		"disk, at most 100 GiB, and leaves the rest free in the volume group.",
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
 	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to the values agreed with Zextras.").

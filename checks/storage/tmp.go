@@ -41,7 +41,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 
 // remountExecRemedy returns a remedy that is no task of the playbook, because only a person hardens /tmp.
 func remountExecRemedy(point string) checks.Remedy {
-	return checks.Fixf("If your security policy allows it, let programs run from %s until the next reboot, and run "+
-		"Carbonio's installer before then.", point).
+	return checks.Fixf("If your security policy allows it, temporarily allow programs to run from %s. The change is "+
+		"lost at the next reboot, so run Carbonio's installer before you reboot.", point).
 		Do(remount{Point: point, Restrictions: []string{"noexec"}})
 }

@@ -18,10 +18,10 @@ import (
 var tmpAccessCheck = &checks.Check{
 	ID:    "storage.tmp-access",
 	Title: "Ordinary users can create files in /tmp, now and after a reboot",
-	Why: "apt verifies repositories as an ordinary user in /tmp, so the installation stops at its first step. " +
+	Why: "If ordinary users cannot write to /tmp, apt cannot verify repositories, so the installation stops at its first step. " +
 		"Carbonio's services and Ansible also write there. At each boot, systemd-tmpfiles sets the mode of /tmp.",
 	Manual: "stat -L -c %a /tmp\nfindmnt -T /tmp\nsystemd-tmpfiles --cat-config | grep ' /tmp '\ngrep /tmp /etc/fstab",
-	Remedy: checks.Fixf("Give /tmp its standard mode.").RunHere("chmod 1777 /tmp").Repeatable(),
+	Remedy: checks.Fixf("Restore the default permissions of /tmp.").RunHere("chmod 1777 /tmp").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("file-hierarchy(7), tmpfiles.d(5), tmpfs(5)"),
 	},
@@ -155,13 +155,13 @@ func judgeTmpAccess(result checks.LocalResult[tmpAccessData]) checks.Finding {
 		fixBoot = checks.Fixf("In %s, set the mode of /tmp to 1777.", data.BootMode.File)
 	}
 	if data.ReadOnlyBy != "" {
-		fixBoot = fixBoot.Then(checks.Fixf("In %s, remove the option ro from /tmp.", data.ReadOnlyBy))
+		fixBoot = fixBoot.Then(checks.Fixf("In %s, remove the mount option \"ro\" from the entry for /tmp.", data.ReadOnlyBy))
 	}
 
 	switch {
 	case data.IsMissing:
 		return tmpAccessCheck.Fail(result, tmpDir, "/tmp does not exist").
-			WithRemedy(checks.Fixf("Create /tmp with its standard mode.").RunHere("install -d -m 1777 /tmp").Repeatable())
+			WithRemedy(checks.Fixf("Create /tmp with the default permissions.").RunHere("install -d -m 1777 /tmp").Repeatable())
 
 	case data.IsReadOnly:
 		return tmpAccessCheck.Fail(result, tmpDir, "/tmp is on a read-only file system").

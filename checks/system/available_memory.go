@@ -9,7 +9,7 @@ import (
 
 var availableMemoryCheck = &checks.Check{
 	ID:    "system.memory-available",
-	Title: "The node has memory available",
+	Title: "The node has enough available memory",
 	Why: "When memory runs out, the node becomes very slow and the kernel kills services, often ClamAV or the mailbox. " +
 		"Caches that the kernel can free count as available. Used swap space is only reported as a metric.",
 	Manual:  "free -h",
@@ -23,7 +23,7 @@ var largestProcessesRemedy = checks.Fixf("Find the programs that use the most me
 	RunHere("ps -eo rss,user,comm --sort=-rss | head").Repeatable()
 
 var availableMemorySetting = newPercentSetting("policy.memory_available", 3,
-	"The minimum share of memory that must be available.")
+	"The minimum percentage of memory that must be available.")
 
 var (
 	availableMemoryMetric = &checks.Metric{Name: "system_memory_available_ratio", Doc: "The share of memory that is available."}
@@ -83,7 +83,7 @@ func subtractOrZero(a, b uint64) uint64 { return a - min(a, b) }
 func judgeAvailableMemory(result nodeResult[memoryUseData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	if data.Total == 0 {
-		return availableMemoryCheck.Skip(result, node, "this container has no memory limit that can be read")
+		return availableMemoryCheck.Skip(result, node, "no memory limit could be found for this container")
 	}
 
 	ratio := float64(data.Available) / float64(data.Total)

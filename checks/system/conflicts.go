@@ -16,13 +16,14 @@ import (
 var conflictingSoftwareCheck = &checks.Check{
 	ID:    "system.conflicts",
 	Title: "No installed software conflicts with Carbonio",
-	Why:   "Other mail, web or database servers take the ports that Carbonio's services need, now or after the next reboot.",
+	Why: "Other mail, web or database servers can occupy the ports that Carbonio's services need, either now or " +
+		"after the next reboot.",
 	Manual: "systemctl list-units --type=service,socket --state=running\n" +
 		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'     # on Ubuntu\n" +
 		"rpm -qa | grep -E 'postfix|exim|httpd|nginx|cockpit|pgpool'        # on RHEL",
 	Remedy: checks.Fixf("If you no longer need the program, remove its packages, or stop and disable its service."),
 	Sources: []platform.Source{
-		platform.SourceManualRequirements.WithDetail("only Carbonio on a node"),
+		platform.SourceManualRequirements.WithDetail("a node must run only Carbonio"),
 		platform.SourceBootstrapScript,
 		platform.SourceHAPlaybook.WithDetail("install_haproxy"),
 	},
@@ -198,8 +199,8 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software n
 func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
 	if names := xslices.Filter(software.packages, p.ownsPackage); len(names) > 0 {
 		remove := shell.PerOS(shell.Commandf("apt-get remove %s", names), shell.Commandf("dnf remove %s", names))
-		return checks.Fixf("If you no longer need %s, remove it, which stops its services. Otherwise, move it to another "+
-			"machine first. Review the list of packages before you confirm.", p.name).
+		return checks.Fixf("Remove %s. This stops its services, so move them to another machine first if you still "+
+			"need them. Review the list of packages before you confirm.", p.name).
 			RunHere("%s", remove)
 	}
 

@@ -13,8 +13,9 @@ import (
 
 var failedUnitsCheck = &checks.Check{
 	ID:    "system.failed-units",
-	Title: "No mount, log service or cron service has failed",
-	Why: "Without these units, logs fill the disk or are lost, scheduled jobs do not run, or data goes to the wrong disk. " +
+	Title: "No mounts, logging services or cron services have failed",
+	Why: "If these systemd units fail, logs fill the disk or are lost, scheduled jobs do not run, or data goes to the " +
+		"wrong disk. " +
 		"The check covers mounts, logrotate, rsyslog and cron. It ignores the mounts in /dev, /proc, /run and /sys, " +
 		"some of which always fail in a container.",
 	Manual:  "systemctl --failed",
@@ -89,5 +90,6 @@ func judgeFailedUnits(result nodeResult[failedUnitsData]) []checks.Finding {
 	if len(warnings) > 0 {
 		return warnings
 	}
-	return []checks.Finding{failedUnitsCheck.Pass(result, result.Vantage, "no mount, log service or cron service has failed")}
+	return []checks.Finding{failedUnitsCheck.Pass(result, result.Vantage, "no mounts, logging services or cron "+
+		"services have failed")}
 }

@@ -175,7 +175,7 @@ func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 
 	case needsExactName && data.FQDN != lowerName:
 		remedy := checks.Fixf("In /etc/hosts and the inventory, write the name in lowercase and without a trailing dot.").
-			Then(checks.Fixf("Then set it as the hostname.").Do(fix.SetHostname{Name: lowerName}))
+			Then(checks.Fixf("Then set the hostname to the corrected name.").Do(fix.SetHostname{Name: lowerName}))
 		return hostnameCheck.Fail(result, node,
 			"hostname -f returns %q, but Carbonio's installer requires exactly %s", data.FQDN, lowerName).
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks")).
@@ -211,8 +211,9 @@ func etcHostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
 	node := result.Vantage
 	address := result.scope.Identity(node).Address
 	if !address.IsValid() || !platform.IsValidFQDN(node) {
-		return checks.Fixf("Add a line at the top of /etc/hosts with this node's address, full name and short name. Use " +
-			"the address that the other nodes connect to. This command lists the addresses.").RunHere("ip -br -4 address").Repeatable()
+		return checks.Fixf("Add a line at the top of /etc/hosts with this node's address, full name and short name. " +
+			"Use the address that the other nodes connect to. The following command lists this " +
+			"node's addresses.").RunHere("ip -br -4 address").Repeatable()
 	}
 
 	// The short name is left out, because it may belong to another machine too.

@@ -19,8 +19,8 @@ var installationCheck = &checks.Check{
 	ID:    checks.SystemInstallationID,
 	Title: "The Carbonio installation is complete, and all mailstores have the same edition",
 	Why: "After an incomplete installation, services do not start, or they start with an empty configuration. Other " +
-		"problems on the node are usually a consequence. An installation has three steps: the packages, " +
-		"carbonio-bootstrap and pending-setups.",
+		"problems on the node are usually caused by the incomplete installation. An installation has three steps: " +
+		"installing the packages, running carbonio-bootstrap and running pending-setups.",
 	Manual: "dpkg --audit     # on Ubuntu\n" +
 		"dnf check        # on RHEL\n" +
 		"cat /opt/zextras/.version\n" +
@@ -134,7 +134,7 @@ var bootstrappedComponents = []platform.Component{
 func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	needsBootstrap := result.scope.Node(node).Has(bootstrappedComponents...)
-	bootstrap := checks.Fixf("Configure the node, and then run the pending setups.").
+	bootstrap := checks.Fixf("Configure the node with carbonio-bootstrap, and then run the pending-setups command.").
 		RunHere("carbonio-bootstrap && pending-setups -a")
 	stoppedHalfWay := func(reason string, remedy checks.Remedy) checks.Finding {
 		return installationCheck.Fail(result, node, "the installation on %s is incomplete because %s", node, reason).
@@ -204,7 +204,8 @@ func compareCarbonioEditions(input judgeInput) []checks.Finding {
 	}
 
 	install := shell.PerOS(shell.Commandf("apt-get install carbonio-advanced"), shell.Commandf("dnf install carbonio-advanced"))
-	remedy := checks.Fixf("Install carbonio-advanced on the mailstores where it is missing. Choose a time when they can be restarted.")
+	remedy := checks.Fixf("Install carbonio-advanced on the mailstores where it is missing. Choose a time when those " +
+		"mailstores can be restarted.")
 	for _, node := range withoutAdvanced {
 		remedy = remedy.RunOn(node, "%s", install)
 	}

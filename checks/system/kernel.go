@@ -16,8 +16,8 @@ var sysctlConsistencyCheck = &checks.Check{
 	Why: "A node with a different kernel or lower limits may not cope with the load when it takes over from a failed " +
 		"node. Typical causes are a limit that was raised on only one node, and a kernel update without a reboot.",
 	Manual: "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
-	Remedy: checks.Fixf("Use the same files in /etc/sysctl.d on these nodes, and reload them. To start a new kernel, " +
-		"reboot one node at a time."),
+	Remedy: checks.Fixf("Use the same files in /etc/sysctl.d on these nodes, and reload them. To switch to a new " +
+		"kernel, reboot the nodes one at a time."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Probes:  []checks.AnyProbe{sysctlProbe},
 }

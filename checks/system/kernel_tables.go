@@ -16,16 +16,16 @@ var kernelTablesCheck = &checks.Check{
 	Title: "The kernel's tables have free entries",
 	Why: "When a kernel table is full, the node drops new connections, or programs cannot open files or start threads. " +
 		"The check covers tracked connections, open files, threads, ARP entries and the memory maps of Java processes. " +
-		"In a container it leaves out the tables that are shared with the host.",
+		"In a container, the check skips the tables that are shared with the host.",
 	Manual: "sysctl net.netfilter.nf_conntrack_count net.netfilter.nf_conntrack_max fs.file-nr\n" +
 		"sysctl kernel.pid_max kernel.threads-max net.ipv4.neigh.default.gc_thresh3 vm.max_map_count",
-	Remedy:  checks.Fixf("Find out what is filling the table, or raise its limit in /etc/sysctl.d."),
+	Remedy:  checks.Fixf("Find out what is filling the kernel table, or increase the table's size limit in /etc/sysctl.d."),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("kernel_table_used")},
 	Probes:  []checks.AnyProbe{kernelTablesProbe},
 }
 
 var kernelTableSetting = newPercentSetting("policy.kernel_table_used", 90,
-	"The maximum share of a kernel table, such as the connection tracking table, that may be in use.")
+	"The maximum percentage of a kernel table, such as the connection tracking table, that may be in use.")
 
 var kernelTablesProbe = checks.NewLocalProbe("kernel-tables", observeKernelTables)
 
@@ -139,7 +139,7 @@ func judgeKernelTables(result nodeResult[kernelTablesData]) []checks.Finding {
 			"%s is %.0f%% full, with %d of %d entries in use", name, percent, table.Used, table.Limit).
 			Got("%.0f%%", percent).
 			Want("at most %g%%", maxPercent).
-			WithRemedy(checks.Fixf("Find out what is filling the table, or raise %s in /etc/sysctl.d.", table.Sysctl)))
+			WithRemedy(checks.Fixf("Find out what is filling the kernel table, or increase %s in /etc/sysctl.d.", table.Sysctl)))
 	}
 
 	switch {

@@ -98,8 +98,9 @@ func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 	moves := xslices.Map(xslices.Filter(carbonioDataDirs, exists), func(dir string) shell.Command {
 		return unlessInstalled("mv -T --backup=numbered %s %s", dir, dir+".old")
 	})
-	remedy := checks.Fixf("If you no longer need the old data and have not installed Carbonio since this check, rename "+
-		"the old directories. Unmount any disks in them first. The new installation will start with no data.").
+	remedy := checks.Fixf("If you no longer need the old data, unmount any disks in the old directories and rename the "+
+		"directories. The new installation will start with no data. Skip this step if you have installed Carbonio "+
+		"since this check ran.").
 		RunHere("%s", shell.Lines(moves...))
 
 	return installLeftoversCheck.Fail(result, result.Vantage,

@@ -77,8 +77,8 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 		return pass
 	}
 
-	remedy := checks.Fixf("Reset the locale on the machine that you log in from, because SSH forwards it. Then log in " +
-		"again, or run Carbonio's installer from that shell.").
+	remedy := checks.Fixf("Reset the locale in the shell that you connect from, because SSH forwards the locale to the " +
+		"node. Then use that shell to log in again or to run Carbonio's installer.").
 		Run(`unset LANGUAGE "${!LC_@}"` + "\nexport LANG=en_US.UTF-8")
 	return localeCheck.Warn(result, result.Vantage, "this SSH session uses a locale other than en_US.UTF-8"+refused).
 		Got("%s=%s", key, result.data.Login[key]).

@@ -56,7 +56,7 @@ func disableOverridesRemedy(files []localeFile) checks.Remedy {
 
 		if len(overrides) > 0 {
 			action := commentOutVariables{Path: file.realPath(), Observed: overrides}
-			sentence := checks.Fixf("If no other program depends on them, comment out the other locales in %s. From release "+
+			sentence := checks.Fixf("Comment out the other locales in %s, unless another program needs them. From release "+
 				"26.12, Carbonio's installer accepts only en_US.UTF-8.", file.Path)
 			remedy = remedy.Then(sentence.Automate(action))
 		}

@@ -18,8 +18,9 @@ import (
 var oomKillsCheck = &checks.Check{
 	ID:    "system.oom-kills",
 	Title: "The kernel has not recently killed a program because memory ran out",
-	Why: "A killed service loses its current work, and will probably be killed again under the same load. " +
-		"systemd restarts most services, so they look healthy afterward. Kills before the last boot do not count.",
+	Why: "A service that the kernel kills loses its work in progress and will probably be killed again under the same load. " +
+		"systemd restarts most services, so they look healthy afterward. Programs that were killed before the last " +
+		"boot are not counted.",
 	Manual: "grep oom_kill /proc/vmstat\njournalctl -k --since -24h | grep 'Killed process'",
 	Remedy: checks.Fixf("Give the node more memory, or reduce the memory use of its largest programs.").
 		RunHere("journalctl -b | grep -E 'Killed process|OOM killer' | tail\nps -eo rss,user,comm --sort=-rss | head").
@@ -31,7 +32,7 @@ var oomKillsCheck = &checks.Check{
 var oomKillAgeSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.oom_kill_age",
 	Default: platform.Duration(24 * time.Hour),
-	Doc:     "How long an out-of-memory kill is reported as a warning.",
+	Doc:     "How long the check continues to warn after the kernel kills a program because memory ran out.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(30*24*time.Hour)),
 }

@@ -43,11 +43,11 @@ var archCheck = &checks.Check{
 var minimizedUbuntuCheck = &checks.Check{
 	ID:    "system.minimized",
 	Title: "Ubuntu Server is not minimized",
-	Why: "A minimized Ubuntu is missing commands that Carbonio's packages need during installation. From release " +
+	Why: "A minimized Ubuntu system is missing commands that Carbonio's packages need during installation. From release " +
 		"26.6, Carbonio's installer rejects it.",
 	Manual: "ls /etc/update-motd.d/60-unminimize",
-	Remedy: checks.Fixf("If the node can be updated now, restore the full Ubuntu Server. This upgrades and adds " +
-		"packages. If the command is missing, install the package unminimize.").
+	Remedy: checks.Fixf("If the node can be updated now, restore the full Ubuntu Server installation. This upgrades " +
+		"existing packages and installs new ones. If the command is missing, install the package unminimize.").
 		RunHere("unminimize"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,

@@ -86,7 +86,7 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 		names := xslices.Map(blocked, func(b packages.Block) string { return b.Package })
 		return packageManagerCheck.Fail(result, node, "Carbonio cannot be installed because of %s", strings.Join(settings, " and ")).
 			Got("blocked: %s", strings.Join(names, ", ")).
-			Want("no exclude or hold on these packages").
+			Want("these packages are not excluded or held").
 			WithRemedy(packages.UnblockRemedy(blocked))
 	}
 
@@ -94,7 +94,7 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 		holder := data.LockHolders[0]
 		return packageManagerCheck.Warn(result, node,
 			"packages are currently being installed or removed by process %d (%s)", holder.PID, holder.Name).
-			WithRemedy(checks.Fixf("Wait for that process to finish."))
+			WithRemedy(checks.Fixf("Wait for the package manager to finish."))
 	}
 
 	if len(data.Broken) > 0 {

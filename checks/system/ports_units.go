@@ -130,18 +130,21 @@ func (l listenerData) stopRemedy() checks.Remedy {
 			RunHere("ss -lntup 'sport = :%d'", l.Port).Repeatable()
 
 	case packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service")):
-		return checks.Fixf("Check this node with --phase health, because %s is part of Carbonio.", l.Unit)
+		return checks.Fixf("The unit %s is part of Carbonio. To check a node where Carbonio is already installed, use "+
+			"--phase health.", l.Unit)
 
 	case isEssential:
-		return checks.Fixf("Configure %s to use a port other than %d. Stopping it could make the node unreachable.", l.Unit, l.Port)
+		return checks.Fixf("Configure %s to use a port other than %d. Do not stop this service, because the node could "+
+			"become unreachable.", l.Unit, l.Port)
 
 	case strings.HasSuffix(l.Unit, ".scope"):
-		return checks.Fixf("If you no longer need %s, stop it. It runs in a login session or a container.", l.Process).
+		return checks.Fixf("The process %s runs in a login session or a container, not as a system service. Stop it if you no "+
+			"longer need it.", l.Process).
 			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
 
 	case len(others) > 0:
 		return checks.Fixf("If you no longer need %s, stop it. Otherwise, configure it to use a port other than %d. "+
-			"Disabling its unit would also stop %s.", l.Process, l.Port, others).
+			"Do not disable its systemd unit, because that would also stop %s.", l.Process, l.Port, others).
 			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
 	}
 

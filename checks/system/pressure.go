@@ -14,9 +14,10 @@ import (
 var pressureCheck = &checks.Check{
 	ID:    "system.pressure",
 	Title: "Programs rarely have to wait for memory or disks",
-	Why: "While all programs wait for memory or a disk, mail is delayed, logins time out and clusters lose their leader. " +
+	Why: "When programs are blocked waiting for memory or a disk, mail is delayed, logins time out and clusters lose " +
+		"their leader. " +
 		"The check reads the share of time in which no program could run, which the kernel calls full pressure. " +
-		"It warns only if both the 1-minute and the 5-minute average are high. Busy CPUs do not count.",
+		"It warns only if both the 1-minute and the 5-minute average are high. Time spent waiting for a CPU is not counted.",
 	Manual: "grep full /proc/pressure/memory /proc/pressure/io",
 	Remedy: checks.Fixf("Find the programs that cause the load, or give the node more memory or faster disks.").
 		RunHere("vmstat 1 5").Repeatable(),
@@ -27,21 +28,21 @@ var pressureCheck = &checks.Check{
 
 var (
 	memoryPressureSetting = newPercentSetting("policy.memory_pressure", 10,
-		"The maximum share of time in which all programs may wait for memory.")
+		"The maximum percentage of time that all programs may be blocked waiting for memory.")
 
 	// One program that reads a disk on an otherwise idle node counts as full pressure, so this limit is much higher.
 	ioPressureSetting = newPercentSetting("policy.io_pressure", 50,
-		"The maximum share of time in which all programs may wait for a disk.")
+		"The maximum percentage of time that all programs may be blocked waiting for a disk.")
 )
 
 var (
 	memoryPressureMetric = &checks.Metric{
 		Name: "system_memory_pressure_ratio",
-		Doc:  "The share of the last 5 minutes in which all programs waited for memory.",
+		Doc:  "The share of time that all programs were blocked waiting for memory in the last 5 minutes.",
 	}
 	ioPressureMetric = &checks.Metric{
 		Name: "system_io_pressure_ratio",
-		Doc:  "The share of the last 5 minutes in which all programs waited for a disk.",
+		Doc:  "The share of time that all programs were blocked waiting for a disk in the last 5 minutes.",
 	}
 	diskWaitMetric = &checks.Metric{
 		Name: "system_disk_write_wait_seconds",
@@ -139,7 +140,7 @@ func judgePressureLimits(result nodeResult[pressureData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	memoryLimit, ioLimit := memoryPressureSetting.Value(result.scope), ioPressureSetting.Value(result.scope)
 
-	const message = "all programs waited for %s during %.0f%% of the last 5 minutes, but the limit is %g%%"
+	const message = "all programs were blocked waiting for %s for %.0f%% of the last 5 minutes, but the limit is %g%%"
 	switch {
 	case data.Memory == nil || data.IO == nil:
 		return pressureCheck.Skip(result, node, "this kernel or container does not measure memory and disk pressure")

@@ -14,14 +14,14 @@ import (
 var carbonioReleaseCheck = &checks.Check{
 	ID:    "system.release",
 	Title: "All nodes run the same Carbonio release, and carbonio-check supports it",
-	Why: "Nodes with different Carbonio releases may not work together, because the services are tested only as one " +
-		"release. For a release that is newer than carbonio-check, the expected ports, services and requirements may " +
+	Why: "Nodes with different Carbonio releases may not work together, because only services of the same release are " +
+		"tested together. For a release that is newer than carbonio-check, the expected ports, services and requirements may " +
 		"be out of date.",
 	Manual: "cat /opt/zextras/.version     # on every node",
 	Remedy: upgradeAdvice,
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes,
-		platform.SourcePolicy.WithDetail("another patch release is a warning"),
+		platform.SourcePolicy.WithDetail("a different patch release causes only a warning"),
 	},
 	Phases: postInstallPhases,
 	Probes: []checks.AnyProbe{osProbe},
@@ -74,7 +74,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 	finding := check.Warn(checks.Inferred(""), "Carbonio "+newest.String(),
 		"Carbonio %s is newer than this version of carbonio-check, so it is checked as release %s",
 		newest, platform.Newest).
-		WithRemedy(checks.Fixf("Install a newer carbonio-check on the machine that writes the report."))
+		WithRemedy(checks.Fixf("Install a newer version of carbonio-check on the machine that generates the report."))
 	return []checks.Finding{finding}
 }
 

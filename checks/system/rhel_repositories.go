@@ -15,7 +15,8 @@ import (
 var rhelRepositoriesCheck = &checks.Check{
 	ID:    "system.rhel-repositories",
 	Title: "BaseOS, AppStream, CodeReady and EPEL are enabled",
-	Why: "Carbonio cannot be installed or upgraded unless all four repositories provide its dependencies. On RHEL, " +
+	Why: "Carbonio needs packages from BaseOS, AppStream, CodeReady and EPEL, so it cannot be installed or upgraded " +
+		"without them. On RHEL, " +
 		"Carbonio's installer enables them with subscription-manager. It stops if that fails, for example on a cloud " +
 		"image without a subscription.",
 	Manual: "dnf repolist --enabled",
@@ -172,8 +173,8 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 	return report(result, result.Vantage, "required repositories are not enabled: %s", strings.Join(missing, ", ")).
 		Got("%s", strings.Join(result.data, "\n")).
 		Want("BaseOS, AppStream, CodeReady, EPEL").
-		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If an ID is rejected, look "+
-			"it up in dnf's list of disabled repositories.", missing).
+		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
+			"rejected, look up the correct ID in dnf's list of disabled repositories.", missing).
 			RunHere("%s", shell.Lines(commands...)))
 }
 

@@ -15,8 +15,8 @@ var selinuxCheck = &checks.Check{
 	Title:  "SELinux is permissive or disabled",
 	Why:    "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
 	Manual: "getenforce; grep ^SELINUX= /etc/selinux/config",
-	Remedy: checks.Fixf("If your security policy allows it, set SELinux to permissive, now and after a reboot. SELinux " +
-		"will then no longer restrict any program on this node.").
+	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this " +
+		"mode, SELinux does not restrict any program on this node.").
 		RunHere("setenforce 0\n" + setPermissiveCommand),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
@@ -90,8 +90,8 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 		return selinuxCheck.Warn(result, result.Vantage, "SELinux will be enforcing after the next reboot").
 			Got("SELINUX=enforcing in /etc/selinux/config").
 			Want("SELINUX=permissive or disabled").
-			WithRemedy(checks.Fixf("If your security policy allows it, keep SELinux permissive after a reboot. SELinux will " +
-				"then not restrict any program on this node.").
+			WithRemedy(checks.Fixf("If your security policy allows it, configure SELinux to stay in permissive mode " +
+				"after a reboot. In this mode, SELinux does not restrict any program on this node.").
 				RunHere(setPermissiveCommand))
 
 	case data.Current == "" && result.Proof().IsComplete():

@@ -18,8 +18,8 @@ var requiredToolsCheck = &checks.Check{
 	Title: "The programs that Carbonio and Ansible need are installed",
 	Why: "The installation fails without these programs, because Ansible needs Python 3 and Carbonio's tools need Perl. " +
 		"If Ansible does not log in as root, it also needs the package acl to run tasks as the users zextras and postgres. " +
-		"ansible-core 2.17 and newer do not work with Python 3.6 on RHEL 8. Up to version 2.20, a newer Python does not " +
-		"help; see control.ansible.",
+		"ansible-core 2.17 and newer do not work with Python 3.6 on RHEL 8. With ansible-core 2.17 to 2.20, installing " +
+		"a newer Python does not solve this problem. See the check control.ansible.",
 	Manual: "python3 --version; perl --version; setfacl --version",
 	Remedy: checks.Fixf("Install Python 3 and Perl.").
 		Do(fix.InstallPackage{Name: "python3"}).
@@ -141,8 +141,8 @@ func judgeACL(result nodeResult[[]toolData], setfacl toolData) []checks.Finding 
 	}
 
 	return []checks.Finding{requiredToolsCheck.Fail(result, target,
-		"the package acl is not installed, but Ansible needs it because it logs in as %s and not as root", user).
-		WithRemedy(checks.Fixf("Install acl.").Automate(fix.InstallPackage{Name: "acl"}))}
+		"the package acl is not installed, but Ansible needs it when logging in as %s instead of root", user).
+		WithRemedy(checks.Fixf("Install the acl package.").Automate(fix.InstallPackage{Name: "acl"}))}
 }
 
 // inventoryLoginUser returns the user as whom the inventory makes Ansible log in to a node, or "" if that is not known.
@@ -203,7 +203,8 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 			"Python %s is too old for ansible-core 2.17 and newer", python.Version).
 			Got("%s %s", python.Path, python.Version).
 			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
-			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run this in Ansible's virtual environment.").
+			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run the following command in Ansible's " +
+				"virtual environment.").
 				Run("pip install 'ansible-core>=2.15.13,<2.17'"))
 
 	case isRHEL(result.node.OS) && majorVersion(result.node.OS) == "8":

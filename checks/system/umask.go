@@ -145,7 +145,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	switch {
 	case data.BashrcDenied && !data.deniesAccessToOthers():
 		return umaskCheck.Skip(result, node,
-			"the system umask is correct, but only root can check root's .bashrc")
+			"the system umask is correct, but checking /root/.bashrc requires root privileges")
 	case data.File == "":
 		return umaskCheck.Pass(result, node, "neither PAM nor the shell's startup files change root's umask")
 	case !data.deniesAccessToOthers():
@@ -162,7 +162,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 	}
 
 	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log "+
-		"in again. During that time, new files of the affected users are readable by everyone.").
+		"in again. With this umask, everyone can read the files that the affected users create.").
 		RunHere(`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
 	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(remedy)
 }

@@ -107,14 +107,17 @@ func requirePackageDatabase(host checks.Host) error {
 // A new file is enough for apt, which reads its configuration files in order and appends to lists.
 var (
 	excludeCarbonioRemedy = checks.Fixf("%s", shell.PerOS(
-		shell.Sentencef("If you will install their updates yourself, exclude Carbonio and its database from automatic updates."),
-		shell.Sentencef("If you will install the other updates yourself, limit automatic updates to security updates, which never include Carbonio."),
+		shell.Sentencef("Exclude Carbonio and its database from automatic updates, but only if you plan to update "+
+			"them manually."),
+		shell.Sentencef("Limit automatic updates to security updates, which never include Carbonio. Do this only if "+
+			"you plan to install all other updates manually."),
 	)).RunHere("%s", shell.PerOS(
 		shell.Commandf(`echo 'Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };' > /etc/apt/apt.conf.d/90carbonio`),
 		shell.Commandf(`sed -i -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /`+dnfAutomaticPath),
 	)).Repeatable()
 
-	disableRebootRemedy = checks.Fixf("If you will reboot the node yourself after a kernel update, turn off the automatic reboot.").RunHere("%s", shell.PerOS(
+	disableRebootRemedy = checks.Fixf("Turn off automatic reboots, but only if you plan to reboot the node manually "+
+		"after kernel updates.").RunHere("%s", shell.PerOS(
 		shell.Commandf(`echo 'Unattended-Upgrade::Automatic-Reboot "false";' > /etc/apt/apt.conf.d/91carbonio`),
 		shell.Commandf(`sed -i 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
 	)).Repeatable()

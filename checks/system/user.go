@@ -11,12 +11,13 @@ import (
 // userCheck declares the check that the user zextras does not exist yet.
 // The reports, the command "explain" and the reference pages show its texts.
 var userCheck = &checks.Check{
-	ID:     "system.user",
-	Title:  "The user zextras does not exist before the installation",
-	Why:    "If the user zextras already exists, it keeps its old home directory, shell and limits, and Carbonio's services do not start.",
+	ID:    "system.user",
+	Title: "The user zextras does not exist before the installation",
+	Why: "An existing zextras user keeps its old home directory, shell and resource limits, so Carbonio's services " +
+		"do not start.",
 	Manual: "grep ^zextras: /etc/passwd",
-	Remedy: checks.Fixf("If no person, service or cron job uses the account zextras and Carbonio is still not "+
-		"installed, rename the user and its group. If the account is in use, switch to another account first.").
+	Remedy: checks.Fixf("Rename the user zextras and its group, but only if Carbonio is not installed yet. First move "+
+		"any person, service or cron job that uses this account to another account.").
 		RunHere("%s", unlessInstalled("usermod --login zextras-old zextras")).
 		RunHere("%s", unlessInstalled("groupmod --new-name zextras-old zextras")),
 	Sources: []platform.Source{platform.SourceManualRequirements},
