@@ -67,7 +67,7 @@ var lagWarnSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_lag_warn",
 	Default: platform.Duration(30 * time.Second),
 	Unit:    "a duration, such as 30s",
-	Doc: "Warn if an LDAP server is receiving changes but is further behind another server than this. A server that " +
+	Doc: "Warn if the replication lag of an LDAP server that is receiving changes exceeds this duration. A server that " +
 		"is behind and receives no changes always fails the check.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
@@ -77,7 +77,7 @@ var lagFailSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.directory_lag_fail",
 	Default: platform.Duration(5 * time.Minute),
 	Unit:    "a duration, such as 5m",
-	Doc:     "Fail if an LDAP server is receiving changes but is further behind another server than this.",
+	Doc:     "Fail if the replication lag of an LDAP server that is receiving changes exceeds this duration.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(0), platform.Duration(24*time.Hour)),
 }
@@ -228,7 +228,7 @@ var serverIDCheck = &checks.Check{
 		"identifies the master that made a change, and a master never fetches changes that carry its own ID.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
 	Remedy: checks.Fixf("Export every master with zmslapcat. Then give each master a unique olcServerID in " +
-		"cn=config, and restart the one that changed."),
+		"cn=config, and restart each master whose ID you changed."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),
 		platform.SourceOpenLDAPDocs.WithDetail("multi-provider"),
@@ -241,12 +241,12 @@ var serverIDCheck = &checks.Check{
 
 var syncAgreementsCheck = &checks.Check{
 	ID:    "directory.agreements",
-	Title: "Each LDAP master replicates from all other masters, and each replica from a master",
+	Title: "Each LDAP master replicates from all other masters, and each replica replicates from a master",
 	Why: "If a replication agreement is missing, changes from the other server never arrive, and no error is " +
 		"logged. Each agreement works in one direction only.",
 	Manual: "su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'   # on each master",
-	Remedy: checks.Fixf("On that server, add the missing replication agreement with zmldapenable-mmr, using a rid " +
-		"that is not in use yet."),
+	Remedy: checks.Fixf("On that server, add the missing replication agreement with zmldapenable-mmr, using a replica ID " +
+		"(rid) that is not in use yet."),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster"),
 		platform.SourceCoreUtilsRepo.WithDetail("ldapenable-mmr.pl"),
@@ -343,7 +343,7 @@ var csnCheck = &checks.Check{
 
 var entryCountMetric = &checks.Metric{
 	Name: "directory_entries",
-	Doc:  "The number of LDAP entries on the server that has the most.",
+	Doc:  "The highest number of entries on any LDAP server.",
 }
 
 var entryCountCheck = &checks.Check{
@@ -372,7 +372,7 @@ var contentsCheck = &checks.Check{
 	Why: "If the masters differ, a password or an account setting depends on which master handles the request. " +
 		"Replication does not repair such differences, which can appear after a master is restored from a snapshot. " +
 		"The check compares entryUUID and entryCSN, and ignores entries that were changed in the last ten minutes " +
-		"(policy.directory_entry_age). It is skipped if reading takes over 20 seconds, or with over 500,000 entries.",
+		"(policy.directory_entry_age). The check is skipped if reading takes over 20 seconds or there are over 500,000 entries.",
 	Manual: "ldapsearch -x -ZZ -LLL -o ldif-wrap=no -H ldap://svc1.example.com -D cn=config -W -b '' entryUUID entryCSN | " +
 		"paste - - - - | sort   # on each master, then compare",
 	Remedy: checks.Fixf("Export the entries of every master, merge the exports, and reload the masters."),

@@ -58,9 +58,9 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 			Want("a replication agreement with every other master").
 			WithRemedy(config.addAgreementsRemedy(node, missing))
 	case duplicateRID != "":
-		remedy := checks.Fixf("Give one of the two agreements an unused rid.").
+		remedy := checks.Fixf("Give one of the two replication agreements an unused replica ID (rid).").
 			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
-		return syncAgreementsCheck.Fail(d, node, "%s has two replication agreements with rid %s", node, duplicateRID).
+		return syncAgreementsCheck.Fail(d, node, "%s has two replication agreements with the same replica ID (rid %s)", node, duplicateRID).
 			Want("a unique rid for each agreement").
 			WithRemedy(remedy)
 	case server.isMaster() && !config.MultiMaster:
@@ -92,7 +92,7 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 
 		// The deletion is only advice, because the provider may be a master that the inventory lacks.
 		advice := checks.Fixf(
-			"If %s is no longer a master, delete the agreement, which stops replication from it:\n%s",
+			"If %s is no longer a master, delete its replication agreement. This stops replication from that server:\n%s",
 			agreement.Provider, changeAgreementCommand("-d", agreement.RID, shell.Command{}))
 		remedy = remedy.Then(advice.Or(nil))
 	}

@@ -44,7 +44,7 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	})
 	if len(affected) == 0 && allIDsKnown {
 		return futureCSNCheck.Pass(d, directoryTarget,
-			"a change is dated in the future, but no master uses its server ID anymore")
+			"a change is dated in the future, but it comes from a server ID that is no longer in use")
 	}
 	return d.reportFutureCSNs(future, affected, readable[0].Last.At)
 }
@@ -85,14 +85,14 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 		remedy = remedy.Then(
 			checks.Fixf("First correct the clock on %s.", master.Name).RunOn(master.Name, "timedatectl"),
 			d.newServerIDRemedy(master),
-			checks.Fixf("Run the checks again. If entries are missing, directory.entries shows how to restore them.").
+			checks.Fixf("Run the checks again. If entries are missing, the check directory.entries shows how to restore them.").
 				RunOn(master.Name, "carbonio-check directory"),
 		)
 	}
 
 	return futureCSNCheck.Fail(d, directoryTarget,
 		"the latest change from server ID %s is dated in the future, so other servers ignore that master's new "+
-			"changes until then",
+			"changes until that date",
 		strings.Join(ids, ", ")).
 		Got("%s", evidence).
 		Want("no later than %s UTC", checks.Amount(now.UTC().Format(time.DateTime))).

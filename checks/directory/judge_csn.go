@@ -39,7 +39,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	if len(gaps) > 0 {
 		return csnCheck.Warn(d, node,
-			"%s has no changes from server ID %s, which %s either made during its setup or never replicated",
+			"%s has no changes from server ID %s, so %s either used that ID only during its setup or has not replicated those changes",
 			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name).
 			Got("%s", csns.format()).
 			Want("%s", target.format()).
@@ -71,7 +71,7 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 			Want("a contextCSN for each master").
 			WithRemedy(showSyncreplLogRemedy(node))
 	case server.hasNeverSynced():
-		return csnCheck.Fail(d, node, "%s has no contextCSN, so it has never replicated", node).
+		return csnCheck.Fail(d, node, "%s has no contextCSN, so it has never received replicated data", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
 			WithRemedy(diagnoseLinkRemedy(node)).

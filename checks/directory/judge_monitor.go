@@ -75,7 +75,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 			CausedBy(outOfSpaceCauses(node)...)
 	case len(neverStarted) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s does not replicate from %s yet, because nothing has been written since they were set up",
+			"%s does not replicate from %s yet, because nothing has been written since the servers were set up",
 			node, strings.Join(neverStarted, ", ")).
 			WithRemedy(runCanaryRemedy)
 	case len(refreshing) > 0:

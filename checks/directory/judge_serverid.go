@@ -55,7 +55,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 // comes first in the inventory keeps the ID.
 func (d directoryState) reportDuplicateServerID(server, other *serverState, id string) checks.Finding {
 	finding := serverIDCheck.Fail(d, server.Name,
-		"%s and %s have the same server ID, so each ignores the other's changes", server.Name, other.Name).
+		"%s and %s have the same server ID, so they ignore each other's changes", server.Name, other.Name).
 		Got("%s", formatServerID(id)).
 		Want("a unique server ID for each master")
 

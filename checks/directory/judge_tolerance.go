@@ -129,7 +129,7 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	}
 	if slices.ContainsFunc(writers.Yes, func(m *serverState) bool { return d.stateWithReadableConfig(m).Config == nil }) {
 		return failureToleranceCheck.Pass(d, directoryTarget,
-			"LDAP can lose %d of its %d servers, but without a login it is unknown whether each master accepts "+
+			"LDAP can lose %d of its %d servers, but a login is needed to check whether each master accepts "+
 				"changes",
 			spare, len(d.Members))
 	}

@@ -77,7 +77,7 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 
 	node := server.Name
 	if len(changes) == 0 {
-		return checks.Fixf("Restart slapd to remove the restriction, which was set through cn=monitor.").
+		return checks.Fixf("Restart slapd to remove the read-only restriction, which was set through cn=monitor.").
 			RunOn(node, "%s", d.slapdServiceCommand(server, "restart"))
 	}
 
@@ -85,12 +85,12 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 	if !configIsLocked {
 		return modifyConfigRemedy(
 			checks.Fixf(
-				"Remove the restriction, unless it was set on purpose. Enter the LDAP root password when prompted."),
+				"Remove the read-only restriction, unless it was set on purpose. Enter the LDAP root password when prompted."),
 			node, ldif)
 	}
 
 	modifyOffline := fix.AsUser("zextras", "/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config")
-	return checks.Fixf("Remove the restriction, unless it was set on purpose. The commands stop slapd briefly, "+
+	return checks.Fixf("Remove the read-only restriction, unless it was set on purpose. The commands stop slapd briefly, "+
 		"because the restriction also locks cn=config.").
 		RunOn(node, "%s\n%s <<'EOF'\n%s\nEOF\n%s",
 			d.slapdServiceCommand(server, "stop"), modifyOffline, ldif, d.slapdServiceCommand(server, "start"))

@@ -84,7 +84,7 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 		return findConnectionHolderRemedy(server.Name)
 	}
 	if contact.State == peer.AcceptsButSilent {
-		return checks.Fixf("Check whether slapd on %s has run out of disk space or file descriptors, and then restart it.", server.Name).
+		return checks.Fixf("Check whether slapd on %s has run out of disk space or file descriptors. Then restart slapd.", server.Name).
 			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, "restart"))
 	}
 
@@ -185,8 +185,8 @@ func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) ch
 	}
 
 	return remedy.Then(
-		checks.Fixf(`Review the lines that start with "adding". Entries that were deleted or renamed on only one `+
-			"server, or during this procedure, have been restored, so delete them again."),
+		checks.Fixf(`Review the lines that start with "adding". These entries were restored. If an entry had been deleted or `+
+			"renamed on purpose, before or during this procedure, delete the restored entry."),
 		checks.Fixf("Once the checks pass, remove %s and %s.before-* on each server, because they contain passwords.",
 			ldifMergeDir, mainDatabaseDir),
 	)

@@ -101,7 +101,7 @@ func TestJudgeCSN(t *testing.T) {
 		"only its own": {
 			members: []*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1, csn2)},
 			want: []string{
-				"warn a: a has no changes from server ID 2, which b either made during its setup or never replicated; ",
+				"warn a: a has no changes from server ID 2, so b either used that ID only during its setup or has not replicated those changes; ",
 				"pass b",
 			},
 		},
@@ -115,7 +115,7 @@ func TestJudgeCSN(t *testing.T) {
 		},
 		"not replicated": {
 			members: []*serverState{serverWithCSNs("a", csn1, csn2), serverWithCSNs("b")},
-			want:    []string{"pass a", "fail b: b has no contextCSN, so it has never replicated; "},
+			want:    []string{"pass a", "fail b: b has no contextCSN, so it has never received replicated data; "},
 		},
 		"nonsense": {
 			members: []*serverState{
@@ -205,7 +205,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"twice": {
 			config: replicationConfig{Agreements: append(agreementsTo("b"), agreementsTo("c")...), MultiMaster: true},
-			want:   "fail a has two replication agreements with rid 100",
+			want:   "fail a has two replication agreements with the same replica ID (rid 100)",
 			remedy: "zmldapmmrtool -u -o 100 -r 101'",
 		},
 		"a trick": {

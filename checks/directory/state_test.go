@@ -323,7 +323,7 @@ func TestFull(t *testing.T) {
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
 	require.Contains(t, renderFindingsOf(findings, databaseSpaceCheck)[0],
-		"cn=accesslog on "+firstMaster+" is full, so changes made there do not reach the other servers")
+		"cn=accesslog on "+firstMaster+" is full, so changes made on that server do not reach the other servers")
 
 	for _, finding := range findings {
 		if finding.Check == csnCheck && finding.Target == secondMaster {

@@ -11,7 +11,7 @@ import (
 )
 
 var diagnoseRateLimitRemedy = checks.Fixf(
-	"Find the program that has the most connections to the agent. By default, the limit is 200 for the whole node.").
+	"Find the program that has the most connections to the agent. By default, the agent accepts 200 connections from all programs on the node together.").
 	RunHere("ss -tnp state established 'dport = :8500'\n" +
 		"grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover").
 	Repeatable()
@@ -45,7 +45,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 
 	case isRateLimited:
 		finding = agentCheck.Fail(s, node,
-			"the Consul agent rejects requests, because its connection or rate limit is reached").
+			"the Consul agent rejects requests, because it has reached its connection limit or rate limit").
 			Got("%s", rateLimitErr).
 			Want("a response").
 			WithRemedy(diagnoseRateLimitRemedy)
@@ -182,10 +182,10 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 // judgeNodeIDConflict returns the failure for an agent that cannot join because another member has its node ID.
 // A server's ID is also its identity in Raft, so the remedy has commands only for a client agent.
 func (s meshState) judgeNodeIDConflict() checks.Finding {
-	remedy := checks.Fixf("Give the agent a new node ID, because this machine was probably cloned from the other one.").
+	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has the same ID.").
 		RunHere("systemctl stop %s\nmv %s/node-id %[2]s/node-id.cloned\nsystemctl start %[1]s", agentUnit, consulDataDir)
 	if s.Target.Ask.Server {
-		remedy = checks.Fixf("Find out which of the two machines is the clone, and set up service-discover again on it.")
+		remedy = checks.Fixf("Find out which of the two machines with this node ID is the clone, and set up service-discover again on the clone.")
 	}
 
 	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster, because it has the same node ID as %s",
@@ -211,7 +211,7 @@ func (s meshState) judgeUnknownAgentToken() checks.Finding {
 consul acl set-agent-token default "${token:?}"`, policy)
 
 	return agentCheck.Fail(s, s.Vantage,
-		"Consul does not recognize this agent's default token, so it rejects all requests that rely on that token").
+		"Consul does not recognize this agent's default token, so requests that use this token are rejected").
 		Got("ACL not found").
 		Want("a token with the policy %s", policy).
 		WithRemedy(remedy)
@@ -242,5 +242,5 @@ func (s meshState) findingsWithoutAgent(reason string) []checks.Finding {
 		return append(findings, adminTokenCheck.UnknownFromProbe(s, s.Vantage))
 	}
 	return append(findings, adminTokenCheck.Skip(s, s.Vantage,
-		"the token cannot be tested, because the Consul agent does not work"))
+		"the token cannot be tested, because the Consul agent is not working"))
 }

@@ -42,7 +42,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 
 	case len(s.awaitingVote) > 0 && health.Healthy:
 		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
-			"Consul has %s, but no redundancy until %s becomes a voting member", serverCount, joinServerNames(s.awaitingVote)).
+			"Consul has %s, but there is no redundancy until %s becomes a voting member", serverCount, joinServerNames(s.awaitingVote)).
 			WithRemedy(s.awaitVoteRemedy())
 
 	case !health.Healthy || health.FailureTolerance < 1:

@@ -48,7 +48,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 			continue
 		}
 
-		remedy := checks.Fixf("Find out why this node's Consul cluster has not joined the other one.").
+		remedy := checks.Fixf("Find out why the two Consul clusters have not joined each other.").
 			RunHere("consul members\n" + inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName,
 			"Consul has split into two clusters, and this node is not in the same one as %s",
@@ -69,7 +69,7 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	if s.summary.someNodeSeesLeader {
 		remedy := checks.Fixf("Find out why this node cannot reach the leader on ports 8300 and 8301.").
 			RunHere(inspectAgentCommand)
-		return leaderCheck.Fail(s, wholeMeshTargetName, "this node sees no Consul leader, but other nodes do").
+		return leaderCheck.Fail(s, wholeMeshTargetName, "this node reports no Consul leader, but other nodes report one").
 			Got("%s", reply).
 			Want(`"IP:8300"`).
 			WithRemedy(remedy.Repeatable())

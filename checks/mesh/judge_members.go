@@ -60,7 +60,7 @@ func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
 func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Finding {
 	remedy := s.forceLeaveRemedy(member.Name)
 	if member.Status == memberStatusAlive {
-		remedy = checks.Fixf("Add the node at %s to the inventory. If it is retired, disable service-discover there.",
+		remedy = checks.Fixf("Add the node at %s to the inventory. If the node is no longer in use, disable service-discover on it instead.",
 			member.Addr)
 	}
 
@@ -103,8 +103,8 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
 			RunOn(name, grepRecentLogCommand+"E 'probe|refute'")
 		return membersCheck.Warn(s, name,
-			"%s dropped out of Consul %d times in the last hour", name, failures[member.Name]).
-			Got("alive now, failed %d times", failures[member.Name]).
+			"%s lost its connection to Consul %d times in the last hour", name, failures[member.Name]).
+			Got("alive now, but marked as failed %d times", failures[member.Name]).
 			Want("no failures").
 			WithRemedy(remedy.Repeatable())
 
@@ -139,7 +139,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	isInLDAP := slices.Contains(s.scope.Node(node).ListedIn, platform.DiscoveredInLDAP)
 	if !s.hasInventory() && !isInLDAP {
 		return membersCheck.Skip(s, node,
-			"the node is not a Consul member, and without an inventory it is unknown whether it should be")
+			"the node is not a Consul member, and an inventory is needed to determine whether it should be one")
 	}
 	if s.scope.IsJoining(node) {
 		return membersCheck.Skip(s, node, "%s is being added to the platform, and Carbonio is not installed there yet", node)
@@ -268,7 +268,7 @@ func (s meshState) judgeFlapping() []checks.Finding {
 	failures, ok := s.journal.Data()
 	if !ok {
 		return []checks.Finding{membersCheck.Unknown(s, wholeMeshTargetName,
-			"could not check whether nodes drop out of Consul repeatedly: %s", s.journal.ProbeError())}
+			"could not check whether nodes repeatedly lose their connection to Consul: %s", s.journal.ProbeError())}
 	}
 
 	for _, count := range failures {
@@ -277,7 +277,7 @@ func (s meshState) judgeFlapping() []checks.Finding {
 		}
 	}
 	return []checks.Finding{membersCheck.Pass(s.journal, wholeMeshTargetName,
-		"no node dropped out of Consul repeatedly in the last hour")}
+		"no node repeatedly lost its connection to Consul in the last hour")}
 }
 
 // forceLeaveRemedy returns the command that makes the mesh forget a member.

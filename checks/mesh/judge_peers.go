@@ -103,7 +103,7 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 		switch {
 		case server.host() != server.Node():
 			advice := checks.Fixf("Find out which server had the address %s.", server)
-			removal := checks.Fixf("Only if that server is gone permanently, remove it from the peers:\n"+
+			removal := checks.Fixf("If that server has been removed permanently, remove it from the Raft peers:\n"+
 				"consul operator raft remove-peer -address=%s", server)
 			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).Repeatable(), removal)
 		case !s.hasInventory():
@@ -111,7 +111,7 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 		default:
 			remedy = remedy.Then(
 				checks.Fixf("Add %s to [serviceDiscoverServers] in the inventory.", server),
-				checks.Fixf("If it should not be a server, run this there instead, which also deregisters its services:\n"+
+				checks.Fixf("If the node should not be a Consul server, run this command on it instead. The command also deregisters the node's services:\n"+
 					"consul leave"))
 		}
 	}

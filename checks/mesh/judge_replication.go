@@ -33,8 +33,8 @@ func (s meshState) judgeReplication() []checks.Finding {
 // skipReplication returns the finding for a node that did not run the replication probe.
 func (s meshState) skipReplication() checks.Finding {
 	return replicationCheck.Skip(s, wholeMeshTargetName,
-		"replication was not checked from this node, because that needs the administration token and several Consul "+
-			"servers")
+		"replication was not checked from this node, because the check needs the administration token and more than "+
+			"one Consul server")
 }
 
 func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
@@ -58,7 +58,7 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	return replicationCheck.Fail(s.replication, node,
 		"the Consul server on %s has stopped storing changes, and is at Raft index %d while the leader is at %d",
 		node, stalled.Index, stalled.LeaderIndex).
-		Got("index %d for %s", stalled.Index, stallDuration).
+		Got("index %d, unchanged for %s", stalled.Index, stallDuration).
 		Want("index %d", stalled.LeaderIndex).
 		WithRemedy(remedy.Repeatable()).
 		CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))

@@ -215,7 +215,7 @@ func (s meshState) inspectInstanceRemedy(instance serviceInstance) checks.Remedy
 	case system.UsesZmcontrol() && slices.Contains(zmcontrolUnits, unit):
 		return checks.Fixf("Find out which mail service is stopped.").RunOn(node, "%s", fix.AsZextras("zmcontrol status"))
 	}
-	return checks.Fixf("Find out why %s does not work.", unit).
+	return checks.Fixf("Find out why %s is not working.", unit).
 		RunOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit)
 }
 
@@ -237,7 +237,7 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 				"for the cluster credential password.").
 				RunOn(sidecar.node, "pending-setups -a")
 			finding := serviceHealthCheck.Warn(s, sidecar.String(),
-				"%s has no sidecar on %s, but has one on other nodes", service, sidecar.node).
+				"%s has no sidecar proxy on %s, but has one on other nodes", service, sidecar.node).
 				Got("no sidecar").
 				Want("%s%s", service, sidecarSuffix).
 				WithRemedy(remedy)

@@ -124,7 +124,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 
 	case len(s.summary.unhealthy) > 0 && s.Autopilot.Value == nil:
 		return failureToleranceCheck.Skip(s, wholeMeshTargetName,
-			"only the Consul servers can check redundancy now, because a server is unhealthy")
+			"a Consul server is unhealthy, so redundancy can be checked only on the Consul servers")
 	case len(servers.Members) == 0:
 		return failureToleranceCheck.Skip(s, wholeMeshTargetName, "no Consul server is known")
 	case len(servers.Members) == 1 && servers.Needs == 1:
@@ -157,6 +157,6 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 
 // inspectFailedServersRemedy returns the commands that show the state of each server that does not work.
 func (s meshState) inspectFailedServersRemedy() checks.Remedy {
-	advice := checks.Fixf("Find out why the Consul server does not work.")
+	advice := checks.Fixf("Find out why the Consul server is not working.")
 	return runOnServers(advice, s.classifyVotersByHealth().No, inspectAgentCommand).Repeatable()
 }

@@ -66,8 +66,8 @@ var certificateWarnSetting = &checks.Setting[int]{
 	Key:     "policy.mesh_certificate_warn",
 	Default: 30,
 	Unit:    "days",
-	Doc: "Warn this many days before the Consul agent's certificate expires, but only in the last quarter of its " +
-		"lifetime.",
+	Doc: "Warn this many days before the Consul agent's certificate expires. There is no warning until three quarters " +
+		"of the certificate's lifetime have passed.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(0, 3650),
 }
@@ -217,7 +217,7 @@ var replicationCheck = &checks.Check{
 
 var autopilotCheck = &checks.Check{
 	ID:    "mesh.autopilot",
-	Title: "Consul's autopilot reports that all servers are healthy and that one may fail",
+	Title: "Consul's autopilot reports that all servers are healthy and that there is redundancy",
 	Why: "An unhealthy Consul server cannot replace a failed one, so the next failure may stop Consul. Autopilot " +
 		"is Consul's built-in monitor, which checks that each server is alive, stable and up to date.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
@@ -280,10 +280,10 @@ var adminTokenCheck = &checks.Check{
 
 var ldapServerEntryCheck = &checks.Check{
 	ID:    checks.MeshLDAPID,
-	Title: "LDAP lists this node as a Consul server only if it is one",
-	Why: "If the node's LDAP entry is wrong, service-discover does not start, so the node drops out of Consul at " +
+	Title: "The node's LDAP entry matches its role in Consul",
+	Why: "If the node's LDAP entry is wrong, service-discover does not start, so the node loses access to Consul at " +
 		"the next reboot. The entry must list service-discover on a Consul server, and must not list it on any " +
-		"other node. Setting up a second LDAP master is known to remove it from the entry.",
+		"other node. Setting up a second LDAP master is known to remove service-discover from the entry.",
 	Manual: "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
 	Remedy: checks.Fixf("List this node as a Consul server in LDAP.").RunHere("%s", fix.AsZextras(
 		"zmprov -l ms $(zmhostname) +zimbraServiceInstalled service-discover +zimbraServiceEnabled service-discover")),

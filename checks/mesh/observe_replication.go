@@ -163,7 +163,7 @@ func watchLaggingServers(ctx context.Context, client consulClient) (replicationR
 	for _, server := range lagging {
 		isUnreachable := server.refreshes < minStallRefreshes
 		if isUnreachable && polls-server.refreshes < minStallRefreshes {
-			return replicationReport{}, errors.New("autopilot does not refresh its data about " + server.Address)
+			return replicationReport{}, errors.New("Consul's autopilot has no current data about the server at " + server.Address)
 		}
 		report.Stalled = append(report.Stalled, stalledServer{
 			Address:     server.Address,
@@ -191,7 +191,7 @@ func fetchRaftProgress(ctx context.Context, client consulClient) (raftProgress, 
 		case progress.leaderIndex() > 0:
 			return progress, nil
 		case !checks.WaitBeforeRetry(retryCtx):
-			return raftProgress{}, errors.New("autopilot does not report the leader's index")
+			return raftProgress{}, errors.New("Consul's autopilot does not report the leader's Raft index")
 		}
 	}
 }

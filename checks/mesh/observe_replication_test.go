@@ -114,7 +114,7 @@ func TestReplicationOfAStalledServer(t *testing.T) {
 	require.Equal(t, []stalledServer{{Address: "b:8300", Index: 93, LeaderIndex: 185}}, report.Stalled)
 
 	_, _, err = watchFakeCluster(t, time.Hour, func(time.Duration) (int, int) { return 125, 93 }, true)
-	require.ErrorContains(t, err, "does not refresh", "old figures prove nothing")
+	require.ErrorContains(t, err, "has no current data", "old figures prove nothing")
 }
 
 // The writes during the probe soon exceed the follower's first lag, which must not pass for the lag of a busy cluster.

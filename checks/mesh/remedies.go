@@ -29,7 +29,7 @@ const (
 )
 
 var diagnoseElectionAdvice = checks.Fixf(
-	"Find out why no leader is elected. A majority of the Consul servers must be running and reach each other " +
+	"Find out why no leader is elected. A majority of the Consul servers must be running and able to reach each other " +
 		"on ports 8300 and 8301.")
 
 // runOnServers returns the advice followed by the same commands for each server, or nil if there is no server.
@@ -60,7 +60,7 @@ func (s meshState) runWithAdminToken(advice checks.Remedy, format shell.Format, 
 // recoverServersRemedy returns commands that restart the dead servers, and that inspect those that are alive.
 // A server that is alive may have rejoined a moment ago, and then recovers by itself.
 func recoverServersRemedy(dead, alive []serverName) checks.Remedy {
-	restart := checks.Fixf("Restart service-discover on the server that has dropped out of Consul.")
+	restart := checks.Fixf("Restart service-discover on the server that has lost its connection to Consul.")
 	inspect := checks.Fixf("Find out why the server is running but does not keep up with the leader.")
 
 	return runOnServers(restart, dead, restartAgentCommand).
@@ -75,7 +75,7 @@ func (s meshState) listPeersRemedy() checks.Remedy {
 
 // awaitVoteRemedy returns the command that shows whether a server that has just rejoined has got its vote.
 func (s meshState) awaitVoteRemedy() checks.Remedy {
-	advice := checks.Fixf("Wait a minute, and then confirm that every server is a voter.")
+	advice := checks.Fixf("Wait a minute, and then confirm that every server is a voting member.")
 	return s.runWithAdminToken(advice, listPeersCommand).Repeatable()
 }
 
