@@ -220,12 +220,13 @@ func (q *metadataQuorum) describeLag(voter quorumVoter) (checks.Text, bool) {
 	sinceFetch := time.Duration(nowMs-voter.LastFetchMs) * time.Millisecond
 	sinceCaughtUp := time.Duration(nowMs-voter.LastCaughtUpMs) * time.Millisecond
 
+	// A new leader starts with unset times. On a busy cluster, a voter may fetch several times before it first catches up.
 	switch {
-	case voter.LogEndOffset < 0:
+	case voter.LogEndOffset < 0, nowMs > 0 && voter.LastFetchMs <= 0:
 		return checks.Textf("has not fetched any data"), true
 	case sinceFetch > maxVoterFetchAge:
 		return checks.Textf("last fetched data %v ago", sinceFetch.Round(time.Second)), true
-	case sinceCaughtUp > maxVoterLag:
+	case voter.LastCaughtUpMs > 0 && sinceCaughtUp > maxVoterLag:
 		return checks.Textf("has been behind for %v", sinceCaughtUp.Round(time.Second)), true
 	}
 	return checks.Text{}, false

@@ -141,8 +141,11 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 	}), "; ")
 	survivesOneLoss := cluster.Survives(services[0], 1)
 	unchecked := cluster.Poll(c.Members, c.isAlive).Unseen
+	withoutSpare := xslices.Filter(c.partitions, partitionState.needsEveryReplica)
 
 	switch {
+	case survivesOneLoss == cluster.Yes && len(withoutSpare) > 0:
+		return c.warnOfTopicsWithoutSpareReplica(withoutSpare)
 	case survivesOneLoss == cluster.Yes:
 		return failureToleranceCheck.Pass(c, clusterTarget, "%s", summary)
 	case survivesOneLoss == cluster.No && len(c.Members) > 1:
@@ -160,6 +163,26 @@ func (c clusterState) judgeFailureTolerance(services []checks.Cluster) checks.Fi
 			CausedBy(quorumCheck.Ref(clusterTarget))
 	}
 	return c.unknownWithHiddenTopics(failureToleranceCheck)
+}
+
+// needsEveryReplica reports whether min.insync.replicas was raised so far that the partition cannot lose a replica.
+// The transaction log is exempt, because Carbonio's installer configures it that way.
+func (p partitionState) needsEveryReplica() bool {
+	return p.topic != transactionLogTopic && p.minISR > 1 && len(p.replicaNodes) == p.minISR
+}
+
+// warnOfTopicsWithoutSpareReplica returns the warning for partitions that need all of their replicas for a write.
+func (c clusterState) warnOfTopicsWithoutSpareReplica(partitions []partitionState) checks.Finding {
+	remedy := checks.Fixf("Lower %s for these topics, or add replicas. Carbonio's installer leaves the setting at 1.", minISRConfigKey).
+		RunOn(c.responding[0].Node(), "%s", describeTopicsCommand)
+
+	return failureToleranceCheck.Warn(c, clusterTarget,
+		"writes to %s will stop if one broker fails, because %s requires every replica",
+		formatCount(len(partitions), "partition"), minISRConfigKey).
+		Got("%s", formatTopicCounts(partitions)).
+		Want("more replicas than %s", minISRConfigKey).
+		WithRemedy(remedy).
+		CausedBy(partitionsCheck.Ref(clusterTarget), replicationFactorCheck.Ref(clusterTarget))
 }
 
 // reportNoSpareBroker returns the failure for a Kafka cluster that has stopped or cannot lose another broker.

@@ -224,8 +224,8 @@ var failureToleranceCheck = &checks.Check{
 	Why:   "Without redundancy, the next failure or reboot of a broker stops mailbox replication.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
-	Remedy: checks.Fixf("Find the brokers that are down, and do not restart any other broker until they are running again.").
-		Run("systemctl status %s", kafkaUnit),
+	Remedy: checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until they have caught up.").
+		Run("%s --under-replicated-partitions", describeTopicsCommand),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
