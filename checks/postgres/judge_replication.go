@@ -124,6 +124,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	warningLimit := max(failoverLimit, int64(replicaLagSetting.Value(c.scope))<<20)
 	want := checks.Textf("at most %s behind", formatSize(failoverLimit))
 	isStuck := replica.LaterStatus != nil && replica.LaterStatus.WAL.Replayed == replica.Status.WAL.Replayed
+	overdue := c.overdueReplayLag(replica, leader)
 
 	switch {
 	case leader.Status.WAL.Written == 0:
@@ -137,6 +138,11 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, formatSize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
+	case overdue > 0:
+		return replicasCheck.Warn(checks.Combine(replica.Proof(), leader.sqlProvenance), node,
+			"%s receives WAL, but has not replayed changes that the leader made %v ago", node, overdue).
+			Want("WAL replay within %v", time.Duration(replayWaitSetting.Value(c.scope))).
+			WithRemedy(diagnoseReplayRemedy(node))
 	case lag > warningLimit || c.exceedsFailoverLag(replica, leader):
 		return replicasCheck.Warn(replica, node, "%s is %s behind the leader but is making progress", node, formatSize(lag)).
 			Want("%s", want).
@@ -144,6 +150,27 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	}
 	return replicasCheck.Pass(checks.Combine(replica, leader), node,
 		"%s is streaming and is %s behind %s", node, formatSize(lag), leader.Node())
+}
+
+// overdueReplayLag returns how long WAL has waited to be replayed on the replica if that is too long, and otherwise 0.
+// On a quiet platform, a replica can stop replaying for hours before it is many bytes behind.
+//
+// A delay that was configured on purpose is allowed. If the delay could not be read, a replica that is excluded from
+// failover is assumed to have one.
+func (c clusterState) overdueReplayLag(replica, leader clusterMember) time.Duration {
+	limit := time.Duration(replayWaitSetting.Value(c.scope))
+	if replica.applyDelay != nil {
+		limit += *replica.applyDelay
+	} else if replica.latestStatus().Tags.forbidsPromotion() {
+		return 0
+	}
+
+	for _, lag := range leader.sql.replication().ReplayLags {
+		if isApplicationNameOf(lag.Name, replica.patroniName) && toDuration(lag.Seconds) >= limit {
+			return toDuration(lag.Seconds)
+		}
+	}
+	return 0
 }
 
 // describeWALPositions returns the timelines and WAL positions of a replica and its leader as lines of evidence.

@@ -94,6 +94,8 @@ func (c clusterState) assessReplicaFreshness(
 		return notReadyForFailover(replication.Message)
 	case replication.Status == checks.Unknown, status.isInTransition():
 		return maybeReadyForFailover(replication.Message)
+	case c.overdueReplayLag(replica, leader) > 0:
+		return maybeReadyForFailover("it must first replay the WAL that it has received")
 	case replica.Cluster == nil:
 		return maybeReadyForFailover("it did not return the member list")
 	}
@@ -240,6 +242,9 @@ func (c clusterState) judgeFailureTolerance(
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL has stopped working because its leader refuses writes").
 			CausedBy(leaderCheck.Ref(clusterTarget))
+		if leader := leaders.Yes[0]; c.isMissingUnmanagedStandby(leader) {
+			failure = failure.CausedBy(writesCheck.Ref(leader.Node()))
+		}
 	case c.isFailsafeActive():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL is running in failsafe mode, so it will stop if any database node fails")

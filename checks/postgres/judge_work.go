@@ -32,7 +32,7 @@ func reportFailedQuery(check *checks.Check, result loginResult, target string, o
 	return check.CouldNotCheck(result, target, "%s", outcome.QueryError)
 }
 
-// judgeWrites checks that neither the server nor one of Carbonio's databases is read-only.
+// judgeWrites checks that neither the server nor one of Carbonio's databases is read-only, and that commits finish.
 func (c clusterState) judgeWrites(result loginResult, data sqlSessionData) checks.Finding {
 	node := result.Target.Node
 	switch {
@@ -65,7 +65,7 @@ func (c clusterState) judgeWrites(result loginResult, data sqlSessionData) check
 		}
 	}
 	if len(readOnly) == 0 {
-		return writesCheck.Pass(result, node, "neither PostgreSQL on %s nor any Carbonio database is read-only", node)
+		return c.judgeCommits(result, data.replication())
 	}
 
 	slices.Sort(readOnly)
@@ -258,15 +258,32 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 		return locksCheck.Pass(result, node, "no session on %s has been waiting for a lock for %v or longer", node, maxWait)
 	}
 
+	remedy := locksCheck.Remedy.OnNode(node)
+	if locks.Blocker.PID == 0 {
+		remedy = endPreparedTransactionRemedy(node)
+	}
 	return locksCheck.Warn(result, node, "locks on %s have been blocking %s for up to %v",
 		node, formatCount(locks.WaitingSessions, "session"), toDuration(locks.LongestWaitSeconds)).
 		Got("%s", locks.describeBlocker()).
 		Want("a wait of less than %v", maxWait).
-		WithRemedy(locksCheck.Remedy.OnNode(node).Repeatable())
+		WithRemedy(remedy.Repeatable())
+}
+
+// endPreparedTransactionRemedy prints the rollback as a comment, because it discards the transaction's changes.
+func endPreparedTransactionRemedy(node string) checks.Remedy {
+	return checks.Fixf("List the prepared transactions. They have no session, and they keep their locks even after a restart.").
+		RunOn(node, "%s", psql("-c 'TABLE pg_prepared_xacts'")).
+		Then(checks.Fixf("If no application will finish the transaction, fill in its database and gid, and run this command. "+
+			"It discards the transaction's changes.").
+			RunOn(node, "# %s", psql("-d DATABASE -c 'ROLLBACK PREPARED $$GID$$'")))
 }
 
 // describeBlocker returns a line of evidence about the session that the others wait for.
 func (l lockData) describeBlocker() checks.Text {
+	if prepared := l.Prepared; prepared.Database != "" {
+		return checks.Textf("blocked by the prepared transaction %s (user %s, database %s)", prepared.GID, prepared.User, prepared.Database)
+	}
+
 	blocker := l.Blocker
 	if blocker.PID == 0 {
 		return checks.Textf("no session holds the lock, so it may belong to a prepared transaction")

@@ -77,6 +77,8 @@ func serveHealthySession(backend *pgproto3.Backend) {
 	replyToQuery(backend, [][][]string{{{"t"}}})
 	replyToQuery(backend, [][][]string{{{"t", "2", "33554432", "1000", ""}}})
 	replyToQuery(backend, [][][]string{{{"40", "310", "77", "core", "core", "idle in transaction"}}})
+	replyToQuery(backend, [][][]string{{{"1", "2", "3", "4", "5"}}})
+	replyToQuery(backend, [][][]string{{{"svc2.example.com", "130"}}})
 	_, _ = backend.Receive() // The client ends with a Terminate message.
 }
 
@@ -131,6 +133,14 @@ func TestObserveSQL(t *testing.T) {
 		},
 		Collations: &collationData{Mismatches: []collationMismatch{{"core", "2.31", "2.35"}}},
 		Work: &workData{
+			Replication: &replicationData{
+				RequiredStandbys:    1,
+				SynchronousStandbys: 2,
+				WaitingCommits:      3,
+				OldestCommitSeconds: 4,
+				ApplyDelaySeconds:   5,
+				ReplayLags:          []replayLag{{Name: "svc2.example.com", Seconds: 130}},
+			},
 			Writes: writesData{Databases: []databaseWriteState{
 				{Name: "core", TransactionAge: 900, MultixactAge: 7, ReadOnly: true},
 				{Name: "ha"},

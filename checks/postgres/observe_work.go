@@ -38,9 +38,10 @@ func (o queryOutcome) hasFailed() bool { return o != queryOutcome{} }
 // workData shows whether a server does its work. Each part has its own query, so that one failure loses only that part.
 type workData struct {
 	Writes writesData `json:"writes"`
-	// Archive and Locks are nil if the server is too old for their queries.
-	Archive *archiveData `json:"archive,omitempty"`
-	Locks   *lockData    `json:"locks,omitempty"`
+	// Archive, Locks and Replication are nil if the server is too old for their queries.
+	Archive     *archiveData     `json:"archive,omitempty"`
+	Locks       *lockData        `json:"locks,omitempty"`
+	Replication *replicationData `json:"replication,omitempty"`
 }
 
 // writesData holds the reasons for which a server may refuse writes.
@@ -106,6 +107,14 @@ type lockData struct {
 	LongestWaitSeconds int `json:"longest_seconds,omitempty"`
 	// Blocker is the session that the longest waiter waits for. It is empty for a prepared transaction, which has none.
 	Blocker blockingSession `json:"blocker,omitzero"`
+	// Prepared is the oldest prepared transaction that holds a requested lock. It is read only if Blocker is empty.
+	Prepared preparedTransaction `json:"prepared,omitzero"`
+}
+
+type preparedTransaction struct {
+	GID      string `json:"gid"`
+	User     string `json:"user,omitempty"`
+	Database string `json:"database"`
 }
 
 type blockingSession struct {
@@ -126,6 +135,16 @@ FROM (SELECT pid, waitstart, count(*) OVER () sessions FROM pg_locks
 LEFT JOIN LATERAL (SELECT pid, usename, datname, state FROM unnest(pg_blocking_pids(waiter.pid)) pid
  JOIN pg_stat_activity USING (pid) ORDER BY xact_start LIMIT 1) blocker ON true`
 
+// preparedBlockerQuery returns the oldest prepared transaction that has locked an object for which a session waits.
+// The locks of a prepared transaction have no process ID, and one of them is on its own transaction ID.
+const preparedBlockerQuery = `SELECT gid, owner, p.database FROM pg_prepared_xacts p
+JOIN pg_locks own ON own.pid IS NULL AND own.transactionid = p.transaction
+JOIN pg_locks held ON held.pid IS NULL AND held.virtualtransaction = own.virtualtransaction
+JOIN pg_locks wanted ON NOT wanted.granted AND wanted.locktype = held.locktype AND wanted.locktype <> 'advisory'
+ AND (wanted.database, wanted.relation, wanted.transactionid, wanted.objid)
+ IS NOT DISTINCT FROM (held.database, held.relation, held.transactionid, held.objid)
+ORDER BY prepared LIMIT 1`
+
 // queryWork runs the queries that a server of the given version supports.
 func queryWork(ctx context.Context, conn *pgconn.PgConn, version int) *workData {
 	data := &workData{Writes: queryWrites(ctx, conn)}
@@ -134,6 +153,9 @@ func queryWork(ctx context.Context, conn *pgconn.PgConn, version int) *workData 
 	}
 	if version >= minLockWaitVersion {
 		data.Locks = queryLocks(ctx, conn)
+	}
+	if version >= minReplayLagVersion {
+		data.Replication = queryReplication(ctx, conn)
 	}
 	return data
 }
@@ -194,6 +216,8 @@ func queryLocks(ctx context.Context, conn *pgconn.PgConn) *lockData {
 	data := &lockData{WaitingSessions: parseCount(row[0]), LongestWaitSeconds: parseCount(row[1])}
 	if pid := parseCount(row[2]); pid > 0 {
 		data.Blocker = blockingSession{PID: pid, User: string(row[3]), Database: string(row[4]), State: string(row[5])}
+	} else if row, err := queryOneRow(ctx, conn, preparedBlockerQuery, 3); err == nil {
+		data.Prepared = preparedTransaction{GID: string(row[0]), User: string(row[1]), Database: string(row[2])}
 	}
 	return data
 }

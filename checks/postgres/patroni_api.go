@@ -76,16 +76,19 @@ func (s memberStatus) isRunningLeader() bool { return s.State == stateRunning &&
 
 // replicationStateOf returns the state of this member's connection to the named replica, or "" if there is none.
 func (s memberStatus) replicationStateOf(replicaName string) string {
-	// PostgreSQL truncates application names to the maximum length of an identifier.
-	applicationName := replicaName[:min(len(replicaName), maxIdentifierBytes)]
-
 	state := ""
 	for _, sender := range s.Replication {
-		if strings.EqualFold(sender.Name, applicationName) && state != stateStreaming {
+		if isApplicationNameOf(sender.Name, replicaName) && state != stateStreaming {
 			state = sender.State
 		}
 	}
 	return state
+}
+
+// isApplicationNameOf reports whether a replication connection with the application name belongs to the member.
+// PostgreSQL truncates application names to the maximum length of an identifier.
+func isApplicationNameOf(applicationName, memberName string) bool {
+	return strings.EqualFold(applicationName, memberName[:min(len(memberName), maxIdentifierBytes)])
 }
 
 // hasOtherSystemID reports whether both members report a database system identifier, and the identifiers differ.

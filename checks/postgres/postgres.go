@@ -29,6 +29,7 @@ var Module = &checks.Module{
 		loginSetting,
 		unverifiedLoginNodesSetting,
 		replicaLagSetting,
+		replayWaitSetting,
 		connectionUsageSetting,
 		slotRetainedWALSetting,
 		wraparoundWarnSetting,
@@ -101,6 +102,16 @@ var replicaLagSetting = &checks.Setting[int]{
 		"maximum_lag_on_failover always causes a warning.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(1, 1<<20),
+}
+
+var replayWaitSetting = &checks.Setting[platform.Duration]{
+	Key:     "policy.postgres_replay_wait",
+	Default: platform.Duration(2 * time.Minute),
+	Unit:    "a duration, such as 2m",
+	Doc: "How long WAL may wait to be replayed on a replica before a warning is reported. The replica's " +
+		"recovery_min_apply_delay is added to this time. The check needs a login to the leader.",
+	Sources: []platform.Source{platform.SourcePolicy},
+	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(7*24*time.Hour)),
 }
 
 var connectionUsageSetting = &checks.Setting[int]{
@@ -195,8 +206,8 @@ var (
 var serverCheck = &checks.Check{
 	ID:    checks.PostgresServerID,
 	Title: "PostgreSQL is running on this database node and accepts connections",
-	Why: "Files, Tasks, Chats and the Advanced modules all fail when the only PostgreSQL server is down. Every Consul " +
-		"service whose name ends in -db then becomes critical.",
+	Why: "Files, Tasks, Chats and the Advanced modules all fail when PostgreSQL is down, unless another database node takes over. " +
+		"Without a working server, every Consul service whose name ends in -db becomes critical.",
 	Manual: "pg_isready -h 127.0.0.1   # on RHEL, it is in /usr/pgsql-16/bin",
 	Remedy: checks.Fixf("Check the PostgreSQL and Patroni units, and which process is listening on the database port.").
 		RunHere("systemctl list-units --all 'postgresql*' 'patroni*'\nss -lntp 'sport = :%d'", postgresPort).
@@ -365,10 +376,12 @@ var connectionsCheck = &checks.Check{
 
 var writesCheck = &checks.Check{
 	ID:    "postgres.writes",
-	Title: "PostgreSQL and Carbonio's databases are not read-only",
-	Why: "Files, Tasks, Chats and the Advanced modules cannot save anything while their database is read-only. " +
-		"The server still accepts logins, so health checks pass. This check reads the settings and writes nothing.",
-	Manual: manualPsql + `-c 'SELECT pg_is_in_recovery()' -c 'SHOW default_transaction_read_only' -c '\drds'`,
+	Title: "PostgreSQL and Carbonio's databases accept writes",
+	Why: "Files, Tasks, Chats and the Advanced modules cannot save anything while their database is read-only or its commits hang. " +
+		"Commits hang while a required synchronous standby is missing. The server still accepts logins, so health checks pass. " +
+		"This check reads the server's settings and state, and writes nothing.",
+	Manual: manualPsql + `-c 'SELECT pg_is_in_recovery()' -c 'SHOW default_transaction_read_only' -c '\drds'` + "\n" +
+		manualPsql + "-c 'SHOW synchronous_standby_names' -c 'SELECT application_name, sync_state FROM pg_stat_replication'",
 	Remedy: checks.Fixf("Find out where default_transaction_read_only is set, and turn it off.").
 		Run("%s", psql(`-c 'SHOW default_transaction_read_only' -c '\drds'`)),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},

@@ -24,6 +24,8 @@ type clusterMember struct {
 	// It is empty if no login is configured or PostgreSQL did not respond.
 	sql           sqlSessionData
 	sqlProvenance checks.Provenance
+	// applyDelay is the member's recovery_min_apply_delay, as read from any node. It is nil if it is unknown.
+	applyDelay *time.Duration
 }
 
 // Node returns the name of the node that the member runs on.
@@ -80,15 +82,25 @@ type clusterState struct {
 func buildClusterStates(scope checks.Scope, observations checks.Observations) map[string]clusterState {
 	type loginKey struct{ vantage, node string }
 	logins := map[loginKey]loginResult{}
+	applyDelays := map[string]*time.Duration{}
 	for result := range loginProbe.Results(observations) {
 		logins[loginKey{result.Vantage, result.Target.Node}] = result
+		if sql, _ := result.Data(); sql.Work != nil && sql.Work.Replication != nil && !sql.Work.Replication.hasFailed() {
+			applyDelays[result.Target.Node] = new(toDuration(sql.Work.Replication.ApplyDelaySeconds))
+		}
 	}
 
 	newMember := func(result patroniResult) clusterMember {
 		data, _ := result.Data()
 		login := logins[loginKey{result.Vantage, result.Target.Node}]
 		sql, _ := login.Data()
-		return clusterMember{patroniResult: result, patroniData: data, sql: sql, sqlProvenance: login.Proof()}
+		return clusterMember{
+			patroniResult: result,
+			patroniData:   data,
+			sql:           sql,
+			sqlProvenance: login.Proof(),
+			applyDelay:    applyDelays[result.Target.Node],
+		}
 	}
 
 	states := map[string]clusterState{}
@@ -248,10 +260,16 @@ func (c clusterState) acceptsWrites() bool {
 		!leader.IsFull && !c.leaderRefusesWrites() && !c.areCommitsBlocked()
 }
 
-// leaderRefusesWrites reports whether a login has shown that the leader is read-only or has no transaction IDs left.
+// leaderRefusesWrites reports whether a login has shown that the leader is read-only, has no transaction IDs left, or
+// waits for a standby that was configured without Patroni's synchronous mode.
 func (c clusterState) leaderRefusesWrites() bool {
 	leader, ok := c.soleLeader()
-	return ok && (leader.sql.ReadOnly || c.hasExhaustedIDs(leader))
+	return ok && (leader.sql.ReadOnly || c.hasExhaustedIDs(leader) || c.isMissingUnmanagedStandby(leader))
+}
+
+// isMissingUnmanagedStandby reports whether the leader's commits wait for a standby that Patroni did not choose.
+func (c clusterState) isMissingUnmanagedStandby(leader clusterMember) bool {
+	return leader.sql.replication().isMissingStandbys() && !c.isPatroniModeEnabled("synchronous_mode")
 }
 
 // hasExhaustedIDs reports whether the leader has no transaction IDs left. Without a login to the leader, any replica

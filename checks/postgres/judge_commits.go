@@ -1,0 +1,58 @@
+package postgres
+
+import (
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// maxCommitWait is how long a commit may wait for a standby. It is also enough for Patroni to replace a lost one.
+const maxCommitWait = time.Minute
+
+// isWaitingForMissingStandby reports whether commits hang until an administrator acts or a standby returns.
+// In non-strict synchronous mode, Patroni itself stops requiring a lost standby after a few seconds.
+func (c clusterState) isWaitingForMissingStandby(replication replicationData) bool {
+	recoversSoon := c.isPatroniModeEnabled("synchronous_mode") && !c.isStrictlySynchronous() && !replication.hasSlowCommit()
+	return replication.isMissingStandbys() && !recoversSoon
+}
+
+// judgeCommits returns the finding of postgres.writes for a server that is not read-only.
+func (c clusterState) judgeCommits(result loginResult, replication replicationData) checks.Finding {
+	node := result.Target.Node
+
+	var finding checks.Finding
+	switch {
+	case replication.hasFailed():
+		return reportFailedQuery(writesCheck, result, node, replication.queryOutcome)
+	case c.isWaitingForMissingStandby(replication):
+		finding = writesCheck.Fail(result, node,
+			"commits on %s hang because synchronous_standby_names requires a standby that is not connected", node).
+			AsOutage()
+	case replication.isMissingStandbys():
+		finding = writesCheck.Warn(result, node, "commits on %s are waiting until Patroni replaces a lost synchronous standby", node)
+	case replication.hasSlowCommit():
+		finding = writesCheck.Warn(result, node, "commits on %s have been waiting for a synchronous standby for up to %v",
+			node, toDuration(replication.OldestCommitSeconds))
+	default:
+		return writesCheck.Pass(result, node, "neither PostgreSQL on %s nor any Carbonio database is read-only", node)
+	}
+
+	if c.isPatroniModeEnabled("synchronous_mode") {
+		finding = finding.CausedBy(replicasCheck.Ref(clusterTarget))
+	}
+	return finding.
+		Got("%s connected, %s waiting",
+			formatCount(replication.SynchronousStandbys, "synchronous replica"), formatCount(replication.WaitingCommits, "commit")).
+		Want("%s and no long wait", formatCount(replication.RequiredStandbys, "synchronous replica")).
+		WithRemedy(restoreStandbyRemedy(node))
+}
+
+func restoreStandbyRemedy(node string) checks.Remedy {
+	const showSetting = "SELECT setting, sourcefile FROM pg_settings WHERE name = $$synchronous_standby_names$$"
+	const showStandbys = "SELECT application_name, state, sync_state, replay_lag FROM pg_stat_replication"
+
+	return checks.Fixf("Compare the required standbys with those that are connected.").
+		RunOn(node, "%s", psql("-c '"+showSetting+"' -c '"+showStandbys+"'")).
+		Then(checks.Fixf("Repair the standby. If it no longer exists, remove it from the setting and reload PostgreSQL. " +
+			"If Patroni manages the setting, change it in Patroni's configuration."))
+}
