@@ -191,7 +191,7 @@ func fetchRaftProgress(ctx context.Context, client consulClient) (raftProgress, 
 		case progress.leaderIndex() > 0:
 			return progress, nil
 		case !checks.WaitBeforeRetry(retryCtx):
-			return raftProgress{}, errors.New("Consul's autopilot does not report the leader's Raft index")
+			return raftProgress{}, errors.New("the leader's Raft index is missing from Consul's autopilot report")
 		}
 	}
 }
