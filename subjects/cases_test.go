@@ -143,11 +143,19 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 			continue
 		}
 
+		if slices.Contains(checksWithOpenTargets, cause.ref.Check()) {
+			continue
+		}
+
 		target := strings.ToLower(cause.ref.Target())
 		isPlausible := exists[cause.ref] || cause.caseNodes[target] || cause.caseNodes[checks.ParseTargetName(target).Node]
 		assert.True(t, isPlausible, "%s refers to %s, but that check never has this target", cause.caseName, cause.ref)
 	}
 }
+
+// checksWithOpenTargets have targets that depend on the machine, such as mount points, servers and files. No set of
+// cases has all of them.
+var checksWithOpenTargets = []string{checks.StorageSpaceID, checks.NetworkOutboundID, checks.CertificateExpiryID}
 
 // namesInCase returns the lower-case names of a case's nodes, vantages and targets.
 func namesInCase(testCase checkstest.Case) map[string]bool {

@@ -71,7 +71,7 @@ const (
 )
 
 // DownloadReleaseFiles downloads the release file of every enabled repository concurrently, and discards it.
-// It returns no downloads if the package manager rejects its own configuration.
+// If dnf rejects its own configuration, it returns no downloads. For apt it returns [ErrAptRejectsConfig].
 func DownloadReleaseFiles(ctx context.Context, host checks.Host) ([]Download, error) {
 	if apt, isApt := ManagerOf(host).(aptManager); isApt {
 		return apt.downloadReleaseFiles(ctx)

@@ -40,6 +40,13 @@ chown _apt "$1" 2>/dev/null
 head -c 100 "$1/${2##*/}"`
 )
 
+// aptErrorStatus is the exit status with which apt-get reports an error of its own (apt-get(8)).
+const aptErrorStatus = 100
+
+// ErrAptRejectsConfig means that apt cannot parse its settings or its source lists. It omits apt's own message, which
+// may quote a URL with a password.
+var ErrAptRejectsConfig = errors.New("apt rejects its configuration")
+
 // An aptSource is one suite of an apt repository, with all its components.
 type aptSource struct {
 	repositoryURL, suite, file string
@@ -59,11 +66,12 @@ var indexExtensions = []string{".gz", ".xz", "", ".bz2"}
 // releaseLinePattern captures the URL and the file name of a release file in the output of --print-uris.
 var releaseLinePattern = regexp.MustCompile(`(?m)^'(.*)' (\S+_InRelease) `)
 
-// listSources returns the suites that "apt-get update" would download. It returns none if apt rejects its configuration.
+// listSources returns the suites that "apt-get update" would download.
 func (m aptManager) listSources(ctx context.Context) ([]aptSource, error) {
 	uris, err := m.host.Run(ctx, "apt-get", "update", "--print-uris")
-	if exit, exited := errors.AsType[*checks.ExitError](err); exited && !strings.Contains(exit.Stderr, "Permission denied") {
-		return nil, nil
+	exit, exited := errors.AsType[*checks.ExitError](err)
+	if exited && exit.Code == aptErrorStatus && !strings.Contains(exit.Stderr, "Permission denied") {
+		return nil, ErrAptRejectsConfig
 	}
 	if err != nil {
 		return nil, err

@@ -58,14 +58,18 @@ type downloadData struct {
 	Downloads []packages.Download `json:"downloads"`
 	// IsImage is set if the system is only mounted, so that its package manager cannot run.
 	IsImage bool `json:"image,omitempty"`
+	// IsConfigRejected is set if apt cannot parse its settings or its source lists.
+	IsConfigRejected bool `json:"config_rejected,omitempty"`
 }
 
 func observeDownloads(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (downloadData, error) {
 	downloads, err := packages.DownloadReleaseFiles(ctx, host)
-	if errors.Is(err, errors.ErrUnsupported) {
+	switch {
+	case errors.Is(err, errors.ErrUnsupported):
 		return downloadData{IsImage: true}, nil
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	case errors.Is(err, packages.ErrAptRejectsConfig):
+		return downloadData{IsConfigRejected: true}, nil
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return downloadData{}, err
 	}
 	return downloadData{UID: host.Machine.UID(), Downloads: downloads}, nil
@@ -92,12 +96,16 @@ func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData],
 	}
 
 	switch {
+	case scope.Vantage(result.Vantage).OS.ID == "":
+		return []checks.Finding{downloadCheck.CouldNotCheck(n, n.Vantage, "the operating system is unknown")}
 	case !n.isUbuntuOrRHEL():
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "the operating system is neither Ubuntu nor RHEL")}
 	case !hasData:
 		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage)}
 	case data.IsImage:
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "downloads cannot be tested with --root")}
+	case data.IsConfigRejected:
+		return []checks.Finding{n.judgeRejectedConfig()}
 	case len(data.Downloads) == 0:
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage,
 			"%s is not installed, has no enabled repository, or cannot read its configuration", n.managerName())}
@@ -120,6 +128,18 @@ func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData],
 		findings = append(findings, finding)
 	}
 	return n.groupSharedFaults(findings, failed)
+}
+
+// judgeRejectedConfig returns the failure for an apt that does not start. The other checks explain it if a source list is
+// at fault, but they do not read apt's settings.
+func (n nodeDownloads) judgeRejectedConfig() checks.Finding {
+	causes := xslices.Map(n.configFailures, func(failure checks.Finding) checks.FindingRef {
+		return failure.Check.Ref(failure.Target)
+	})
+
+	return downloadCheck.Fail(n, n.Vantage, "apt cannot download packages because its configuration has an error").
+		WithRemedy(checks.Fixf("Correct the file that this command reports.").RunHere("apt-get update --print-uris").Repeatable()).
+		CausedBy(causes...)
 }
 
 // severity orders the results of the repositories on one server. The most severe one decides the server's finding.

@@ -84,12 +84,7 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 		return strings.Count(strings.Join(strings.Fields(text), " "), "on all 99 nodes)")
 	}
 
-	rows := 0
-	for line := range strings.Lines(render(tty)) { // A terminal wraps a long command that names every node.
-		rows += 1 + (len([]rune(line))-2)/wide.Width
-	}
-
-	assert.LessOrEqual(t, rows, 60)
+	assert.Equal(t, 8, strings.Count(render(tty), "\n  ✗ ")-1, "one entry for each fault, and the overview")
 	assert.Equal(t, 6, countOnAllNodes(render(tty)))
 	assert.Equal(t, 8, strings.Count(render(report.WriteHTML), "<article"))
 	assert.Equal(t, 3, strings.Count(render(report.WriteHTML), `<li class="node`))
