@@ -73,7 +73,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
-		showAddresses := checks.Fixf("Compare the result with the broker's IP addresses.").
+		showAddresses := checks.Fixf("Compare the resolved address with the broker's IP addresses.").
 			RunOn(node, "ip -br address\nsystemctl status %s", kafkaUnit).
 			Repeatable()
 		return finding.
@@ -92,13 +92,13 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 			RunOn(node, "%s", showJournalCommand))
 
 	case len(broker.RequiredSecurity) > 0:
-		return finding.WithRemedy(checks.Fixf("Check the broker's listeners, because port 9092 must use PLAINTEXT.").
+		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port 9092 must use the PLAINTEXT protocol.").
 			RunOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")).
 			Repeatable())
 	}
 
 	return finding.WithRemedy(showStatusRemedy(node).
-		Then(checks.Fixf("If the broker is hanging and not just starting up, restart %s.", kafkaUnit)))
+		Then(checks.Fixf("If the broker is still starting, wait. If it is hung, restart %s.", kafkaUnit)))
 }
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.

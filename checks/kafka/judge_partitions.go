@@ -276,7 +276,7 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	smallestISR := slices.Min(xslices.Map(logPartitions, func(p partitionState) int { return len(p.liveISR) }))
 	if smallestISR == minISR {
 		return transactionLogCheck.Pass(c, clusterTarget,
-			"transactions can be committed, but some will stop if a broker fails, because %d of %d replicas must be in sync",
+			"transactions work now, but some cannot be committed if one broker fails (%d of %d replicas must be in sync)",
 			minISR, len(logPartitions[0].replicaNodes))
 	}
 	return transactionLogCheck.Pass(c, clusterTarget,

@@ -43,7 +43,7 @@ func (c clusterState) judgeController() checks.Finding {
 	}
 
 	controllers, reports := collectValuesByBroker(c.responding, c.reportedController)
-	readLogs := checks.Fixf("Check each broker's log for the controller election.")
+	readLogs := checks.Fixf("Check each broker's log for messages about the controller election.")
 	withReports := func(finding checks.Finding) checks.Finding {
 		return finding.
 			Got("%s", strings.Join(reports, "; ")).
@@ -151,7 +151,7 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	}
 
 	remedy := checks.Fixf(
-		"Plan the migration with Zextras, because Carbonio's installer creates a new cluster. Until then, keep ZooKeeper running.")
+		"Plan the migration to KRaft with Zextras, because Carbonio's installer creates a new cluster instead of migrating the existing one. Keep ZooKeeper running until the migration is complete.")
 	return quorumCheck.Warn(c, clusterTarget,
 		"Kafka still uses ZooKeeper, but Carbonio %s installs it with KRaft", c.scope.Release).
 		Got("ZooKeeper").
@@ -190,7 +190,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 			"Kafka uses KRaft, but Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").
 			Want("ZooKeeper, before 25.9").
-			WithRemedy(checks.Fixf("Check that the Carbonio release (--release) is correct, and which installer version set up Kafka."))
+			WithRemedy(checks.Fixf("Check that the Carbonio release (--release) is correct. Also find out which version of the installer set up Kafka."))
 	}
 	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(quorumCheck)

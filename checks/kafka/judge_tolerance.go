@@ -177,7 +177,7 @@ func (c clusterState) warnOfTopicsWithoutSpareReplica(partitions []partitionStat
 		RunOn(c.responding[0].Node(), "%s", describeTopicsCommand)
 
 	return failureToleranceCheck.Warn(c, clusterTarget,
-		"writes to %s will stop if one broker fails, because %s requires every replica",
+		"writes to %s will stop if one broker fails, because %s requires every replica to be in sync",
 		formatCount(len(partitions), "partition"), minISRConfigKey).
 		Got("%s", formatTopicCounts(partitions)).
 		Want("more replicas than %s", minISRConfigKey).

@@ -104,12 +104,12 @@ var advertisedAddressCheck = &checks.Check{
 	ID:    "kafka.advertised",
 	Title: "Every Kafka broker advertises its node's fully qualified name",
 	Why: "Mailstores cannot reach a broker if its advertised name resolves to the wrong host or does not resolve. A client " +
-		"first connects to any broker and is then redirected to the advertised names, so this fails even if every port is " +
+		"first connects to any broker and is then redirected to the advertised names. A wrong name therefore breaks the connection even if every port is " +
 		"open.",
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"getent ahosts svc1.example.com   # on every mailstore",
 	Remedy: checks.Fixf(
-		"On that node, set the PLAINTEXT entry of advertised.listeners in %s to its fully qualified name, and restart %s.",
+		"On that node, set the PLAINTEXT entry of advertised.listeners in %s to the node's fully qualified name, and restart %s.",
 		serverPropertiesPath, kafkaUnit),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
@@ -128,7 +128,7 @@ var controllerCheck = &checks.Check{
 		"The controller chooses the leader of every partition.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status\n" +
 		"grep cluster.id /var/lib/queue/kafka/logs/meta.properties",
-	Remedy: checks.Fixf("Compare the cluster ID on every broker, and read the log of the one that differs.").
+	Remedy: checks.Fixf("Compare the cluster ID on every broker, and read the log of the broker whose ID differs.").
 		Run("%s\n%s", showClusterIDCommand, showJournalCommand),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("all logs are formatted with one cluster ID")},
 	Phases:     healthPhaseOnly,
@@ -140,10 +140,10 @@ var controllerCheck = &checks.Check{
 var quorumCheck = &checks.Check{
 	ID:    "kafka.quorum",
 	Title: "The KRaft quorum has a leader, and every voter keeps up with it",
-	Why: "Without a majority of controllers, Kafka cannot create topics or recover from a broker failure. A voter that is " +
-		"behind cannot replace one that fails.",
+	Why: "Without a majority of controllers, Kafka cannot create topics or recover from a broker failure. A controller that lags " +
+		"behind the leader cannot take over if the leader fails.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
-	Remedy: checks.Fixf("Read the log on every broker, and check that each one can reach port 9093 on the others.").Run("%s", showJournalCommand),
+	Remedy: checks.Fixf("Read the log on every broker, and check that each broker can reach port 9093 on the other brokers.").Run("%s", showJournalCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
 		platform.SourcePolicy.WithDetail("the time since the last fetch"),
@@ -157,7 +157,7 @@ var partitionsCheck = &checks.Check{
 	ID:    "kafka.partitions",
 	Title: "Every partition has a leader, and all its replicas are in sync",
 	Why: "Mailbox replication stops if a partition has no leader, and the next failure can lose data if replicas are out " +
-		"of sync. A replica that a reassignment is still creating is not a problem.",
+		"of sync. Replicas that are still being created by a partition reassignment are not reported as a problem.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
 	Remedy: checks.Fixf("On a broker, list the partitions that are out of sync.").
@@ -208,9 +208,9 @@ var spaceCheck = &checks.Check{
 	ID:    "kafka.space",
 	Title: "Every Kafka broker has free disk space",
 	Why: "A broker shuts down when its disk is full, which interrupts mailbox replication. " +
-		"Kafka 3.3 and later report their free space, so a mailstore can check it too.",
+		"In Kafka 3.3 and later, brokers report their free disk space, so this check can also run on a mailstore.",
 	Manual: "df -h " + kafkaDataDir + "   # on every broker",
-	Remedy: checks.Fixf("Enlarge the disk or shorten the retention of the largest topics, but do not delete Kafka's files manually.").
+	Remedy: checks.Fixf("Enlarge the disk or shorten the retention of the largest topics. Do not delete Kafka's files manually.").
 		Run("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(spaceFreeSetting.Key)},
 	Phases:     healthPhaseOnly,
@@ -224,7 +224,7 @@ var failureToleranceCheck = &checks.Check{
 	Why:   "Without redundancy, the next failure or reboot of a broker stops mailbox replication.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
-	Remedy: checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until they have caught up.").
+	Remedy: checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until those replicas have caught up.").
 		Run("%s --under-replicated-partitions", describeTopicsCommand),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,

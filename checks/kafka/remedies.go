@@ -18,7 +18,7 @@ var (
 
 	listReassignmentsCommand = shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:9092 --list")
 
-	readMissingBrokerLogRemedy = checks.Fixf("Check the status and log of each broker that is missing from the Isr column.").
+	readMissingBrokerLogRemedy = checks.Fixf("Check the status and log of each broker that is missing from the list of in-sync replicas (the Isr column).").
 					Run("%s", showStatusCommand)
 )
 
@@ -57,7 +57,7 @@ func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 }
 
 func restartForSettingRemedy(node string) checks.Remedy {
-	return checks.Fixf("Restart the broker while all other brokers are running. Some transactions stop until it is running again.").
+	return checks.Fixf("Make sure that all other brokers are running, then restart this broker. Some transactions cannot be committed during the restart.").
 		RunOn(node, "systemctl restart %s", kafkaUnit)
 }
 
@@ -75,8 +75,8 @@ func reformatStorageRemedy(node, clusterID string) checks.Remedy {
 		fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
 		fix.StartUnit{Unit: kafkaUnit}.Command(),
 	)
-	return checks.Fixf("Join the broker to the other brokers' cluster with an empty log directory. Its current data is moved to %s, "+
-		"which must not exist yet.", movedDir).
+	return checks.Fixf("Give this broker an empty log directory so that it can join the other brokers' cluster. These commands move its current data to %s. That path "+
+		"must not exist yet.", movedDir).
 		RunOn(node, "%s", commands)
 }
 
@@ -131,9 +131,9 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 	}
 
 	node := c.responding[0].Node()
-	return checks.Fixf("Write a plan in which each partition keeps its replica and gets a second one.").
+	return checks.Fixf("Create a reassignment plan that adds a second replica to each partition.").
 		RunOn(node, "cat > %s <<'EOF'\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF", planFile, shell.Join(",\n", assignments...)).
-		Then(checks.Fixf("Run the plan. Kafka copies the partitions in the background.").
+		Then(checks.Fixf("Run the reassignment plan. Kafka copies the partitions in the background.").
 			RunOn(node, "/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
 				node, brokerPort, planFile))
 }

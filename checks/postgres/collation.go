@@ -80,7 +80,7 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 	if data.InRecovery {
 		return finding.WithRemedy(checks.Fixf(
 			"Install the same operating system release on all database nodes, and then rebuild the indexes on the leader. The " +
-				"replicas copy them from there."))
+				"replicas receive the rebuilt indexes through replication."))
 	}
 	return finding.WithRemedy(reindexRemedy(node, databases))
 }
@@ -88,7 +88,7 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 // reindexRemedy returns the commands that rebuild each database's indexes and, only if that succeeds, record the new
 // collation version. They use PGDATABASE because psql -d would treat a name containing "=" as a connection string.
 func reindexRemedy(node string, databases []string) checks.Remedy {
-	remedy := checks.Fixf("Rebuild the indexes in a maintenance window, because this locks each table in turn.")
+	remedy := checks.Fixf("Rebuild the indexes in a maintenance window, because reindexing locks each table in turn.")
 	for _, database := range databases {
 		remedy = remedy.RunOn(node, "%s", fix.AsUser(postgresUser,
 			`env PGDATABASE=%s psql -v ON_ERROR_STOP=1 -c 'REINDEX DATABASE "%[1]s"' -c 'ALTER DATABASE "%[1]s" REFRESH COLLATION VERSION'`,

@@ -115,13 +115,13 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			"the cluster has a member that is missing from HAProxy's configuration: %s", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in haproxy.cfg").
-			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni there.", cluster.HAProxyConfigPath))
+			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni on that node.", cluster.HAProxyConfigPath))
 	case len(unexpected) > 0:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
 			"the cluster has a member that is not in the inventory: %s", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
-			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni there.").
+			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni on that node.").
 				Run("%s", listMembersCommand))
 	case len(names) == 0:
 		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
@@ -175,7 +175,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node))
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
-		failure = leaderLockCheck.Fail(member, node, "no member holds the leader lock, according to %s", node).
+		failure = leaderLockCheck.Fail(member, node, "no cluster member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	default:
 		return leaderLockCheck.Pass(member, node, "Patroni on %s can reach Consul, and the leader lock is held", node).
@@ -184,6 +184,6 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 
 	return failure.
 		Got("%s", evidence).
-		Want("contact with Consul in the last %v, and a member that holds the lock", c.lockTTL()).
+		Want("Patroni reached Consul in the last %v, and one cluster member holds the leader lock", c.lockTTL()).
 		WithRemedy(leaderLockCheck.Remedy.OnNode(node).Repeatable())
 }

@@ -51,7 +51,7 @@ func restoreStandbyRemedy(node string) checks.Remedy {
 	const showSetting = "SELECT setting, sourcefile FROM pg_settings WHERE name = $$synchronous_standby_names$$"
 	const showStandbys = "SELECT application_name, state, sync_state, replay_lag FROM pg_stat_replication"
 
-	return checks.Fixf("Compare the required standbys with those that are connected.").
+	return checks.Fixf("Compare the list of required standbys with the list of connected standbys.").
 		RunOn(node, "%s", psql("-c '"+showSetting+"' -c '"+showStandbys+"'")).
 		Then(checks.Fixf("Repair the standby. If it no longer exists, remove it from the setting and reload PostgreSQL. " +
 			"If Patroni manages the setting, change it in Patroni's configuration."))

@@ -53,13 +53,13 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 		return haproxyCheck.Fail(result, target, "HAProxy is not listening on port %s on %s", strconv.Itoa(port), node).
 			Got("no listener").
 			Want("haproxy").
-			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload it, and read its log.").
+			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload HAProxy, and then read its log.").
 				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath))
 	}
 	if process != "" && process != "haproxy" {
 		remedy := checks.Fixf("Find the program that is using the port.").
 			RunHere("ss -lntp 'sport = :%d'", port).
-			Then(checks.Fixf("Stop and disable that program's unit, and then restart HAProxy."))
+			Then(checks.Fixf("Stop and disable that program's systemd service, and then restart HAProxy."))
 		return haproxyCheck.Fail(result, target,
 			"port %s on %s is used by %s instead of HAProxy", strconv.Itoa(port), node, process).
 			Got("%s", process).
@@ -151,7 +151,7 @@ func (c clusterState) judgePostgresRouting(
 
 	upNodes := cluster.NodeNames(xslices.Filter(backends, haproxyBackendNode.isUp))
 	if len(upNodes) == 0 {
-		remedy := checks.Fixf("Query Patroni on each database node as HAProxy does. Only the leader returns 200.")
+		remedy := checks.Fixf("Send HAProxy's health check request to Patroni on each database node. Only the leader should return HTTP status 200.")
 		for _, node := range c.nodesWith(platform.ComponentDatabase) {
 			remedy = remedy.RunHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
 		}

@@ -29,7 +29,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 		return leaderCheck.Fail(c.provenance, clusterTarget, "%s is the leader of a standby cluster, so no node accepts writes", node).
 			Got("%s", c.describeRoles()).
 			Want("a leader that accepts writes").
-			WithRemedy(checks.Fixf("Remove standby_cluster from Patroni's settings, unless another cluster accepts the writes.").
+			WithRemedy(checks.Fixf("Remove standby_cluster from Patroni's settings, unless this cluster is meant to be a standby for another cluster.").
 				RunOn(node, "%s", patronictl("edit-config"))).
 			AsOutage()
 
@@ -54,7 +54,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 		return c.reportFullLeader(leader)
 
 	case len(leaders.Unseen) > 0:
-		return c.Unknown(leaderCheck, "%s is a leader, but %s may also be one", node, formatNodes(leaders.Unseen)).
+		return c.Unknown(leaderCheck, "%s is a leader, but %s may also be acting as a leader", node, formatNodes(leaders.Unseen)).
 			Got("%s", c.describeRoles())
 	}
 	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the leader%s", node, c.missingStatusSuffix()).
@@ -99,7 +99,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(failoverPausedCheck.Remedy)
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s holds the leader lock, but its PostgreSQL is not running (state: %s)", holder.Node(), holder.latestStatus().State).
+			"%s holds the leader lock, but its PostgreSQL server is not running (state: %s)", holder.Node(), holder.latestStatus().State).
 			WithRemedy(releaseLockRemedy(holder.Node())).
 			CausedBy(dataDiskRef(holder.Node()))
 	}
@@ -117,7 +117,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 
 	holder, lockIsHeld := c.lockHolder()
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {
-		showCluster := cluster.RunOnMembers(checks.Fixf("Compare the clusters that the leaders report."), leaders, listMembersCommand)
+		showCluster := cluster.RunOnMembers(checks.Fixf("Compare the cluster status that each leader reports."), leaders, listMembersCommand)
 		return finding.WithRemedy(showCluster.Repeatable().Then(checks.Fixf(
 			"Decide which node has the data that you want to keep. On the other nodes, stop Patroni and then PostgreSQL.")))
 	}

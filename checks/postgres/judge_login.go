@@ -124,9 +124,9 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			CausedBy(serverCheck.Ref(node))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
-			"the login was not sent to %s because its identity could not be verified: %s", node, data.UnverifiedReason).
+			"the login was not sent to %s because the server's identity could not be verified: %s", node, data.UnverifiedReason).
 			WithRemedy(checks.Fixf(
-				"Install a TLS certificate for PostgreSQL or, if you trust the network, add the node to logins.postgres_unverified."))
+				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add the node to the setting logins.postgres_unverified."))
 	case refusal.Code == sqlStateTooManyConnections:
 		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins because it has too many connections", node).
 			Got("%s", refusal.Message).
@@ -275,7 +275,7 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 	}
 
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
-		remedy := checks.Fixf("On the database node that accepts writes, change the owner to the user of the same name.").
+		remedy := checks.Fixf("On the database node that accepts writes, change the database's owner to the user that has the same name as the database.").
 			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))
 		return databaseOwnersCheck.Fail(basis, database.Name,
 			"the database %s is owned by %s, but the owner should be %[1]s", database.Name, database.Owner).

@@ -50,7 +50,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	}
 
 	if !hasLeader || leader.lacksStatus() {
-		finding := replicasCheck.Unknown(replica, node, "%s cannot be compared with the leader because no single leader was found", node)
+		finding := replicasCheck.Unknown(replica, node, "%s cannot be compared with the leader because the cluster does not have exactly one known leader", node)
 		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
@@ -79,7 +79,7 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 	case stateCreatingReplica:
 		warning = replicasCheck.Warn(replica, node, "%s is still copying the leader's data and cannot take over yet", node)
 	case stateUnknown:
-		warning = replicasCheck.Warn(replica, node, "Patroni on %s got no response from its PostgreSQL", node)
+		warning = replicasCheck.Warn(replica, node, "Patroni on %s got no response from its PostgreSQL server", node)
 	default:
 		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is not ready (state: %s)", node, state)
 	}
@@ -197,7 +197,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 	if c.areCommitsBlocked() {
 		replicas := c.filterMembers(func(m clusterMember) bool { return m.Node() != leader.Node() })
 		showJournals := cluster.RunOnMembers(checks.Fixf("Find out why no replica is streaming."), replicas, showJournalCommand)
-		advice := checks.Fixf("To accept writes without a replica, uncomment and run this command. Such writes are lost if the leader fails.").
+		advice := checks.Fixf("To accept writes without a replica, uncomment and run this command. Writes that are not replicated will be lost if the leader fails.").
 			Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false"))
 		finding := replicasCheck.Fail(c.provenance, clusterTarget,
 			"all writes are blocked because there is no synchronous replica").

@@ -105,11 +105,11 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 		case status.ScheduledRestart != nil:
 			at := checks.Amount(checks.TruncateErrorDetail(status.ScheduledRestart.Schedule))
 			lines = append(lines, checks.Textf("PostgreSQL on %s will be restarted at %s", node, at))
-			remedy = remedy.Then(checks.Fixf("Cancel the restart of %s if you do not want it.", node).
+			remedy = remedy.Then(checks.Fixf("Cancel the scheduled restart of %s if it is not needed.", node).
 				RunOn(node, "%s", patronictl("flush %s %s restart", member.clusterName(), member.patroniName)))
 		case status.RestartPending:
 			lines = append(lines, checks.Textf("PostgreSQL on %s needs a restart to apply changed settings", node))
-			remedy = remedy.Then(checks.Fixf("Restart PostgreSQL on %s in a maintenance window, because this closes all its connections.", node).
+			remedy = remedy.Then(checks.Fixf("Restart PostgreSQL on %s in a maintenance window, because a restart closes all client connections.", node).
 				RunOn(node, "%s", patronictl("restart %s %s --pending", member.clusterName(), member.patroniName)))
 		}
 	}
@@ -119,7 +119,7 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 	})
 	if leaderNeedsRestart && len(remedy) > 1 {
 		remedy = remedy.Then(checks.Fixf(
-			"Then run the check again, because replicas apply a lowered setting only after the leader has applied it."))
+			"Then run the check again. If a setting's value was reduced, the replicas apply the new value only after the leader has applied it."))
 	}
 	return lines, remedy
 }
@@ -137,14 +137,14 @@ func (c clusterState) describeScheduledSwitchover(members []clusterMember) (chec
 		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any node")),
 		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any node")),
 	)}
-	remedy := checks.Fixf("On a database node, cancel the switchover if you do not want it.").
+	remedy := checks.Fixf("On a database node, cancel the scheduled switchover if it is not needed.").
 		Run("%s", patronictl("flush %s switchover", members[i].clusterName()))
 
 	if c.hasSharedAPIAddress() {
 		lines = append(lines, checks.Textf(
 			"but it will fail because the members cannot reach each other at their connect_address"))
 		remedy = remedy.Then(checks.Fixf(
-			"To change the leader, stop Patroni on the current leader, and start it again after a replica has taken over."))
+			"To change the leader, stop Patroni on the current leader, and start Patroni again after a replica has taken over."))
 	}
 	return lines, remedy
 }

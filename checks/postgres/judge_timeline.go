@@ -47,7 +47,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	}
 
 	if !hasLeaderStatus || c.groupByLeadership().ExactlyOne() != cluster.Yes {
-		finding := c.Unknown(timelineCheck, "the newest timeline is %s, but no single leader was found to compare it with", newestText)
+		finding := c.Unknown(timelineCheck, "the newest timeline is %s, but the leader's timeline could not be checked because the cluster does not have exactly one leader", newestText)
 		return c.addLostDCSCauses(finding).CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasStatus() && m.HistoryError == nil })
@@ -157,11 +157,11 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 
 	remedy := recopyForkedReplicaRemedy(forked)
 	if len(c.Members) > 2 {
-		remedy = remedy.Then(checks.Fixf("Do the same on every replica that followed %s while it was the leader.", node))
+		remedy = remedy.Then(checks.Fixf("Repeat these steps on every replica that followed %s while it was the leader.", node))
 	}
 
 	return timelineCheck.Fail(c.provenance, clusterTarget,
-		"%s and %s both started timeline %s, so their databases differ and replication cannot repair that",
+		"%s and %s both started timeline %s, so their databases differ and replication cannot make them consistent",
 		leader.Node(), node, timeline).
 		Got("%s is the leader on timeline %s, but the failover history shows that %s started it", leader.Node(), timeline, node).
 		Want("a timeline that the leader started").

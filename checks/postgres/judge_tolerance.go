@@ -48,7 +48,7 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 			reason:      checks.Textf("its nofailover or failover_priority tag excludes it"),
 			remedy: checks.Fixf("Check the tags that prevent %s from taking over.", member.Node()).
 				RunOn(member.Node(), "grep -A5 ^tags: %s", patroniConfigPath).
-				Then(checks.Fixf("Remove nofailover and failover_priority from that file, and then reload Patroni.")),
+				Then(checks.Fixf("Remove the tags nofailover and failover_priority from Patroni's configuration file, and then reload Patroni.")),
 		}
 	case status.WatchdogFailed:
 		return notReadyForFailover("its watchdog device is not usable")

@@ -79,7 +79,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 	reference := c.leaderOrMajorityStatus().ServerVersion
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
 	if majorDiffers && !isTooOldForRelease(reference, c.scope.Vantage(node).Release) {
-		remedy := checks.Fixf("Install the leader's major version on the replicas. First check which directories Patroni uses.").
+		remedy := checks.Fixf("Install the same major version of PostgreSQL on the replicas as on the leader. This command shows which directories Patroni uses.").
 			RunOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
 		return versionCheck.Fail(provenance, node,
 			"%s runs PostgreSQL %s and another node runs %s, but different major versions cannot replicate",
@@ -144,7 +144,7 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 			Got("%s", got).
 			Want("%s", supported).
 			WithRemedy(checks.Fixf("Ask Zextras whether you can keep this version. A downgrade to PostgreSQL %s requires a dump and restore, because "+
-				"it cannot read the files of a newer version.", supported))
+				"an older version cannot read the data files of a newer one.", supported))
 	}
 	return versionCheck.Pass(basis, node, "%s runs PostgreSQL %s", node, got)
 }

@@ -99,7 +99,7 @@ func (c clusterState) judgeServerInRecovery(result loginResult, writes writesDat
 		Got("in recovery").
 		Want("a server that accepts writes").
 		WithRemedy(showServerLogRemedy(node, false).
-			Then(checks.Fixf("If the recovery is complete and no other server accepts writes, promote this one."))).
+			Then(checks.Fixf("If the recovery is complete and no other server accepts writes, promote this server."))).
 		AsOutage()
 }
 
@@ -185,7 +185,7 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 
 // wraparoundRemedy follows the order in PostgreSQL's documentation. It does not use VACUUM FREEZE, which takes longer.
 var wraparoundRemedy = checks.Fixf(
-	"On the node that accepts writes, end any old prepared transaction, session or replication slot that these queries list.").
+	"On the node that accepts writes, run these queries to list old prepared transactions, sessions and replication slots. End the old transactions and sessions, and drop the old slots.").
 	Run("%s\n%s\n%s",
 		psql("-c 'SELECT gid, database, age(transaction) FROM pg_prepared_xacts'"),
 		psql("-c 'SELECT pid, usename, state, xact_start FROM pg_stat_activity ORDER BY xact_start LIMIT 5'"),
@@ -273,8 +273,8 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 func endPreparedTransactionRemedy(node string) checks.Remedy {
 	return checks.Fixf("List the prepared transactions. They have no session, and they keep their locks even after a restart.").
 		RunOn(node, "%s", psql("-c 'TABLE pg_prepared_xacts'")).
-		Then(checks.Fixf("If no application will finish the transaction, fill in its database and gid, and run this command. "+
-			"It discards the transaction's changes.").
+		Then(checks.Fixf("If no application will finish the transaction, replace DATABASE and GID in this command with the transaction's values, and run it. The command "+
+			"discards the transaction's changes.").
 			RunOn(node, "# %s", psql("-d DATABASE -c 'ROLLBACK PREPARED $$GID$$'")))
 }
 

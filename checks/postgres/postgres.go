@@ -78,8 +78,8 @@ var (
 
 var loginSetting = checks.LoginSetting("logins.postgres",
 	"The PostgreSQL user, and the file or environment variable that holds its password. The login is used only to "+
-		"read each server's status. Without this setting, root on a database node connects to the local server through "+
-		"its socket, as the user postgres.",
+		"read each server's status. If this is not set and carbonio-check runs as root on a database node, it connects to the local server's socket "+
+		"as the user postgres.",
 	"{user: carbonio_adm, password: {file: /root/carbonio-inventory_postgrespassword}}",
 	platform.SourceManualTroubleshooting.WithDetail("databases"))
 
@@ -87,9 +87,9 @@ var loginSetting = checks.LoginSetting("logins.postgres",
 // is needed because Carbonio's PostgreSQL has no certificate.
 var unverifiedLoginNodesSetting = &checks.Setting[[]string]{
 	Key: "logins.postgres_unverified",
-	Doc: "The database nodes that may receive the PostgreSQL login without TLS or with an unverified certificate. Other " +
-		"nodes receive it only over TLS with a certificate that is valid for their name. A local server also receives it " +
-		"if it runs as the user postgres.",
+	Doc: "The database nodes to which the PostgreSQL credentials may be sent without TLS or with an unverified certificate. For other nodes, " +
+		"TLS and a certificate that is valid for the node's name are required. The credentials are also sent to a local server that " +
+		"runs as the user postgres.",
 	Sample:  "[svc1.example.com, svc2.example.com]",
 	Sources: []platform.Source{platform.SourcePolicy},
 }
@@ -108,7 +108,7 @@ var replayWaitSetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.postgres_replay_wait",
 	Default: platform.Duration(2 * time.Minute),
 	Unit:    "a duration, such as 2m",
-	Doc: "How long WAL may wait to be replayed on a replica before a warning is reported. The replica's " +
+	Doc: "Warn if a replica takes longer than this to replay the WAL that it has received. The replica's " +
 		"recovery_min_apply_delay is added to this time. The check needs a login to the leader.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(7*24*time.Hour)),
@@ -209,7 +209,7 @@ var serverCheck = &checks.Check{
 	Why: "Files, Tasks, Chats and the Advanced modules all fail when PostgreSQL is down, unless another database node takes over. " +
 		"Without a working server, every Consul service whose name ends in -db becomes critical.",
 	Manual: "pg_isready -h 127.0.0.1   # on RHEL, it is in /usr/pgsql-16/bin",
-	Remedy: checks.Fixf("Check the PostgreSQL and Patroni units, and which process is listening on the database port.").
+	Remedy: checks.Fixf("Check the status of the PostgreSQL and Patroni services, and find out which process is listening on the database port.").
 		RunHere("systemctl list-units --all 'postgresql*' 'patroni*'\nss -lntp 'sport = :%d'", postgresPort).
 		Repeatable(),
 	Sources: []platform.Source{
@@ -240,7 +240,7 @@ var memberListAgreementCheck = &checks.Check{
 var leaderLockCheck = &checks.Check{
 	ID:    "postgres.unlocked",
 	Title: "Every Patroni member can reach Consul, and one member holds the leader lock",
-	Why: "Without the leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
+	Why: "If Patroni cannot renew its leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
 		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
 	Remedy: checks.Fixf("Check that the node's Consul agent works and that Patroni's Consul token is still valid.").
@@ -257,7 +257,7 @@ var leaderLockCheck = &checks.Check{
 var leaderCheck = &checks.Check{
 	ID:    checks.PostgresLeaderID,
 	Title: "Exactly one database node is the leader",
-	Why: "Carbonio cannot use its databases without a working leader, and with two leaders the data diverges. The check " +
+	Why: "Carbonio cannot use its databases without a working leader. If there are two leaders, their data becomes inconsistent. The check " +
 		"also fails if the leader is known to refuse writes or new connections.",
 	Manual: manualPatronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
 	Remedy: checks.Fixf("On each database node, find out why Patroni does not acquire the leader lock.").
@@ -311,8 +311,8 @@ var failoverPausedCheck = &checks.Check{
 var timelineCheck = &checks.Check{
 	ID:    "postgres.timeline",
 	Title: "The leader is on the newest timeline and has not changed recently",
-	Why: "A leader on an old or duplicate timeline is missing data, and unplanned failovers are an early sign of a failing " +
-		"node. Each failover starts a new timeline. If two nodes started the same timeline, they hold different rows even " +
+	Why: "A leader on an old or duplicate PostgreSQL timeline is missing data. Unplanned failovers are an early sign of a failing " +
+		"node. Each failover starts a new timeline. If two nodes started the same timeline, they contain different data even " +
 		"though replication works.",
 	Manual: manualPatronictl + "history\ncurl -s http://svc1.example.com:8008/history",
 	Remedy: checks.Fixf("On each database node, check the log to see why the leader changed.").
@@ -325,7 +325,7 @@ var timelineCheck = &checks.Check{
 
 var configurationCheck = &checks.Check{
 	ID:    "postgres.configuration",
-	Title: "Patroni's settings match those of Carbonio's installer",
+	Title: "Patroni's settings match the values that Carbonio's installer sets",
 	Why: "Changed settings can cause unnecessary failovers, slow failovers or lost writes. With a shorter ttl or " +
 		"retry_timeout, a brief Consul outage triggers a failover. Longer values delay a failover. A larger " +
 		"maximum_lag_on_failover allows a failover to lose more writes.",
@@ -398,9 +398,9 @@ var transactionAgeMetric = &checks.Metric{
 
 var wraparoundCheck = &checks.Check{
 	ID:    "postgres.wraparound",
-	Title: "PostgreSQL is far from transaction ID wraparound",
+	Title: "PostgreSQL is not at risk of transaction ID wraparound",
 	Why: "PostgreSQL refuses all writes when its oldest transaction ID is about 2.1 billion transactions old. " +
-		"Autovacuum normally prevents this, but an old transaction or an unused replication slot can hold it back.",
+		"Autovacuum normally prevents this, but an old transaction or an unused replication slot can block autovacuum's cleanup.",
 	Manual: manualPsql + "-c 'SELECT datname, age(datfrozenxid), mxid_age(datminmxid) FROM pg_database'",
 	Remedy: wraparoundRemedy,
 	Sources: []platform.Source{
@@ -424,7 +424,7 @@ var locksCheck = &checks.Check{
 	Why: "Users' requests hang while their database session waits for a lock, and the waiting sessions can use up all connections. " +
 		"Advisory locks are ignored, and the text of queries is never read.",
 	Manual: manualPsql + "-c '" + blockersQuery + "'",
-	Remedy: checks.Fixf("Find the blocking session, and end it if it is not doing necessary work such as a backup.").
+	Remedy: checks.Fixf("Find the blocking session. Terminate it unless it is doing necessary work, such as a backup.").
 		Run("%s", psql("-c '"+blockersQuery+"' -c 'TABLE pg_prepared_xacts'")),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(lockWaitSetting.Key)},
 	Phases:     healthPhaseOnly,
@@ -439,7 +439,7 @@ var archiveCheck = &checks.Check{
 	Why: "PostgreSQL keeps every WAL segment until it is archived, so a broken archiver fills the disk and stops the server. " +
 		"Backups that rely on the archive are also incomplete.",
 	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
-	Remedy: checks.Fixf("Check the archive command and its destination, and do not delete WAL files manually.").
+	Remedy: checks.Fixf("Check the archive command and its destination. Do not delete WAL files manually.").
 		Run("%s", psql("-c 'SHOW archive_command' -c 'TABLE pg_stat_archiver'")),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(archiveWaitSetting.Key)},
 	Phases:     healthPhaseOnly,
@@ -450,7 +450,7 @@ var archiveCheck = &checks.Check{
 
 var replicationSlotsCheck = &checks.Check{
 	ID:    "postgres.slots",
-	Title: "No unused replication slot retains too much WAL",
+	Title: "Unused replication slots do not retain too much WAL",
 	Why: "An unused replication slot retains WAL until the disk is full and PostgreSQL stops. If a slot has lost WAL, its " +
 		"replica can no longer catch up.",
 	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
@@ -470,7 +470,7 @@ var replicationSlotsCheck = &checks.Check{
 var patroniUnitCheck = &checks.Check{
 	ID:    "postgres.service",
 	Title: "PostgreSQL is started by Patroni, not by systemd",
-	Why: "If systemd starts PostgreSQL outside the cluster, Patroni cannot manage it and writes may not be replicated. " +
+	Why: "If systemd starts PostgreSQL outside the cluster, Patroni cannot manage that server, and writes may not be replicated. " +
 		"Patroni itself must be running and enabled at boot.",
 	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
 		"systemctl is-active postgresql@16-main.service patroni.service",
@@ -487,7 +487,7 @@ var haproxyCheck = &checks.Check{
 	ID:    "postgres.haproxy",
 	Title: "HAProxy on this node is listening and forwards to the right servers",
 	Why: "Carbonio's services reach PostgreSQL and LDAP through the local HAProxy, so they fail if it is down or " +
-		"misconfigured. Its configuration must list all database and LDAP servers, and only the leader may receive " +
+		"misconfigured. HAProxy's configuration must list all database and LDAP servers, and only the leader may receive " +
 		"writes.",
 	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
 		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
@@ -506,7 +506,7 @@ var databaseOwnersCheck = &checks.Check{
 	Why: "An upgrade fails with \"permission denied for database\" if a service's user does not own its database. Each " +
 		"service changes its own tables during an upgrade.",
 	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy:     checks.Fixf("On the leader, make the user of the same name the owner of the database."),
+	Remedy:     checks.Fixf("On the leader, change the database's owner to the user that has the same name as the database."),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

@@ -88,14 +88,14 @@ func showServerLogRemedy(node string, usesPatroni bool) checks.Remedy {
 func startServerRemedy(node string) checks.Remedy {
 	return checks.Fixf("Start PostgreSQL.").
 		RunOn(node, "systemctl start %s", serverUnit).
-		Then(checks.Fixf("If that does not help, read its log. PostgreSQL must listen on 127.0.0.1, port %d.", postgresPort).
+		Then(checks.Fixf("If the problem persists, read the log. PostgreSQL must listen on 127.0.0.1, port %d.", postgresPort).
 			RunOn(node, "%s", showServerLogCommand))
 }
 
 // noFreeConnectionRemedy returns the command that lists the clients of a server on which even a superuser cannot log in.
 // The title of each server process names its user, database and client.
 func noFreeConnectionRemedy(node string) checks.Remedy {
-	return checks.Fixf("Find out which clients hold the connections, and restart the service that has too many.").
+	return checks.Fixf("Find out which clients hold the connections, and restart the service that uses too many connections.").
 		RunOn(node, "ps -u %s -o args", postgresUser).
 		Repeatable()
 }
@@ -111,14 +111,14 @@ func showJournalAndDiskRemedy(node string) checks.Remedy {
 // did. The remedy therefore prints reinit as a comment, so that pasting all commands does not run it.
 func rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 	return showJournalAndDiskRemedy(replica.Node()).Then(checks.Fixf(
-		"As a last resort, uncomment and run this command to copy the leader's data again. It first deletes the replica's "+
-			"data, so make sure that the disk has enough space and that the leader accepts the replica's login (pg_hba.conf).").
+		"As a last resort, uncomment and run this command to copy the leader's data again. The command deletes the replica's "+
+			"data first. Before you run it, make sure that the disk has enough space and that the leader accepts the replica's login (pg_hba.conf).").
 		RunOn(replica.Node(), "# %s", patronictl("reinit %s %s", replica.clusterName(), replica.patroniName)))
 }
 
 // diagnoseReplayRemedy returns the commands that show why a replica replays WAL slowly.
 func diagnoseReplayRemedy(node string) checks.Remedy {
-	showDelays := checks.Fixf("Check whether WAL replay is delayed on purpose, and for how long a query may block it.").
+	showDelays := checks.Fixf("Check whether a WAL replay delay is configured, and how long a query is allowed to block replay.").
 		RunOn(node, "%s", psql("-c 'SHOW recovery_min_apply_delay' -c 'SHOW max_standby_streaming_delay'"))
 	showActivity := checks.Fixf("Find the oldest query, and see what the startup process is waiting for.").
 		RunOn(node, "%s",
@@ -130,7 +130,7 @@ func diagnoseReplayRemedy(node string) checks.Remedy {
 // releaseLockRemedy returns the remedy for a member that keeps the leader lock although its PostgreSQL cannot start.
 func releaseLockRemedy(node string) checks.Remedy {
 	return showJournalAndDiskRemedy(node).Then(checks.Fixf(
-		"Patroni keeps the lock for 5 minutes (primary_start_timeout). To let a replica take over now, uncomment and run "+
+		"Patroni keeps the leader lock for 5 minutes (primary_start_timeout). To let a replica take over now, uncomment and run "+
 			"this command. Writes that the replica has not received will be lost.").
 		RunOn(node, "# systemctl stop patroni"))
 }
@@ -144,7 +144,7 @@ func stopMemberWritesRemedy(member clusterMember) checks.Remedy {
 	return checks.Fixf("Stop Patroni and PostgreSQL on %s, which does not hold the leader lock.", member.Node()).
 		RunOn(member.Node(), "systemctl stop --no-block patroni\n%s", stopPostgres).
 		Then(checks.Fixf(
-			"Back up %s before you start Patroni there again, because Patroni discards data that exists only on this node.",
+			"Back up %s before you start Patroni on that node again, because Patroni discards data that exists only on this node.",
 			dataDir(major)))
 }
 
@@ -161,9 +161,9 @@ func recopyForkedReplicaRemedy(replica clusterMember) checks.Remedy {
 		patroniConfigPath, replica.clusterName())
 
 	return checks.Fixf(
-		"Dump the databases on %s to root's home directory, and replace them with the leader's. Rows that existed only on "+
-			"this node then remain only in the dump. The last command deletes the incorrect failover history, which the "+
-			"leader recreates. If the node was already reinitialized after that failover, run only the last command.", replica.Node()).
+		"Dump the databases on %s to root's home directory, and replace them with a copy of the leader's databases. Afterward, any rows that existed only on "+
+			"this node are available only in the dump. The last command deletes the incorrect failover history. The "+
+			"leader then creates a new history. If the node was already reinitialized after that failover, run only the last command.", replica.Node()).
 		RunOn(replica.Node(), "%s", shell.Join(" &&\n", saveDatabases, copyLeader, deleteHistory))
 }
 
@@ -191,7 +191,7 @@ func upgradePostgresRemedy(member clusterMember) checks.Remedy {
 
 	return checks.Fixf("Install the newest minor version of PostgreSQL %s.", major).
 		RunOn(node, "%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server")).
-		Then(checks.Fixf("Restart PostgreSQL in a maintenance window, because this closes all connections to the node.").
+		Then(checks.Fixf("Restart PostgreSQL in a maintenance window, because a restart closes all database connections to the node.").
 			RunOn(node, "%s", patronictl("restart %s %s", member.clusterName(), member.patroniName)))
 }
 

@@ -99,7 +99,7 @@ func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenanc
 			conclusions[i].Evidence = finding.Evidence
 		default:
 			conclusions[i] = failureToleranceCheck.Unknown(provenance, finding.Target,
-				"the impact of losing %s is unknown because not all nodes are known", finding.Target).
+				"the impact of losing %s is unknown because the list of nodes may be incomplete", finding.Target).
 				CausedBy(failureToleranceCheck.Ref(platformTarget))
 		}
 	}
@@ -108,7 +108,7 @@ func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenanc
 
 func unknownWithoutAllNodes(provenance checks.Provenance) checks.Finding {
 	return failureToleranceCheck.Unknown(provenance, platformTarget,
-		"not all nodes are known without an inventory (-i), so a cluster may have been missed")
+		"no inventory (-i) was given, so some nodes and clusters may not have been checked")
 }
 
 // soleProbingNode returns the node that observed all the clusters, or "" if several nodes did.

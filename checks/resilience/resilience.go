@@ -25,9 +25,9 @@ var severalServers = []checks.Scenario{checks.MultiServer, checks.HA}
 
 var failureToleranceCheck = &checks.Check{
 	ID:    "resilience.tolerance",
-	Title: "Losing one more node stops no more services than it would on a healthy platform",
+	Title: "The platform can tolerate the loss of a node as well as a healthy platform can",
 	Why: "The clusters share nodes and depend on each other, so losing one more node can stop several services at once. " +
-		"For example, PostgreSQL needs Consul to elect its leader. Each cluster may still be working now.",
+		"For example, PostgreSQL needs Consul to elect its leader. This risk can exist even if every cluster is currently working.",
 	Manual: "carbonio-check kafka postgres directory mesh     # then combine the results for each node",
 	Remedy: checks.Fixf("Repair the cluster members that are down or behind before you restart or shut down this node.").
 		Run("carbonio-check kafka postgres directory mesh"),
@@ -44,7 +44,7 @@ var failureToleranceCheck = &checks.Check{
 var restartOrderCheck = &checks.Check{
 	ID:    checks.ResilienceOrderID,
 	Title: "A safe restart order is known for all nodes",
-	Why: "Restarting the wrong nodes together stops a service, and restarting them one at a time can take hours. This " +
+	Why: "Restarting the wrong nodes at the same time causes an outage, but restarting all nodes one at a time can take hours. This " +
 		"check lists groups of nodes that can restart together, for example after a kernel update.",
 	Manual:    "carbonio-check resilience     # after each restart, before the next",
 	Remedy:    checks.Fixf("First restore the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),

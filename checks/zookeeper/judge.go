@@ -71,7 +71,7 @@ func (e ensembleState) unknownWithoutInventory(check *checks.Check) checks.Findi
 
 // unknownWithoutLeader returns the finding for a check that needs data from the leader when there is no single leader.
 func (e ensembleState) unknownWithoutLeader(check *checks.Check) checks.Finding {
-	finding := check.Unknown(e, ensembleTarget, "this check needs data from the ZooKeeper leader, but no single leader was found")
+	finding := check.Unknown(e, ensembleTarget, "this check needs data from the ZooKeeper leader, but the ensemble does not have exactly one known leader")
 	return cluster.CausedByMembers(finding, serverModeCheck, e.Members).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }
 
@@ -106,7 +106,7 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 	node := member.Node()
 	if member.isWorking() == cluster.Unknown {
 		return serverModeCheck.Unknown(member, node,
-			"ZooKeeper on %s %s; the port may be open only locally, so run carbonio-check on that node too",
+			"ZooKeeper on %s %s; the port may accept only local connections, so run carbonio-check on that node too",
 			node, member.Contact).
 			CausedBy(checks.PingRef(node))
 	}

@@ -24,7 +24,7 @@ func showStatusCommand(unit string) shell.Command {
 // showElectionRemedy returns the commands that show why the servers have no leader. It does not restart them, because
 // that would start the election again.
 func showElectionRemedy(members ...ensembleMember) checks.Remedy {
-	remedy := checks.Fixf("Check ZooKeeper's log to see why no leader is elected.")
+	remedy := checks.Fixf("Check ZooKeeper's log to see why no leader has been elected.")
 	return cluster.RunOnMembers(remedy, members, showJournalCommand(zookeeperUnit)).Repeatable()
 }
 
@@ -44,7 +44,7 @@ func unreachableServerRemedy(member ensembleMember) checks.Remedy {
 	case peer.Refused:
 		return startUnitRemedy(zookeeperUnit, node)
 	case peer.AcceptsButSilent:
-		return checks.Fixf("Restart the hanging ZooKeeper server, and read its log.").
+		return checks.Fixf("Restart the unresponsive ZooKeeper server, and read its log.").
 			RunOn(node, "systemctl restart %s\n%s", zookeeperUnit, showJournalCommand(zookeeperUnit))
 	}
 	return serverModeCheck.Remedy.OnNode(node).Repeatable()

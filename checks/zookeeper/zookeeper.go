@@ -66,7 +66,7 @@ var transactionLagCheck = &checks.Check{
 	Title:  "All ZooKeeper servers are in sync with the leader",
 	Why:    "A follower that is far behind or ahead of its leader returns wrong data to Kafka and cannot take over.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
-	Remedy: checks.Fixf("Read the log of the server that is out of sync. After a restart, it fetches the leader's data.").
+	Remedy: checks.Fixf("Read the log of the server that is out of sync. If you restart that server, it downloads the leader's data.").
 		Run("%s", showJournalCommand(zookeeperUnit)),
 	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the maximum lag")},
 	Phases:     healthPhaseOnly,
@@ -77,7 +77,7 @@ var transactionLagCheck = &checks.Check{
 var registeredBrokersCheck = &checks.Check{
 	ID:    "zookeeper.brokers",
 	Title: "Every Kafka broker is registered with ZooKeeper",
-	Why: "A broker that is not registered is not part of the Kafka cluster and replicates nothing, even if its port is " +
+	Why: "A broker that is not registered is not part of the Kafka cluster and does not replicate any data, even if its port is " +
 		"open.",
 	Manual:     "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",
 	Remedy:     checks.Fixf("Check the status and log of the missing broker.").Run("%s", showStatusCommand(kafkaUnit)),
@@ -93,7 +93,7 @@ var failureToleranceCheck = &checks.Check{
 	Why: "Without redundancy, the next failure or reboot stops ZooKeeper, which Kafka depends on. ZooKeeper needs a " +
 		"majority of its servers to work.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",
-	Remedy: checks.Fixf("Find the servers that are down, and do not restart any other server until they are running again.").
+	Remedy: checks.Fixf("Find the servers that are down. Do not restart any other server until all servers are running again.").
 		Run("systemctl status %s", zookeeperUnit),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
