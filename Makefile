@@ -125,7 +125,7 @@ bench: ## run the Go benchmarks; see docs/benchmarks.md
 
 bench-peers: ## compare with traceroute, fping, nmap and others, and update docs/benchmarks.md; needs root
 	$(GO) test -tags real -count=1 -timeout 30m -v ./fixtures/bench -update
-	$(GO) test -tags real -count=1 -timeout 30m -v -run '^TestSpeedOfFleet$$' ./fixtures/real -fleet-speed-rounds 5
+	$(GO) test -tags real -count=1 -timeout 30m -v -run '^TestSpeedOfFleet$$' ./fixtures/real -fleet-speed-rounds 3 -update
 
 bench-quick: ## run part of bench-peers in half a minute, and fail if we are far too slow
 	$(GO) test -tags real -count=1 -v -run 'Peers/(paths_to_14|pings_to_14|closed_ports_on_14|records_of_56_nodes$$)' ./fixtures/bench -rounds 3 -slack 5

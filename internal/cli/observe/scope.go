@@ -171,7 +171,7 @@ func (b scopeBuilder) upgradeTargetRelease(isInstalled bool) (platform.Release, 
 	}
 	if !isInstalled && !b.selection.RunsAnywhere() {
 		return platform.Release{}, errors.New(
-			"Carbonio is not installed on this machine, so there is nothing to upgrade; before an installation, run carbonio-check all --phase preinstall")
+			"there is nothing to upgrade because Carbonio is not installed on this machine; before an installation, run carbonio-check all --phase preinstall")
 	}
 	return target, nil
 }
