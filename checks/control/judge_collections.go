@@ -167,7 +167,7 @@ func installCollectionRemedy(name string, release platform.Release) checks.Remed
 // version has replaced it in the meantime. The copy is hidden and not deleted, because it may hold someone's changes.
 func (c collection) removeRemedy() checks.Remedy {
 	hiddenPath := path.Join(path.Dir(c.Path), "."+path.Base(c.Path)+"-"+c.Version)
-	return checks.Fixf("If the older copy of the collection is still version %s, move it out of Ansible's search path.", c.Version).
+	return checks.Fixf("If Ansible still finds version %s of the collection, move that copy out of Ansible's search path.", c.Version).
 		RunHere("! grep -qswF %s %s/MANIFEST.json %[2]s/galaxy.yml || mv -T %[2]s %s", c.Version, c.Path, hiddenPath)
 }
 

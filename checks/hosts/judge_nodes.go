@@ -85,7 +85,7 @@ func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []ne
 func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
 	lines := f.lookup(node.Name)
 	if len(lines) == 0 && !f.needsLine(node) {
-		return nodeEntriesCheck.Skip(f, node.Name, "%s is not in %s, but its address is known to be %s", node.Name, hostsPath, node.Address)
+		return nodeEntriesCheck.Skip(f, node.Name, "%s is not in %s, but DNS or the configuration gives its address as %s", node.Name, hostsPath, node.Address)
 	}
 	if len(lines) == 0 {
 		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is missing from %s", node.Name, hostsPath).

@@ -26,8 +26,8 @@ var publicNamesSetting = &checks.Setting[platform.PublicNames]{
 var idleTestSetting = &checks.Setting[bool]{
 	Flag: "idle",
 	Doc: fmt.Sprintf(
-		"Keep connections through the load balancer idle for %s, to test whether it closes them.",
-		idleTestDuration),
+		"Test whether the load balancer closes connections that are idle for %g minutes.",
+		idleTestDuration.Minutes()),
 }
 
 // componentsThatRunProbes are the components whose nodes run these checks. Mailstores are used because they are never

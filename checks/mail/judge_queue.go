@@ -89,7 +89,7 @@ func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData]
 		if data.CorruptErr != (checks.ProbeError{}) {
 			return queueCheck.Unknown(result, mta, "could not check for corrupt messages: %s", data.CorruptErr)
 		}
-		return queueCheck.Pass(result, mta, "the queue has %s and shows no stalled delivery",
+		return queueCheck.Pass(result, mta, "the queue contains %s, and delivery has not stalled",
 			countOf(data.deferredCount(), "deferred message"))
 	}
 

@@ -107,7 +107,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 	switch {
 	case s.isLeaderUnresponsive():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
-			"the redundancy is unknown, because the Consul leader did not respond").
+			"cannot tell how many Consul servers can fail safely, because the Consul leader did not respond").
 			CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	case !s.Members.succeeded():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
@@ -137,7 +137,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 			Got("%s", got)
 	case bestCaseTolerance >= 1 && s.summary.isReplicationUnknown():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
-			"the redundancy is unknown, because replication between the Consul servers could not be checked").
+			"cannot tell how many Consul servers can fail safely, because replication between the Consul servers could not be checked").
 			CausedBy(replicationCheck.Ref(wholeMeshTargetName))
 	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
 		return failureToleranceCheck.Warn(s, wholeMeshTargetName,

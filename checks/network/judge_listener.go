@@ -115,7 +115,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 func (l *listenerLog) judgeAddressTranslation(scope checks.Scope, node string) checks.Finding {
 	if len(l.ports) == 0 {
 		return TranslationCheck.Skip(l.basis, node,
-			"%s did not open a test port because Carbonio is installed or all ports are in use", node)
+			"%s did not open a test port, because Carbonio is already installed there or all test ports are in use", node)
 	}
 
 	var foreignClients []string

@@ -42,7 +42,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		for _, finding := range judgeServiceOrMirrors(result, service) {
 			if mayBeUnneeded && finding.Status == checks.Warn {
 				finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf(
-					"Only %s needs this service. If you are installing the other edition, specify it with the \"edition\" setting in the configuration file.",
+					"Only %s needs this service. If you are installing a different edition, set \"edition\" in the configuration file.",
 					service.Edition.Title())))
 			}
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {

@@ -160,7 +160,7 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 	age, limit := formatMillions(oldest.age()), formatMillions(data.maxTransactionAge())
 	warnAge := wraparoundWarnSetting.Value(scope) * 1_000_000
 
-	const approaching = "the oldest transaction ID is %s transactions old, and PostgreSQL will refuse writes when it reaches %s"
+	const approaching = "the age of the oldest transaction ID is %s, and PostgreSQL will refuse writes at an age of %s"
 	var finding checks.Finding
 	switch {
 	case data.hasExhaustedIDs():
@@ -173,7 +173,7 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 		finding = wraparoundCheck.Warn(result, clusterTarget, approaching, age, limit)
 	default:
 		return wraparoundCheck.Pass(result, clusterTarget,
-			"the oldest transaction ID is %s transactions old, and the limit is %s", age, limit).
+			"the age of the oldest transaction ID is %s (limit: %s)", age, limit).
 			WithMeasurement(transactionAgeMetric, float64(oldest.age()))
 	}
 

@@ -161,9 +161,10 @@ func recopyForkedReplicaRemedy(replica clusterMember) checks.Remedy {
 		patroniConfigPath, replica.clusterName())
 
 	return checks.Fixf(
-		"Dump the databases on %s to root's home directory, and replace them with a copy of the leader's databases. Afterward, any rows that existed only on "+
-			"this node are available only in the dump. The last command deletes the incorrect failover history. The "+
-			"leader then creates a new history. If the node was already reinitialized after that failover, run only the last command.", replica.Node()).
+		"If %s was already reinitialized after the failover, run only the last command. Otherwise, run all the commands. "+
+			"They dump the node's databases to root's home directory, and then reinitialize the node from the leader. "+
+			"Rows that existed only on this node will remain only in the dump. The last command deletes the incorrect "+
+			"failover history, and the leader creates a new one.", replica.Node()).
 		RunOn(replica.Node(), "%s", shell.Join(" &&\n", saveDatabases, copyLeader, deleteHistory))
 }
 

@@ -55,7 +55,7 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 
 	provenance := checks.Inferred(soleProbingNode(clusters))
 	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > maxClusterMembers }) {
-		const reason = "a cluster has more than %d members"
+		const reason = "a cluster is too large to analyze (more than %d members)"
 		return []checks.Finding{
 			failureToleranceCheck.CouldNotCheck(provenance, platformTarget, reason, maxClusterMembers),
 			restartOrderCheck.Skip(provenance, platformTarget, reason, maxClusterMembers),

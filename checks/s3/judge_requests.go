@@ -95,7 +95,7 @@ func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
 			"(in nginx, raise client_max_body_size).", address)
 	}
 	return checks.Fixf("Check whether a proxy in front of %s refuses these requests. "+
-		"If the object storage itself refuses them, switch to one that supports them.", address)
+		"If the object storage itself refuses them, use a storage service that supports these requests.", address)
 }
 
 // A permissionsAudit groups the test requests to a bucket by whether the credentials allow them.

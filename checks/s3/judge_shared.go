@@ -84,7 +84,7 @@ func judgeSharedBucket(expected []string, target string, results []sharedBucketR
 			len(results))
 	}
 	return sharedBucketCheck.Unknown(basis, target,
-		"the mailstores were checked at different times, and the existing objects do not show whether the bucket is shared; check all mailstores in one fleet run")
+		"cannot tell whether the mailstores share the bucket, because they were checked at different times; check them together with the fleet command")
 }
 
 // exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.

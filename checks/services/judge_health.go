@@ -59,10 +59,10 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	}
 	unit := checks.UnitOfMeshService(service)
 	unitRef := checks.UnitRef(unit, node)
-	inspectService := checks.Fixf("Query the service, and read its log.").
+	inspectService := checks.Fixf("Request the service's health status, and read its log.").
 		RunHere("curl -si %s\n%s", url, showLogCommand(scope.Vantage(node).OS, unit)).
 		Repeatable()
-	inspectDependencies := checks.Fixf("Query the service, and check whether a unit that it depends on is stopped.").
+	inspectDependencies := checks.Fixf("Check the status of the service and of the units that it depends on.").
 		RunHere("curl -si %s\n"+listUnitsCommand, url).
 		Repeatable()
 

@@ -121,7 +121,7 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support")
 	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "Replace account names with pseudonyms")
 	flags.BoolVar(&opts.EveryPass, "every-pass", false,
-		fmt.Sprintf("List each result separately, even if a check has more than %d results", checks.MaxListedFindings))
+		fmt.Sprintf("List every passed result. By default, the results of a check are summarized if it has more than %d", checks.MaxListedFindings))
 	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,
@@ -134,7 +134,7 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 
 func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) {
 	cmd.Flags().StringArrayVarP(outputs, "output", "o", []string{"tty"},
-		"Write the result in FORMAT to FILE, or to standard output if no file is given. Can be repeated. The formats are "+
+		"Write the result in FORMAT to FILE, or to standard output if no file is given. Can be repeated. Formats: "+
 			strings.Join(formatNames, ", "))
 	help.SetPlaceholder(cmd.Flags(), "output", "FORMAT[=FILE]")
 	completeFlagValues(cmd, "output", formatNames...)
@@ -142,7 +142,8 @@ func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) 
 
 func addReleaseFlag(cmd *cobra.Command, release *string) {
 	cmd.Flags().StringVar(release, "release", "",
-		"Check against the requirements of Carbonio `RELEASE`. Default: the installed release, or "+platform.Newest.String())
+		"Check against the requirements of Carbonio `RELEASE`. Default: the installed release, or "+
+			platform.Newest.String()+" if Carbonio is not installed")
 }
 
 // addConfigFlag adds --config. The environment supplies its default, which the first --config replaces.

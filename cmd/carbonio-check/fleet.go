@@ -24,8 +24,8 @@ func newFleetCommand(suite checks.Suite) *cobra.Command {
 platform. Run this command on the Ansible control node. It uses your ansible.cfg and
 SSH keys, and passes any options after -- to ansible-playbook.
 
-If a node does not have this version installed, the program is copied there and
-removed afterward. If a node is unreachable, its result is "unknown", and the other nodes
+If a node does not have the same version of carbonio-check, the program is copied to the
+node and removed after the run. If a node is unreachable, its result is "unknown", and the other nodes
 are still checked.`,
 		Example: `  carbonio-check fleet -i inventory
   carbonio-check fleet -i inventory kafka postgres -o html=report.html

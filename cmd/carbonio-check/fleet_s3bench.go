@@ -19,7 +19,7 @@ func newFleetS3benchCommand(suite checks.Suite) *cobra.Command {
 the benchmark one at a time, and then all at the same time. The result shows the speed
 of each mailstore while the others are busy, and the total speed of the storage.
 
-Each mailstore runs the benchmark twice, and the limit of --bytes applies to each run.
+Each mailstore runs the benchmark twice, and the --bytes limit applies to each run.
 For details on the bucket, the access keys and the requirements, run
 "carbonio-check s3bench --help".`,
 		Example: `  carbonio-check fleet s3bench -i inventory -c config.yaml

@@ -91,7 +91,7 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 }
 
 func writeSubjectList(page *help.Page, suite checks.Suite) {
-	page.Prose("A subject is a group of checks. To list them: carbonio-check SUBJECT --help")
+	page.Prose("A subject is a group of checks. To list the checks of a subject, add --help to its name.")
 	page.Table("Subjects", xslices.Map(suite.Modules(), func(module *checks.Module) help.Row {
 		return help.Row{Name: module.Name, Text: describeSubject(module.Name)}
 	}))

@@ -58,7 +58,7 @@ func newS3benchCommand(suite checks.Suite) *cobra.Command {
 	addBucketFlags(cmd, &opts.Bucket)
 	addWorkloadFlags(cmd, &opts.Workload)
 	cmd.Flags().DurationVar(&opts.Deadline, "deadline", 0,
-		"Stop the whole run, including the cleanup, after `DURATION`. Default: twice the planned time plus one minute")
+		"Stop the whole run, including the cleanup, after `DURATION`. Default: twice the maximum duration of all steps, plus one minute")
 	cmd.Flags().BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the latency percentiles of each step")
 	addFleetNodeFlags(cmd, &opts.FleetNode)
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(bench.ResultFormats))
@@ -94,7 +94,7 @@ func addWorkloadFlags(cmd *cobra.Command, opts *bench.WorkloadOptions) {
 	flags := cmd.Flags()
 
 	flags.StringVar(&opts.Config.Workload, "workload", s3bench.WorkloadLadder,
-		"Run the test `NAME`: "+`"ladder" (fixed object sizes with more and more threads), "mail" (simulated mail traffic), `+
+		"Run the test `NAME`: "+`"ladder" (fixed object sizes with an increasing number of threads), "mail" (simulated mail traffic), `+
 			`"multipart" (multipart uploads) or "list" (object listings)`)
 	completeFlagValues(cmd, "workload", s3bench.Workloads...)
 

@@ -82,10 +82,8 @@ func DescribeFlag(flag *pflag.Flag) (placeholder, text string) {
 	}
 	text = AsSentence(usage)
 
-	defaultValue := strings.Trim(flag.DefValue, "[]")
-	if duration, isWholeHours := strings.CutSuffix(defaultValue, "h0m0s"); isWholeHours {
-		defaultValue = duration + "h"
-	}
+	// Durations are shortened from Go's notation, such as 168h0m0s.
+	defaultValue := strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(strings.Trim(flag.DefValue, "[]"))
 
 	isZero := slices.Contains([]string{"", "false", "0", "0s"}, defaultValue)
 	if !isZero && !strings.Contains(strings.ToLower(usage), "default") {
