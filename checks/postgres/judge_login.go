@@ -40,8 +40,9 @@ func (c clusterState) judgeLogins(vantage string, observations checks.Observatio
 		}
 
 		sessions = append(sessions, result)
+		connections := judgeConnectionLimits(judgeConnections(c.scope, result, data), result, data)
 		findings = append(findings,
-			c.markOutageIfNeeded(withLockWaits(judgeConnections(c.scope, result, data), data)),
+			c.markOutageIfNeeded(withLockWaits(connections, data)),
 			c.judgeReplicationSlots(result, data),
 			judgeCollation(result, data),
 		)

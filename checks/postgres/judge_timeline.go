@@ -41,9 +41,9 @@ func (c clusterState) judgeTimeline() checks.Finding {
 
 	if recent := c.describeRecentFailovers(history); len(recent) > 0 {
 		return timelineCheck.Warn(c.provenance, clusterTarget,
-			"the leader has changed in the last 24 hours (number of failovers: %s)", formatFailoverCount(len(recent), history)).
+			"the leader has changed in the last 24 hours (switchovers or failovers: %s)", formatFailoverCount(len(recent), history)).
 			Got("%s", recent[max(0, len(recent)-maxItemsInMessage):]).
-			Want("no unplanned failover")
+			Want("no change of leader, except for a planned switchover")
 	}
 
 	if !hasLeaderStatus || c.groupByLeadership().ExactlyOne() != cluster.Yes {

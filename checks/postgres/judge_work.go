@@ -256,10 +256,12 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 		return reportFailedQuery(locksCheck, result, node, locks.queryOutcome)
 	case toDuration(locks.LongestWaitSeconds) < maxWait:
 		return locksCheck.Pass(result, node, "no session on %s has been waiting for a lock for %v or longer", node, maxWait)
+	case data.InRecovery && locks.Blocker.PID == 0:
+		return locksCheck.Skip(result, node, "WAL replay on %s is waiting for a query, and postgres.replicas checks the replay delay", node)
 	}
 
 	remedy := locksCheck.Remedy.OnNode(node)
-	if locks.Blocker.PID == 0 {
+	if locks.Prepared.Database != "" {
 		remedy = endPreparedTransactionRemedy(node)
 	}
 	return locksCheck.Warn(result, node, "locks on %s have been blocking %s for up to %v",
@@ -286,7 +288,7 @@ func (l lockData) describeBlocker() checks.Text {
 
 	blocker := l.Blocker
 	if blocker.PID == 0 {
-		return checks.Textf("no session holds the lock, so it may belong to a prepared transaction")
+		return checks.Textf("the holder of the lock could not be identified")
 	}
 	return checks.Textf("blocked by process %d (user %s, database %s, state %s)",
 		blocker.PID, cmp.Or(blocker.User, "none"), cmp.Or(blocker.Database, "none"), cmp.Or(blocker.State, "unknown"))

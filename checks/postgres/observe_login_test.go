@@ -79,6 +79,7 @@ func serveHealthySession(backend *pgproto3.Backend) {
 	replyToQuery(backend, [][][]string{{{"40", "310", "77", "core", "core", "idle in transaction"}}})
 	replyToQuery(backend, [][][]string{{{"1", "2", "3", "4", "5"}}})
 	replyToQuery(backend, [][][]string{{{"svc2.example.com", "130"}}})
+	replyToQuery(backend, [][][]string{{{"role", "core", "5", "6"}, {"database", "template0", "0", "0"}}})
 	_, _ = backend.Receive() // The client ends with a Terminate message.
 }
 
@@ -133,6 +134,7 @@ func TestObserveSQL(t *testing.T) {
 		},
 		Collations: &collationData{Mismatches: []collationMismatch{{"core", "2.31", "2.35"}}},
 		Work: &workData{
+			Limits: limitData{Reached: []connectionLimit{{Kind: "role", Name: "core", Limit: 5, Sessions: 6}}},
 			Replication: &replicationData{
 				RequiredStandbys:    1,
 				SynchronousStandbys: 2,

@@ -38,6 +38,7 @@ func (o queryOutcome) hasFailed() bool { return o != queryOutcome{} }
 // workData shows whether a server does its work. Each part has its own query, so that one failure loses only that part.
 type workData struct {
 	Writes writesData `json:"writes"`
+	Limits limitData  `json:"limits,omitzero"`
 	// Archive, Locks and Replication are nil if the server is too old for their queries.
 	Archive     *archiveData     `json:"archive,omitempty"`
 	Locks       *lockData        `json:"locks,omitempty"`
@@ -105,7 +106,8 @@ type lockData struct {
 	queryOutcome
 	WaitingSessions    int `json:"waiting,omitempty"`
 	LongestWaitSeconds int `json:"longest_seconds,omitempty"`
-	// Blocker is the session that the longest waiter waits for. It is empty for a prepared transaction, which has none.
+	// Blocker is the session that the longest waiter waits for. It is empty if a prepared transaction holds the lock,
+	// or if the waiter is the process that replays WAL, for which pg_blocking_pids returns nothing.
 	Blocker blockingSession `json:"blocker,omitzero"`
 	// Prepared is the oldest prepared transaction that holds a requested lock. It is read only if Blocker is empty.
 	Prepared preparedTransaction `json:"prepared,omitzero"`
@@ -157,6 +159,7 @@ func queryWork(ctx context.Context, conn *pgconn.PgConn, version int) *workData 
 	if version >= minReplayLagVersion {
 		data.Replication = queryReplication(ctx, conn)
 	}
+	data.Limits = queryLimits(ctx, conn)
 	return data
 }
 

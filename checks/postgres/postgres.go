@@ -315,7 +315,8 @@ var timelineCheck = &checks.Check{
 		"node. Each failover starts a new timeline. If two nodes started the same timeline, they contain different data even " +
 		"though replication works.",
 	Manual: manualPatronictl + "history\ncurl -s http://svc1.example.com:8008/history",
-	Remedy: checks.Fixf("On each database node, check the log to see why the leader changed.").
+	Remedy: checks.Fixf("If the change was a planned switchover, no action is needed, and the warning ends after 24 hours. " +
+		"Otherwise, check the log on each database node to see why the leader changed.").
 		Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'"),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
@@ -362,7 +363,8 @@ var connectionsCheck = &checks.Check{
 	ID:    "postgres.connections",
 	Title: "PostgreSQL accepts logins and has free connections on every database node",
 	Why: "When all connections are in use, Carbonio's services cannot log in to their databases. Patroni keeps its own " +
-		"connection open, so Patroni and HAProxy still report a healthy leader.",
+		"connection open, so Patroni and HAProxy still report a healthy leader. The connection limits of Carbonio's roles " +
+		"and databases are checked too.",
 	Manual: manualPsql + "-c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
 	Remedy: checks.Fixf("Find out which clients hold the connections.").
 		Run("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
