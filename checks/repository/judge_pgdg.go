@@ -51,7 +51,7 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 		return pgdgCheck.Unknown(n, pgdgTarget, "no PostgreSQL repository was found, but %s", n.incompleteReason)
 	}
 	return pgdgCheck.Warn(n, pgdgTarget,
-		"the PostgreSQL repository is missing and must be added unless you use Carbonio's Ansible installer").
+		"PostgreSQL's repository is missing and must be added unless you use Carbonio's Ansible installer").
 		Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").
 		WithRemedy(n.addPGDGRemedy())
 }
