@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,12 +35,27 @@ func rootEntry(csn string) fakeldap.Entry {
 	return fakeldap.Entry{Attributes: map[string][]string{"contextCSN": {csn}}}
 }
 
+// A guardedConn takes a lock after each read. A fake server then sees all changes that were made under that lock.
+type guardedConn struct {
+	net.Conn
+	lock *sync.Mutex
+}
+
+func (c guardedConn) Read(buffer []byte) (int, error) {
+	n, err := c.Conn.Read(buffer)
+
+	c.lock.Lock()
+	defer c.lock.Unlock()
+	return n, err
+}
+
 // compareFakeMasters returns the finding of directory.contents for two masters with the given entries.
 // It calls meanwhile after the scans, and before any entry is read again.
 func compareFakeMasters(t *testing.T, first, second []fakeldap.Entry, meanwhile func()) (finding checks.Finding) {
 	t.Helper()
 
 	synctest.Test(t, func(t *testing.T) {
+		var entriesLock sync.Mutex
 		env := newTestPlatform(t)
 		env.host.Network = checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
 			name, entries := firstMaster, first
@@ -49,7 +65,8 @@ func compareFakeMasters(t *testing.T, first, second []fakeldap.Entry, meanwhile 
 
 			certificate := env.ca.issue(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), name, name)
 			client, server := net.Pipe()
-			go fakeldap.Options{TLS: certificate, User: rootDN, Password: rootPassword, Entries: entries}.ServeConn(server)
+			options := fakeldap.Options{TLS: certificate, User: rootDN, Password: rootPassword, Entries: entries}
+			go options.ServeConn(guardedConn{server, &entriesLock})
 			return client, nil
 		}}
 
@@ -65,7 +82,9 @@ func compareFakeMasters(t *testing.T, first, second []fakeldap.Entry, meanwhile 
 			data, err = observeContents(ctx, env.host, targets[0])
 		}()
 		synctest.Wait()
+		entriesLock.Lock()
 		meanwhile()
+		entriesLock.Unlock()
 		synctest.Wait()
 		<-done
 
