@@ -18,7 +18,7 @@ import (
 )
 
 // A reviewer can tell a correction from a regression only if the case says what it is meant to show.
-func TestEveryCaseHasASentence(t *testing.T) {
+func TestSlowEveryCaseHasASentence(t *testing.T) {
 	for _, module := range programSuite(t).Modules() {
 		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
 			assert.Regexp(t, `^\S+( \S+){2,}\.$`, testCase.Description,
@@ -35,7 +35,7 @@ var checksWithoutAProblemCase = map[string]string{
 }
 
 // A check that no recorded case makes fail or warn might never do so.
-func TestEveryCheckHasAFailingOrWarningCase(t *testing.T) {
+func TestSlowEveryCheckHasAFailingOrWarningCase(t *testing.T) {
 	suite := programSuite(t)
 
 	hasProblem := map[*checks.Check]bool{}

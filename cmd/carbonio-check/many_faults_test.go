@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -84,7 +85,7 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 		return strings.Count(strings.Join(strings.Fields(text), " "), "on all 99 nodes)")
 	}
 
-	assert.Equal(t, 8, strings.Count(render(tty), "\n  ✗ ")-1, "one entry for each fault, and the overview")
+	assert.Len(t, regexp.MustCompile(`(?m)^  ✗ \w+\.`).FindAllString(render(tty), -1), 8, "one entry for each fault")
 	assert.Equal(t, 6, countOnAllNodes(render(tty)))
 	assert.Equal(t, 8, strings.Count(render(report.WriteHTML), "<article"))
 	assert.Equal(t, 3, strings.Count(render(report.WriteHTML), `<li class="node`))
