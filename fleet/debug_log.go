@@ -4,10 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"os/exec"
-	"regexp"
 	"slices"
 	"time"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -15,7 +15,7 @@ import (
 const redactedValue = "[redacted]"
 
 // optionNamePattern captures the name of a long or short option, and the value that is attached to it, if any.
-var optionNamePattern = regexp.MustCompile(`(?s)^(--[a-z][a-z-]*(?:=|$)|-[A-Za-z])(.*)$`)
+var optionNamePattern = lazyregexp.New(`(?s)^(--[a-z][a-z-]*(?:=|$)|-[A-Za-z])(.*)$`)
 
 // logPlaybookStart writes a debug record with the command line of ansible-playbook. It leaves out the values in
 // [Play.Ansible], because options such as --extra-vars can hold passwords. The request for the nodes is in a file,

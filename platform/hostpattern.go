@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -16,8 +17,8 @@ const (
 )
 
 var (
-	hostWithPortPattern = regexp.MustCompile(`^((?:[^:\[\]]|\[[^\]]*\])+):([0-9]+)$`)
-	ipv6WithPortPattern = regexp.MustCompile(`^\[([0-9A-Fa-f:.]+)\]:([0-9]+)$`)
+	hostWithPortPattern = lazyregexp.New(`^((?:[^:\[\]]|\[[^\]]*\])+):([0-9]+)$`)
+	ipv6WithPortPattern = lazyregexp.New(`^\[([0-9A-Fa-f:.]+)\]:([0-9]+)$`)
 )
 
 var (

@@ -3,10 +3,11 @@ package platform
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 const maxINILineBytes = 64 << 10
@@ -21,12 +22,12 @@ const (
 )
 
 var (
-	sectionHeaderPattern = regexp.MustCompile(`^\[` + groupNameRegexp + `(?::(\w+))?\]` + trailingCommentRegexp)
-	groupNameLinePattern = regexp.MustCompile(`^` + groupNameRegexp + trailingCommentRegexp)
+	sectionHeaderPattern = lazyregexp.New(`^\[` + groupNameRegexp + `(?::(\w+))?\]` + trailingCommentRegexp)
+	groupNameLinePattern = lazyregexp.New(`^` + groupNameRegexp + trailingCommentRegexp)
 
 	// lenientSectionHeaderPattern matches any line that is meant to be a section header, even a malformed one.
 	// It does not match a host pattern that starts with a bracket, such as [01:03].example.com.
-	lenientSectionHeaderPattern = regexp.MustCompile(`^\[[^\]]*(\]\s*([;#].*)?)?$`)
+	lenientSectionHeaderPattern = lazyregexp.New(`^\[[^\]]*(\]\s*([;#].*)?)?$`)
 )
 
 // parseINIInventory adds the content of an inventory file in INI format to the inventory.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform/text"
 )
 
@@ -147,10 +147,10 @@ const (
 var yamlExtensions = []string{".yml", ".yaml", ".json"}
 
 var (
-	yamlFirstLinePattern = regexp.MustCompile(`^(---|%YAML|\{|["']?\w[\w.-]*["']? *:(\s|$))`)
-	anyINISectionPattern = regexp.MustCompile(`(?m)^\[[\w:-]+\]`)
+	yamlFirstLinePattern = lazyregexp.New(`^(---|%YAML|\{|["']?\w[\w.-]*["']? *:(\s|$))`)
+	anyINISectionPattern = lazyregexp.New(`(?m)^\[[\w:-]+\]`)
 	// pluginKeyPattern matches the top-level key with which a file names the inventory plugin that it configures.
-	pluginKeyPattern = regexp.MustCompile(`(?m)^plugin *: +["']?\w`)
+	pluginKeyPattern = lazyregexp.New(`(?m)^plugin *: +["']?\w`)
 )
 
 // detectInventoryFormat returns the format in which Ansible would read the file.

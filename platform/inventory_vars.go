@@ -5,11 +5,11 @@ package platform
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -215,7 +215,7 @@ func (inv *Inventory) groupDepths() map[string]int {
 }
 
 // varReferencePattern matches a Jinja template that consists of nothing but a variable name, such as {{ domain }}.
-var varReferencePattern = regexp.MustCompile(`\{\{\s*([A-Za-z_]\w*)\s*\}\}`)
+var varReferencePattern = lazyregexp.New(`\{\{\s*([A-Za-z_]\w*)\s*\}\}`)
 
 // expandTemplates replaces references such as {{ domain }} in the variables of byHost by the referenced values.
 // A variable stays unchanged, with its value marked as unknown, unless all of its templates can be expanded.

@@ -5,9 +5,10 @@ package platform
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // pythonNone is how Python prints a null value.
@@ -26,9 +27,9 @@ var pythonLineBreakReplacer = strings.NewReplacer(
 )
 
 var (
-	pythonStringPattern = regexp.MustCompile(`^(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')\s*(?:#.*)?$`)
-	pythonScalarPattern = regexp.MustCompile(`^(True|False|None|[-+]?(?:0|[1-9]\d*)(?:\.\d*)?)\s*(?:#.*)?$`)
-	pythonEscapePattern = regexp.MustCompile(`\\(["'\\])`)
+	pythonStringPattern = lazyregexp.New(`^(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)')\s*(?:#.*)?$`)
+	pythonScalarPattern = lazyregexp.New(`^(True|False|None|[-+]?(?:0|[1-9]\d*)(?:\.\d*)?)\s*(?:#.*)?$`)
+	pythonEscapePattern = lazyregexp.New(`\\(["'\\])`)
 )
 
 // evalPythonLiteral returns an INI value as Ansible sees it after Python's literal_eval. A string loses its quotes,

@@ -7,12 +7,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform/text"
 )
 
@@ -130,7 +130,7 @@ func yamlTagRejectionReason(node *YAMLNode) string {
 }
 
 // yamlTimestampPattern matches a date with an optional time, as defined by https://yaml.org/type/timestamp.html.
-var yamlTimestampPattern = regexp.MustCompile(
+var yamlTimestampPattern = lazyregexp.New(
 	`^(?:(\d{4}-\d\d-\d\d)|(\d{4}-\d\d?-\d\d?)(?:[Tt]|[ \t]+)(\d\d?:\d\d:\d\d)(?:\.\d*)?(?:[ \t]*(?:Z|[-+]\d\d?(?::\d\d)?))?)$`,
 )
 

@@ -1,9 +1,10 @@
 package platform
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // RedactionMarker is the text that replaces a secret.
@@ -17,11 +18,11 @@ const secretWordRegexp = `password|passwd|passphrase|secret|token|credentials|(?
 const secretKeyRegexp = `\b(?:[\w.-]*(?:` + secretWordRegexp + `)[\w.-]*|(?:[\w.-]*[._-])?(?:pass|pwd))`
 
 var (
-	secretNamePattern = regexp.MustCompile(`(?i)^-*` + secretKeyRegexp + `$`)
+	secretNamePattern = lazyregexp.New(`(?i)^-*` + secretKeyRegexp + `$`)
 
 	// likelySecretNamePattern matches names that may belong to a secret. Besides words such as "password", it matches
 	// abbreviations such as "pw", and words such as "community" that mean a secret only in some programs.
-	likelySecretNamePattern = regexp.MustCompile(
+	likelySecretNamePattern = lazyregexp.New(
 		`(?i)` + secretWordRegexp + `|pas|pwd|community|authorization|(?:pw|auth|key)$`)
 )
 
@@ -42,29 +43,29 @@ type redactionRule struct {
 	hints []string
 
 	// pattern matches the secret. Its two capture groups hold the text before and after the secret, which is kept.
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 }
 
 var redactionRules = []redactionRule{
 	// This rule redacts the query of a URL, because a signed URL carries its signature there.
-	{[]string{"?"}, regexp.MustCompile(`((?i:https?|ftp)://[^\s?"'<>]+\?)[^\s"'<>]+`)},
+	{[]string{"?"}, lazyregexp.New(`((?i:https?|ftp)://[^\s?"'<>]+\?)[^\s"'<>]+`)},
 
 	// This rule redacts assignments such as password=… in mount options, INI files and connection strings.
-	{secretKeyHints, regexp.MustCompile(
+	{secretKeyHints, lazyregexp.New(
 		`(?i)(` + secretKeyRegexp + `["']?[ \t]*=[ \t]*)(?:"[^"\n]*"|'[^'\n]*'|[^\s,;&"']+)`,
 	)},
 
 	// This rule redacts JSON members such as "token": "…".
-	{secretKeyHints, regexp.MustCompile(`(?i)("` + secretKeyRegexp + `"[ \t]*:[ \t]*)"(?:[^"\\\n]|\\.)*"`)},
+	{secretKeyHints, lazyregexp.New(`(?i)("` + secretKeyRegexp + `"[ \t]*:[ \t]*)"(?:[^"\\\n]|\\.)*"`)},
 
 	// This rule redacts passwords in the syntax of netrc(5) and apt_auth.conf(5).
-	{[]string{"login"}, regexp.MustCompile(`(?i)(\blogin[ \t]+\S+[ \t]+password[ \t]+)\S+`)},
+	{[]string{"login"}, lazyregexp.New(`(?i)(\blogin[ \t]+\S+[ \t]+password[ \t]+)\S+`)},
 
 	// This rule redacts the credentials in an HTTP Authorization header.
-	{[]string{"authorization"}, regexp.MustCompile(`(?i)(\bauthorization["']?[ \t]*[:=][ \t]*["']?\w+[ \t]+)[^\s"']+`)},
+	{[]string{"authorization"}, lazyregexp.New(`(?i)(\bauthorization["']?[ \t]*[:=][ \t]*["']?\w+[ \t]+)[^\s"']+`)},
 
 	// This rule redacts the body of a PEM private key.
-	{[]string{"private key"}, regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----)[^-]*`)},
+	{[]string{"private key"}, lazyregexp.New(`(-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----)[^-]*`)},
 }
 
 // Redact returns text with every secret that is recognisable by its syntax replaced by [RedactionMarker].
@@ -88,7 +89,7 @@ func containsAnySubstring(s string, substrings []string) bool {
 // mountPasswordPattern matches the password in a mount source such as curlftpfs#user:password@host or
 // //domain/user%password@host/share. It does not match nas:/volume/@mail, where the slash directly after the colon
 // begins a path. In a source that begins with //, however, the password may begin with a slash.
-var mountPasswordPattern = regexp.MustCompile(`^(?:(//[^:%]+[:%]|[^/:%]+%).+|([^/:%]+:)[^/].*)@`)
+var mountPasswordPattern = lazyregexp.New(`^(?:(//[^:%]+[:%]|[^/:%]+%).+|([^/:%]+:)[^/].*)@`)
 
 // RedactMountSource returns the source of a mount without its password. [Redact] does not apply this rule,
 // because in other texts the same syntax is a harmless address, such as mailto:reports@example.com.

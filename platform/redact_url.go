@@ -1,8 +1,9 @@
 package platform
 
 import (
-	"regexp"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // brokenLoginMarker replaces "user:password" in a URL if the password contains a slash. Such a URL is broken: in
@@ -12,18 +13,18 @@ const brokenLoginMarker = RedactionMarker + ":" + RedactionMarker + "/" + Redact
 
 var (
 	// plainLoginPattern matches a login without slashes or quotes, and the @ after it (RFC 3986 §3.2.1).
-	plainLoginPattern = regexp.MustCompile(`^[^/"']+@`)
+	plainLoginPattern = lazyregexp.New(`^[^/"']+@`)
 
 	// nameAndColonPattern captures the text after the first colon, which is either a port or a password.
 	// It does not match an IPv6 address in brackets.
-	nameAndColonPattern = regexp.MustCompile(`^[^\[:"']*:(.*)`)
+	nameAndColonPattern = lazyregexp.New(`^[^\[:"']*:(.*)`)
 
 	// portPattern matches the text after the colon in a URL if that text is a port number or a variable such as $port.
 	// Punctuation that ends the URL, such as a closing quote, may follow.
-	portPattern = regexp.MustCompile(`^(?:\d{1,5}|\$\{?[a-z_]+\}?)(?:$|["',;)>])`)
+	portPattern = lazyregexp.New(`^(?:\d{1,5}|\$\{?[a-z_]+\}?)(?:$|["',;)>])`)
 
 	// domainNamePattern matches text that begins with a host name of several labels, or with an IPv4 address.
-	domainNamePattern = regexp.MustCompile(`^(?:(?:[\w-]+\.)+[A-Za-z]{2,}|\d+(?:\.\d+){3})(?:$|[^\w.-])`)
+	domainNamePattern = lazyregexp.New(`^(?:(?:[\w-]+\.)+[A-Za-z]{2,}|\d+(?:\.\d+){3})(?:$|[^\w.-])`)
 )
 
 // RedactURLLogins returns text without the login of any URL in it, even if the password has characters that a URL

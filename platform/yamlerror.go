@@ -2,9 +2,9 @@ package platform
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform/text"
 )
 
@@ -24,16 +24,16 @@ const (
 	unquotedTemplateMessage = `a value that begins with {{ needs quotes around the whole value: "{{ name }}"`
 )
 
-var tabIndentPattern = regexp.MustCompile(`^ *-?\t`)
+var tabIndentPattern = lazyregexp.New(`^ *-?\t`)
 
 // yamlMistakesByLinePattern lists common YAML mistakes that can be recognised from the text of the offending line.
 var yamlMistakesByLinePattern = []struct {
-	linePattern *regexp.Regexp
+	linePattern *lazyregexp.Regexp
 	explanation string
 }{
 	{tabIndentPattern, tabIndentMessage},
-	{regexp.MustCompile(`[:-] +\{\{`), unquotedTemplateMessage},
-	{regexp.MustCompile("^```"), "the file contains a Markdown code fence; remove the lines that begin with ```"},
+	{lazyregexp.New(`[:-] +\{\{`), unquotedTemplateMessage},
+	{lazyregexp.New("^```"), "the file contains a Markdown code fence; remove the lines that begin with ```"},
 }
 
 // yamlMistakesByErrorText lists common YAML mistakes that can be recognised from the YAML library's error message.

@@ -4,15 +4,16 @@ package platform
 
 import (
 	"math/big"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 var (
-	yamlIntPattern    = regexp.MustCompile(`^[-+]?(?:0b[01_]+|0x[0-9A-Fa-f_]+|0[0-7_]*|[1-9][0-9_]*)$`)
-	yamlBase60Pattern = regexp.MustCompile(`^([-+]?)([1-9][0-9_]*(?::[0-5]?[0-9])+)$`)
-	yamlFloatPattern  = regexp.MustCompile(
+	yamlIntPattern    = lazyregexp.New(`^[-+]?(?:0b[01_]+|0x[0-9A-Fa-f_]+|0[0-7_]*|[1-9][0-9_]*)$`)
+	yamlBase60Pattern = lazyregexp.New(`^([-+]?)([1-9][0-9_]*(?::[0-5]?[0-9])+)$`)
+	yamlFloatPattern  = lazyregexp.New(
 		`^[-+]?(?:[0-9][0-9_]*\.[0-9_]*(?:[eE][-+][0-9]+)?|\.[0-9][0-9_]*(?:[eE][-+][0-9]+)?)$`,
 	)
 )

@@ -13,11 +13,11 @@ package report
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // A faultKey is the same for all results that describe one fault. Usually such results have the same check and target,
@@ -28,7 +28,7 @@ import (
 type faultKey struct{ check, target, messageForm string }
 
 // lineNumberPattern matches the line number in a target such as "/etc/hosts:2".
-var lineNumberPattern = regexp.MustCompile(`:\d+( |$)`)
+var lineNumberPattern = lazyregexp.New(`:\d+( |$)`)
 
 func withoutLineNumber(target string) string { return lineNumberPattern.ReplaceAllString(target, "$1") }
 

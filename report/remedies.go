@@ -5,13 +5,13 @@ package report
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/playbook"
 	"carbonio-check/report/terminal"
@@ -122,11 +122,11 @@ func (d describer) canRunWithAnsible(remedy checks.Remedy, nodes []string) bool 
 var (
 	// ansibleSyntaxPattern matches the parts of a command, apart from templates, that Ansible would remove or change:
 	// here-documents, options of the shell module, and some escapes. See Ansible's parsing/splitter.py.
-	ansibleSyntaxPattern = regexp.MustCompile(
+	ansibleSyntaxPattern = lazyregexp.New(
 		`<<|(^|\s)(chdir|creates|removes|executable|stdin\w*|strip_empty_ends|warn)=|\\[=NUu\s]|\\x.?[^[:xdigit:]]`)
 
 	// balancedQuotesPattern matches a text in which every opening quote has a closing one.
-	balancedQuotesPattern = regexp.MustCompile(`^([^'"]|'[^']*'|"[^"]*")*$`)
+	balancedQuotesPattern = lazyregexp.New(`^([^'"]|'[^']*'|"[^"]*")*$`)
 )
 
 // survivesAnsibleParsing reports whether Ansible passes the commands to the shell unchanged.

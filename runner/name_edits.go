@@ -6,16 +6,16 @@ package runner
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
 // nameEditPattern matches a command that writes to one of the files by which a node resolves names.
-var nameEditPattern = regexp.MustCompile(`(\bsed .*-i |>).*/etc/(hosts|nsswitch\.conf)\b`)
+var nameEditPattern = lazyregexp.New(`(\bsed .*-i |>).*/etc/(hosts|nsswitch\.conf)\b`)
 
 // isNameEdit reports whether a step changes how names resolve. A judge can exempt a step, such as adding the
 // line for localhost, by proposing it for installed nodes too.

@@ -5,13 +5,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.
-var accountNamePattern = regexp.MustCompile(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
+var accountNamePattern = lazyregexp.New(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
 
 // Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym.
 // The same name and key always give the same pseudonym. System users of the nodes, such as

@@ -14,11 +14,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -41,7 +41,7 @@ const (
 	exitCommandNotFound = 127
 )
 
-var ansiEscapePattern = regexp.MustCompile("\x1b\\[[0-9;?]*[a-zA-Z]")
+var ansiEscapePattern = lazyregexp.New("\x1b\\[[0-9;?]*[a-zA-Z]")
 
 // An Answer is the result of a carbonio command that has run to its end.
 type Answer struct {

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const localConfigPath = "/opt/zextras/conf/localconfig.xml"
@@ -131,7 +131,7 @@ func queryServer(ctx context.Context, host checks.Host, attributes ...string) (A
 	return answer, answer.RequireSuccess()
 }
 
-var enabledServicePattern = regexp.MustCompile(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)
+var enabledServicePattern = lazyregexp.New(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)
 
 // parseEnabledServices returns the services in the output of "carbonio prov gs", which starts with "# name HOST".
 func parseEnabledServices(output string) (services []string, hasServer bool) {

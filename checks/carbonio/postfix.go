@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // PostconfPath is the program that prints the configuration of Carbonio's Postfix.
@@ -37,7 +37,7 @@ func PostfixParameters(ctx context.Context, host checks.Host, names ...string) (
 
 // postfixParameterPattern captures a parameter of main.cf and the first word of its value, which may be on the next
 // line.
-var postfixParameterPattern = regexp.MustCompile(`(?m)^(\w+)[ \t]*=(?:\n?[ \t])*([^\s,#]*)`)
+var postfixParameterPattern = lazyregexp.New(`(?m)^(\w+)[ \t]*=(?:\n?[ \t])*([^\s,#]*)`)
 
 // RelayHost returns the first Postfix parameter that names a relay for outgoing mail, and its value. Both are empty if
 // Postfix delivers directly or is not installed. It reads main.cf, because postconf would need root and would have to

@@ -10,10 +10,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -28,16 +28,16 @@ const (
 )
 
 var (
-	versionPattern = regexp.MustCompile(`^\d+\.\d+(\.\d+)?`)
+	versionPattern = lazyregexp.New(`^\d+\.\d+(\.\d+)?`)
 	// fieldNamePattern matches a key that a programmer chose. Names, addresses and IDs do not match.
-	fieldNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z_ -]*(\d{1,2}[A-Za-z_ -]*)?$`)
+	fieldNamePattern = lazyregexp.New(`^[A-Za-z_][A-Za-z_ -]*(\d{1,2}[A-Za-z_ -]*)?$`)
 	// jsonStringValuePattern matches a string value in JSON, even if the text ends in the middle of it.
-	jsonStringValuePattern = regexp.MustCompile(`"\s*:\s*"(?:[^"\\]|\\.)*"?`)
-	wordPattern            = regexp.MustCompile(`[\w.-]+`)
+	jsonStringValuePattern = lazyregexp.New(`"\s*:\s*"(?:[^"\\]|\\.)*"?`)
+	wordPattern            = lazyregexp.New(`[\w.-]+`)
 	// dottedNamePattern matches host names, IPv4 and e-mail addresses, and also versions and the names of Java classes.
-	dottedNamePattern = regexp.MustCompile(`([\w.+-]+@)?[\w-]+(\.[\w-]+)+`)
+	dottedNamePattern = lazyregexp.New(`([\w.+-]+@)?[\w-]+(\.[\w-]+)+`)
 	// harmlessDottedNamePattern matches a version, an error code such as service.FAILURE, or a name in Java.
-	harmlessDottedNamePattern = regexp.MustCompile(`^\d+\.\d+(\.\d+)?$|^[a-z]+\.[A-Z_]{4,}$|^(java|javax|com|org|io)\.[^@]*[A-Z][^@]*$`)
+	harmlessDottedNamePattern = lazyregexp.New(`^\d+\.\d+(\.\d+)?$|^[a-z]+\.[A-Z_]{4,}$|^(java|javax|com|org|io)\.[^@]*[A-Z][^@]*$`)
 )
 
 // sample returns the command, its exit status and the shape of its output.

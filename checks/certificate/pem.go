@@ -3,10 +3,10 @@ package certificate
 import (
 	"cmp"
 	"encoding/base64"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform/text"
 )
 
@@ -44,11 +44,11 @@ type pemBlock struct {
 }
 
 var (
-	beginLinePattern = regexp.MustCompile(`^-----BEGIN ([ -,.-~]*)-----$`)
+	beginLinePattern = lazyregexp.New(`^-----BEGIN ([ -,.-~]*)-----$`)
 	// looseBeginOrEndPattern matches text that was meant to be a BEGIN or END line, even if its hyphens are wrong.
-	looseBeginOrEndPattern  = regexp.MustCompile(`(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)`)
-	encryptionHeaderPattern = regexp.MustCompile(`^(Proc-Type|DEK-Info):`)
-	base64LinePattern       = regexp.MustCompile(`^[A-Za-z0-9+/= \t\r]*$`)
+	looseBeginOrEndPattern  = lazyregexp.New(`(BEGIN|END) [A-Z0-9 ]*(CERTIFICATE|KEY)`)
+	encryptionHeaderPattern = lazyregexp.New(`^(Proc-Type|DEK-Info):`)
+	base64LinePattern       = lazyregexp.New(`^[A-Za-z0-9+/= \t\r]*$`)
 )
 
 // pemLines holds the lines of a file, and parses them by the rules of OpenSSL 3. See PEM_read_bio_ex in

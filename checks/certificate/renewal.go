@@ -8,7 +8,6 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // maxNginxConfigBytes limits a generated configuration file of nginx, which grows with the number of mail domains.
@@ -27,7 +27,7 @@ var scheduledJobGlobs = []string{
 	"var/spool/cron/*", "var/spool/cron/crontabs/*", "etc/systemd/system/*.service",
 }
 
-var renewCommandPattern = regexp.MustCompile(`(?m)^[^#\n]*certbot\b.*\brenew\b`)
+var renewCommandPattern = lazyregexp.New(`(?m)^[^#\n]*certbot\b.*\brenew\b`)
 
 // renewalData describes the certificates of Carbonio's certbot, and the things that could renew them.
 type renewalData struct {

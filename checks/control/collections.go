@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -67,8 +67,8 @@ func findCollections(host checks.Host, searchDirs []string) []collection {
 
 var (
 	// collectionNamePattern matches a fully qualified collection name, such as "ansible.utils".
-	collectionNamePattern = regexp.MustCompile(`^[a-z][a-z0-9_]*\.[a-z][a-z0-9_]*$`)
-	galaxyVersionPattern  = regexp.MustCompile(`(?m)^version:[ \t]*["']?([\w.+-]+)`)
+	collectionNamePattern = lazyregexp.New(`^[a-z][a-z0-9_]*\.[a-z][a-z0-9_]*$`)
+	galaxyVersionPattern  = lazyregexp.New(`(?m)^version:[ \t]*["']?([\w.+-]+)`)
 )
 
 // readCollection reads a collection's version and dependencies from its MANIFEST.json.

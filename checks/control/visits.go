@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -58,7 +58,7 @@ func observeFleetVisit(_ context.Context, _ checks.Host, target checks.Target[Vi
 }
 
 // oldPythonErrorPattern matches the errors of ansible-core 2.17 and later on a node whose Python is too old.
-var oldPythonErrorPattern = regexp.MustCompile(`future feature annotations is not defined|requires (a minimum of )?Python`)
+var oldPythonErrorPattern = lazyregexp.New(`future feature annotations is not defined|requires (a minimum of )?Python`)
 
 func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams]) checks.Finding {
 	node := result.Target.Name

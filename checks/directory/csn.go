@@ -3,20 +3,20 @@ package directory
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
 // csnPattern matches a change sequence number (CSN): a timestamp, a counter, a server ID of three hexadecimal digits,
 // and a modification number.
 // Every part has a fixed width, so CSNs with the same server ID sort as strings by their age.
-var csnPattern = regexp.MustCompile(`^(\d{14})\.(\d{6})Z#[0-9a-f]{6}#([0-9a-f]{3})#[0-9a-f]{6}$`)
+var csnPattern = lazyregexp.New(`^(\d{14})\.(\d{6})Z#[0-9a-f]{6}#([0-9a-f]{3})#[0-9a-f]{6}$`)
 
 // unsetServerID is the server ID on the changes that an LDAP server made before it was given an ID.
 // Such changes are irrelevant when masters are compared, and Carbonio's tool zmreplchk ignores them.

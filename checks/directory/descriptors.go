@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // descriptorUsage shows how many file descriptors slapd has open, and how many it may have.
@@ -22,7 +22,7 @@ func (u descriptorUsage) isExhausted() bool {
 	return u.Limit > 0 && u.Open >= u.Limit-margin
 }
 
-var openFilesLimitPattern = regexp.MustCompile(`(?m)^Max open files +(\d+)`)
+var openFilesLimitPattern = lazyregexp.New(`(?m)^Max open files +(\d+)`)
 
 // readDescriptorUsage returns the usage of the local process that listens on the server's LDAP port.
 // It returns the zero value if that is unknown, because the usage only helps to explain a failure.

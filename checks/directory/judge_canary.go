@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -72,7 +72,7 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 }
 
 // canaryDNPattern matches the DN of a test entry.
-var canaryDNPattern = regexp.MustCompile(`^cn=` + canaryNamePrefix + `[a-z0-9]+,` + canaryParentDN + `$`)
+var canaryDNPattern = lazyregexp.New(`^cn=` + canaryNamePrefix + `[a-z0-9]+,` + canaryParentDN + `$`)
 
 // deleteCanaryRemedy returns the command that deletes a test entry that was left behind. The DN may come from another
 // node's observations, so the command is given only for a DN that a test entry can have.

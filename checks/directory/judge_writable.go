@@ -2,13 +2,13 @@ package directory
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // judgeWritable checks that an LDAP master is not set to read-only.
@@ -54,7 +54,7 @@ func (s *serverState) describeWriteRestrictions() []string {
 
 // databaseDNPattern matches the lower-case DN of a database's entry in cn=config. Its groups are the database's number
 // and type.
-var databaseDNPattern = regexp.MustCompile(`^olcdatabase=\{(-?\d{1,3})\}([a-z]{1,20}),cn=config$`)
+var databaseDNPattern = lazyregexp.New(`^olcdatabase=\{(-?\d{1,3})\}([a-z]{1,20}),cn=config$`)
 
 // allowWritesRemedy returns the commands that remove a server's write restrictions.
 // A server-wide restriction also locks cn=config, so it can only be removed while slapd is stopped.

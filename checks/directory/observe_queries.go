@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -250,7 +250,7 @@ func parseWriteRestrictions(entry *ldap.Entry) []writeRestriction {
 }
 
 // syncreplOptionPattern matches one key=value option in olcSyncrepl. The value may be in double quotes.
-var syncreplOptionPattern = regexp.MustCompile(`([\w-]+)=("[^"]*"|\S*)`)
+var syncreplOptionPattern = lazyregexp.New(`([\w-]+)=("[^"]*"|\S*)`)
 
 // parseAgreement returns the agreement in a value of olcSyncrepl. It drops all other options, including the password.
 func parseAgreement(value string) syncAgreement {

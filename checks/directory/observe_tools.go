@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xtime"
 )
 
@@ -120,12 +120,12 @@ func runReplicationTool[T any](
 }
 
 var (
-	replchkStatusPattern = regexp.MustCompile(
+	replchkStatusPattern = lazyregexp.New(
 		`^(Master|Replica): (ldaps?://\S+)(?: ServerID: ?(\S*))? Code: (\d+) Status: (.*?)(?: CSNs:)?$`)
 
-	mmrServerIDPattern  = regexp.MustCompile(`^Master Server ID: (\S+)`)
-	mmrAgreementPattern = regexp.MustCompile(`^rid: (\S*) URI: (\S*) TLS: ?(\S*)$`)
-	mmrErrorPattern     = regexp.MustCompile(`^(?i:error): (.+)$`)
+	mmrServerIDPattern  = lazyregexp.New(`^Master Server ID: (\S+)`)
+	mmrAgreementPattern = lazyregexp.New(`^rid: (\S*) URI: (\S*) TLS: ?(\S*)$`)
+	mmrErrorPattern     = lazyregexp.New(`^(?i:error): (.+)$`)
 )
 
 // parseReplchk returns the servers in the output of zmreplchk, which has one line for each server, followed by one line

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -94,9 +94,9 @@ func observeDKIM(ctx context.Context, host checks.Host, target checks.Target[dki
 }
 
 var (
-	provDKIMAttributePattern = regexp.MustCompile(`(?m)^(DKIMSelector|DKIMDomain):[ \t]*(\S+)[ \t]*$`)
-	provDKIMPublicKeyPattern = regexp.MustCompile(`(?s)\nDKIMPublicKey:(.*?)(?:\n[A-Za-z]+:|\n\n|$)`)
-	quotedStringPattern      = regexp.MustCompile(`"([^"]*)"`)
+	provDKIMAttributePattern = lazyregexp.New(`(?m)^(DKIMSelector|DKIMDomain):[ \t]*(\S+)[ \t]*$`)
+	provDKIMPublicKeyPattern = lazyregexp.New(`(?s)\nDKIMPublicKey:(.*?)(?:\n[A-Za-z]+:|\n\n|$)`)
+	quotedStringPattern      = lazyregexp.New(`"([^"]*)"`)
 )
 
 // maxDKIMKeyLength limits the base64 form of a DKIM public key, in characters.

@@ -1,30 +1,31 @@
 package dns
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 var (
-	dmarcVersionPattern    = regexp.MustCompile(`^[vV][ \t]*=[ \t]*DMARC1[ \t]*(;|$)`)
-	dmarcPolicyPattern     = regexp.MustCompile(`^(none|quarantine|reject)$`)
-	dmarcAlignmentPattern  = regexp.MustCompile(`^[rs]$`)
-	dmarcReportURIsPattern = regexp.MustCompile(
+	dmarcVersionPattern    = lazyregexp.New(`^[vV][ \t]*=[ \t]*DMARC1[ \t]*(;|$)`)
+	dmarcPolicyPattern     = lazyregexp.New(`^(none|quarantine|reject)$`)
+	dmarcAlignmentPattern  = lazyregexp.New(`^[rs]$`)
+	dmarcReportURIsPattern = lazyregexp.New(
 		`^[a-z][a-z0-9+.-]*:[^ ,@!]+(@[^ ,@!]+)?(![0-9]+[kmgt]?)?([ \t]*,[ \t]*[a-z][a-z0-9+.-]*:[^ ,@!]+(@[^ ,@!]+)?(![0-9]+[kmgt]?)?)*$`)
 )
 
 // dmarcTagPatterns maps a DMARC tag to the pattern of its valid values. Any other tag may have any value.
-var dmarcTagPatterns = map[string]*regexp.Regexp{
+var dmarcTagPatterns = map[string]*lazyregexp.Regexp{
 	"p":     dmarcPolicyPattern,
 	"sp":    dmarcPolicyPattern,
 	"np":    dmarcPolicyPattern,
-	"t":     regexp.MustCompile(`^[yn]$`),
-	"psd":   regexp.MustCompile(`^[ynu]$`),
+	"t":     lazyregexp.New(`^[yn]$`),
+	"psd":   lazyregexp.New(`^[ynu]$`),
 	"adkim": dmarcAlignmentPattern,
 	"aspf":  dmarcAlignmentPattern,
-	"pct":   regexp.MustCompile(`^(100|[0-9]{1,2})$`),
-	"fo":    regexp.MustCompile(`^[01ds](:[01ds])*$`),
+	"pct":   lazyregexp.New(`^(100|[0-9]{1,2})$`),
+	"fo":    lazyregexp.New(`^[01ds](:[01ds])*$`),
 	"rua":   dmarcReportURIsPattern,
 	"ruf":   dmarcReportURIsPattern,
 }

@@ -1,11 +1,11 @@
 package dns
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -226,7 +226,7 @@ type mailPolicyRecordKind struct {
 	check *checks.Check
 	label string
 	// versionPattern matches the version tag with which a record of this kind begins.
-	versionPattern *regexp.Regexp
+	versionPattern *lazyregexp.Regexp
 	// evaluate validates a domain's SPF or DMARC record. The first result describes a mistake in the record. If no
 	// mistake was found, the second result is any name in the record whose lookup failed. Both results are empty if the
 	// record is valid.

@@ -3,11 +3,11 @@ package dns
 import (
 	"cmp"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -37,13 +37,13 @@ type spfTerm struct {
 }
 
 var (
-	spfVersionPattern = regexp.MustCompile(`(?i)^v=spf1( |$)`)
+	spfVersionPattern = lazyregexp.New(`(?i)^v=spf1( |$)`)
 	// spfTermPattern splits a term into qualifier, name, separator, argument and prefix lengths.
-	spfTermPattern = regexp.MustCompile(
+	spfTermPattern = lazyregexp.New(
 		`^([-+?~]?)([A-Za-z][A-Za-z0-9._-]*)(?:([:=])(.*?))?((?:/[0-9]+)?(?://[0-9]+)?)$`)
-	spfModifierNamePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
-	spfMacroPattern        = regexp.MustCompile(`^[SLODIPHVslodiphv][0-9]*[Rr]?[-.+,/_=]*$`)
-	spfTopLabelPattern     = regexp.MustCompile(`\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?\.?$`)
+	spfModifierNamePattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9._-]*$`)
+	spfMacroPattern        = lazyregexp.New(`^[SLODIPHVslodiphv][0-9]*[Rr]?[-.+,/_=]*$`)
+	spfTopLabelPattern     = lazyregexp.New(`\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?\.?$`)
 )
 
 // spfLookupTypes maps the name of an SPF term to the type of the record that a receiver looks up for it.

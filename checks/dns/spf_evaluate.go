@@ -1,16 +1,16 @@
 package dns
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
 // spfRejectAllPattern matches the term "-all" or "~all" in an SPF record.
-var spfRejectAllPattern = regexp.MustCompile(`(?i) [-~]all( |$)`)
+var spfRejectAllPattern = lazyregexp.New(`(?i) [-~]all( |$)`)
 
 // An spfEvaluation walks through an SPF record as a mail receiver does. It assumes a message that matches no mechanism,
 // because only then does a receiver make every DNS lookup. A term with a macro other than %{d} depends on the sender,

@@ -2,13 +2,14 @@ package firewall
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // wordPattern matches a word, which may contain spaces inside double quotes.
-var wordPattern = regexp.MustCompile(`(?:"(?:[^"\\]|\\.)*"|\S)+`)
+var wordPattern = lazyregexp.New(`(?:"(?:[^"\\]|\\.)*"|\S)+`)
 
 // splitWords splits text at the spaces outside double quotes. The words keep their quotes.
 func splitWords(text string) []string { return wordPattern.FindAllString(text, -1) }

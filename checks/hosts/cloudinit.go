@@ -7,12 +7,12 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -39,10 +39,10 @@ var cloudInitStages = []string{"cloud_init_modules", "cloud_config_modules", "cl
 var (
 	// hostsModulePattern matches update_etc_hosts, with or without a frequency. Without that module, manage_etc_hosts
 	// has no effect.
-	hostsModulePattern = regexp.MustCompile(`^\[?update[_-]etc[_-]hosts\b`)
+	hostsModulePattern = lazyregexp.New(`^\[?update[_-]etc[_-]hosts\b`)
 	// plainModulePattern matches a module, with or without a frequency, that can be written to a file as it is.
-	plainModulePattern    = regexp.MustCompile(`^([\w-]+|\[[\w-]+(, [\w-]+)?\])$`)
-	manageEtcHostsPattern = regexp.MustCompile(`(?m)^manage_etc_hosts[ \t]*:[ \t]*['"]?([A-Za-z0-9]+)`)
+	plainModulePattern    = lazyregexp.New(`^([\w-]+|\[[\w-]+(, [\w-]+)?\])$`)
+	manageEtcHostsPattern = lazyregexp.New(`(?m)^manage_etc_hosts[ \t]*:[ \t]*['"]?([A-Za-z0-9]+)`)
 )
 
 // A cloudInitStage is the list of modules that cloud-init runs in one stage of the boot.

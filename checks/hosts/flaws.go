@@ -1,18 +1,18 @@
 package hosts
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
 
 // commentWithBareCRPattern matches a comment followed by a lone carriage return and the start of an IP address. A
 // carriage return alone does not end a line, so the system reads that address as part of the comment.
-var commentWithBareCRPattern = regexp.MustCompile(`#[^\n]*\r[ \t]*\d`)
+var commentWithBareCRPattern = lazyregexp.New(`#[^\n]*\r[ \t]*\d`)
 
 // findFileEncodingProblem returns an encoding problem that hides lines of /etc/hosts from the system, or the zero value
 // if there is none. It looks only for the problems that can no longer be seen once the file's comments are stripped: a

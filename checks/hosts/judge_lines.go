@@ -2,11 +2,11 @@ package hosts
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -66,7 +66,7 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 
 // playbookLocalhostPattern is the pattern with which Carbonio's installation playbook counts localhost lines.
 // The playbook skips comment lines, but not a comment that follows a name.
-var playbookLocalhostPattern = regexp.MustCompile(`(?:^|\s)localhost(?:\s|$)`)
+var playbookLocalhostPattern = lazyregexp.New(`(?:^|\s)localhost(?:\s|$)`)
 
 // playbookCountsAsLocalhost reports whether the installation playbook counts line as a localhost line.
 func playbookCountsAsLocalhost(line platform.HostsLine) bool {

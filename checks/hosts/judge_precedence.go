@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -136,7 +137,7 @@ func (o nssLookupOrder) describe() string {
 	return truncateText("hosts: " + strings.Join(fields, " "))
 }
 
-var nssServiceNamePattern = regexp.MustCompile(`^\w+$`)
+var nssServiceNamePattern = lazyregexp.New(`^\w+$`)
 
 // filesFirstRemedy returns a remedy that puts "files" first on the hosts line and makes sure that "dns" follows.
 // isDotLocal is set if the platform's domain ends in .local.

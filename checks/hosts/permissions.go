@@ -5,12 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -70,7 +70,7 @@ func findClosedDir(host checks.Host, file string) string {
 }
 
 // tmpfilesRulePattern captures the mode in a line of tmpfiles.d(5) that sets the mode of /etc/hosts.
-var tmpfilesRulePattern = regexp.MustCompile(`(?m)^\s*[fzZ]\S*\s+/etc/hosts\s+~?([0-7]{3,4})\b`)
+var tmpfilesRulePattern = lazyregexp.New(`(?m)^\s*[fzZ]\S*\s+/etc/hosts\s+~?([0-7]{3,4})\b`)
 
 // findRestrictingRule returns the administrator's file in tmpfiles.d that makes /etc/hosts unreadable, or "".
 // It ignores the files that it cannot read.

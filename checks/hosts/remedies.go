@@ -5,12 +5,12 @@ package hosts
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -86,7 +86,7 @@ func (f nodeHostsFile) nodeAddresses(entries ...hostsEntry) []checks.NodeAddress
 }
 
 // plainEntryPattern matches text in which neither the shell, nor sed, nor Python's replacement finds a special character.
-var plainEntryPattern = regexp.MustCompile(`^[A-Za-z0-9.:_][A-Za-z0-9.:_ -]*$`)
+var plainEntryPattern = lazyregexp.New(`^[A-Za-z0-9.:_][A-Za-z0-9.:_ -]*$`)
 
 // isPlainEntry reports whether the text of an entry is short and plain enough for a command.
 func isPlainEntry(entry string) bool {

@@ -5,12 +5,12 @@ package hosts
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -198,7 +198,7 @@ func (f nodeHostsFile) withdrawLocalhostRemedy(line platform.HostsLine) checks.R
 }
 
 // stockLocalhostNamePattern matches the names that Ubuntu and RHEL give to ::1, except localhost.
-var stockLocalhostNamePattern = regexp.MustCompile(`^(localhost6|localhost6?\.localdomain6?|ip6-localhost|ip6-loopback)$`)
+var stockLocalhostNamePattern = lazyregexp.New(`^(localhost6|localhost6?\.localdomain6?|ip6-localhost|ip6-loopback)$`)
 
 // removeLocalhost returns the actions that remove the word localhost from a line, whose entry must be plain.
 // The argument kept is the line on which it stays. All other names stay too: the installer counts only the whole word,

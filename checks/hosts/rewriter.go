@@ -2,12 +2,12 @@ package hosts
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -39,7 +39,7 @@ type bootRewriteConfig struct {
 	Stages []cloudInitStage `json:"stages,omitempty"`
 }
 
-var proxmoxMarkerPattern = regexp.MustCompile(`(?m)^#\s*---\s*BEGIN\s*PVE`)
+var proxmoxMarkerPattern = lazyregexp.New(`(?m)^#\s*---\s*BEGIN\s*PVE`)
 
 func bootRewriteTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 	return []checks.Target[checks.NoParams]{{Name: cloudInitConfigPath}}, nil

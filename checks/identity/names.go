@@ -4,11 +4,11 @@ package identity
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -22,7 +22,7 @@ func HasUnconfirmedName(identity checks.Identity) bool {
 
 // defaultHostnamePattern matches the short names that installers, images, clouds and Docker give a machine that nobody
 // has named.
-var defaultHostnamePattern = regexp.MustCompile(`^(` +
+var defaultHostnamePattern = lazyregexp.New(`^(` +
 	`(localhost|unassigned|template|instance|vps|linux|ubuntu|jammy|noble|debian|rhel|redhat|centos|` +
 	`(rocky|alma|oracle)(linux)?)([-\d].*)?|ip(-\d+){4}|[0-9a-f]{12})$`)
 

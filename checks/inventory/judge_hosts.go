@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -129,7 +129,7 @@ func isHostNameChar(r rune) bool {
 	return r == '.' || r == '-' || r <= 'z' && (unicode.IsLetter(r) || unicode.IsDigit(r))
 }
 
-var topLevelDomainPattern = regexp.MustCompile(`\.[a-z]{2,}$`)
+var topLevelDomainPattern = lazyregexp.New(`\.[a-z]{2,}$`)
 
 // playbookHostNameProblem checks a host name against the rules of the Carbonio playbook, which are stricter than DNS.
 // It returns why the playbook would reject the name, and the form that the playbook expects. It returns two empty
@@ -184,7 +184,7 @@ func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 	}
 }
 
-var digitsPattern = regexp.MustCompile(`[0-9]+`)
+var digitsPattern = lazyregexp.New(`[0-9]+`)
 
 // isDomainTypo reports whether two domains differ only in a few letters of one label.
 // Labels that differ only in a number, such as dc1 and dc2, are not typos.

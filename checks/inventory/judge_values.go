@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -105,7 +105,7 @@ func (l *linter) resolveValue(variable platform.InventoryVar) (string, bool) {
 }
 
 // trailingCommentPattern matches a value that is followed by a comment, and captures the value.
-var trailingCommentPattern = regexp.MustCompile(`^(.*?)\s+[#;]`)
+var trailingCommentPattern = lazyregexp.New(`^(.*?)\s+[#;]`)
 
 // judgeVariable judges one definition of a variable.
 // In a :vars section of an INI inventory, Ansible treats a trailing comment as part of the value.

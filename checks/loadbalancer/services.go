@@ -2,13 +2,13 @@ package loadbalancer
 
 import (
 	"net"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -24,7 +24,7 @@ type publicService struct {
 	// request is the text that the probe sends, in which %s stands for the public name. It may be empty.
 	request string
 	// replyPattern matches the first line of a correct reply to the request.
-	replyPattern *regexp.Regexp
+	replyPattern *lazyregexp.Regexp
 	// isWebSocket is set if the probe opens a WebSocket in place of the dialogue.
 	isWebSocket bool
 	// essential is set if every platform needs the service.
@@ -62,7 +62,7 @@ var publicServices = []publicService{
 		purpose:      "POP3",
 		greeting:     peer.POP3Greeting,
 		request:      "QUIT\r\n",
-		replyPattern: regexp.MustCompile(`^\+OK`),
+		replyPattern: lazyregexp.New(`^\+OK`),
 	},
 	{
 		component:    platform.ComponentProxy,
@@ -70,7 +70,7 @@ var publicServices = []publicService{
 		purpose:      "IMAP",
 		greeting:     peer.IMAPGreeting,
 		request:      "a LOGOUT\r\n",
-		replyPattern: regexp.MustCompile(`^(\* BYE|a OK)`),
+		replyPattern: lazyregexp.New(`^(\* BYE|a OK)`),
 	},
 	{component: platform.ComponentProxy, port: 993, purpose: "IMAPS", implicitTLS: true, greeting: peer.IMAPGreeting},
 	{component: platform.ComponentProxy, port: 995, purpose: "POP3S", implicitTLS: true, greeting: peer.POP3Greeting},
@@ -87,11 +87,11 @@ var publicServices = []publicService{
 		purpose:      "submission",
 		greeting:     peer.SMTPGreeting,
 		request:      "QUIT\r\n",
-		replyPattern: regexp.MustCompile(`^221`),
+		replyPattern: lazyregexp.New(`^221`),
 	},
 }
 
-var httpOKOrRedirectPattern = regexp.MustCompile(`^HTTP/1\.[01] [23]`)
+var httpOKOrRedirectPattern = lazyregexp.New(`^HTTP/1\.[01] [23]`)
 
 // httpGetRequest returns a request for path, with %s in place of the host name.
 func httpGetRequest(path string) string {

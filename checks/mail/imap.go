@@ -9,12 +9,12 @@ import (
 	"io"
 	"net"
 	"net/textproto"
-	"regexp"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -31,8 +31,8 @@ const (
 var testMessageFolders = []string{inboxFolder, "Junk"}
 
 var (
-	uidNextPattern    = regexp.MustCompile(`\[UIDNEXT (\d+)\]`)
-	fetchedUIDPattern = regexp.MustCompile(`\bUID (\d+)`)
+	uidNextPattern    = lazyregexp.New(`\[UIDNEXT (\d+)\]`)
+	fetchedUIDPattern = lazyregexp.New(`\bUID (\d+)`)
 )
 
 // imapSession is an authenticated connection to an IMAP server (RFC 3501).

@@ -3,7 +3,6 @@ package mail
 import (
 	"cmp"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -88,7 +88,7 @@ func (d blocklistsData) listsRejectingEveryone() []blocklist {
 }
 
 // replyFilterOctetPattern matches one octet of a Postfix filter for blocklist replies: a number, or ranges in brackets.
-var replyFilterOctetPattern = regexp.MustCompile(`\[[^\]]*\]|\d+`)
+var replyFilterOctetPattern = lazyregexp.New(`\[[^\]]*\]|\d+`)
 
 // matchesReplyFilter reports whether a blocklist's reply matches a Postfix filter such as "127.0.0.[2..11;20]".
 // An empty filter matches every reply.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const maxFilters = 16
@@ -89,9 +89,9 @@ func observeFilters(ctx context.Context, host checks.Host, _ targetWithoutParams
 var (
 	// masterCfOverridePattern matches a line of "postconf -P", such as
 	// "[127.0.0.1]:10030/inet/smtpd_milters = inet:localhost:8465".
-	masterCfOverridePattern = regexp.MustCompile(`(?m)^(\S+)/\w+/(\w+) =(.*)$`)
+	masterCfOverridePattern = lazyregexp.New(`(?m)^(\S+)/\w+/(\w+) =(.*)$`)
 	// filterEndpointPattern matches a filter such as "smtp-amavis:[127.0.0.1]:10024" or "inet:localhost:8465".
-	filterEndpointPattern = regexp.MustCompile(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
+	filterEndpointPattern = lazyregexp.New(`[\w-]+:(?:inet:)?(\[[^\]\s]+\]|[\w.-]+):(\d+)`)
 )
 
 // parseFilters returns the content filters and milters that mail passes through. It reads them from Postfix's main.cf

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -162,7 +162,7 @@ func (c *trafficCounter) addSessionLine(line logLine) {
 	}
 }
 
-var bracketedSubjectPattern = regexp.MustCompile(`<[^>]*>`)
+var bracketedSubjectPattern = lazyregexp.New(`<[^>]*>`)
 
 func (c *trafficCounter) addDeliveryLine(line logLine) {
 	attempt, ok := line.deliveryAttempt()

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const maxPolicyServices = 16
@@ -83,9 +83,9 @@ func observePolicyServices(ctx context.Context, host checks.Host, _ targetWithou
 
 var (
 	// restrictionItemPattern matches a word of a restriction list, or a group such as "{ inet:…, default_action=DUNNO }".
-	restrictionItemPattern = regexp.MustCompile(`\{(?:[^{}]|\{[^{}]*\})*\}|[^\s,{}]+`)
+	restrictionItemPattern = lazyregexp.New(`\{(?:[^{}]|\{[^{}]*\})*\}|[^\s,{}]+`)
 	// ownDefaultActionPattern captures the first word of the default action in such a group.
-	ownDefaultActionPattern = regexp.MustCompile(`default_action\s*=\s*(\w+)`)
+	ownDefaultActionPattern = lazyregexp.New(`default_action\s*=\s*(\w+)`)
 )
 
 // parsePolicyServices returns the policy services that the restrictions in main.cf can reach.

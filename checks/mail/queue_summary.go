@@ -7,12 +7,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -239,7 +239,7 @@ func mostFrequentReasons(tallies map[string]messageTally) []deferralReason {
 	return reasons[:min(len(reasons), maxReportedDeferralReasons)]
 }
 
-var emailAddressPattern = regexp.MustCompile(`[^\s<>()]+@[^\s<>()]+`)
+var emailAddressPattern = lazyregexp.New(`[^\s<>()]+@[^\s<>()]+`)
 
 // removeAddresses returns the text with an ellipsis in place of each email address.
 func removeAddresses(text string) string {

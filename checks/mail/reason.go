@@ -5,10 +5,11 @@ package mail
 import (
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // nextHop is a server to which Postfix tried to deliver a message.
@@ -175,7 +176,7 @@ type replyCode struct {
 	Status string `json:"status,omitempty"` // Status is the enhanced status code, such as "4.7.28".
 }
 
-var replyCodePattern = regexp.MustCompile(`^([2-5]\d\d)(?:[ -]([245]\.\d{1,3}\.\d{1,3}))?`)
+var replyCodePattern = lazyregexp.New(`^([2-5]\d\d)(?:[ -]([245]\.\d{1,3}\.\d{1,3}))?`)
 
 // parseReplyCode returns the codes of a reply, or the zero value if it starts with none.
 func parseReplyCode(reply string) replyCode {
@@ -197,7 +198,7 @@ func (c replyCode) String() string {
 	return strings.TrimSpace(strconv.Itoa(c.Code) + " " + c.Status)
 }
 
-var greylistingPattern = regexp.MustCompile(`(?i)gr[ae]y-? ?list`)
+var greylistingPattern = lazyregexp.New(`(?i)gr[ae]y-? ?list`)
 
 // isGreylisting reports whether a reply says that it is greylisting, for which servers use many different codes.
 func isGreylisting(reply string) bool { return greylistingPattern.MatchString(reply) }

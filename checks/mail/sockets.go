@@ -9,10 +9,10 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"regexp"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -21,7 +21,7 @@ type unixSocketDaemon struct {
 	mailDaemon
 	component     platform.Component
 	configPath    string
-	socketPattern *regexp.Regexp
+	socketPattern *lazyregexp.Regexp
 	handshake     handshakeFunc
 }
 
@@ -30,14 +30,14 @@ var unixSocketDaemons = []unixSocketDaemon{
 		mailDaemon:    clamdDaemon,
 		component:     platform.ComponentMTA,
 		configPath:    "/opt/zextras/conf/clamd.conf",
-		socketPattern: regexp.MustCompile(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
+		socketPattern: lazyregexp.New(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
 		handshake:     clamdHandshake,
 	},
 	{
 		mailDaemon:    mailDaemon{name: "MariaDB", unit: "carbonio-appserver-db", script: "mysql.server"},
 		component:     platform.ComponentMailstore,
 		configPath:    "/opt/zextras/conf/my.cnf",
-		socketPattern: regexp.MustCompile(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`),
+		socketPattern: lazyregexp.New(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`),
 		handshake:     mariaDBHandshake,
 	},
 }
@@ -138,7 +138,7 @@ func mariaDBHandshake(ctx context.Context, conn net.Conn) (peer.Contact, error) 
 }
 
 // sqlStatePattern matches the SQL state that may precede the text of a MariaDB error.
-var sqlStatePattern = regexp.MustCompile(`^#\w{5}`)
+var sqlStatePattern = lazyregexp.New(`^#\w{5}`)
 
 // judgeUnixSocket returns a finding on whether a daemon responds on its Unix socket.
 func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketData]) checks.Finding {

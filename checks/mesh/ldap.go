@@ -3,7 +3,6 @@ package mesh
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -19,7 +19,7 @@ type consulDaemonMode struct {
 	Agent bool `json:"agent,omitempty"`
 }
 
-var consulDaemonModePattern = regexp.MustCompile(`(?m)^ExecStart=\S*/service-discoverd (agent|server)\b`)
+var consulDaemonModePattern = lazyregexp.New(`(?m)^ExecStart=\S*/service-discoverd (agent|server)\b`)
 
 var removeServerFromLDAPRemedy = checks.Fixf("Remove this node from the Consul servers in LDAP, and start its agent.").
 	RunHere("%s", fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover")).

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 type targetWithoutParams = checks.Target[checks.NoParams]
@@ -27,7 +27,7 @@ type memberFailureCounts map[string]int
 
 const maxJournalLines = "3000"
 
-var memberFailedPattern = regexp.MustCompile(`serf\.lan: serf: EventMemberFailed: (\S+)`)
+var memberFailedPattern = lazyregexp.New(`serf\.lan: serf: EventMemberFailed: (\S+)`)
 
 // observeMemberFailures returns how often each Consul member failed in the last hour, according to the local agent's
 // log.
@@ -50,7 +50,7 @@ type nodeIDConflict struct {
 }
 
 // nodeIDConflictPattern matches the error with which an agent refuses to join (agent/consul/merge.go in Consul).
-var nodeIDConflictPattern = regexp.MustCompile(
+var nodeIDConflictPattern = lazyregexp.New(
 	`Failed to join \S+ Member '([\w.-]{1,255})' has conflicting node ID '[^']*' with this agent's ID`)
 
 // observeNodeIDConflict returns the conflict that the local agent has logged since it was last started.

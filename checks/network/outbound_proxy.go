@@ -11,10 +11,10 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // An httpProxy is a proxy that the node is configured to use.
@@ -37,12 +37,12 @@ func (p httpProxy) String() string {
 var (
 	// proxySettingPattern matches a line that sets a proxy for the environment, apt or dnf.
 	// It captures the proxy's scheme, its login, and its host and port.
-	proxySettingPattern = regexp.MustCompile(
+	proxySettingPattern = lazyregexp.New(
 		`(?im)^[\t ]*(?:(?:export[\t ]+)?https?_proxy[\t ]*=|(?:Acquire::)?https?::Proxy[\t ]|proxy[\t ]*=)[\t ]*["']?` +
 			`(?:([a-z0-9]+)://)?(?:([^"'\s;]*)@)?([^"'\s;/]+)`)
 
-	dnfProxyUserPattern     = regexp.MustCompile(`(?m)^proxy_username[\t ]*=[\t ]*(\S+)`)
-	dnfProxyPasswordPattern = regexp.MustCompile(`(?m)^proxy_password[\t ]*=[\t ]*(\S+)`)
+	dnfProxyUserPattern     = lazyregexp.New(`(?m)^proxy_username[\t ]*=[\t ]*(\S+)`)
+	dnfProxyPasswordPattern = lazyregexp.New(`(?m)^proxy_password[\t ]*=[\t ]*(\S+)`)
 )
 
 // findConfiguredProxy returns the first proxy in the node's configuration or in our environment, or the zero value if

@@ -8,12 +8,12 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/dnfconf"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -104,9 +104,9 @@ func readReposDir(host checks.Host, dir string) ([]dnfSection, error) {
 
 var (
 	// keyVendorPattern captures the vendor in the conventional name of a signing key's file.
-	keyVendorPattern = regexp.MustCompile(`/RPM-GPG-KEY-([\w.-]+)`)
+	keyVendorPattern = lazyregexp.New(`/RPM-GPG-KEY-([\w.-]+)`)
 	// urlSecretsPattern matches the login and the query of a URL. A password may contain a slash.
-	urlSecretsPattern = regexp.MustCompile(`(://).*@|\?.*`)
+	urlSecretsPattern = lazyregexp.New(`(://).*@|\?.*`)
 )
 
 func (s dnfSection) repository() Repository {

@@ -8,12 +8,12 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -77,7 +77,7 @@ func publisherOfPackage(name string) Publisher {
 }
 
 // postgresVersionPattern captures the major version in the name of a PostgreSQL package for RHEL.
-var postgresVersionPattern = regexp.MustCompile(`^postgresql(\d+)`)
+var postgresVersionPattern = lazyregexp.New(`^postgresql(\d+)`)
 
 // mayServe reports whether a repository of a package's publisher may have that package.
 // PostgreSQL has a repository for each major version, such as pgdg16, and pgdg-common for all other packages.
@@ -107,7 +107,7 @@ func (s dnfSection) findFilter(p Package) hold {
 }
 
 // versionedSpecPattern captures the name and the version in "NAME-[EPOCH:]VERSION…".
-var versionedSpecPattern = regexp.MustCompile(`^(.+?)-(?:\d+:)?(\d+(?:[.*-].*)?)$`)
+var versionedSpecPattern = lazyregexp.New(`^(.+?)-(?:\d+:)?(\d+(?:[.*-].*)?)$`)
 
 // matchesNewerVersion reports whether a pattern for packages matches a newer version of an installed one.
 // See "Specifying packages" in dnf(8).
@@ -138,7 +138,7 @@ func matchesGlob(pattern, name string) bool {
 	return matches
 }
 
-var numberPattern = regexp.MustCompile(`\d+`)
+var numberPattern = lazyregexp.New(`\d+`)
 
 // versionNumbers returns the numbers in a version, without those of the release after a hyphen.
 func versionNumbers(version string) []int {

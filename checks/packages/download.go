@@ -9,11 +9,11 @@ import (
 	"context"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -111,27 +111,27 @@ func runWithProxyVariables(ctx context.Context, host checks.Host, command ...str
 
 // faultPatterns classify the error messages of apt and of dnf's librepo and libcurl. The first match wins.
 var faultPatterns = []struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	fault   DownloadFault
 }{
-	{regexp.MustCompile(`No space left|[Ww]rite error|Error writing|Too many open files|Cannot allocate|Curl error \((23|27)\)`), FaultLocal},
-	{regexp.MustCompile(`(^|code:? |response |HTTP/1\.. )407\b`), FaultProxyLogin},
-	{regexp.MustCompile(`(?i)could not resolve|failure resolving|happened resolving|resolving timed out`), FaultUnresolved},
-	{regexp.MustCompile(`(?i)certificate`), FaultCertificate},
-	{regexp.MustCompile(`Connection refused`), FaultRefused},
-	{regexp.MustCompile(`(Could not|Unable to|Failed to) connect|Cannot initiate|Connection timed out after|Curl error \(7\)`), FaultUnreachable},
-	{regexp.MustCompile(`(?i)timed out|timeout|Could not wait for server`), FaultTimeout},
-	{regexp.MustCompile(`(^|code:? |response |HTTP/1\.. )40[13]\b|Permission denied`), FaultDenied},
+	{lazyregexp.New(`No space left|[Ww]rite error|Error writing|Too many open files|Cannot allocate|Curl error \((23|27)\)`), FaultLocal},
+	{lazyregexp.New(`(^|code:? |response |HTTP/1\.. )407\b`), FaultProxyLogin},
+	{lazyregexp.New(`(?i)could not resolve|failure resolving|happened resolving|resolving timed out`), FaultUnresolved},
+	{lazyregexp.New(`(?i)certificate`), FaultCertificate},
+	{lazyregexp.New(`Connection refused`), FaultRefused},
+	{lazyregexp.New(`(Could not|Unable to|Failed to) connect|Cannot initiate|Connection timed out after|Curl error \(7\)`), FaultUnreachable},
+	{lazyregexp.New(`(?i)timed out|timeout|Could not wait for server`), FaultTimeout},
+	{lazyregexp.New(`(^|code:? |response |HTTP/1\.. )40[13]\b|Permission denied`), FaultDenied},
 	// apt-helper reports a blank file name if a local directory has the file only with another compression.
-	{regexp.MustCompile(`(^|code: )(404|410)\b|File not found|blank filename|Curl error \(37\)`), FaultMissing},
+	{lazyregexp.New(`(^|code: )(404|410)\b|File not found|blank filename|Curl error \(37\)`), FaultMissing},
 }
 
 var (
 	// quotedURLPattern matches a URL in an error message, with the word that introduces it.
-	quotedURLPattern = regexp.MustCompile(`( for)? ?\S*://\S+`)
+	quotedURLPattern = lazyregexp.New(`( for)? ?\S*://\S+`)
 	// responseDetailPattern matches the parts of an error message that change from run to run: the server's address, and
 	// the headers that apt quotes after a proxy's status line.
-	responseDetailPattern = regexp.MustCompile(` ?[\[(]IP: [^\])]*[\])]|\s{2}(Server|Date|Via|Connection|(Content|Proxy|Mime|X)-[\w-]+): .*`)
+	responseDetailPattern = lazyregexp.New(` ?[\[(]IP: [^\])]*[\])]|\s{2}(Server|Date|Via|Connection|(Content|Proxy|Mime|X)-[\w-]+): .*`)
 )
 
 // setError records the package manager's error message and the fault that it describes.
@@ -174,7 +174,7 @@ func serverOfURL(address string) string {
 }
 
 // proxyAddressPattern captures the host and port in the URL of a proxy, which may have no scheme.
-var proxyAddressPattern = regexp.MustCompile(`^(?:\w+://)?(?:.*@)?([^/]*)`)
+var proxyAddressPattern = lazyregexp.New(`^(?:\w+://)?(?:.*@)?([^/]*)`)
 
 // addressOfProxy returns the host and port of a proxy without its login, or "" if the setting turns the proxy off.
 func addressOfProxy(setting string) string {

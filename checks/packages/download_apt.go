@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -64,7 +64,7 @@ type aptIndex struct{ url, path string }
 var indexExtensions = []string{".gz", ".xz", "", ".bz2"}
 
 // releaseLinePattern captures the URL and the file name of a release file in the output of --print-uris.
-var releaseLinePattern = regexp.MustCompile(`(?m)^'(.*)' (\S+_InRelease) `)
+var releaseLinePattern = lazyregexp.New(`(?m)^'(.*)' (\S+_InRelease) `)
 
 // listSources returns the suites that "apt-get update" would download.
 func (m aptManager) listSources(ctx context.Context) ([]aptSource, error) {
@@ -224,7 +224,7 @@ func (d aptDownloader) examineCDROM(download Download, source aptSource) Downloa
 }
 
 // testedAptSchemePattern matches the URLs whose download has no side effects and needs no further package.
-var testedAptSchemePattern = regexp.MustCompile(`^(mirror\+)?(https?|file|copy):|^mirror:`)
+var testedAptSchemePattern = lazyregexp.New(`^(mirror\+)?(https?|file|copy):|^mirror:`)
 
 // obstacleTo returns the reason not to download from a source, or "" if there is none.
 func (d aptDownloader) obstacleTo(source aptSource) DownloadFault {
@@ -245,7 +245,7 @@ func (d aptDownloader) obstacleTo(source aptSource) DownloadFault {
 }
 
 // unsignedOptionPattern matches the options with which apt accepts a repository that has no release file.
-var unsignedOptionPattern = regexp.MustCompile(`(?im)^[^#\n]*\b(trusted|allow-insecure) *[=:]`)
+var unsignedOptionPattern = lazyregexp.New(`(?im)^[^#\n]*\b(trusted|allow-insecure) *[=:]`)
 
 // mayBeUnsigned reports whether apt may accept the source without a release file. It is enough that any entry in the
 // source's file has such an option.
@@ -256,7 +256,7 @@ func (d aptDownloader) mayBeUnsigned(source aptSource, settings aptSettings) boo
 }
 
 // aptFetchErrorPattern captures the reason in apt's message "E: Failed to fetch URL  REASON".
-var aptFetchErrorPattern = regexp.MustCompile(`(?m)^E: Failed to fetch \S+\s+(.*)`)
+var aptFetchErrorPattern = lazyregexp.New(`(?m)^E: Failed to fetch \S+\s+(.*)`)
 
 // download downloads a URL into a subdirectory, and records any fault in result.
 func (d aptDownloader) download(ctx context.Context, subdir, address string, result *Download) {
@@ -317,7 +317,7 @@ func (s aptSettings) proxyFor(address string) string {
 const searchIndexScript = aptHelperPath + ` cat-file "$@" | grep -qx 'Package: carbonio-core'`
 
 // ubuntuSourcePattern matches the suites and components that only Ubuntu's own archive has.
-var ubuntuSourcePattern = regexp.MustCompile(`-(updates|security|backports) | (universe|restricted|multiverse) `)
+var ubuntuSourcePattern = lazyregexp.New(`-(updates|security|backports) | (universe|restricted|multiverse) `)
 
 // mayBeMirror reports whether the source belongs to neither the operating system nor PostgreSQL.
 func (s *aptSource) mayBeMirror() bool {

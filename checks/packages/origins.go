@@ -6,11 +6,11 @@ import (
 	"io/fs"
 	"net"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // A RepositoryOrigin is a server from which apt or dnf is configured to fetch Carbonio's packages.
@@ -24,33 +24,33 @@ type RepositoryOrigin struct {
 const maxRepositoryOrigins = 8
 
 var (
-	commentPattern            = regexp.MustCompile(`(?m)^[ \t]*[#;].*\n?|[ \t]#.*`)
-	disabledRepositoryPattern = regexp.MustCompile(`(?im)^enabled[ \t]*[:=][ \t]*(?:0|no|false|off)\b`)
-	carbonioRepoPattern       = regexp.MustCompile(`(?i)zextras|^carbonio`)
-	postgresRepoPattern       = regexp.MustCompile(`(?i)postgresql\.org|pgdg`)
+	commentPattern            = lazyregexp.New(`(?m)^[ \t]*[#;].*\n?|[ \t]#.*`)
+	disabledRepositoryPattern = lazyregexp.New(`(?im)^enabled[ \t]*[:=][ \t]*(?:0|no|false|off)\b`)
+	carbonioRepoPattern       = lazyregexp.New(`(?i)zextras|^carbonio`)
+	postgresRepoPattern       = lazyregexp.New(`(?i)postgresql\.org|pgdg`)
 	// httpURLPattern captures the scheme, the host name or IPv6 address, and the port. It never captures a login.
-	httpURLPattern = regexp.MustCompile(`^(https?)://(?:.*@)?(?:([\w.-]+)|\[([[:xdigit:]:]+)\])(?::(\d+))?(?:/|$)`)
+	httpURLPattern = lazyregexp.New(`^(https?)://(?:.*@)?(?:([\w.-]+)|\[([[:xdigit:]:]+)\])(?::(\d+))?(?:/|$)`)
 )
 
 // A repositoryFileFormat describes just enough of a file format to find the URIs of its entries.
 type repositoryFileFormat struct {
-	entrySeparator *regexp.Regexp
-	uris           *regexp.Regexp
+	entrySeparator *lazyregexp.Regexp
+	uris           *lazyregexp.Regexp
 }
 
 // repositoryFormatByExtension holds the file formats of sources.list(5) and dnf.conf(5).
 var repositoryFormatByExtension = map[string]repositoryFileFormat{
 	".list": {
-		entrySeparator: regexp.MustCompile(`\n`),
-		uris:           regexp.MustCompile(`^\s*deb\s+(?:\[[^\]]*\]\s*)?(\S+)`),
+		entrySeparator: lazyregexp.New(`\n`),
+		uris:           lazyregexp.New(`^\s*deb\s+(?:\[[^\]]*\]\s*)?(\S+)`),
 	},
 	".sources": {
-		entrySeparator: regexp.MustCompile(`\n\r?\n`),
-		uris:           regexp.MustCompile(`(?im)^URIs:(.*(?:\n[ \t].*)*)`),
+		entrySeparator: lazyregexp.New(`\n\r?\n`),
+		uris:           lazyregexp.New(`(?im)^URIs:(.*(?:\n[ \t].*)*)`),
 	},
 	".repo": {
-		entrySeparator: regexp.MustCompile(`(?m)^\[`),
-		uris:           regexp.MustCompile(`(?m)^(?:baseurl|mirrorlist|metalink)[ \t]*=(.*(?:\n[ \t].*)*)`),
+		entrySeparator: lazyregexp.New(`(?m)^\[`),
+		uris:           lazyregexp.New(`(?m)^(?:baseurl|mirrorlist|metalink)[ \t]*=(.*(?:\n[ \t].*)*)`),
 	},
 }
 
@@ -68,10 +68,10 @@ func RepositoryOrigins(host checks.Host) ([]RepositoryOrigin, error) {
 var mirroredProjects = []struct {
 	domain string
 	// entryPattern matches a file name followed by an entry for the project's repository.
-	entryPattern *regexp.Regexp
+	entryPattern *lazyregexp.Regexp
 }{
 	{"postgresql.org", postgresRepoPattern},
-	{"fedoraproject.org", regexp.MustCompile(`(?i)\bepel\b`)},
+	{"fedoraproject.org", lazyregexp.New(`(?i)\bepel\b`)},
 }
 
 // FindMirrorFile returns the file that configures a mirror in place of a server of PostgreSQL or EPEL, given as

@@ -11,11 +11,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -67,7 +67,7 @@ func IsCarbonioName(name string) bool {
 		strings.HasPrefix(name, "service-discover")
 }
 
-var databaseNamePattern = regexp.MustCompile(`^(postgresql(-|\d)|patroni)`)
+var databaseNamePattern = lazyregexp.New(`^(postgresql(-|\d)|patroni)`)
 
 // IsDatabaseName reports whether a package of this name is part of PostgreSQL or Patroni.
 func IsDatabaseName(name string) bool { return databaseNamePattern.MatchString(name) }

@@ -3,9 +3,10 @@ package packages
 import (
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // A Repository is an enabled source of packages.
@@ -37,16 +38,16 @@ const (
 )
 
 var (
-	carbonioWordPattern = regexp.MustCompile(`(?i)zextras|carbonio`)
+	carbonioWordPattern = lazyregexp.New(`(?i)zextras|carbonio`)
 
 	systemDomains = []string{
 		"ubuntu.com", "debian.org", "redhat.com", "rockylinux.org", "almalinux.org", "centos.org", "fedoraproject.org",
 	}
-	systemOriginPattern = regexp.MustCompile(`(?i)^(Ubuntu|Debian$|Canonical$|redhat-release|Rocky|AlmaLinux|EPEL)`)
+	systemOriginPattern = lazyregexp.New(`(?i)^(Ubuntu|Debian$|Canonical$|redhat-release|Rocky|AlmaLinux|EPEL)`)
 	// systemPathPattern matches the directories in which RHEL and its rebuilds, and so their mirrors, keep repositories.
-	systemPathPattern = regexp.MustCompile(`(?i)/(baseos|appstream|crb|powertools|codeready-builder|epel|rhui)(/|$)`)
+	systemPathPattern = lazyregexp.New(`(?i)/(baseos|appstream|crb|powertools|codeready-builder|epel|rhui)(/|$)`)
 	// systemIDPattern identifies a repository of the system in the observations of release 0.3.0, which have no URLs.
-	systemIDPattern = regexp.MustCompile(`(?i)^(rhel-|rhui-|codeready-|baseos|appstream|crb|powertools|extras|epel)`)
+	systemIDPattern = lazyregexp.New(`(?i)^(rhel-|rhui-|codeready-|baseos|appstream|crb|powertools|extras|epel)`)
 )
 
 // Publisher returns whose packages the repository serves, directly or as a mirror.
@@ -89,4 +90,4 @@ func isSystemURL(address string) bool {
 	return slices.ContainsFunc(systemDomains, isInDomain) || systemPathPattern.MatchString(parsed.Path)
 }
 
-var invalidHostPartPattern = regexp.MustCompile(`[^/]*@|[${}]`)
+var invalidHostPartPattern = lazyregexp.New(`[^/]*@|[${}]`)

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -303,7 +303,7 @@ func compareWorstFirst(a, b problemAccount) int {
 }
 
 // accountIDPattern matches a UUID. Only such an ID is copied from Carbonio's output to a command line.
-var accountIDPattern = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+var accountIDPattern = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
 
 // detectCatchingUp finds out whether the replicas that seem stalled or unavailable are in fact catching up. A new
 // replica, for example, is unavailable until it is complete. The function queries a sample of these replicas a second

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -25,7 +25,7 @@ var scheduledJobGlobs = []string{
 }
 
 // activateScriptJobPattern matches a line that runs activateReplica, and captures the path of its configuration file.
-var activateScriptJobPattern = regexp.MustCompile(`(?m)^[^#\n]*activateReplica\.pl[ \t]+["']?(/[^\s"';&|]+)`)
+var activateScriptJobPattern = lazyregexp.New(`(?m)^[^#\n]*activateReplica\.pl[ \t]+["']?(/[^\s"';&|]+)`)
 
 // activateScriptData describes the setup of activateReplica, the script that gives new accounts a replica.
 type activateScriptData struct {

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -179,7 +179,7 @@ func findHabeatLocks(host checks.Host, config habeatConfig) ([]habeatLock, error
 }
 
 // habeatLogLinePattern matches a line that habeat.py logs. Its timestamp is in local time, without a time zone.
-var habeatLogLinePattern = regexp.MustCompile(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),\d+ (.*)$`)
+var habeatLogLinePattern = lazyregexp.New(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),\d+ (.*)$`)
 
 // findLastHabeatRun returns when habeat last finished a run, which is the time of the last STOP line in its log. The
 // log's timestamps have no time zone, so only differences between them are usable. The log's last line was written at

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -82,10 +82,10 @@ func parseAptBool(word string) string {
 }
 
 var (
-	aptNumericFalsePattern = regexp.MustCompile(`^[+-]?(0x)?0+$`)
-	aptNumericTruePattern  = regexp.MustCompile(`^\+?(0x)?0*1$`)
-	leadingDigitsPattern   = regexp.MustCompile(`^\d*`)
-	keyFingerprintPattern  = regexp.MustCompile(`^[0-9A-F]{40}!?$`)
+	aptNumericFalsePattern = lazyregexp.New(`^[+-]?(0x)?0+$`)
+	aptNumericTruePattern  = lazyregexp.New(`^\+?(0x)?0*1$`)
+	leadingDigitsPattern   = lazyregexp.New(`^\d*`)
+	keyFingerprintPattern  = lazyregexp.New(`^[0-9A-F]{40}!?$`)
 )
 
 // architectures returns the architectures that apt fetches for an entry with these options.

@@ -2,9 +2,9 @@ package repository
 
 import (
 	"encoding/hex"
-	"regexp"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform/text"
 )
 
@@ -110,7 +110,7 @@ func (s *wordScanner) accept(c byte) bool {
 	return true
 }
 
-var percentEscapePattern = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
+var percentEscapePattern = lazyregexp.New(`%[0-9A-Fa-f]{2}`)
 
 // nextWord consumes and returns the next word.
 // It returns false, and consumes nothing, at the end of the line or at an unclosed quote or bracket.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -56,12 +56,12 @@ const (
 )
 
 var (
-	configPathPattern       = regexp.MustCompile(`/etc/dnf/dnf\.conf|/etc/apt/(?:apt\.conf|preferences)(?:\.d(?:/[\w.-]+)?)?`)
-	missingSemicolonPattern = regexp.MustCompile("(?m)" + missingSemicolonRegexp)
+	configPathPattern       = lazyregexp.New(`/etc/dnf/dnf\.conf|/etc/apt/(?:apt\.conf|preferences)(?:\.d(?:/[\w.-]+)?)?`)
+	missingSemicolonPattern = lazyregexp.New("(?m)" + missingSemicolonRegexp)
 
 	// privilegeOrResourceErrorPattern matches errors about privileges, locks and resources, which do not indicate a
 	// mistake in the configuration files.
-	privilegeOrResourceErrorPattern = regexp.MustCompile(
+	privilegeOrResourceErrorPattern = lazyregexp.New(
 		`Permission denied|Operation not permitted|Read-only file system|Could not (get|open) lock|` +
 			`Cannot allocate memory|Too many open files|Resource temporarily unavailable`)
 )
@@ -138,8 +138,8 @@ func (r *managerConfigReport) queryAptPins(ctx context.Context, host checks.Host
 }
 
 var (
-	pinFieldPattern    = regexp.MustCompile(`(?im)^Pin:`)
-	pinPriorityPattern = regexp.MustCompile(`(?im)^Pin-Priority[ \t]*:[ \t]*[+-]?0*[1-9]`)
+	pinFieldPattern    = lazyregexp.New(`(?im)^Pin:`)
+	pinPriorityPattern = lazyregexp.New(`(?im)^Pin-Priority[ \t]*:[ \t]*[+-]?0*[1-9]`)
 )
 
 // findPinWithoutPriority returns the first readable file in which a pin has no priority, or "".

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -44,7 +45,7 @@ func (s substitution) Command() shell.Command {
 }
 
 // groupReferencePattern matches a reference to a group in a replacement.
-var groupReferencePattern = regexp.MustCompile(`\\(\d)`)
+var groupReferencePattern = lazyregexp.New(`\\(\d)`)
 
 // Automation implements [checks.AutomatableAction].
 func (s substitution) Automation() checks.Automation {

@@ -1,10 +1,10 @@
 package repository
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform/text"
 )
 
@@ -98,8 +98,8 @@ func (f sourceFile) markFlawedEntries(entries []repoEntry) {
 var (
 	// quoteOrCommentPattern matches the quoted strings and the comments in a configuration file. An unusual character
 	// may be intentional there.
-	quoteOrCommentPattern = regexp.MustCompile(`"[^"\n]*"|(#|//|(?m:^;)|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
-	nonNewlinePattern     = regexp.MustCompile(`[^\n]`)
+	quoteOrCommentPattern = lazyregexp.New(`"[^"\n]*"|(#|//|(?m:^;)|Explanation:)[^\r\n]*|/\*(?s:.*?)\*/`)
+	nonNewlinePattern     = lazyregexp.New(`[^\n]`)
 )
 
 // findConfigEncodingFlaw returns a configuration file's wrong encoding, or its first invisible character outside quotes

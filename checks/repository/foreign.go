@@ -10,18 +10,19 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
 var (
 	// vendorURLPattern matches a URL on a host of Zextras or PostgreSQL, even if its scheme is misspelled or missing.
-	vendorURLPattern = regexp.MustCompile(
+	vendorURLPattern = lazyregexp.New(
 		`(?i)^\W*([\w+]*[:;]?/+)?([^/]*@)?(repo\.zextras\.io|([\w-]+\.)+postgresql\.org)\.?(:\d+)?([^\w.@:-]|$)`)
 
 	// urlInTextPattern matches a URL in text that could not be parsed.
-	urlInTextPattern = regexp.MustCompile(`[\w+]+:/+\S+`)
+	urlInTextPattern = lazyregexp.New(`[\w+]+:/+\S+`)
 
-	commentPattern = regexp.MustCompile(`(?m)(^|\s)#.*`)
+	commentPattern = lazyregexp.New(`(?m)(^|\s)#.*`)
 )
 
 // ubuntuCodenames are the names of Ubuntu's releases since 14.04.

@@ -3,11 +3,11 @@ package repository
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -124,7 +124,7 @@ func differentURLsFailure(nodes []nodeSources, nodesByURL map[string][]string) c
 
 // aptPrintedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the
 // login and the final slash.
-var aptPrintedURLPattern = regexp.MustCompile(`^(https?://)(?:[^/]*@)?(.*?)/?$`)
+var aptPrintedURLPattern = lazyregexp.New(`^(https?://)(?:[^/]*@)?(.*?)/?$`)
 
 func mentionsZextras(s string) bool { return strings.Contains(strings.ToLower(s), "zextras") }
 

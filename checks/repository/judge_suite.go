@@ -2,11 +2,11 @@ package repository
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -72,7 +72,7 @@ func (n nodeSources) correctSuiteRemedy(entry repoEntry, suite string) checks.Re
 }
 
 // rhelVersionInURLPattern captures a path segment such as "rhel9" in a URL, and the version number in that segment.
-var rhelVersionInURLPattern = regexp.MustCompile(`(?:^|[/ ])(rhel([0-9]+))(?:[/ ]|$)`)
+var rhelVersionInURLPattern = lazyregexp.New(`(?:^|[/ ])(rhel([0-9]+))(?:[/ ]|$)`)
 
 func (n nodeSources) judgeRHELVersionInURL(entry repoEntry) checks.Finding {
 	match := rhelVersionInURLPattern.FindStringSubmatch(strings.Join(entry.URIs, " "))

@@ -3,11 +3,11 @@ package repository
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -240,8 +240,8 @@ func (n nodeSources) isCarbonioFile(path string) bool {
 }
 
 var (
-	noBlankBeforeOptionsPattern = regexp.MustCompile(`^(deb(?:-src)?)\[`)
-	noBlankAfterOptionsPattern  = regexp.MustCompile(`^(deb(?:-src)?\s+\[[^\]]*\])([^\s])`)
+	noBlankBeforeOptionsPattern = lazyregexp.New(`^(deb(?:-src)?)\[`)
+	noBlankAfterOptionsPattern  = lazyregexp.New(`^(deb(?:-src)?\s+\[[^\]]*\])([^\s])`)
 )
 
 // repairAptListLine returns a one-line entry without the mistakes that come from copying it from a web page.

@@ -5,22 +5,22 @@ package repository
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
 var (
 	// ubuntuArchivePattern matches the hosts, suites and components that only Ubuntu's own archive has.
-	ubuntuArchivePattern = regexp.MustCompile(`\bubuntu\.com/|-(updates|security|backports)( |$)| (universe|restricted|multiverse)( |$)`)
+	ubuntuArchivePattern = lazyregexp.New(`\bubuntu\.com/|-(updates|security|backports)( |$)| (universe|restricted|multiverse)( |$)`)
 
 	// systemRepoIDPattern matches the IDs of the repositories of RHEL, its rebuilds and EPEL.
-	systemRepoIDPattern = regexp.MustCompile(`(?i)baseos|appstream|codeready|powertools|^(crb|extras|epel|rhel-|rhui-|ubi-)`)
+	systemRepoIDPattern = lazyregexp.New(`(?i)baseos|appstream|codeready|powertools|^(crb|extras|epel|rhel-|rhui-|ubi-)`)
 )
 
 // isUnrecognised reports whether the entry provides packages, and is named after neither Carbonio nor PostgreSQL.

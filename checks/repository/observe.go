@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/dnfconf"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -190,10 +190,10 @@ func isSourceFileName(file string) bool {
 
 var (
 	// aptFileNamePattern matches the file names that apt accepts in its configuration directories.
-	aptFileNamePattern = regexp.MustCompile(`^[A-Za-z0-9_:-][A-Za-z0-9_:.-]*$`)
+	aptFileNamePattern = lazyregexp.New(`^[A-Za-z0-9_:-][A-Za-z0-9_:.-]*$`)
 
 	// carbonioOrPGDGPattern matches text that refers to Carbonio's or PostgreSQL's repository.
-	carbonioOrPGDGPattern = regexp.MustCompile(`(?i)zextras|postgresql\.org|-pgdg`)
+	carbonioOrPGDGPattern = lazyregexp.New(`(?i)zextras|postgresql\.org|-pgdg`)
 )
 
 // readSourceFile reads one source file of apt or dnf. file is the redacted form, which may be stored. content is the

@@ -6,11 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -196,8 +196,8 @@ func parseCarbonioAndPGDGIndexes(output string, entries []repoEntry) []string {
 // Most of apt's errors name the source list, but those about an option or a download method do not. See
 // https://salsa.debian.org/apt-team/apt/-/blob/main/apt-pkg/sourcelist.cc.
 var (
-	sourceListPathPattern = regexp.MustCompile(`/etc/apt/sources\.list(?:\.d/[A-Za-z0-9_:.-]+\.(?:list|sources))?`)
-	aptOptionErrorPattern = regexp.MustCompile(`^(Conflicting values|Invalid value) set`)
+	sourceListPathPattern = lazyregexp.New(`/etc/apt/sources\.list(?:\.d/[A-Za-z0-9_:.-]+\.(?:list|sources))?`)
+	aptOptionErrorPattern = lazyregexp.New(`^(Conflicting values|Invalid value) set`)
 )
 
 // matchesAptError reports whether an error message of apt describes the same problem as r.

@@ -1,10 +1,10 @@
 package repository
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -25,17 +25,17 @@ var (
 	})
 
 	// aptOptionModifierPattern matches the end of an option's name that adds to its default, or removes from it.
-	aptOptionModifierPattern = regexp.MustCompile(`(?:[+-]|-add|-remove)$`)
+	aptOptionModifierPattern = lazyregexp.New(`(?:[+-]|-add|-remove)$`)
 
 	// linePartPattern matches a run of text without a carriage return or a NUL byte. An editor or apt may treat those
 	// two characters as the end of a line.
-	linePartPattern = regexp.MustCompile(`[^\r\x00]+`)
+	linePartPattern = lazyregexp.New(`[^\r\x00]+`)
 
 	// listEntryPattern matches the start of a one-line entry.
-	listEntryPattern = regexp.MustCompile(`^\s*deb(?:-src)?(?:[\s\[]|$)`)
+	listEntryPattern = lazyregexp.New(`^\s*deb(?:-src)?(?:[\s\[]|$)`)
 
 	// listOptionsPattern captures the options of a one-line entry, even if their closing bracket is missing.
-	listOptionsPattern = regexp.MustCompile(`^\W*deb(?:-src)?[^\[\w]*\[(.*?)(?:\](?:\W|$|[a-z+]+:)|\shttps?:|$)`)
+	listOptionsPattern = lazyregexp.New(`^\W*deb(?:-src)?[^\[\w]*\[(.*?)(?:\](?:\W|$|[a-z+]+:)|\shttps?:|$)`)
 )
 
 // stripSecrets returns a source file in the form in which it may be recorded. Every line keeps its number.
@@ -214,14 +214,14 @@ func (r *rejectedSourceList) requoteFromRedacted(redactedContent string) {
 
 var (
 	// aptTypeErrorPattern captures the first word of a malformed line in an error message of apt.
-	aptTypeErrorPattern = regexp.MustCompile(`^Type '(.*)' is not known`)
+	aptTypeErrorPattern = lazyregexp.New(`^Type '(.*)' is not known`)
 
 	// dnfValueErrorPattern captures the value in a message of dnf about an option, such as proxy.
-	dnfValueErrorPattern = regexp.MustCompile(`configuration (?:value|option): [^=]*=(.*?)(?: in /|$)`)
+	dnfValueErrorPattern = lazyregexp.New(`configuration (?:value|option): [^=]*=(.*?)(?: in /|$)`)
 
 	// misreadLoginPattern captures the text of a word up to its last @, which may be a user name and a password. The
 	// pattern requires no colon, because apt drops the colon when it prints a login that it has misread.
-	misreadLoginPattern = regexp.MustCompile(`(?:^|\s)'?(?:[\w+]+://)?(\S+)(?:@|%40)`)
+	misreadLoginPattern = lazyregexp.New(`(?:^|\s)'?(?:[\w+]+://)?(\S+)(?:@|%40)`)
 )
 
 // redactMessage returns a message of apt or dnf without the secrets that it may quote from a file.

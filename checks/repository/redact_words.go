@@ -1,10 +1,10 @@
 package repository
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -22,10 +22,10 @@ var recordableWords = slices.Concat(aptOptionNames, judgedRepoOptions, strings.F
 	sudo echo tee cat curl wget apt apt-get sh eof head html doctype redacted`))
 
 var (
-	wordPattern = regexp.MustCompile(`\S+`)
+	wordPattern = lazyregexp.New(`\S+`)
 
 	// urlOrPathPattern matches a URL or a path, even a mistyped one, at the start of a text.
-	urlOrPathPattern = regexp.MustCompile(`^(?:` + strings.Join([]string{
+	urlOrPathPattern = lazyregexp.New(`^(?:` + strings.Join([]string{
 		`[a-z][a-z\d+]*:/`,
 		`[^\s:=,"'<>]{0,8}://`,
 		mistypedSchemeRegexp,
@@ -35,11 +35,11 @@ var (
 	}, "|") + `)[^\s"'<>]*`)
 
 	// fragmentPattern matches the text up to the next character that has a meaning in some source file.
-	fragmentPattern = regexp.MustCompile(`^[^\s:=,;#|"'<>\[\]]+`)
+	fragmentPattern = lazyregexp.New(`^[^\s:=,;#|"'<>\[\]]+`)
 
 	// vendorNamePattern matches the text by which the checks recognise a repository entry as Carbonio's or
 	// PostgreSQL's.
-	vendorNamePattern = regexp.MustCompile(`(?i)repo\.zextras\.io|` + carbonioOrPGDGPattern.String())
+	vendorNamePattern = lazyregexp.New(`(?i)repo\.zextras\.io|` + carbonioOrPGDGPattern.String())
 )
 
 // omitUnknownWords returns s with every word that might be a secret replaced by "…". It keeps the words in
@@ -127,17 +127,17 @@ const passwordStartRegexp = `[^\s/:@\[]*:\d*[^\d\s/@"',;>)?$]`
 
 var (
 	// loginWithSpacePattern captures a login whose password contains white space. It does not reach into a comment.
-	loginWithSpacePattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*(?:\s+[^\s#@]\S*?)+)@`)
+	loginWithSpacePattern = lazyregexp.New(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*(?:\s+[^\s#@]\S*?)+)@`)
 
 	// loginWithoutAtSignPattern captures a URL from its user name onwards, if no @ ends the login.
-	loginWithoutAtSignPattern = regexp.MustCompile(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*)(?:\s|$)`)
+	loginWithoutAtSignPattern = lazyregexp.New(`(?:https?|ftp)://(` + passwordStartRegexp + `[^\s@]*)(?:\s|$)`)
 
 	// loginAfterBadSchemePattern captures the login of a URL whose scheme is mistyped or missing.
-	loginAfterBadSchemePattern = regexp.MustCompile(
+	loginAfterBadSchemePattern = lazyregexp.New(
 		`(?:^|[\s=,"'<\]])(?:` + mistypedSchemeRegexp + `)?([^\s/:=,"'<\[]+:[^\s/]\S*)@`)
 
 	// tokenAfterBadSchemePattern captures a login without a password after a mistyped scheme.
-	tokenAfterBadSchemePattern = regexp.MustCompile(`(?:^|[\s=,"<])` + mistypedSchemeRegexp + `([^\s/:]+)@`)
+	tokenAfterBadSchemePattern = lazyregexp.New(`(?:^|[\s=,"<])` + mistypedSchemeRegexp + `([^\s/:]+)@`)
 )
 
 // redactLogins returns a line without the logins of its URLs, including those that are malformed.
@@ -165,7 +165,7 @@ func redactLogins(line string) string {
 }
 
 // replaceCaptured returns s with the first group of each match of pattern replaced by the result of replace.
-func replaceCaptured(pattern *regexp.Regexp, s string, replace func(string) string) string {
+func replaceCaptured(pattern *lazyregexp.Regexp, s string, replace func(string) string) string {
 	var replaced strings.Builder
 	done := 0
 	for _, match := range pattern.FindAllStringSubmatchIndex(s, -1) {

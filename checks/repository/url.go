@@ -2,11 +2,11 @@ package repository
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 var (
@@ -47,16 +47,16 @@ func findUnsupportedSchemes(host checks.Host, entries []repoEntry) []rejectedSou
 
 var (
 	// validHTTPURLPattern matches an HTTP or HTTPS URL that has a host and to which a path can be appended.
-	validHTTPURLPattern = regexp.MustCompile(`(?i)^https?://([^/]*@)?(\[[0-9a-f:.]+\]|[^/:@\s<>'",#]+)(:\d*)?([/?][^\s<>"#]*)?$`)
+	validHTTPURLPattern = lazyregexp.New(`(?i)^https?://([^/]*@)?(\[[0-9a-f:.]+\]|[^/:@\s<>'",#]+)(:\d*)?([/?][^\s<>"#]*)?$`)
 
 	// zextrasChannelPathPattern captures the channel in a location on repo.zextras.io, and the path below the channel.
-	zextrasChannelPathPattern = regexp.MustCompile(`(?i)^repo\.zextras\.io/(release|rc)(?:/(.*))?$`)
+	zextrasChannelPathPattern = lazyregexp.New(`(?i)^repo\.zextras\.io/(release|rc)(?:/(.*))?$`)
 
 	// rhelDirPattern matches the name of a channel's directory for RHEL, such as "rhel9".
-	rhelDirPattern = regexp.MustCompile(`^rhel\d+$`)
+	rhelDirPattern = lazyregexp.New(`^rhel\d+$`)
 
 	// mistypedSchemePattern matches a misspelled or missing "https://" before a host name.
-	mistypedSchemePattern = regexp.MustCompile(`^(?i:[htps]{3,6}[:;]?/+)?([\w-]+\.)`)
+	mistypedSchemePattern = lazyregexp.New(`^(?i:[htps]{3,6}[:;]?/+)?([\w-]+\.)`)
 )
 
 // A urlProblem describes a URL from which no packages can be fetched.

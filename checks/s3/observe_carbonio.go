@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -132,11 +132,11 @@ func describeError(err error, secrets []string) (text, sample string) {
 }
 
 var (
-	connectionOKPattern = regexp.MustCompile(`(?m)(^|\s)connection ok\s*$`)
+	connectionOKPattern = lazyregexp.New(`(?m)(^|\s)connection ok\s*$`)
 	// connectionErrorPattern matches the words of a failed test. The exit status of such a test is not documented.
-	connectionErrorPattern = regexp.MustCompile(`(?i)could not|cannot|unable|fail|error|exception|denied|refused`)
+	connectionErrorPattern = lazyregexp.New(`(?i)could not|cannot|unable|fail|error|exception|denied|refused`)
 	// usagePattern matches the reply to a command that the installed release does not have.
-	usagePattern = regexp.MustCompile(`(?im)unknown (command|module|action)|^\s*(usage|syntax)\b`)
+	usagePattern = lazyregexp.New(`(?im)unknown (command|module|action)|^\s*(usage|syntax)\b`)
 )
 
 // runCarbonioConnectionTest runs Carbonio's own test of a bucket, which passes if it prints "connection ok" and exits

@@ -5,17 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
 var (
 	// uuidPattern validates a bucket's UUID before it is used as a command-line argument.
-	uuidPattern        = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
-	volumeUsagePattern = regexp.MustCompile(`^server:\s*(\S+)\s+volume:\s*(\S.*?)\s*$`)
+	uuidPattern        = lazyregexp.New(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+	volumeUsagePattern = lazyregexp.New(`^server:\s*(\S+)\s+volume:\s*(\S.*?)\s*$`)
 )
 
 // parseBucketList returns the buckets and the credentials in the output of "carbonio core listBuckets".

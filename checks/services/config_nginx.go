@@ -8,11 +8,11 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -116,7 +116,7 @@ func countDistinctLines(host checks.Host, name string) (map[string]int, error) {
 	return counts, scanner.Err()
 }
 
-var nginxDirectivePattern = regexp.MustCompile(`^([a-zA-Z_]\w*)\s*([^;{]*)[;{]?`)
+var nginxDirectivePattern = lazyregexp.New(`^([a-zA-Z_]\w*)\s*([^;{]*)[;{]?`)
 
 // parseNginxDirective returns the directive on a line, with at least one value, or an empty name if there is none.
 // Carbonio's templates never put more than one directive on a line.

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -67,7 +67,7 @@ func readMeshDefinitions(host checks.Host) ([]meshServiceDefinition, error) {
 }
 
 // hclTokenPattern matches the HCL tokens that service definitions use: strings, comments, names, brackets and "=".
-var hclTokenPattern = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|#[^\n]*|//[^\n]*|(?s:/\*.*?\*/)|[\w.-]+|[{}\[\]=]`)
+var hclTokenPattern = lazyregexp.New(`"(?:[^"\\\n]|\\.)*"|#[^\n]*|//[^\n]*|(?s:/\*.*?\*/)|[\w.-]+|[{}\[\]=]`)
 
 // parseMeshDefinitions returns the services in the "service" and "services" blocks of an HCL file.
 // It drops any service whose name is not safe in a shell command.

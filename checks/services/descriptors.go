@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -31,9 +31,9 @@ var daemonProcessNames = []string{
 var zmcontrolProcessNames = []string{"slapd", "nginx", "java", "mariadbd", "mysqld", "clamd", "memcached"}
 
 // serviceCgroupPattern matches the system service in /proc/PID/cgroup, with either version of control groups.
-var serviceCgroupPattern = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:/system\.slice(?:/[^/\n]+\.slice)*/([^/\n]+\.service)(?:/|$)`)
+var serviceCgroupPattern = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:/system\.slice(?:/[^/\n]+\.slice)*/([^/\n]+\.service)(?:/|$)`)
 
-var openFilesLimitPattern = regexp.MustCompile(`(?m)^Max open files +(\d+)`)
+var openFilesLimitPattern = lazyregexp.New(`(?m)^Max open files +(\d+)`)
 
 // fileDescriptorUsage is the number of file descriptors that a process has open, and its soft limit.
 type fileDescriptorUsage struct {

@@ -7,11 +7,11 @@ package services
 // least a warning.
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // A resource is something that a service can run out of. Observations store the values.
@@ -57,12 +57,12 @@ func systemErrorResource(text string) resource {
 // systemErrorParser returns a parser for a log with one error a line.
 // The first group of the pattern is the logger, and the second one is the error of the operating system.
 func systemErrorParser(pattern string) logParser {
-	compiled := regexp.MustCompile(pattern)
+	expression := lazyregexp.New(pattern)
 
 	return func(lines []string) []logError {
 		var found []logError
 		for _, line := range lines {
-			if match := compiled.FindStringSubmatch(line); match != nil {
+			if match := expression.FindStringSubmatch(line); match != nil {
 				found = append(found, logError{errorShape{match[1], match[2]}, systemErrorResource(match[2])})
 			}
 		}
@@ -86,13 +86,13 @@ var (
 )
 
 var (
-	mariaDBEntryPattern = regexp.MustCompile(`^[\d-]+ +[\d:]+ +\d+ \[(ERROR|Warning)\] (.*)`)
+	mariaDBEntryPattern = lazyregexp.New(`^[\d-]+ +[\d:]+ +\d+ \[(ERROR|Warning)\] (.*)`)
 	// mariaDBDataPattern matches what may be stored data or a user's name: a quoted text, or the dump of a row.
-	mariaDBDataPattern = regexp.MustCompile(`'.*'|\{.*`)
+	mariaDBDataPattern = lazyregexp.New(`'.*'|\{.*`)
 	// mariaDBFilePattern matches the quoted path of one of MariaDB's files.
-	mariaDBFilePattern = regexp.MustCompile(`^'\.?/[\w./#-]+'$`)
+	mariaDBFilePattern = lazyregexp.New(`^'\.?/[\w./#-]+'$`)
 	// mariaDBErrnoPattern matches the number of a system error, in the forms that MariaDB and InnoDB use.
-	mariaDBErrnoPattern = regexp.MustCompile(`(?:errno|Errcode|system error number|failed with error):? (\d+)`)
+	mariaDBErrnoPattern = lazyregexp.New(`(?:errno|Errcode|system error number|failed with error):? (\d+)`)
 )
 
 // parseMariaDBLog returns the errors in mysql_error.log. Their class is MariaDB's own text, without any data.
@@ -126,20 +126,20 @@ func parseMariaDBLog(lines []string) []logError {
 
 var (
 	// javaEntryPattern matches the start of an entry of log4j, logback or Quarkus, up to its level.
-	javaEntryPattern = regexp.MustCompile(
+	javaEntryPattern = lazyregexp.New(
 		`^\[?\d[\d/:.,TZ+ -]+\]? *(?:\[[^\]]*\] *)?(?:- )?\[?(TRACE|DEBUG|INFO|WARN|WARNING|ERROR|FATAL)\b\]? *`)
 	// javaLoggerPattern matches what follows the level, up to the message: the thread and the context in brackets, if
 	// there are any, and the logger. Quarkus puts the logger in brackets, and the thread in parentheses.
-	javaLoggerPattern = regexp.MustCompile(`^(?:(?:\[[^\]]*\] +){0,2}([\w.$]{1,100}) +- |\[([\w.$]{1,100})\] \([^)]*\) )`)
+	javaLoggerPattern = lazyregexp.New(`^(?:(?:\[[^\]]*\] +){0,2}([\w.$]{1,100}) +- |\[([\w.$]{1,100})\] \([^)]*\) )`)
 	// kafkaLoggerPattern matches the logger, which Kafka puts at the end of the line.
-	kafkaLoggerPattern = regexp.MustCompile(`\(((?:org\.apache\.)?kafka\.[\w.$]{1,100})\)$`)
+	kafkaLoggerPattern = lazyregexp.New(`\(((?:org\.apache\.)?kafka\.[\w.$]{1,100})\)$`)
 
-	javaExceptionPattern = regexp.MustCompile(`^((?:[a-z]\w{0,30}\.){1,12}[\w$]{0,60}(?:Exception|Error)[\w$]{0,60})(?:: (.*))?$`)
-	javaFramePattern     = regexp.MustCompile(`^\s+(?:at |\.\.\. \d+ )`)
+	javaExceptionPattern = lazyregexp.New(`^((?:[a-z]\w{0,30}\.){1,12}[\w$]{0,60}(?:Exception|Error)[\w$]{0,60})(?:: (.*))?$`)
+	javaFramePattern     = lazyregexp.New(`^\s+(?:at |\.\.\. \d+ )`)
 	// jvmErrorPattern matches the lines with which the JVM itself reports an exception that no code has handled.
-	jvmErrorPattern = regexp.MustCompile(`^(?:Exception in thread "[^"]*" |Terminating due to )(.*)`)
+	jvmErrorPattern = lazyregexp.New(`^(?:Exception in thread "[^"]*" |Terminating due to )(.*)`)
 	// javaSystemErrorPattern matches the system's error at the end of the message of an I/O exception.
-	javaSystemErrorPattern = regexp.MustCompile(`(?:^|: )` + exhaustionGroup + `(?: \([\w ]+ failed\))?$| \(` + exhaustionGroup + `\)$`)
+	javaSystemErrorPattern = lazyregexp.New(`(?:^|: )` + exhaustionGroup + `(?: \([\w ]+ failed\))?$| \(` + exhaustionGroup + `\)$`)
 )
 
 // jvmGaveUpPrefix starts the line that the JVM prints if it has too little memory even to report an exception.

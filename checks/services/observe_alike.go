@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -72,13 +73,13 @@ type settingValueCounts map[string]map[string]int
 
 var (
 	// credentialPattern matches a setting that may hold a credential.
-	credentialPattern = regexp.MustCompile(
+	credentialPattern = lazyregexp.New(
 		`(?i)pass(w|phrase)|pwd|_pw\b|secret|token|credential|authoriz|cookie|api.?key|://[^/\s]*@`)
 	// fileReferencePattern matches a setting that only names a file or a lookup table.
-	fileReferencePattern = regexp.MustCompile(`_(file|maps) ([a-z]+:)*/(opt|etc|usr|var)/[\w./-]*$`)
+	fileReferencePattern = lazyregexp.New(`_(file|maps) ([a-z]+:)*/(opt|etc|usr|var)/[\w./-]*$`)
 	// nonSecretWordPattern matches words that are safe to display because they do not look like a credential: numbers
 	// with a unit, addresses, paths, host names, and words without digits or capitals.
-	nonSecretWordPattern = regexp.MustCompile(
+	nonSecretWordPattern = lazyregexp.New(
 		`^(\d+[a-zA-Z%]{0,2}|\[?[0-9a-f]*[.:][0-9a-f.:]*\]?(/\d+)?|([a-z]+:)*/(opt|etc|usr|var)/[\w./*-]*|[a-z][a-z0-9-]*(\.[a-z0-9-]+)+(:\d+)?|\$?[a-z][a-z_-]*)$`)
 )
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -63,7 +63,7 @@ func lastLine(output string) string {
 
 // zmcontrolStatusPattern matches a line such as "\tmta   Running". configd, the successor of zmcontrol, appends
 // details such as "(pid 3265, since …)".
-var zmcontrolStatusPattern = regexp.MustCompile(`^\t(\S.*?) +(Running|Stopped)(?: +\(.*\))?\s*$`)
+var zmcontrolStatusPattern = lazyregexp.New(`^\t(\S.*?) +(Running|Stopped)(?: +\(.*\))?\s*$`)
 
 const (
 	// advancedName is the name under which the probe lists Carbonio Advanced. In configd's output it is also the heading

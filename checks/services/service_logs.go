@@ -1,9 +1,10 @@
 package services
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -62,7 +63,7 @@ func findServiceLog(source logSource) (serviceLog, bool) {
 }
 
 // journalPrefixPattern matches the time, the host and the program with which "journalctl -o short-iso" starts a line.
-var journalPrefixPattern = regexp.MustCompile(`^\S+ \S+ [^\s:]+: ?`)
+var journalPrefixPattern = lazyregexp.New(`^\S+ \S+ [^\s:]+: ?`)
 
 // findErrors returns the errors in a text from the log.
 func (l serviceLog) findErrors(text string) []logError {

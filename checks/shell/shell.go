@@ -14,10 +14,10 @@ package shell
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -192,7 +192,7 @@ func canQuoteAfter(script string) bool {
 }
 
 // verbPattern matches a verb of package fmt. The groups are the argument's index, as in "%[2]s", and the rest.
-var verbPattern = regexp.MustCompile(`%(?:\[([1-9])\])?([0-9.]*[a-z%])`)
+var verbPattern = lazyregexp.New(`%(?:\[([1-9])\])?([0-9.]*[a-z%])`)
 
 // expand replaces the verbs of the format. It panics if the arguments do not fit them, which is a bug in the caller.
 func expand(format Format, args []any, formatValues valueFormatter) Command {

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -40,7 +40,7 @@ type Entry struct {
 
 // entryNamePattern matches a single word.
 // Colons are excluded because a finding's target uses a colon as the separator after a node name.
-var entryNamePattern = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
+var entryNamePattern = lazyregexp.New(`^\w[\w.-]{0,63}$`)
 
 // UnmarshalYAML decodes an entry, and returns an error if the entry cannot be run.
 // The YAML reader adds the line number to the error.

@@ -2,13 +2,13 @@ package site
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // These are the exit statuses of a Nagios plugin.
@@ -103,7 +103,7 @@ func (o commandData) summaryLine() string {
 
 // numberOrDatePattern matches a number with its optional unit, a weekday, or a month.
 // It does not match a digit inside a word, as in "mta2".
-var numberOrDatePattern = regexp.MustCompile(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
+var numberOrDatePattern = lazyregexp.New(`[-+]?\b\d(?:[\w.,:+-]*\w)?(?: (?:[kKMGT]i?B|ms|(?:second|minute|hour|day)s?)\b)?` +
 	`|\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
 
 // markNumbersAndDates returns a plugin's message with its numbers and dates marked as checks.Amount, which the

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -123,7 +123,7 @@ func parseLongText(output string) []string {
 }
 
 // performanceDataPattern matches leading items of the form 'label'=value[unit];[warn];[crit];[min];[max].
-var performanceDataPattern = regexp.MustCompile(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
+var performanceDataPattern = lazyregexp.New(`^(?:\s*(?:'[^=\n]+'|[^\s=]+)=[-\d.U]\S*)+`)
 
 // toRedactedLine returns a part of a command's output as one line, with anything that looks like a secret redacted. It
 // redacts first and truncates afterwards. If a URL such as "https://user:password@host" were cut before the "@", no

@@ -2,10 +2,10 @@ package site
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -14,20 +14,20 @@ import (
 var (
 	// shortPasswordOptionPattern captures an option that takes a password in some plugin, and any attached value:
 	// -P in check_smtp, -p in check_mysql, -a in check_http, -C, -A and -X in check_snmp, and -w in ldapsearch.
-	shortPasswordOptionPattern = regexp.MustCompile(`(?s)^(-[PpaCAXw])(.*)`)
+	shortPasswordOptionPattern = lazyregexp.New(`(?s)^(-[PpaCAXw])(.*)`)
 
 	// nonPasswordValuePattern matches the values that password options such as -P, -p and -C take in other plugins: a
 	// port, a number of days, a path, or more flags.
-	nonPasswordValuePattern = regexp.MustCompile(`^(?:\d{1,5}(?:,\d{1,5})*|/[a-z\d/._-]*|.{0,3})$`)
+	nonPasswordValuePattern = lazyregexp.New(`^(?:\d{1,5}(?:,\d{1,5})*|/[a-z\d/._-]*|.{0,3})$`)
 
 	// thresholdPattern matches the limits that most plugins take after -w, such as "80%", "@10:20" or "5.0,4.0".
-	thresholdPattern = regexp.MustCompile(`^[-@~:\d.,%]+(?i:[kmgt]i?b?|[mu]?s|[hd])?$`)
+	thresholdPattern = lazyregexp.New(`^[-@~:\d.,%]+(?i:[kmgt]i?b?|[mu]?s|[hd])?$`)
 
 	// namedValuePattern captures the name and the value in "--name", "--name=value", "NAME=value" and "Name: value".
-	namedValuePattern = regexp.MustCompile(`(?s)^([\w.-]+)(?:[=:]\s*(.*))?$`)
+	namedValuePattern = lazyregexp.New(`(?s)^([\w.-]+)(?:[=:]\s*(.*))?$`)
 
 	// urlPasswordPattern captures the password in a URL.
-	urlPasswordPattern = regexp.MustCompile(`://[^:/]*:(.+)@`)
+	urlPasswordPattern = lazyregexp.New(`://[^:/]*:(.+)@`)
 )
 
 // minEncodedSecretBytes is the length below which a secret's encodings would also match unrelated text.

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -22,7 +22,7 @@ type dataLocation struct {
 	// configFiles is a glob pattern for the files in which an administrator can set further homes.
 	configFiles string
 	// setting matches a line of those files, and captures a list of directories that is separated by commas.
-	setting *regexp.Regexp
+	setting *lazyregexp.Regexp
 	// contents are glob patterns for the directories in a home that hold the data. Each may be a link to another disk.
 	// If none of them exists, the home itself holds the data.
 	contents []string
@@ -33,7 +33,7 @@ var dataLocations = []dataLocation{
 		store:       checks.PostgresData,
 		homes:       []string{"/var/lib/postgresql", "/var/lib/pgsql"},
 		configFiles: "/etc/postgresql/*/*/postgresql.conf",
-		setting:     regexp.MustCompile(`(?m)^[ \t]*data_directory[ \t=]+'([^'\n]+)'`),
+		setting:     lazyregexp.New(`(?m)^[ \t]*data_directory[ \t=]+'([^'\n]+)'`),
 		// A cluster is in 16/main on Ubuntu and in 16/data on RHEL. A configured home is the cluster itself.
 		contents: []string{
 			"base", "pg_wal", "pg_tblspc/*",
@@ -55,14 +55,14 @@ var dataLocations = []dataLocation{
 		store:       checks.KafkaData,
 		homes:       []string{"/var/lib/queue/kafka"},
 		configFiles: "/opt/kafka/config/server.properties",
-		setting:     regexp.MustCompile(`(?m)^[ \t]*(?:metadata\.)?log\.dirs?[ \t]*=(.+)`),
+		setting:     lazyregexp.New(`(?m)^[ \t]*(?:metadata\.)?log\.dirs?[ \t]*=(.+)`),
 		contents:    []string{"logs"},
 	},
 	{
 		store:       checks.ZooKeeperData,
 		homes:       []string{"/var/lib/queue/zookeeper"},
 		configFiles: "/opt/zookeeper/conf/zoo.cfg",
-		setting:     regexp.MustCompile(`(?m)^[ \t]*data(?:Log)?Dir[ \t]*=(.+)`),
+		setting:     lazyregexp.New(`(?m)^[ \t]*data(?:Log)?Dir[ \t]*=(.+)`),
 		contents:    []string{"version-2"},
 	},
 	{

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // diskErrorsData holds the disk problems that the kernel has recorded.
@@ -47,7 +47,7 @@ type degradedArray struct {
 //	md0 : active raid1 sdb1[1] sda1[0](F)
 //	      1048512 blocks super 1.2 [2/1] [_U]
 //	      [===>......]  recovery = 17.3% (181632/1048064) finish=0.5min
-var mdstatArrayPattern = regexp.MustCompile(`(?m)^(md\S*) : active.*\n.*\[(\d+)/(\d+)\](?:.*\n[ \t]+.*(recovery))?`)
+var mdstatArrayPattern = lazyregexp.New(`(?m)^(md\S*) : active.*\n.*\[(\d+)/(\d+)\](?:.*\n[ \t]+.*(recovery))?`)
 
 func observeDiskErrors(_ context.Context, host checks.Host) (diskErrorsData, error) {
 	mounts, err := readMounts(host)

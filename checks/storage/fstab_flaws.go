@@ -2,9 +2,9 @@ package storage
 
 import (
 	"path"
-	"regexp"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -53,7 +53,7 @@ func parseLineWithoutPasswords(line string) any {
 }
 
 // nonASCIIDevicePattern matches a device name at the start of a line, up to its first character that is not ASCII.
-var nonASCIIDevicePattern = regexp.MustCompile(`^\s*(\w*UUID=|/dev/)[[:graph:]]*[^[:ascii:]]`)
+var nonASCIIDevicePattern = lazyregexp.New(`^\s*(\w*UUID=|/dev/)[[:graph:]]*[^[:ascii:]]`)
 
 // isAccidentalCharacter reports whether an unusual character in a line of fstab is certainly a mistake.
 // A label, a path or a password may legitimately contain a typographic dash or a Latin-1 letter.

@@ -2,12 +2,12 @@ package storage
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -138,7 +138,7 @@ func dedupeOptions(options []string) []string {
 	return unique
 }
 
-var octalEscapePattern = regexp.MustCompile(`\\[0-3][0-7]{2}`)
+var octalEscapePattern = lazyregexp.New(`\\[0-3][0-7]{2}`)
 
 // unescapeOctal returns s with escapes such as \040, which mountinfo writes for a space, replaced by their bytes.
 func unescapeOctal(s string) string {

@@ -1,10 +1,10 @@
 package storage
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -22,10 +22,10 @@ var commonMountOptionNames = strings.Fields(`
 
 var (
 	// optionNamePattern matches the name at the start of a mount option.
-	optionNamePattern = regexp.MustCompile(`^[\w.-]*`)
+	optionNamePattern = lazyregexp.New(`^[\w.-]*`)
 
 	// optionSeparatorPattern matches a comma, and the characters that people type in its place.
-	optionSeparatorPattern = regexp.MustCompile(`[,;\s]`)
+	optionSeparatorPattern = lazyregexp.New(`[,;\s]`)
 )
 
 // withoutCredentials returns the entry with any credentials for a remote file system redacted.

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -68,8 +68,8 @@ const (
 
 // These patterns match lines of "journalctl --output=short-unix". They capture the time and the victim.
 var (
-	kernelOOMPattern = regexp.MustCompile(`(?m)^(\d+)\.\d+ .* Killed process \d+ \(([\w .:/@+()-]{1,15})\)`)
-	unitOOMPattern   = regexp.MustCompile(`(?m)^(\d+)\.\d+ \S+ \S+ ([\w.:@\\-]+\.(?:service|scope)): `)
+	kernelOOMPattern = lazyregexp.New(`(?m)^(\d+)\.\d+ .* Killed process \d+ \(([\w .:/@+()-]{1,15})\)`)
+	unitOOMPattern   = lazyregexp.New(`(?m)^(\d+)\.\d+ \S+ \S+ ([\w.:@\\-]+\.(?:service|scope)): `)
 )
 
 func observeOOMKills(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (oomKillsData, error) {

@@ -7,13 +7,13 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -73,7 +73,7 @@ func observeSockets(ctx context.Context, host checks.Host) ([]listenerData, erro
 //
 //	0::/system.slice/nginx.service
 //	1:name=systemd:/system.slice/system-postfix.slice/postfix@-.service
-var cgroupUnitPattern = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.(?:service|scope))(?:/|$)`)
+var cgroupUnitPattern = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.(?:service|scope))(?:/|$)`)
 
 // readProcessUnit returns the systemd unit in which a process runs, or "".
 func readProcessUnit(host checks.Host, pid int) string {

@@ -3,11 +3,11 @@ package system
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -87,7 +87,7 @@ func observePressure(_ context.Context, host checks.Host) (pressureData, error) 
 	}, nil
 }
 
-var fullPressurePattern = regexp.MustCompile(`(?m)^full avg10=\S+ avg60=(\d{1,3}\.\d+) avg300=(\d{1,3}\.\d+)`)
+var fullPressurePattern = lazyregexp.New(`(?m)^full avg10=\S+ avg60=(\d{1,3}\.\d+) avg300=(\d{1,3}\.\d+)`)
 
 // parseFullPressure returns the line "full" of a pressure file, or nil if there is none.
 func parseFullPressure(content string) *fullPressure {

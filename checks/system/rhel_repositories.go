@@ -2,13 +2,13 @@ package system
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -51,7 +51,7 @@ func observeEnabledRepositories(ctx context.Context, host checks.Host) ([]string
 
 // unmanagedReposPattern matches the setting in rhsm.conf with which "subscription-manager repos" does nothing and
 // succeeds.
-var unmanagedReposPattern = regexp.MustCompile(`(?m)^manage_repos[ \t]*[=:][ \t]*0`)
+var unmanagedReposPattern = lazyregexp.New(`(?m)^manage_repos[ \t]*[=:][ \t]*0`)
 
 // isUnregistered reports whether the node is known to lack the certificate of a subscription, although
 // subscription-manager manages its repositories.
@@ -72,7 +72,7 @@ type requiredRepository struct {
 
 // redHatIDPattern captures the parts of the ID of BaseOS or AppStream on RHEL itself: a cloud's prefix, the
 // architecture if the ID names it, and the suffix, such as "-rhui-rpms".
-var redHatIDPattern = regexp.MustCompile(`^((?:rhui-)?)rhel-\d+(?:-for(-\w+))?-(?:baseos|appstream)((?:-\w+)*-rpms)$`)
+var redHatIDPattern = lazyregexp.New(`^((?:rhui-)?)rhel-\d+(?:-for(-\w+))?-(?:baseos|appstream)((?:-\w+)*-rpms)$`)
 
 // redHatRepositoryIDs returns the IDs of BaseOS, AppStream and CodeReady on RHEL itself. A cloud or an extended
 // subscription names all three after one scheme, so they follow the one that is enabled.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -48,7 +48,7 @@ type toolData struct {
 }
 
 // pythonVersionPattern matches the version in "Python 3.10.12".
-var pythonVersionPattern = regexp.MustCompile(`[0-9]+\.[0-9]+\S*`)
+var pythonVersionPattern = lazyregexp.New(`[0-9]+\.[0-9]+\S*`)
 
 func observeTools(ctx context.Context, host checks.Host) ([]toolData, error) {
 	python := findTool(host, "python3")

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -60,14 +60,14 @@ var pamSessionPaths = []string{
 }
 
 var (
-	pamUmaskModulePattern   = regexp.MustCompile(`(?m)^[ \t]*-?session\s[^#\n]*pam_umask\.so`)
-	pamUmaskArgumentPattern = regexp.MustCompile(pamUmaskModulePattern.String() + `[^#\n]*\sumask=([0-7]{1,4})\b`)
-	loginDefsUmaskPattern   = regexp.MustCompile(`(?m)^[ \t]*UMASK[ \t]+([0-7]{1,4})\b`)
-	shellUmaskPattern       = regexp.MustCompile(`(?m)^[ \t]*umask[ \t]+([0-7]{1,4})\b`)
+	pamUmaskModulePattern   = lazyregexp.New(`(?m)^[ \t]*-?session\s[^#\n]*pam_umask\.so`)
+	pamUmaskArgumentPattern = lazyregexp.New(pamUmaskModulePattern.String() + `[^#\n]*\sumask=([0-7]{1,4})\b`)
+	loginDefsUmaskPattern   = lazyregexp.New(`(?m)^[ \t]*UMASK[ \t]+([0-7]{1,4})\b`)
+	shellUmaskPattern       = lazyregexp.New(`(?m)^[ \t]*umask[ \t]+([0-7]{1,4})\b`)
 
 	// interactiveShellSectionPattern matches the last part of a startup script, which only an interactive shell
 	// reaches.
-	interactiveShellSectionPattern = regexp.MustCompile(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
+	interactiveShellSectionPattern = lazyregexp.New(`(?ms)^(?:\[ -z "\$PS1" \] && return|case \$- in).*`)
 )
 
 // observeUmask returns the umask of a command that root runs over SSH, as Ansible does.
@@ -93,7 +93,7 @@ func observeUmask(_ context.Context, host checks.Host) (umaskData, error) {
 	}
 
 	// The files are applied in the order of a login, so the last umask wins.
-	apply := func(file string, pattern *regexp.Regexp) {
+	apply := func(file string, pattern *lazyregexp.Regexp) {
 		if bits, ok := findLastUmask(contents[file], pattern); ok {
 			data.Bits = bits
 			data.File = path.Join("/", file)
@@ -113,7 +113,7 @@ func observeUmask(_ context.Context, host checks.Host) (umaskData, error) {
 }
 
 // findLastUmask returns the last umask that pattern captures in content. It ignores the part for interactive shells.
-func findLastUmask(content string, pattern *regexp.Regexp) (bits uint64, ok bool) {
+func findLastUmask(content string, pattern *lazyregexp.Regexp) (bits uint64, ok bool) {
 	matches := pattern.FindAllStringSubmatch(interactiveShellSectionPattern.ReplaceAllString(content, ""), -1)
 	if matches == nil {
 		return 0, false

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // observeUnattendedUpgrades reads the configuration of unattended-upgrades in the way that the program itself does.
@@ -65,8 +66,8 @@ func isTruthyConfigValue(value string) bool {
 }
 
 var (
-	needrestartModePattern      = regexp.MustCompile(`(?m)^[ \t]*\$nrconf\{(restart|ui)\}[ \t]*=[ \t]*['"]?(\w+)`)
-	needrestartExclusionPattern = regexp.MustCompile(`(?m)^[^#\n]*\boverride_rc\b[^#\n]*carbonio`)
+	needrestartModePattern      = lazyregexp.New(`(?m)^[ \t]*\$nrconf\{(restart|ui)\}[ \t]*=[ \t]*['"]?(\w+)`)
+	needrestartExclusionPattern = lazyregexp.New(`(?m)^[^#\n]*\boverride_rc\b[^#\n]*carbonio`)
 )
 
 // findNeedrestartSetting returns the setting that makes the tool needrestart restart Carbonio's services after apt has
@@ -129,7 +130,7 @@ func detectNeedrestartBug(host checks.Host) (string, error) {
 // several. The keys are in lower case, because apt ignores their case.
 type aptConfig map[string][]string
 
-var aptSettingPattern = regexp.MustCompile(`(?m)^([^" ]+) "(.+)";$`)
+var aptSettingPattern = lazyregexp.New(`(?m)^([^" ]+) "(.+)";$`)
 
 func parseAptConfig(dump string) aptConfig {
 	config := aptConfig{}

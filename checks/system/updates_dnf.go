@@ -4,17 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 )
 
 const dnfAutomaticPath = "etc/dnf/automatic.conf"
 
 var (
-	dnfSettingPattern          = regexp.MustCompile(`(?m)^[ \t]*(upgrade_type|apply_updates|reboot)[ \t]*[=:][ \t]*(\S+)`)
-	dnfExcludesCarbonioPattern = regexp.MustCompile(`(?m)^[ \t]*exclude(?:pkgs)?[ \t]*[=:].*\bcarbonio`)
+	dnfSettingPattern          = lazyregexp.New(`(?m)^[ \t]*(upgrade_type|apply_updates|reboot)[ \t]*[=:][ \t]*(\S+)`)
+	dnfExcludesCarbonioPattern = lazyregexp.New(`(?m)^[ \t]*exclude(?:pkgs)?[ \t]*[=:].*\bcarbonio`)
 )
 
 // observeDNFAutomatic returns the effects that the configuration of dnf-automatic has.

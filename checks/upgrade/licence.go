@@ -3,11 +3,11 @@ package upgrade
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -58,7 +58,7 @@ func observeLicence(ctx context.Context, host checks.Host) (licenceData, error) 
 }
 
 // releaseSeriesPattern matches the year and month of a Carbonio version, such as "26.6" in "26.6.1".
-var releaseSeriesPattern = regexp.MustCompile(`\d+\.\d+`)
+var releaseSeriesPattern = lazyregexp.New(`\d+\.\d+`)
 
 // parseLicenceVersion returns the release in a licence field without its patch number, as the playbook reads it.
 // An empty field is no error.

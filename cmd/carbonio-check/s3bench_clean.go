@@ -1,7 +1,6 @@
 package main
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/bench"
+	"carbonio-check/internal/lazyregexp"
 )
 
 // bucketFlagNames are the names of the flags that addBucketFlags adds.
@@ -17,7 +17,7 @@ var bucketFlagNames = []string{
 }
 
 // shellSafePattern matches a word that a shell reads unchanged without quotes.
-var shellSafePattern = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+var shellSafePattern = lazyregexp.New(`^[\w@%+=:,./-]+$`)
 
 func newS3benchCleanCommand(suite checks.Suite) *cobra.Command {
 	var opts bench.CleanOptions

@@ -1,7 +1,7 @@
 // Package janus reads the configuration of Janus, the WebRTC server in Carbonio's video server.
 package janus
 
-import "regexp"
+import "carbonio-check/internal/lazyregexp"
 
 // ConfigPath is the main configuration file.
 const ConfigPath = "/etc/janus/janus.jcfg"
@@ -14,7 +14,7 @@ type Setting struct {
 }
 
 // settingPattern matches a setting in libconfig syntax on a line of its own, as Carbonio's setup script expects it.
-var settingPattern = regexp.MustCompile(`(?m)^[\t ]*(\w+)[\t ]*[=:][\t ]*(?:"([^"\n]*)"|([\w.-]+))`)
+var settingPattern = lazyregexp.New(`(?m)^[\t ]*(\w+)[\t ]*[=:][\t ]*(?:"([^"\n]*)"|([\w.-]+))`)
 
 // ParseSettings returns the settings whose value is a string or a word, in the order of the file. It ignores lists.
 func ParseSettings(config string) []Setting {

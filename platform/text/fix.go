@@ -2,8 +2,9 @@ package text
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // FixCommand returns a shell command that removes every occurrence of the problem from the file.
@@ -17,7 +18,7 @@ func (p EncodingProblem) FixCommandForKey(file, key string) string {
 	return p.buildFixCommand(file, "/"+nonWordPattern.ReplaceAllString(key, ".*")+"/")
 }
 
-var nonWordPattern = regexp.MustCompile(`\W+`)
+var nonWordPattern = lazyregexp.New(`\W+`)
 
 // buildFixCommand returns a sed command for an odd character, or an iconv command for a wrong encoding.
 func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {

@@ -3,13 +3,13 @@ package playbook
 // This file writes YAML by hand, because the YAML library does not keep comments between tasks in place.
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -73,16 +73,16 @@ func (w *yamlWriter) listItem(indent int, fields []field) {
 
 var (
 	// jinjaStartPattern matches the start of a Jinja expression, statement or comment.
-	jinjaStartPattern = regexp.MustCompile(`\{[{%#]`)
+	jinjaStartPattern = lazyregexp.New(`\{[{%#]`)
 
 	// plainScalarPattern matches text that needs no quotes, unless it is one of the specialScalars.
-	plainScalarPattern = regexp.MustCompile(`^[A-Za-z/]([\w ./@=+'"()\[\]-]*[\w./)\]])?$`)
+	plainScalarPattern = lazyregexp.New(`^[A-Za-z/]([\w ./@=+'"()\[\]-]*[\w./)\]])?$`)
 
 	// blockScalarPattern matches several lines of ASCII. None is empty or ends with a space, and the first is not indented.
-	blockScalarPattern = regexp.MustCompile(`^[!-~]([ -~]*[!-~])?\n([ -~]*[!-~](\n|$))*$`)
+	blockScalarPattern = lazyregexp.New(`^[!-~]([ -~]*[!-~])?\n([ -~]*[!-~](\n|$))*$`)
 
 	// inlineListPattern matches a list of names that is short enough for one line.
-	inlineListPattern = regexp.MustCompile(`^[\w., -]{0,100}$`)
+	inlineListPattern = lazyregexp.New(`^[\w., -]{0,100}$`)
 )
 
 // specialScalars are the words that YAML 1.1 does not read as text.

@@ -8,11 +8,12 @@ package terminal
 import (
 	"bytes"
 	"iter"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // A Span is a piece of text in one style.
@@ -114,7 +115,7 @@ func Words(text string) []string {
 }
 
 // wordPattern matches the first word of a text that does not start with a space.
-var wordPattern = regexp.MustCompile("^(?:\"[^\"]*\"|`[^`]*`|[^ ])+")
+var wordPattern = lazyregexp.New("^(?:\"[^\"]*\"|`[^`]*`|[^ ])+")
 
 // splitWords yields each word of the text with the number of spaces before it.
 // If asOneWord is set, everything after the leading spaces counts as one word.

@@ -5,14 +5,15 @@ package store
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // legacyKeyPattern matches the keys that carbonio-check 0.1.0 wrote.
 // The first group is the run ID. The second is the object's size, which only benchmark objects have in their key.
-var legacyKeyPattern = regexp.MustCompile(
+var legacyKeyPattern = lazyregexp.New(
 	`^` + RootPrefix + `([0-9a-f]{16})/(?:([1-9][0-9]*)/[1-9][0-9]*|parts/[1-9][0-9]*|probe|upload)$`,
 )
 

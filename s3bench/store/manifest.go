@@ -9,11 +9,12 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 	keyTagLength = 16
 )
 
-var keyTagSuffixPattern = regexp.MustCompile(`^-[0-9a-f]{16}$`)
+var keyTagSuffixPattern = lazyregexp.New(`^-[0-9a-f]{16}$`)
 
 var errInvalidManifest = errors.New("it is not the manifest of this run")
 

@@ -13,13 +13,13 @@ import (
 	"hash/crc32"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xtime"
 )
 
@@ -30,8 +30,8 @@ const RootPrefix = "carbonio-check/"
 const writeGracePeriod = 2 * time.Second
 
 var (
-	runIDPattern      = regexp.MustCompile(`^[0-9a-f]{16}$`)
-	objectNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]*([./][a-z0-9][a-z0-9_-]*)*$`)
+	runIDPattern      = lazyregexp.New(`^[0-9a-f]{16}$`)
+	objectNamePattern = lazyregexp.New(`^[a-z0-9][a-z0-9_-]*([./][a-z0-9][a-z0-9_-]*)*$`)
 )
 
 // NewRunID returns a random ID for a new [Namespace].

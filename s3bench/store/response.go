@@ -12,10 +12,11 @@ import (
 	"html"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // inspectResponse records a response whose body is not object data, and prepares it for the library.
@@ -84,7 +85,7 @@ func isS3XML(body []byte) bool {
 	}
 }
 
-var htmlTitlePattern = regexp.MustCompile(`(?is)<title[^>]*>\s*(.*?)\s*</title>`)
+var htmlTitlePattern = lazyregexp.New(`(?is)<title[^>]*>\s*(.*?)\s*</title>`)
 
 // describeNonS3Body returns a phrase such as "an HTML page" for a response body that S3 would not send.
 func describeNonS3Body(body []byte) string {
@@ -167,7 +168,7 @@ func (e *Error) isRegionLookupUnsupported() bool {
 	return false
 }
 
-var xmlTimestampPattern = regexp.MustCompile(`<(LastModified|Initiated)>([^<]*)</`)
+var xmlTimestampPattern = lazyregexp.New(`<(LastModified|Initiated)>([^<]*)</`)
 
 // normalizeListingTimes returns a listing with all timestamps in RFC 3339 format.
 // Otherwise a single unusual or empty timestamp would make the library reject the whole listing.

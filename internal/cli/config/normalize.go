@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"path"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )
@@ -19,14 +19,14 @@ import (
 var (
 	// singleWordPattern matches a value that is clearly one word and not a mistyped list. Such a value has no spaces,
 	// commas or semicolons, and no leading dash.
-	singleWordPattern = regexp.MustCompile(`^[^\s\p{Z}\p{Pd},;][^\s\p{Z},;]*$`)
+	singleWordPattern = lazyregexp.New(`^[^\s\p{Z}\p{Pd},;][^\s\p{Z},;]*$`)
 
 	// numberWithUnitPattern captures a number and the unit after it. It drops leading zeros, which would make
 	// the number octal in YAML.
-	numberWithUnitPattern = regexp.MustCompile(`^ *0*(\d+(?:\.\d+)?) *(.*?) *$`)
+	numberWithUnitPattern = lazyregexp.New(`^ *0*(\d+(?:\.\d+)?) *(.*?) *$`)
 
 	// durationPartPattern captures one number and its unit in a duration such as "1 day 30 min".
-	durationPartPattern = regexp.MustCompile(`([\d.]+) *([A-Za-z]+) *`)
+	durationPartPattern = lazyregexp.New(`([\d.]+) *([A-Za-z]+) *`)
 )
 
 // timeUnitAliases maps the names that people write for units of time to their one-letter forms.

@@ -2,8 +2,9 @@ package config
 
 import (
 	"os"
-	"regexp"
 	"slices"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // SystemFile is the configuration that the packages install and that the systemd timer uses. Other runs read it only on
@@ -14,7 +15,7 @@ const SystemFile = "/etc/carbonio-check/config.yaml"
 const DefaultFileVariable = "CARBONIO_CHECK_CONFIG"
 
 // settingPattern matches a line of YAML that is not blank, a comment or a document separator.
-var settingPattern = regexp.MustCompile(`(?m)^[ \t]*[\w"'][^#\n]*:`)
+var settingPattern = lazyregexp.New(`(?m)^[ \t]*[\w"'][^#\n]*:`)
 
 // HasUnusedSettings reports whether the file at path has settings, and is none of the files in usedPaths.
 // It returns false if the file cannot be read.

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"syscall"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // maxSymlinks is the number of symbolic links that the kernel follows in one path.
@@ -14,7 +15,7 @@ const maxSymlinks = 40
 
 // descriptorDirPattern matches the directories that list the open descriptors of a process, and captures the
 // process ID. /dev/stdout is a link into such a directory.
-var descriptorDirPattern = regexp.MustCompile(`^/dev/fd$|^/proc/(\d+)(/task/\d+)?/fd$`)
+var descriptorDirPattern = lazyregexp.New(`^/dev/fd$|^/proc/(\d+)(/task/\d+)?/fd$`)
 
 // resolveLinks returns the path to which a symbolic link leads, whether or not a file exists there,
 // so that the output replaces the link's target and not the link.
