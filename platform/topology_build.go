@@ -61,8 +61,9 @@ func (n *Node) setAddressFromInventory(name, ansibleHost string) {
 }
 
 // maxConcurrentDNSLookups limits the parallel DNS lookups of node names. A working resolver needs only milliseconds,
-// but with a dead resolver the timeouts of sequential lookups would add up.
-const maxConcurrentDNSLookups = 32
+// but with a dead resolver the timeouts of sequential lookups would add up. A lookup sends two queries, and 128
+// queries fit into the smallest common socket receive buffer.
+const maxConcurrentDNSLookups = 64
 
 // ResolveAddresses returns a copy of the topology with the IP addresses of the nodes filled in. It resolves each name
 // as the nodes themselves do. It first searches hosts, the content of /etc/hosts (see [AddressesByHostName]). It then
