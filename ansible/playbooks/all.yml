@@ -1,8 +1,7 @@
 # Each play sets strategy and any_errors_fatal, because ansible.cfg may have other defaults.
 # No play targets localhost, because --limit would exclude it.
-- name: Prepare the run
-  # Without hosts Ansible would skip every play, and exit with 0.
-  hosts: "{{ 'all' if groups['all'] else undef(hint='nothing was checked because the inventory is missing or has no hosts') }}"
+- name: Prepare the control node, unless carbonio-check fleet has done so
+  hosts: &unless_fleet "{{ '!all' if carbonio_check_brief is defined else 'all' }}"
   gather_facts: false
   strategy: ansible.builtin.linear
   any_errors_fatal: false
@@ -11,7 +10,14 @@
       ansible.builtin.include_role:
         name: carbonio.check.observe
         tasks_from: brief
-      when: carbonio_check_brief is not defined
+
+- name: Prepare the run
+  # Without hosts Ansible would skip every play, and exit with 0.
+  hosts: "{{ 'all' if groups['all'] else undef(hint='nothing was checked because the inventory is missing or has no hosts') }}"
+  gather_facts: false
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
+  tasks:
     - name: Start the run
       ansible.builtin.import_role:
         name: carbonio.check.observe
@@ -57,7 +63,7 @@
         tasks_from: heard
 
 - name: Evaluate the results
-  hosts: "{{ '!all' if carbonio_check_brief is defined else 'all' }}"
+  hosts: *unless_fleet
   gather_facts: false
   strategy: ansible.builtin.linear
   any_errors_fatal: false
