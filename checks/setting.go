@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"reflect"
 	"strconv"
-	"strings"
 	"time"
 
+	"carbonio-check/internal/xtime"
 	"carbonio-check/platform"
 )
 
@@ -190,7 +190,7 @@ func FormatSetting(value any) string {
 		if value > day && value%day == 0 {
 			return fmt.Sprintf("%dd", value/day)
 		}
-		return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(value.String())
+		return xtime.Format(time.Duration(value))
 	}
 	return fmt.Sprint(value)
 }

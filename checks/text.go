@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"carbonio-check/internal/english"
 )
 
 // A Text is a message that keeps its format and arguments apart until it is shown. Reports can therefore compare
@@ -34,6 +36,9 @@ func Textf(format string, args ...any) Text {
 
 // An Amount is a formatted quantity, such as "3.2 GB". See [Textf].
 type Amount string
+
+// CountOf returns a number with its noun, such as "3 messages".
+func CountOf(n int, noun string) Amount { return Amount(english.Count(n, noun)) }
 
 // MessagePlaceholder replaces the values that differ between similar messages.
 const MessagePlaceholder = "…"

@@ -6,7 +6,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/english"
 )
 
 const (
@@ -89,7 +88,7 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 			WithRemedy(validationRemedy)
 	case isWithin(licence.Ends, warningPeriod):
 		return licenceCheck.Warn(result, target, "the license expires in %s",
-			checks.Amount(english.Count(int(licence.Ends.Sub(result.At)/day), "day"))).
+			checks.CountOf(int(licence.Ends.Sub(result.At)/day), "day")).
 			Got("expiration date %s", formatDate(licence.Ends))
 	case licence.Seats > 0 && licence.Accounts > licence.Seats:
 		return licenceCheck.Warn(result, target,

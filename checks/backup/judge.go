@@ -9,7 +9,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/english"
 )
 
 // These are the names of the backup's services in the output of "carbonio backup getServices".
@@ -265,5 +264,5 @@ func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
 
 // formatHours returns a duration in hours, rounded up, so that an age above a limit never equals the limit.
 func formatHours(duration time.Duration) checks.Amount {
-	return checks.Amount(english.Count(int(math.Ceil(duration.Hours())), "hour"))
+	return checks.CountOf(int(math.Ceil(duration.Hours())), "hour")
 }

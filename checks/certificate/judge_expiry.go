@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 )
 
 // An observedCertificate is a certificate together with where and when it was observed.
@@ -63,7 +62,7 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 	daysLeft := int(cert.Until.Sub(cert.observedAt).Hours() / 24)
 	date := formatDate(cert.Until)
 
-	timeLeft := checks.Amount(english.Count(daysLeft, "day"))
+	timeLeft := checks.CountOf(daysLeft, "day")
 	if daysLeft == 0 {
 		timeLeft = "less than a day"
 	}

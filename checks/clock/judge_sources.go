@@ -8,7 +8,6 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -109,7 +108,7 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 	case len(usable) > 0:
 		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
 		return timeSourcesCheck.Pass(basis, node.name,
-			"%d of %s responded: %s", len(usable), checks.Amount(english.Count(len(node.servers), "time server")),
+			"%d of %s responded: %s", len(usable), checks.CountOf(len(node.servers), "time server"),
 			strings.Join(usable, ", "))
 	case unusableCount < len(node.servers), len(node.servers) == 0:
 		return timeSourcesCheck.Unknown(node.basis, node.name,

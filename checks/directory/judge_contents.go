@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -110,5 +109,5 @@ func formatAge(age time.Duration) checks.Amount {
 	if age%time.Minute != 0 {
 		return checks.Amount(age.String())
 	}
-	return checks.Amount(english.Count(int(age.Minutes()), "minute"))
+	return checks.CountOf(int(age.Minutes()), "minute")
 }

@@ -10,7 +10,6 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -234,7 +233,7 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 	switch poll.AtLeast(1) {
 	case cluster.Yes:
 		return resolversCheck.Pass(basis, v.Vantage, "%d of %s responded",
-			len(poll.Yes), checks.Amount(english.Count(len(resolvers), "resolver")))
+			len(poll.Yes), checks.CountOf(len(resolvers), "resolver"))
 	case cluster.No:
 		finding := resolversCheck.Fail(basis, v.Vantage, "no resolver responds, so %s cannot look up names", v.Vantage)
 		return v.withNoUpstreamCause(cluster.CausedByMembers(finding, resolversCheck, resolvers))

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -261,7 +260,7 @@ func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map
 			"/etc/hosts on each node.")
 		findings[node.Name] = nodeEntriesCheck.Fail(checks.Combine(fleet.files...), node.Name,
 			"%s is in the inventory, but no node has an address for it", node.Name).
-			Got("no line in %s on %s", hostsPath, checks.Amount(english.Count(len(fleet.files), "node"))).
+			Got("no line in %s on %s", hostsPath, checks.CountOf(len(fleet.files), "node")).
 			Want("an entry in /etc/hosts on each node, and a DNS record").
 			WithRemedy(remedy).
 			AsGroup()

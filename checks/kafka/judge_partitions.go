@@ -9,7 +9,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -178,7 +177,7 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 }
 
 // formatCount returns a number with its noun, such as "1 partition" or "2 partitions".
-func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
 
 // formatTopicCounts returns the topics of the partitions with the number of partitions in each: "mail (3)".
 func formatTopicCounts(partitions []partitionState) checks.Text {

@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -175,7 +174,7 @@ func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 			Want("no PROXY header")
 	case len(clean) > 0:
 		return proxyProtocolCheck.Pass(checks.Combine(clean...), name,
-			"no unexpected PROXY header was detected on %s of %s", checks.Amount(english.Count(len(clean), "port")), name)
+			"no unexpected PROXY header was detected on %s of %s", checks.CountOf(len(clean), "port"), name)
 	case len(unobserved) > 0:
 		return proxyProtocolCheck.UnknownFromProbe(checks.Combine(unobserved...), name).CausedBy(checks.PublicNameRef(name))
 	}

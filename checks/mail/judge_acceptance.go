@@ -42,7 +42,7 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 			CausedBy(checks.LocalPortRef(mta, smtpPort), checks.PortRef(mta, smtpPort, "tcp"))
 	case data.State == peer.AcceptsButSilent:
 		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because it does not reply to %s within %s",
-			endpoint, data.Command, countOf(int(acceptanceTimeout.Seconds()), "second")).
+			endpoint, data.Command, checks.CountOf(int(acceptanceTimeout.Seconds()), "second")).
 			Want("250 Ok").
 			AsOutage()
 	default:

@@ -66,7 +66,7 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	if age > time.Duration(signatureAgeFailSetting.Value(scope)) {
 		newFinding = antivirusCheck.Fail
 	}
-	return newFinding(result, mta, "the virus signatures are %s old", countOf(int(age/day), "day")).
+	return newFinding(result, mta, "the virus signatures are %s old", checks.CountOf(int(age/day), "day")).
 		Got("%s", date).
 		Want("new signatures every day").
 		WithRemedy(updateRemedy)

@@ -68,9 +68,9 @@ func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Settin
 // formatCount returns a number of deferred messages with its noun, marked as a lower bound if it is one.
 func (q queueJudge) formatCount(n int, noun string) checks.Amount {
 	if q.isPartial {
-		return "at least " + countOf(n, noun)
+		return "at least " + checks.CountOf(n, noun)
 	}
-	return countOf(n, noun)
+	return checks.CountOf(n, noun)
 }
 
 // findOutgoingOutage returns a failure if no mail can leave for the Internet.

@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -90,7 +89,7 @@ func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData]
 			return queueCheck.Unknown(result, mta, "could not check for corrupt messages: %s", data.CorruptErr)
 		}
 		return queueCheck.Pass(result, mta, "the queue contains %s, and delivery has not stalled",
-			countOf(data.deferredCount(), "deferred message"))
+			checks.CountOf(data.deferredCount(), "deferred message"))
 	}
 
 	newFinding := queueCheck.Warn
@@ -170,7 +169,7 @@ func (q queueJudge) findUntriedMail() []queueProblem {
 		problem := queueProblem{
 			status: checks.Warn,
 			text: checks.Textf("%s in the %s queue because %s",
-				q.formatWaiting(countOf(waiting.All.Messages, "message"), waiting.All), queue.name, queue.reason),
+				q.formatWaiting(checks.CountOf(waiting.All.Messages, "message"), waiting.All), queue.name, queue.reason),
 			remedy: queue.remedy,
 		}
 		if isStalled {
@@ -215,7 +214,7 @@ func (q queueJudge) findSetAsideMail() []queueProblem {
 
 	if held := q.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(q.scope) {
 		addWarning(heldMailRemedy,
-			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", countOf(held, "message")))
+			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", checks.CountOf(held, "message")))
 	}
 	if q.hasDominantSender() {
 		addWarning(dominantSenderRemedy,
@@ -224,7 +223,7 @@ func (q queueJudge) findSetAsideMail() []queueProblem {
 	}
 	if q.Corrupt > 0 {
 		addWarning(checks.Fixf("Inspect the corrupt files, and move them out of the queue.").RunHere("ls -l %s/corrupt", spoolDir),
-			checks.Textf("the queue has %s, which Postfix cannot read or deliver", countOf(q.Corrupt, "corrupt message")))
+			checks.Textf("the queue has %s, which Postfix cannot read or deliver", checks.CountOf(q.Corrupt, "corrupt message")))
 	}
 	return problems
 }
@@ -266,15 +265,12 @@ func (q queueJudge) formatWait(tally messageTally) checks.Amount {
 	wait := q.now.Sub(tally.Oldest)
 	switch {
 	case wait < 2*time.Hour:
-		return countOf(int(wait/time.Minute), "minute")
+		return checks.CountOf(int(wait/time.Minute), "minute")
 	case wait < 2*day:
-		return countOf(int(wait/time.Hour), "hour")
+		return checks.CountOf(int(wait/time.Hour), "hour")
 	}
-	return countOf(int(wait/day), "day")
+	return checks.CountOf(int(wait/day), "day")
 }
-
-// countOf returns a number with its noun, as an amount that may change between runs.
-func countOf(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
 
 // formatSenders returns a line for each sender with its number of messages. The lines may change between runs.
 func formatSenders(senders ...senderCount) checks.Amount {
@@ -290,7 +286,7 @@ func (q queueData) formatQueues() checks.TextLines {
 	for _, name := range []string{maildropQueueName, incomingQueueName, activeQueueName, deferredQueueName, holdQueueName} {
 		if tally := q.Queues[name]; tally.Messages > 0 {
 			oldest := checks.Amount(tally.Oldest.Format("2006-01-02 15:04"))
-			lines = append(lines, checks.Textf("%s: %s, oldest from %s UTC", name, countOf(tally.Messages, "message"), oldest))
+			lines = append(lines, checks.Textf("%s: %s, oldest from %s UTC", name, checks.CountOf(tally.Messages, "message"), oldest))
 		}
 	}
 

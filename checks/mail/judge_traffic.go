@@ -28,7 +28,7 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 	switch {
 	case refusesClients && inbound.AcceptedMessages == 0 && !inbound.Reloaded:
 		return trafficCheck.Fail(result, mta, "Postfix refused %s in the last hour and accepted none: %s",
-			countOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
+			checks.CountOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
 			WithRemedy(refusedClientsRemedy(mta, data.Log)).
 			CausedBy(causes...).
 			CausedBy(acceptanceCheck.Ref(mta))
@@ -37,11 +37,11 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 	case refusesClients:
 		// The fault is new, or the administrator may have fixed it and no client has come since.
 		return trafficCheck.Warn(result, mta, "Postfix recently refused %s and has accepted none since: %s",
-			countOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
+			checks.CountOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
 			WithRemedy(refusedClientsRemedy(mta, data.Log))
 	case onlyBounces(data.Outbound):
 		return trafficCheck.Warn(result, mta, "other mail servers rejected mail for %s in the last hour and accepted none: %s",
-			countOf(data.Outbound.BouncedRecipients, "recipient"), checks.Amount(data.Outbound.Reason)).
+			checks.CountOf(data.Outbound.BouncedRecipients, "recipient"), checks.Amount(data.Outbound.Reason)).
 			WithRemedy(checks.Fixf("Read the other servers' replies in the mail log. They may mention a blocklist that contains this server's address.").
 				RunOn(mta, "grep status=bounced %s | tail", data.Log.Path).
 				Repeatable())
@@ -55,7 +55,7 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 		return trafficCheck.Skip(result, mta, "the mail log shows too little traffic in the last hour to draw a conclusion")
 	}
 	return trafficCheck.Pass(result, mta, "in the last hour, Postfix accepted %s from outside and delivered %s to mailstores",
-		countOf(inbound.AcceptedMessages, "message"), countOf(delivered, "message"))
+		checks.CountOf(inbound.AcceptedMessages, "message"), checks.CountOf(delivered, "message"))
 }
 
 func refusedClientsRemedy(mta string, log logCoverage) checks.Remedy {
@@ -70,7 +70,7 @@ func judgeBouncingMailstore(
 	mta := result.Target.Name
 	finding := trafficCheck.Fail(result, mta,
 		"mail to the mailstore %s bounced for %s in the last hour, and none was delivered: %s",
-		mailstore.Name, countOf(mailstore.BouncedRecipients, "recipient"), checks.Amount(mailstore.Reason)).
+		mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), checks.Amount(mailstore.Reason)).
 		WithRemedy(checks.Fixf("Find the cause of the bounces in the mail log and in the mailstore's mailbox.log, and fix it. "+
 			"Postfix does not retry bounced mail.").
 			RunOn(mta, "grep status=bounced %s | tail", log.Path).

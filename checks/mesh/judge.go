@@ -6,7 +6,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -75,7 +74,7 @@ func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr check
 }
 
 // formatCount returns a number with its noun, such as "1 peer" or "3 peers", for use in a message.
-func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
 
 // judgePendingSetups returns a warning if any setup script is waiting to be run.
 func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 )
 
 // These are two values of checks.Path.Stop, which gives the reason why a traceroute ended before its destination.
@@ -80,4 +79,4 @@ func formatMillis(duration time.Duration) checks.Amount {
 
 // formatCount returns a number with its noun, such as "3 hops".
 // The type Amount keeps the number out of the fingerprint that identifies a finding across runs.
-func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }

@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
 )
 
 // maxItemsInMessage limits how many names or lines a message repeats from the servers' responses.
@@ -40,7 +39,7 @@ func formatSize(bytes int64) checks.Amount {
 }
 
 // formatCount returns a number with its noun, such as "1 session" or "2 sessions".
-func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
 
 // formatMillions returns a number of transactions, such as "1850 million". A number below one million is exact.
 func formatMillions(n int) checks.Amount {

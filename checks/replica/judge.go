@@ -7,7 +7,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/english"
 )
 
 // judge returns the findings of all replica checks.
@@ -138,7 +137,7 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 		return licenceCheck.Warn(result, target,
 			"there are %d accounts, but the license covers only %d", licence.Accounts, licence.Seats)
 	case warnsOfTerms && hasEndDate && daysLeft < carbonio.LicenceWarnDaysSetting.Value(scope):
-		return licenceCheck.Warn(result, target, "the license expires in %s", countOf(daysLeft, "day")).
+		return licenceCheck.Warn(result, target, "the license expires in %s", checks.CountOf(daysLeft, "day")).
 			Got("expiration date %s", licence.formatEndDate())
 
 	case licence.Quantity <= 0:
@@ -146,7 +145,7 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 			"the license includes mailbox replication (expiration date: %s)", licence.formatEndDate())
 	}
 	return licenceCheck.Pass(result, target,
-		"the license includes replication for %s (expiration date: %s)", countOf(licence.Quantity, "account"), licence.formatEndDate())
+		"the license includes replication for %s (expiration date: %s)", checks.CountOf(licence.Quantity, "account"), licence.formatEndDate())
 }
 
 // formatEndDate returns a date such as "2026-12-31", or "none".
@@ -190,8 +189,5 @@ func judgeNotificationRecipients(result checks.LocalResult[int]) checks.Finding 
 		return notificationsCheck.Warn(result, target,
 			"there is no active global administrator, so nobody is notified when a replication or promotion finishes")
 	}
-	return notificationsCheck.Pass(result, target, "notifications are sent to %s", countOf(count, "global administrator"))
+	return notificationsCheck.Pass(result, target, "notifications are sent to %s", checks.CountOf(count, "global administrator"))
 }
-
-// countOf returns a number with its noun, as an amount that may change between runs.
-func countOf(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }

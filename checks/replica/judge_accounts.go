@@ -46,7 +46,7 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	case broken > 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
 			"an up-to-date replica is missing for %d of %s (%s)",
-			broken, countOf(data.Accounts, "account"), brokenSummary)
+			broken, checks.CountOf(data.Accounts, "account"), brokenSummary)
 		if broken == data.Problems[problemUnknownDestination] {
 			finding = finding.CausedBy(orphanedReplicasCheck.Ref(mailstore))
 		}
@@ -58,13 +58,13 @@ func judgeAccounts(result accountsResult) checks.Finding {
 		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
 	case data.Replicated == 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
-			"no account on %s has a replica (%s), so their mail is unavailable if this mailstore fails", mailstore, countOf(data.Accounts, "account"))
+			"no account on %s has a replica (%s), so their mail is unavailable if this mailstore fails", mailstore, checks.CountOf(data.Accounts, "account"))
 	case degraded > 0:
 		finding = accountReplicasCheck.Warn(result, mailstore,
-			"replication needs attention for %d of %s (%s)", degraded, countOf(data.Accounts, "account"), degradedSummary)
+			"replication needs attention for %d of %s (%s)", degraded, checks.CountOf(data.Accounts, "account"), degradedSummary)
 	default:
 		return accountReplicasCheck.Pass(result, mailstore,
-			"every account has an up-to-date replica (%s)", countOf(data.Accounts, "account"))
+			"every account has an up-to-date replica (%s)", checks.CountOf(data.Accounts, "account"))
 	}
 
 	for _, account := range data.Worst {
@@ -203,7 +203,7 @@ func formatProblemAccounts(accounts []problemAccount) checks.TextLines {
 			line = checks.Textf("%s, on %s", line, account.Destination)
 		}
 		if account.Lag > 0 {
-			line = checks.Textf("%s, %s behind", line, countOf(int(account.Lag), "change"))
+			line = checks.Textf("%s, %s behind", line, checks.CountOf(int(account.Lag), "change"))
 		}
 		return line
 	})

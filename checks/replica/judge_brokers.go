@@ -101,7 +101,7 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 			WithRemedy(checks.Fixf("If the broker is still in use, add it to the inventory. Otherwise, remove it from " +
 				"Carbonio's global setting \"brokers\"."))
 	default:
-		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", countOf(len(configured), "Kafka broker"))
+		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", checks.CountOf(len(configured), "Kafka broker"))
 	}
 	return finding.Got("%s", strings.Join(configured, "\n")).Want("%s", strings.Join(expected, "\n"))
 }

@@ -119,11 +119,11 @@ func formatAge(age time.Duration) checks.Amount {
 	hours := int(age.Hours())
 	switch {
 	case hours >= 48:
-		return countOf(hours/24, "day")
+		return checks.CountOf(hours/24, "day")
 	case hours >= 2:
-		return countOf(hours, "hour")
+		return checks.CountOf(hours, "hour")
 	}
-	return countOf(int(age.Minutes()), "minute")
+	return checks.CountOf(int(age.Minutes()), "minute")
 }
 
 // judgeHabeatLock returns a finding and true if a lock file is stale, or might be. The failover tool habeat removes its
@@ -229,7 +229,7 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 // failover tool habeat asks. habeat asks Consul after a lost ping, so a single lost ping would make it promote the
 // replicas of that mailstore's accounts.
 func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) checks.Finding {
-	reply := checks.Textf("%s, not including %s", countOf(habeat.Member.Listed, "member"), habeat.Watched)
+	reply := checks.Textf("%s, not including %s", checks.CountOf(habeat.Member.Listed, "member"), habeat.Watched)
 	if habeat.Member.Status != 0 {
 		reply = checks.Textf("status %s", strconv.Itoa(habeat.Member.Status))
 	}

@@ -7,7 +7,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -43,7 +42,7 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 
 	finding := restartOrderCheck.Pass(p.provenance, platformTarget,
 		"the nodes can be restarted in %s; check that the platform is healthy before each round",
-		checks.Amount(english.Count(len(rounds), "round"))).
+		checks.CountOf(len(rounds), "round")).
 		Got("%s", strings.Join(lines, "\n"))
 	if len(unknownComponents) > 0 {
 		return finding.WithEvidence("not considered", "%s; these may also stop, but their nodes are unknown without an inventory (-i)",

@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -214,7 +213,7 @@ func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks
 	case spare == 0:
 		line = checks.Textf("%s: no redundancy", name)
 	default:
-		line = checks.Textf("%s: can lose %s", name, checks.Amount(english.Count(spare, "more node")))
+		line = checks.Textf("%s: can lose %s", name, checks.CountOf(spare, "more node"))
 	}
 
 	if len(service.Rests) > 0 {

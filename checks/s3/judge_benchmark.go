@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/s3bench"
 )
 
@@ -81,7 +80,7 @@ func verdictToFinding(
 	}
 	if throttled > 0 {
 		finding = finding.WithEvidence("throttled", "the object storage throttled %s",
-			checks.Amount(english.Count(int(throttled), "request")))
+			checks.CountOf(int(throttled), "request"))
 	}
 	return withLeftoverObjects(finding, run.Left)
 }

@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -107,7 +106,7 @@ func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioD
 
 	if len(findings) == 0 {
 		return []checks.Finding{volumesCheck.Fail(result, "buckets", "no bucket is used by a volume").
-			Got("%s without volumes", checks.Amount(english.Count(len(data.Buckets), "bucket")))}
+			Got("%s without volumes", checks.CountOf(len(data.Buckets), "bucket"))}
 	}
 	return findings
 }

@@ -7,7 +7,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -54,7 +53,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 			"the running Carbonio units on %s start at boot, but the init script was not checked", n.Node)
 	}
 	return startAtBootCheck.Pass(n.units, n.Node,
-		"all running Carbonio units on %s start at boot (%s)", n.Node, checks.Amount(english.Count(len(active), "unit")))
+		"all running Carbonio units on %s start at boot (%s)", n.Node, checks.CountOf(len(active), "unit"))
 }
 
 // isRunningSystemdDaemon reports whether a long-running unit is active, and systemd is responsible for starting it.

@@ -5,7 +5,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/english"
 )
 
 // judgeMeshRegistration returns a finding for each defined service that is not registered in Consul or lacks its
@@ -45,7 +44,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 	}
 	return []checks.Finding{meshRegistrationCheck.Pass(result, node,
 		"all services installed on %s are registered in Consul (%s)", node,
-		checks.Amount(english.Count(len(result.Target.Ask), "service")))}
+		checks.CountOf(len(result.Target.Ask), "service"))}
 }
 
 // judgeUnregisteredService returns the finding for a service that Consul does not know. A service without a sidecar

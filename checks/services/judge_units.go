@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -46,7 +45,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	// probe, Pass does not return a pass. It returns a finding with the status "unknown" and the reason.
 	if len(findings) == 0 || !n.provenance().IsComplete() {
 		findings = append(findings, unitsCheck.Pass(n.provenance(), n.Node,
-			"all required Carbonio services on %s are running (%s)", n.Node, checks.Amount(english.Count(len(running), "unit"))))
+			"all required Carbonio services on %s are running (%s)", n.Node, checks.CountOf(len(running), "unit")))
 	}
 	return findings
 }

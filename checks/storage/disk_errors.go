@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/lazyregexp"
 )
 
@@ -192,7 +191,7 @@ func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {
 
 	target := cmp.Or(filesystem.Point, filesystem.Source)
 	return diskErrorsCheck.Warn(basis, target, "the kernel has recorded file system errors on %s", target).
-		Got("%s%s", checks.Amount(english.Count(filesystem.Count, "error")), lastError).
+		Got("%s%s", checks.CountOf(filesystem.Count, "error"), lastError).
 		WithRemedy(filesystem.repairRemedy())
 }
 

@@ -135,11 +135,11 @@ func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
 		victims := xslices.SortedUnique(xslices.Map(recent, func(kill oomKill) string { return kill.Victim }))
 		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
 			english.ListUpTo(victims, 5), formatHours(maxAge)).
-			Got("%s", checks.Amount(english.Count(len(recent), "kill")))
+			Got("%s", checks.CountOf(len(recent), "kill"))
 
 	case data.Uptime > 0 && data.Uptime <= maxAge:
 		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
-			checks.Amount(english.Count(int(*data.SinceBoot), "program")), formatHours(maxAge))
+			checks.CountOf(int(*data.SinceBoot), "program"), formatHours(maxAge))
 
 	case data.JournalErr != checks.ProbeError{}:
 		return oomKillsCheck.Unknown(result, node,

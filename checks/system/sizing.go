@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/platform"
 )
 
@@ -68,7 +67,7 @@ func sizingProfile(scope checks.Scope, node string) platform.Profile {
 func judgeCPU(result nodeResult[int]) checks.Finding {
 	node, cpus := result.Vantage, result.data
 	profile := sizingProfile(result.scope, node)
-	cpuCount := checks.Amount(english.Count(cpus, "CPU"))
+	cpuCount := checks.CountOf(cpus, "CPU")
 
 	switch {
 	case profile.CPUs == 0:

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -148,7 +147,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 // formatHoursOrDays returns a duration in whole hours, or in whole days if it is longer than two days.
 func formatHoursOrDays(d time.Duration) checks.Amount {
 	if d > 48*time.Hour {
-		return checks.Amount(english.Count(int(d.Hours()/24), "day"))
+		return checks.CountOf(int(d.Hours()/24), "day")
 	}
-	return checks.Amount(english.Count(int(d.Hours()), "hour"))
+	return checks.CountOf(int(d.Hours()), "hour")
 }

@@ -6,7 +6,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/english"
 )
 
 // runningOperationsData counts the long-running Carbonio operations on a mailstore, such as backups and mailbox moves.
@@ -33,7 +32,7 @@ func judgeRunningOperations(result checks.LocalResult[runningOperationsData]) ch
 		return runningOperationsCheck.UnknownFromProbe(result, node).CausedBy(checks.AdvancedRef(node))
 	case data.Count > 0:
 		return runningOperationsCheck.Fail(result, node,
-			"the upgrade would interrupt %s on %s", checks.Amount(english.Count(data.Count, "running operation")), node)
+			"the upgrade would interrupt %s on %s", checks.CountOf(data.Count, "running operation"), node)
 	}
 	return runningOperationsCheck.Pass(result, node, "no operations are running")
 }

@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -118,7 +117,7 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 }
 
 // formatCount returns a number with its noun, such as "1 server" or "2 servers".
-func formatCount(n int, noun string) checks.Amount { return checks.Amount(english.Count(n, noun)) }
+func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
 
 // dataDiskRef returns a reference to the failure of a full or dead disk that holds ZooKeeper's data on the node.
 func dataDiskRef(node string) checks.FindingRef {

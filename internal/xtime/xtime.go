@@ -1,8 +1,9 @@
-// Package xtime holds a sleep that a context can cut short.
+// Package xtime holds small helpers for durations.
 package xtime
 
 import (
 	"context"
+	"strings"
 	"time"
 )
 
@@ -14,4 +15,9 @@ func Sleep(ctx context.Context, duration time.Duration) bool {
 	case <-time.After(duration):
 		return true
 	}
+}
+
+// Format returns the duration in Go's notation, but without trailing zero units: "168h" and not "168h0m0s".
+func Format(duration time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(duration.String())
 }

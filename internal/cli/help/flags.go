@@ -3,9 +3,12 @@ package help
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"carbonio-check/internal/xtime"
 )
 
 // These keys name the annotations of a flag.
@@ -82,8 +85,10 @@ func DescribeFlag(flag *pflag.Flag) (placeholder, text string) {
 	}
 	text = AsSentence(usage)
 
-	// Durations are shortened from Go's notation, such as 168h0m0s.
-	defaultValue := strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(strings.Trim(flag.DefValue, "[]"))
+	defaultValue := strings.Trim(flag.DefValue, "[]")
+	if duration, err := time.ParseDuration(defaultValue); err == nil {
+		defaultValue = xtime.Format(duration)
+	}
 
 	isZero := slices.Contains([]string{"", "false", "0", "0s"}, defaultValue)
 	if !isZero && !strings.Contains(strings.ToLower(usage), "default") {
