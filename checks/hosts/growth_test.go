@@ -71,6 +71,21 @@ func TestFindingsOfStockMachinesGrowLinearly(t *testing.T) {
 	assert.InEpsilon(t, smallBytes, largeBytes, 0.05)
 }
 
+func TestSlowWaiverForOneNodeAppliesOnALargePlatform(t *testing.T) {
+	const nodeCount = 230
+	run := stockRun(nodeCount)
+	var until checks.Date
+	require.NoError(t, until.UnmarshalText([]byte("2099-01-01")))
+	run.Scope.Settings = checks.Settings{checks.Waivers.Key: []checks.Waiver{
+		{Check: nodeEntriesCheck.ID, Target: "mbox0007.example.com", Accept: checks.Fail, Reason: "retired", Until: until},
+	}}
+	suite, err := checks.Assemble(Module)
+	require.NoError(t, err)
+
+	waived := xslices.Filter(runner.Judge(suite, run).Findings, func(f checks.Finding) bool { return f.Waived != nil })
+	assert.Equal(t, nodeCount-1, len(waived), "the file of each other node lacks that node")
+}
+
 // A report drops the tasks of a step whose commands it had to cut.
 func TestReportKeepsTheCommandsForFortyMissingNodes(t *testing.T) {
 	_, summaries := judgeMissingLines(t, stockRun(40))

@@ -210,8 +210,15 @@ func (fleet allHostsFiles) findMissingNodes(scope checks.Scope) missingNodes {
 		}
 	}
 
-	missing.areTooManyToList = missingLines > maxListedMissingLines && !scope.EveryPass
+	missing.areTooManyToList = missingLines > maxListedMissingLines && !scope.EveryPass && !hasWaiverForSomeNodes(scope)
 	return missing
+}
+
+// hasWaiverForSomeNodes reports whether a waiver of hosts.nodes names targets. It can match only findings that are listed.
+func hasWaiverForSomeNodes(scope checks.Scope) bool {
+	return slices.ContainsFunc(checks.Waivers.Value(scope), func(waiver checks.Waiver) bool {
+		return waiver.Check == nodeEntriesCheck.ID && waiver.Target != ""
+	})
 }
 
 // judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
