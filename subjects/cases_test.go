@@ -119,7 +119,10 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 		caseNodes map[string]bool
 	}
 	var causes []cause
-	exists := map[checks.FindingRef]bool{}
+	exists := map[string]bool{}
+	for _, ref := range targetsWithoutCase {
+		exists[withoutNode(ref)] = true
+	}
 
 	suite := programSuite(t)
 	for _, module := range suite.Modules() {
@@ -129,7 +132,10 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 
 			caseNodes := namesInCase(testCase)
 			for _, finding := range findings {
-				exists[finding.Check.Ref(finding.Target)] = true
+				exists[withoutNode(finding.Check.Ref(finding.Target))] = true
+				for _, alias := range finding.Aliases {
+					exists[withoutNode(alias)] = true
+				}
 				for _, ref := range finding.Needs {
 					causes = append(causes, cause{ref, module.Name + " " + testCase.Name, caseNodes})
 				}
@@ -143,19 +149,27 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 			continue
 		}
 
-		if slices.Contains(checksWithOpenTargets, cause.ref.Check()) {
-			continue
-		}
-
 		target := strings.ToLower(cause.ref.Target())
-		isPlausible := exists[cause.ref] || cause.caseNodes[target] || cause.caseNodes[checks.ParseTargetName(target).Node]
+		isPlausible := exists[withoutNode(cause.ref)] || cause.caseNodes[target] || cause.caseNodes[checks.ParseTargetName(target).Node]
 		assert.True(t, isPlausible, "%s refers to %s, but that check never has this target", cause.caseName, cause.ref)
 	}
 }
 
-// checksWithOpenTargets have targets that depend on the machine, such as mount points, servers and files. No set of
-// cases has all of them.
-var checksWithOpenTargets = []string{checks.StorageSpaceID, checks.NetworkOutboundID, checks.CertificateExpiryID}
+// targetsWithoutCase are mount points, servers and files that real machines have, but no case of the owning check.
+var targetsWithoutCase = []checks.FindingRef{
+	checks.FreeSpaceRef("/tmp"),
+	checks.OutboundRef("archive.ubuntu.com:80"),
+	checks.OutboundRef("security.ubuntu.com:80"),
+	checks.CertificateExpiryRef("/var/lib/service-discover/dc1-client-consul-0.pem"),
+}
+
+// withoutNode returns the reference as text, without the node of a target such as "LDAP on ldap2.example.com".
+func withoutNode(ref checks.FindingRef) string {
+	if service := checks.ParseTargetName(ref.Target()).Service; service != "" {
+		return ref.Check() + " " + service
+	}
+	return ref.String()
+}
 
 // namesInCase returns the lower-case names of a case's nodes, vantages and targets.
 func namesInCase(testCase checkstest.Case) map[string]bool {
