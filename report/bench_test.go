@@ -5,6 +5,8 @@ import (
 	"io"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"carbonio-check/checks"
 	"carbonio-check/report/terminal"
 )
@@ -33,7 +35,7 @@ func BenchmarkRender(b *testing.B) {
 			{"tty", terminalWriter(terminal.Terminal{Color: true})},
 		} {
 			b.Run(fmt.Sprintf("%s/%d", test.name, n), func(b *testing.B) {
-				perFinding(b, n, func() { _ = test.render(io.Discard, report) })
+				perFinding(b, n, func() { require.NoError(b, test.render(io.Discard, report)) })
 			})
 		}
 

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -649,7 +650,8 @@ func BenchmarkObserve10000(b *testing.B) {
 
 	plan := NewPlan(b.Context(), suite, Selection{}, testScope, checks.Host{}, time.Second)
 	for b.Loop() {
-		Observe(b.Context(), plan, checks.Host{}, "n1", Options{})
+		observations := Observe(b.Context(), plan, checks.Host{}, "n1", Options{})
+		require.Len(b, xslices.Filter(observations, func(o checks.Observation) bool { return o.Unseen == nil }), 10000)
 	}
 }
 
@@ -664,6 +666,7 @@ func BenchmarkBlackHole140(b *testing.B) {
 	plan := NewPlan(b.Context(), newSuite(b, newModule(nil, newCheck("m.a", probe))), Selection{}, testScope,
 		checks.Host{}, time.Second)
 	for b.Loop() {
-		Observe(b.Context(), plan, checks.Host{}, "n1", Options{Timeout: time.Second})
+		observations := Observe(b.Context(), plan, checks.Host{}, "n1", Options{Timeout: time.Second})
+		require.Len(b, xslices.Filter(observations, func(o checks.Observation) bool { return o.Took >= time.Second }), 140)
 	}
 }

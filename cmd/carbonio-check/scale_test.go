@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -365,27 +364,33 @@ func benchmarkJudge(b *testing.B, suite checks.Suite, nodeCount int, observe fun
 
 	env := app.Env{Suite: suite, Version: buildinfo.Version(release)}
 	for b.Loop() {
-		before := processorTime(b)
+		before := resourceUsage(b)
 		record, err := records.Read(env, files, records.ReadOptions{})
 		require.NoError(b, err)
 		record.Scope.Settings = demo.Settings()
 		r := reporting.Build(suite, record, nil, reporting.Options{})
-
-		var memory runtime.MemStats
-		runtime.ReadMemStats(&memory)
-		b.ReportMetric(float64(memory.HeapSys)/1e6, "MB-heap")
-		b.ReportMetric(float64(r.Summary.Pass), "passed")
-		b.ReportMetric(float64(r.Summary.Fail+r.Summary.Warn+r.Summary.Unknown), "others")
 		b.ReportMetric(renderedMegabytes(b, report.WriteJUnit, r), "MB-junit")
 		b.ReportMetric(renderedMegabytes(b, report.WriteJSON, r), "MB-json")
-		b.ReportMetric((processorTime(b) - before).Seconds(), "s-CPU")
+		after := resourceUsage(b)
+
+		require.Len(b, r.Run.Vantages, nodeCount)
+		require.Greater(b, r.Summary.Pass, nodeCount*(nodeCount-1), "at least the ping of each pair of nodes passes")
+		b.ReportMetric(float64(r.Summary.Pass), "passed")
+		b.ReportMetric(float64(r.Summary.Fail+r.Summary.Warn+r.Summary.Unknown), "others")
+		b.ReportMetric((processorTime(after) - processorTime(before)).Seconds(), "s-CPU")
+		// This is the peak of the whole process, so it includes the benchmarks that ran earlier. Linux counts it in KiB.
+		b.ReportMetric(float64(after.Maxrss)/1024, "MiB-peak")
 	}
 }
 
-func processorTime(b *testing.B) time.Duration {
-	var used syscall.Rusage
-	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+func resourceUsage(b *testing.B) syscall.Rusage {
+	var usage syscall.Rusage
+	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return usage
+}
+
+func processorTime(usage syscall.Rusage) time.Duration {
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func renderedMegabytes(b *testing.B, write func(io.Writer, report.Report) error, r report.Report) float64 {
