@@ -167,6 +167,11 @@ func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
 
 // commandError converts the error from running a program into the error that checks.Command promises.
 func commandError(ctx context.Context, name string, runErr error, stdout *headBuffer, stderr *tailBuffer) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](runErr); ok && pathErr.Path == os.DevNull {
+		// The error is not wrapped, because callers take fs.ErrNotExist to mean that the program is not installed.
+		return fmt.Errorf("%s cannot start: %s", name, pathErr.Error())
+	}
+
 	switch {
 	case stdout.isFull:
 		return fmt.Errorf("%s: output larger than %d bytes", name, stdout.limit)
