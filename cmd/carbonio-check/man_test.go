@@ -119,7 +119,7 @@ func manSourceList(c *checks.Check) string {
 
 var (
 	roffEscaper        = strings.NewReplacer(`\`, `\e`, `-`, `\-`, `'`, `\(aq`, "`", `\(ga`, `^`, `\(ha`, `~`, `\(ti`)
-	optionPattern      = regexp.MustCompile(`(^|[\s(])--?[a-z]`)
+	optionPattern      = regexp.MustCompile(`(^|[\s(])(--?[a-z]|-- )`)
 	sentenceEndPattern = regexp.MustCompile(`([.:;!?]\)?) ([A-Z])`)
 )
 
