@@ -76,10 +76,10 @@ func (c clusterState) unknownWithHiddenTopics(check *checks.Check) checks.Findin
 
 	if hidden > 0 {
 		return check.Unknown(c, clusterTarget,
-			"the brokers list %s, but at least %d more are not visible to this client", formatCount(len(c.partitions), "partition"), hidden)
+			"the brokers list %s, but at least %d more are not visible to this client", checks.CountOf(len(c.partitions), "partition"), hidden)
 	}
 	return check.Unknown(c, clusterTarget,
-		"the brokers list %s, but others may not be visible to this client", formatCount(len(c.partitions), "partition"))
+		"the brokers list %s, but others may not be visible to this client", checks.CountOf(len(c.partitions), "partition"))
 }
 
 // unknownWithStaleMetadata returns the finding for a check that cannot pass because the brokers have no controller.
@@ -99,5 +99,5 @@ func (c clusterState) asOutageIfCertain(finding checks.Finding) checks.Finding {
 
 // formatBrokerCount returns a text such as "2 of 3 brokers".
 func (c clusterState) formatBrokerCount(n int) checks.Text {
-	return checks.Textf("%d of %s", n, formatCount(len(c.Members), "broker"))
+	return checks.Textf("%d of %s", n, checks.CountOf(len(c.Members), "broker"))
 }

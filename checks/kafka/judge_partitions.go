@@ -36,7 +36,7 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return addOfflineLogDirs(finding, withOfflineDirs)
 	case len(maybeMoving) > 0:
 		return partitionsCheck.Warn(c, clusterTarget,
-			"an extra replica is out of sync in %s, probably because of a reassignment", formatCount(len(maybeMoving), "partition")).
+			"an extra replica is out of sync in %s, probably because of a reassignment", checks.CountOf(len(maybeMoving), "partition")).
 			Got("%s", formatTopicCounts(maybeMoving)).
 			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Run("%s", listReassignmentsCommand))
 	case !c.listsAllTopics():
@@ -47,11 +47,11 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return partitionsCheck.Pass(c, clusterTarget, "there are no partitions yet")
 	case len(moving) > 0:
 		return partitionsCheck.Pass(c, clusterTarget,
-			"every partition has a leader, and all existing replicas are in sync (%s being moved)", formatCount(len(moving), "partition")).
+			"every partition has a leader, and all existing replicas are in sync (%s being moved)", checks.CountOf(len(moving), "partition")).
 			Got("%s", formatTopicCounts(moving))
 	}
 	return partitionsCheck.Pass(c, clusterTarget,
-		"every partition has a leader, and all replicas are in sync (%s checked)", formatCount(len(c.partitions), "partition"))
+		"every partition has a leader, and all replicas are in sync (%s checked)", checks.CountOf(len(c.partitions), "partition"))
 }
 
 // reportUnhealthyPartitions returns the failure that counts the partitions in each unhealthy condition, worst first.
@@ -64,7 +64,7 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 		}
 	}
 	finding := partitionsCheck.Fail(c, clusterTarget,
-		"Kafka has problems in %d of %s: %s", len(unhealthy), formatCount(len(c.partitions), "partition"), checks.JoinTexts(problems, ", ")).
+		"Kafka has problems in %d of %s: %s", len(unhealthy), checks.CountOf(len(c.partitions), "partition"), checks.JoinTexts(problems, ", ")).
 		Got("%s", formatTopicCounts(unhealthy)).
 		Want("every replica in sync")
 
@@ -108,7 +108,7 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 
 	var counts []checks.Text
 	for _, node := range slices.Sorted(maps.Keys(outOfSyncCount)) {
-		counts = append(counts, checks.Textf("%s (%s)", node, formatCount(outOfSyncCount[node], "partition")))
+		counts = append(counts, checks.Textf("%s (%s)", node, checks.CountOf(outOfSyncCount[node], "partition")))
 		// A replica on an unknown broker has a name such as "broker 7", which is no node to run commands on.
 		if showStatus := showStatusRemedy(node); !showStatus.IsRefused() {
 			remedy = remedy.Then(showStatus)
@@ -176,9 +176,6 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 		WithRemedy(cluster.RunOnMembers(remedy, brokers, commands).Repeatable())
 }
 
-// formatCount returns a number with its noun, such as "1 partition" or "2 partitions".
-func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
-
 // formatTopicCounts returns the topics of the partitions with the number of partitions in each: "mail (3)".
 func formatTopicCounts(partitions []partitionState) checks.Text {
 	const maxTopics = 5
@@ -192,7 +189,7 @@ func formatTopicCounts(partitions []partitionState) checks.Text {
 	})
 
 	if len(texts) > maxTopics {
-		texts = append(texts[:maxTopics], checks.Textf("and %s", formatCount(len(texts)-maxTopics, "more topic")))
+		texts = append(texts[:maxTopics], checks.Textf("and %s", checks.CountOf(len(texts)-maxTopics, "more topic")))
 	}
 	return checks.JoinTexts(texts, ", ")
 }
@@ -217,7 +214,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		}
 
 		return replicationFactorCheck.Fail(c, clusterTarget,
-			"Kafka keeps only one copy of %d of its %s, but two are expected", len(unreplicated), formatCount(len(c.partitions), "partition")).
+			"Kafka keeps only one copy of %d of its %s, but two are expected", len(unreplicated), checks.CountOf(len(c.partitions), "partition")).
 			Got("%s", formatTopicCounts(unreplicated)).
 			Want("%d copies", carbonioReplicationFactor).
 			WithRemedy(remedy)
@@ -240,7 +237,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		return c.unknownWithHiddenTopics(replicationFactorCheck)
 	}
 	return replicationFactorCheck.Pass(c, clusterTarget,
-		"every partition has at least %d copies (%s checked)", carbonioReplicationFactor, formatCount(len(c.partitions), "partition"))
+		"every partition has at least %d copies (%s checked)", carbonioReplicationFactor, checks.CountOf(len(c.partitions), "partition"))
 }
 
 // judgeTransactionLog checks that every partition of the transaction log can be written.
@@ -262,8 +259,8 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	unwritable := xslices.Filter(logPartitions, func(p partitionState) bool { return p.health() >= partitionUnwritable })
 	if len(unwritable) > 0 {
 		finding := transactionLogCheck.Fail(c, clusterTarget,
-			"transactions cannot be committed in %d of %s of the transaction log", len(unwritable), formatCount(len(logPartitions), "partition")).
-			Got("fewer than %s in sync", formatCount(minISR, "replica")).
+			"transactions cannot be committed in %d of %s of the transaction log", len(unwritable), checks.CountOf(len(logPartitions), "partition")).
+			Got("fewer than %s in sync", checks.CountOf(minISR, "replica")).
 			Want("%d in sync", minISR)
 		finding = c.addOutOfSyncBrokers(finding, unwritable)
 		return c.addPartitionCauses(c.asOutageIfCertain(finding), unwritable)
@@ -279,5 +276,5 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 			minISR, len(logPartitions[0].replicaNodes))
 	}
 	return transactionLogCheck.Pass(c, clusterTarget,
-		"transactions can be committed, even after the loss of %s", formatCount(smallestISR-minISR, "broker"))
+		"transactions can be committed, even after the loss of %s", checks.CountOf(smallestISR-minISR, "broker"))
 }

@@ -197,7 +197,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 	}
 	return quorumCheck.Pass(c, clusterTarget,
 		"%s is the quorum leader in epoch %d, and every voter is in sync (%s checked)",
-		leader, quorum.Epoch, formatCount(len(quorum.Voters), "voter"))
+		leader, quorum.Epoch, checks.CountOf(len(quorum.Voters), "voter"))
 }
 
 // isKeepingUp reports whether the voter is the leader or follows it closely enough.

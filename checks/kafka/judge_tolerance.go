@@ -178,7 +178,7 @@ func (c clusterState) warnOfTopicsWithoutSpareReplica(partitions []partitionStat
 
 	return failureToleranceCheck.Warn(c, clusterTarget,
 		"writes to %s will stop if one broker fails, because %s requires every replica to be in sync",
-		formatCount(len(partitions), "partition"), minISRConfigKey).
+		checks.CountOf(len(partitions), "partition"), minISRConfigKey).
 		Got("%s", formatTopicCounts(partitions)).
 		Want("more replicas than %s", minISRConfigKey).
 		WithRemedy(remedy).

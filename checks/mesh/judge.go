@@ -73,9 +73,6 @@ func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr check
 	return check.CouldNotCheck(s, wholeMeshTargetName, "%s", requestErr).CausedBy(cause)
 }
 
-// formatCount returns a number with its noun, such as "1 peer" or "3 peers", for use in a message.
-func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
-
 // judgePendingSetups returns a warning if any setup script is waiting to be run.
 func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 	node := result.Vantage
@@ -85,7 +82,7 @@ func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 	}
 
 	if len(scripts) > 0 {
-		return pendingSetupsCheck.Warn(result, node, "this node has %s", formatCount(len(scripts), "pending setup script")).
+		return pendingSetupsCheck.Warn(result, node, "this node has %s", checks.CountOf(len(scripts), "pending setup script")).
 			Got("%s", strings.Join(scripts, ", ")).
 			Want("none")
 	}

@@ -15,7 +15,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 	}
 
 	got := checks.Textf("Healthy: %t, FailureTolerance: %d", health.Healthy, health.FailureTolerance)
-	serverCount := formatCount(len(health.Servers), "server")
+	serverCount := checks.CountOf(len(health.Servers), "server")
 
 	var finding checks.Finding
 	switch {

@@ -27,7 +27,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 	switch {
 	case !s.hasInventory() && len(missing)+len(foreign) == 0 && len(peers) != 1 && len(peers) != 3:
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
-			"Consul has %s, but Carbonio uses 1 or 3 servers", formatCount(len(peers), "Raft peer")).
+			"Consul has %s, but Carbonio uses 1 or 3 servers", checks.CountOf(len(peers), "Raft peer")).
 			Got("%s", peerList).
 			WithRemedy(s.listPeersRemedy())
 
@@ -81,7 +81,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		}
 	}
 	return raftPeersCheck.Pass(s, wholeMeshTargetName,
-		"Consul has %s", formatCount(len(peers), "Raft peer")).Got("%s", peerList)
+		"Consul has %s", checks.CountOf(len(peers), "Raft peer")).Got("%s", peerList)
 }
 
 // describePeerMismatch returns a list such as "svc3.example.com (missing), mbox1.example.com (unexpected)".

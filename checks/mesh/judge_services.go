@@ -68,7 +68,7 @@ func (s meshState) judgeServices() []checks.Finding {
 	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
 		hidden := serviceHealthCheck.Unknown(s, wholeMeshTargetName,
 			"the Consul agent lists no service health checks, possibly because its token is not allowed to read them").
-			Got("only %s for nodes", formatCount(health.Count, "check"))
+			Got("only %s for nodes", checks.CountOf(health.Count, "check"))
 		return append(findings, hidden)
 	}
 
@@ -78,7 +78,7 @@ func (s meshState) judgeServices() []checks.Finding {
 	return []checks.Finding{
 		serviceHealthCheck.Pass(s, wholeMeshTargetName, "no Consul health check is critical").
 			Got("%s passing for %s",
-				formatCount(health.Count, "check"), formatCount(len(health.NodesByService), "service")),
+				checks.CountOf(health.Count, "check"), checks.CountOf(len(health.NodesByService), "service")),
 	}
 }
 

@@ -106,7 +106,7 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	if node.Address.IsValid() {
 		finding = finding.WithEvidence("address", "%s", node.formatAddressWithSource(nodeAddress(node.Node)))
 	}
-	return finding.Got("no response to %s", formatCount(len(nodesAtOtherEnd(node.index, edges)), "node")).Want("a response")
+	return finding.Got("no response to %s", checks.CountOf(len(nodesAtOtherEnd(node.index, edges)), "node")).Want("a response")
 }
 
 func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding {

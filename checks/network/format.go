@@ -76,7 +76,3 @@ func formatRoundTrips(ping checks.Echo) checks.Text {
 func formatMillis(duration time.Duration) checks.Amount {
 	return checks.Amount(checks.FormatNumber(float64(duration)/float64(time.Millisecond), 3) + " ms")
 }
-
-// formatCount returns a number with its noun, such as "3 hops".
-// The type Amount keeps the number out of the fingerprint that identifies a finding across runs.
-func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }

@@ -231,7 +231,7 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 	}
 	finding := pingCheck.Fail(signs.basis, p.name,
 		"%s does not respond on %s, and could not be pinged (%s)",
-		p.name, formatCount(signs.silentPorts, "port"), reason).
+		p.name, checks.CountOf(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
 		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address))
@@ -297,7 +297,7 @@ func (p measuredPeer) judgePath() checks.Finding {
 	}
 
 	path := *p.Path
-	hops := formatCount(len(path.Hops), "hop")
+	hops := checks.CountOf(len(path.Hops), "hop")
 	var finding checks.Finding
 	switch {
 	case path.Reached:

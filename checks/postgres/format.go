@@ -31,15 +31,12 @@ func formatNodes[M cluster.Member](members []M) string {
 func formatSize(bytes int64) checks.Amount {
 	switch {
 	case bytes < 1<<20:
-		return formatCount(int(bytes), "byte")
+		return checks.CountOf(int(bytes), "byte")
 	case bytes%(1<<20) == 0:
 		return checks.Amount(fmt.Sprintf("%d MiB", bytes>>20))
 	}
 	return checks.Amount(fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)))
 }
-
-// formatCount returns a number with its noun, such as "1 session" or "2 sessions".
-func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
 
 // formatMillions returns a number of transactions, such as "1850 million". A number below one million is exact.
 func formatMillions(n int) checks.Amount {

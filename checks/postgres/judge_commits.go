@@ -42,8 +42,8 @@ func (c clusterState) judgeCommits(result loginResult, replication replicationDa
 	}
 	return finding.
 		Got("%s connected, %s waiting",
-			formatCount(replication.SynchronousStandbys, "synchronous replica"), formatCount(replication.WaitingCommits, "commit")).
-		Want("%s and no long wait", formatCount(replication.RequiredStandbys, "synchronous replica")).
+			checks.CountOf(replication.SynchronousStandbys, "synchronous replica"), checks.CountOf(replication.WaitingCommits, "commit")).
+		Want("%s and no long wait", checks.CountOf(replication.RequiredStandbys, "synchronous replica")).
 		WithRemedy(restoreStandbyRemedy(node))
 }
 

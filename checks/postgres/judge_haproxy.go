@@ -186,7 +186,7 @@ func (c clusterState) judgePostgresRouting(
 func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBackendNode) checks.Finding {
 	down := xslices.Filter(backends, func(b haproxyBackendNode) bool { return !b.receivesTraffic() })
 	if len(down) == 0 {
-		return haproxyCheck.Pass(result, target, "HAProxy forwards to %s", formatCount(len(backends), "LDAP server"))
+		return haproxyCheck.Pass(result, target, "HAProxy forwards to %s", checks.CountOf(len(backends), "LDAP server"))
 	}
 
 	finding := haproxyCheck.Fail(result, target, "HAProxy has marked every LDAP server as down")

@@ -32,7 +32,7 @@ func judgeConnectionLimits(server checks.Finding, result loginResult, data sqlSe
 
 	var usage checks.TextLines
 	for _, l := range limits.Reached[:min(len(limits.Reached), maxItemsInMessage)] {
-		usage = append(usage, checks.Textf("%s %s: %s, limit %d", l.Kind, l.Name, formatCount(l.Sessions, "connection"), l.Limit))
+		usage = append(usage, checks.Textf("%s %s: %s, limit %d", l.Kind, l.Name, checks.CountOf(l.Sessions, "connection"), l.Limit))
 	}
 	return connectionsCheck.Warn(result, node,
 		"PostgreSQL on %s refuses further logins for %s because the connection limit is reached", node, formatLimitNames(limits.Reached)).

@@ -219,7 +219,7 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node).Repeatable())
 	}
 	return replicationSlotsCheck.Pass(result, node,
-		"no unused replication slot on %s retains too much WAL (%s checked)", node, formatCount(len(data.Slots), "slot")).
+		"no unused replication slot on %s retains too much WAL (%s checked)", node, checks.CountOf(len(data.Slots), "slot")).
 		Got("%s", evidence)
 }
 
@@ -272,7 +272,7 @@ func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Findi
 	misowned := xslices.Filter(databases, func(d databaseOwnership) bool { return d.Owner != d.Name })
 	if len(misowned) == 0 {
 		return []checks.Finding{databaseOwnersCheck.Pass(basis, clusterTarget,
-			"every Carbonio database is owned by the user of the same name (%s checked)", formatCount(len(databases), "database"))}
+			"every Carbonio database is owned by the user of the same name (%s checked)", checks.CountOf(len(databases), "database"))}
 	}
 
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {

@@ -251,7 +251,7 @@ func (c clusterState) judgeFailureTolerance(
 	case survivesOneLoss == cluster.Yes:
 		spare, _ := cluster.FailureTolerance(service)
 		return failureToleranceCheck.Pass(c.provenance, clusterTarget,
-			"%d of %d database nodes are working, so PostgreSQL can lose %s", len(service.Able), len(service.Members), formatCount(spare, "more node"))
+			"%d of %d database nodes are working, so PostgreSQL can lose %s", len(service.Able), len(service.Members), checks.CountOf(spare, "more node"))
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
 		return c.Unknown(failureToleranceCheck,
 			"redundancy is unknown because %s may also be a leader", formatNodes(leaders.Unseen)).

@@ -214,7 +214,7 @@ func judgeArchive(scope checks.Scope, result loginResult, data sqlSessionData) c
 	maxWait := time.Duration(archiveWaitSetting.Value(scope))
 	maxBytes := int64(slotRetainedWALSetting.Value(scope)) << 20
 	oldestWait := toDuration(archive.OldestWaitSeconds)
-	segments := formatCount(archive.WaitingSegments, "segment")
+	segments := checks.CountOf(archive.WaitingSegments, "segment")
 
 	// The statistics show no failure if the command hangs, is empty, or does not exist.
 	isStalled := archive.IdleSeconds < 0 || toDuration(archive.IdleSeconds) >= maxWait
@@ -265,7 +265,7 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 		remedy = endPreparedTransactionRemedy(node)
 	}
 	return locksCheck.Warn(result, node, "locks on %s have been blocking %s for up to %v",
-		node, formatCount(locks.WaitingSessions, "session"), toDuration(locks.LongestWaitSeconds)).
+		node, checks.CountOf(locks.WaitingSessions, "session"), toDuration(locks.LongestWaitSeconds)).
 		Got("%s", locks.describeBlocker()).
 		Want("a wait of less than %v", maxWait).
 		WithRemedy(remedy.Repeatable())
@@ -302,5 +302,5 @@ func withLockWaits(finding checks.Finding, data sqlSessionData) checks.Finding {
 	}
 
 	locks := data.Work.Locks
-	return finding.WithEvidence("waiting for a lock", "%s; %s", formatCount(locks.WaitingSessions, "session"), locks.describeBlocker())
+	return finding.WithEvidence("waiting for a lock", "%s; %s", checks.CountOf(locks.WaitingSessions, "session"), locks.describeBlocker())
 }

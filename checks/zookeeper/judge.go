@@ -116,9 +116,6 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 		CausedBy(checks.PingRef(node), dataDiskRef(node))
 }
 
-// formatCount returns a number with its noun, such as "1 server" or "2 servers".
-func formatCount(n int, noun string) checks.Amount { return checks.CountOf(n, noun) }
-
 // dataDiskRef returns a reference to the failure of a full or dead disk that holds ZooKeeper's data on the node.
 func dataDiskRef(node string) checks.FindingRef {
 	return checks.DataDiskRef(checks.ZooKeeperData, node)
@@ -162,7 +159,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 		return serverModeCheck.Pass(e, ensembleTarget, "%s is the ZooKeeper leader", leaderNames)
 	case len(e.working.Unseen) > 0:
 		finding := serverModeCheck.Unknown(e, ensembleTarget,
-			"no leader was found, but %d of %s could not be checked", len(e.working.Unseen), formatCount(len(e.Members), "server"))
+			"no leader was found, but %d of %s could not be checked", len(e.working.Unseen), checks.CountOf(len(e.Members), "server"))
 		return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 	}
 
@@ -170,7 +167,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 	// the inventory, or they lost it a moment ago.
 	if followers := e.working.Yes; len(followers) > 0 {
 		finding := serverModeCheck.Fail(e, ensembleTarget,
-			"no ZooKeeper server in the inventory is the leader, although the ensemble has %s", formatCount(len(followers), "follower")).
+			"no ZooKeeper server in the inventory is the leader, although the ensemble has %s", checks.CountOf(len(followers), "follower")).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(followers...))
 		return cluster.CausedByMembers(finding, serverModeCheck, e.working.No)
@@ -285,7 +282,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 		finding := registeredBrokersCheck.Fail(e, ensembleTarget,
 			"these Kafka brokers are not registered with ZooKeeper: %s", strings.Join(missingNodes, ", ")).
 			Got("registered broker IDs: %s", registered).
-			Want("%s", formatCount(len(idByNode), "broker")).
+			Want("%s", checks.CountOf(len(idByNode), "broker")).
 			WithRemedy(startUnitRemedy(kafkaUnit, missingNodes...))
 		for _, node := range missingNodes {
 			// A Kafka broker registers through the ZooKeeper server on its own node. A missing broker may therefore
