@@ -108,7 +108,7 @@ test-long: RUN := ^TestLong
 test-long: ## test real clusters under load and 10,000 simulated networks; needs root and an hour or two
 	$(GO) test -tags 'real long' -count=1 -parallel 1 -timeout 180m -v -run '$(RUN)' ./checks/network ./fixtures/real/...
 
-lint: ## run golangci-lint, compare the Go API with that of 0.3.0, and build for macOS
+lint: ## run golangci-lint, compare the Go API with that of the releases, and build for macOS
 	$(LINTER) run ./...
 	fixtures/released/apidiff
 	GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
