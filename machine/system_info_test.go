@@ -52,6 +52,10 @@ func TestComponents(t *testing.T) {
 			[]string{"patroni", "postgresql16-server", "service-discover-agent"},
 			[]platform.Component{platform.ComponentDatabase},
 		},
+		"an MTA, with the log summary that it depends on": {
+			[]string{"carbonio-mta", "carbonio-pflogsumm", "service-discover-agent"},
+			[]platform.Component{platform.ComponentMTA},
+		},
 		"a node of Kafka alone": {[]string{"service-discover-agent"}, []platform.Component{platform.ComponentAny}},
 		"core": {
 			[]string{"carbonio-directory-server", "carbonio-message-broker", "service-discover-server"},

@@ -168,9 +168,9 @@ var Components = []ComponentInfo{
 		Sources:   []Source{SourceManualScenarioHA, SourceInstallPlaybook.WithDetail("vars")},
 	},
 	{
+		// No package identifies the syslog server. It gets carbonio-pflogsumm, but so does every MTA.
 		Component: ComponentSyslog,
 		Name:      "Syslog",
-		Packages:  []string{"carbonio-pflogsumm"},
 		HA:        1,
 		Sources:   []Source{SourceManualHAInstallation, SourceInstallPlaybook.WithDetail("vars")},
 	},
