@@ -32,6 +32,12 @@ type UnexpectedAnswerError struct {
 
 func (e *UnexpectedAnswerError) Error() string { return e.Reason }
 
+// A codedError is an error for which a module has an [ErrorCode] of its own.
+type codedError interface {
+	error
+	ProbeErrorCode() ErrorCode
+}
+
 // An ErrorCode classifies a [ProbeError]. Observations store the values, so they must not change.
 type ErrorCode string
 
@@ -84,6 +90,9 @@ const maxErrorDetailBytes = 1 << 10
 func ClassifyError(err error) ProbeError {
 	if unexpected, ok := errors.AsType[*UnexpectedAnswerError](err); ok {
 		return ProbeError{Code: CodeOther, Words: errorDetail(err), Sample: unexpected.Sample}
+	}
+	if coded, ok := errors.AsType[codedError](err); ok {
+		return ProbeError{Code: coded.ProbeErrorCode(), Words: errorDetail(err)}
 	}
 
 	switch {

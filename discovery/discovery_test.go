@@ -130,6 +130,15 @@ func serverEntry(name string, services ...string) fakeldap.Entry {
 	}
 }
 
+func domainEntry(name string, attributes map[string][]string) fakeldap.Entry {
+	entry := fakeldap.Entry{DN: "dc=" + name, Attributes: map[string][]string{
+		"objectClass":      {"zimbraDomain"},
+		"zimbraDomainName": {name},
+	}}
+	maps.Copy(entry.Attributes, attributes)
+	return entry
+}
+
 func (p *fakePlatform) serveLDAP(address, certifiedName string, entries ...fakeldap.Entry) {
 	certificate, err := p.ca.Issue(certifiedName, time.Now().AddDate(1, 0, 0))
 	require.NoError(p.t, err)
@@ -178,7 +187,7 @@ func (p *fakePlatform) host() checks.Host {
 				if listeners[address] == "" {
 					return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 				}
-				return (&net.Dialer{}).DialContext(ctx, network, listeners[address])
+				return (&net.Dialer{}).DialContext(ctx, "tcp", listeners[address])
 			},
 			LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
 				address, err := netip.ParseAddr(p.dns[name])
@@ -269,25 +278,16 @@ func TestStoppedLDAPMakesADiscoveryPartial(t *testing.T) {
 }
 
 func TestSingleServer(t *testing.T) {
-	domain := func(name string, attributes map[string][]string) fakeldap.Entry {
-		entry := fakeldap.Entry{DN: "dc=" + name, Attributes: map[string][]string{
-			"objectClass":      {"zimbraDomain"},
-			"zimbraDomainName": {name},
-		}}
-		maps.Copy(entry.Attributes, attributes)
-		return entry
-	}
-
 	// The host name lacks the domain that LDAP and the certificate have.
 	p := newFakePlatform(t, "svc1", platform.ComponentDirectory, platform.ComponentMTA)
 	p.setLocalConfig("zimbra_server_hostname", "svc1.example.com", "ldap_master_url", "ldap://svc1.example.com:389")
 	p.serveLDAP("10.0.0.1", "svc1.example.com",
 		serverEntry("svc1.example.com", "directory-server", "mta"),
-		domain("b.example.org", nil),
-		domain("z.example.org", nil),
-		domain("a.example.org", nil),
-		domain("closed.example.org", map[string][]string{"zimbraDomainStatus": {"closed"}}),
-		domain("$(reboot).example.org", nil),
+		domainEntry("b.example.org", nil),
+		domainEntry("z.example.org", nil),
+		domainEntry("a.example.org", nil),
+		domainEntry("closed.example.org", map[string][]string{"zimbraDomainStatus": {"closed"}}),
+		domainEntry("$(reboot).example.org", nil),
 		fakeldap.Entry{DN: "cn=config,cn=zimbra", Attributes: map[string][]string{
 			"zimbraDefaultDomainName":     {"z.example.org"},
 			"zimbraPublicServiceHostname": {"webmail.example.org"},
@@ -320,6 +320,52 @@ func TestPasswordNeedsAValidCertificate(t *testing.T) {
 	p.serveLDAP("10.0.0.1", "other.example.com", serverEntry("svc1.example.com"))
 
 	assert.Contains(t, describeGaps(p.discover()), "the password was not sent")
+}
+
+func TestOwnServerIsReadThroughItsSocket(t *testing.T) {
+	const socket = "/run/carbonio/run/ldapi"
+
+	p := newFakePlatform(t, "svc1.example.com", platform.ComponentDirectory)
+	p.setLocalConfig("ldap_master_url", "ldap://svc1.example.com:389")
+	p.serveLDAP("10.0.0.1", "webmail.example.com", serverEntry("svc1.example.com", "directory-server"))
+	p.servers[socket] = p.servers["10.0.0.1:389"]
+	p.files[socket[1:]] = ""
+
+	assert.True(t, checks.Scope{Topology: p.discover()}.IsSingleServer())
+	assert.Equal(t, []string{socket}, p.dialed)
+}
+
+func TestDefaultDomainIsFoundAmongMany(t *testing.T) {
+	for _, count := range []int{101, 5000} {
+		entries := []fakeldap.Entry{
+			serverEntry("svc1.example.com", "directory-server"),
+			{DN: "cn=config,cn=zimbra", Attributes: map[string][]string{"zimbraDefaultDomainName": {"example.org"}}},
+		}
+		for i := range count - 1 {
+			entries = append(entries, domainEntry(fmt.Sprintf("customer%d.example.com", i), nil))
+		}
+
+		p := newFakePlatform(t, "svc1.example.com", platform.ComponentDirectory)
+		p.setLocalConfig()
+		p.serveLDAP("10.0.0.1", "svc1.example.com", append(entries, domainEntry("example.org", nil))...)
+		topology := p.discover()
+
+		assert.Empty(t, describeGaps(topology))
+		assert.Equal(t, "example.org", topology.MailDomain(), count)
+	}
+}
+
+func TestDefaultDomainIsTextInTheFilter(t *testing.T) {
+	p := newFakePlatform(t, "svc1.example.com", platform.ComponentDirectory)
+	p.setLocalConfig()
+	p.serveLDAP("10.0.0.1", "svc1.example.com",
+		serverEntry("svc1.example.com", "directory-server"),
+		domainEntry("example.org", nil),
+		fakeldap.Entry{DN: "cn=config,cn=zimbra", Attributes: map[string][]string{"zimbraDefaultDomainName": {`*)(\`}}})
+	topology := p.discover()
+
+	assert.Empty(t, describeGaps(topology))
+	assert.Equal(t, []string{"example.org"}, topology.MailDomains())
 }
 
 func TestNameFromLDAPAloneGetsNoLogin(t *testing.T) {

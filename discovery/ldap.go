@@ -135,11 +135,13 @@ func (d *discoverer) queryLDAP(ctx context.Context, config ldapConfig) (director
 }
 
 // listLDAPServersToAsk returns the servers under the names that their certificates should have.
+// This node's own server comes first, and is marked so that it is reached through its socket.
 func (d *discoverer) listLDAPServersToAsk(ctx context.Context, config ldapConfig) []platform.Node {
 	ownName := cmp.Or(d.nodes.selfAlias, d.request.Self)
+	hasOwnServer := d.isInstalled(platform.ComponentDirectory)
 
 	var refs []hostRef
-	if d.isInstalled(platform.ComponentDirectory) {
+	if hasOwnServer {
 		refs = append(refs, hostRef{host: ownName})
 	}
 	for _, source := range masterSources {
@@ -147,9 +149,13 @@ func (d *discoverer) listLDAPServersToAsk(ctx context.Context, config ldapConfig
 	}
 
 	var servers []platform.Node
-	for _, server := range d.nodes.identify(ctx, append(refs, config.readers...)) {
+	for i, server := range d.nodes.identify(ctx, append(refs, config.readers...)) {
 		if isLocalOnly(server.Address) {
 			server = platform.Node{Name: ownName, Address: netip.MustParseAddr("127.0.0.1")}
+		}
+
+		if i == 0 && hasOwnServer {
+			server.ListedIn = []platform.DiscoverySource{platform.DiscoveredOnThisNode}
 		}
 
 		isSame := func(other platform.Node) bool { return other.Name == server.Name && other.Address == server.Address }

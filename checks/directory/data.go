@@ -19,6 +19,8 @@ type directorySnapshot struct {
 	// CarbonioCAFiles counts the files with Carbonio's own CA certificates that the probe trusted.
 	// Without any, the issuer of a server's certificate cannot be judged.
 	CarbonioCAFiles int `json:"authorities"`
+	// TLSPolicy is nil if the probing node's local configuration was not read.
+	TLSPolicy *tlsPolicy `json:"tls_policy,omitempty"`
 }
 
 // masters returns the servers that are meant to accept writes.
@@ -49,6 +51,10 @@ type serverState struct {
 	LDAPS portResult `json:"ldaps"`
 	// StartTLSError is the reason why the connection to port 389 is not encrypted.
 	StartTLSError string `json:"no_starttls,omitempty"`
+	// HasDeployedCertificate is set if port 389 presents the certificate that is deployed on the probing node.
+	HasDeployedCertificate bool `json:"has_deployed_certificate,omitempty"`
+	// UsesSocket is set if the server was read through its socket, after port 389 had responded.
+	UsesSocket bool `json:"uses_socket,omitempty"`
 
 	// User is the DN that the probe logged in as. It is empty if the server was read anonymously.
 	User string `json:"user,omitempty"`
@@ -76,6 +82,8 @@ type serverState struct {
 
 	// session is the open LDAP connection. It is set only while the probe runs, and only if the connection succeeded.
 	session *ldapSession
+	// socketErr is the reason why the socket of the probing node's own server was not used.
+	socketErr error
 }
 
 // newServerStates returns an empty state for each server.

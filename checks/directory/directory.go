@@ -187,10 +187,10 @@ var serversProbeList = []checks.AnyProbe{serversProbe}
 
 var reachableCheck = &checks.Check{
 	ID:    checks.DirectoryReachableID,
-	Title: "Every LDAP server responds on port 389 and offers StartTLS",
+	Title: "Every LDAP server responds on port 389, with working TLS where that is required",
 	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
-		"starts, and restarts every 15 seconds until LDAP responds. Replication between the LDAP servers requires " +
-		"StartTLS.",
+		"starts, and restarts every 15 seconds until LDAP responds. By default Carbonio uses no TLS towards LDAP, so " +
+		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
 		"openssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\n" +
 		"openssl s_client -connect svc1.example.com:636 </dev/null",

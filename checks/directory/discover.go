@@ -26,6 +26,8 @@ const (
 	// maxListedDomains limits the domains that are read. A provider may host many thousands.
 	maxListedDomains = 100
 
+	domainFilter = "(objectClass=zimbraDomain)"
+
 	// databaseConfigPattern matches the files in which slapd stores the configuration of its mdb databases.
 	databaseConfigPattern = "/opt/zextras/data/ldap/config/cn=config/olcDatabase=*mdb.ldif"
 )
@@ -33,7 +35,7 @@ const (
 // A Listing holds the servers and the mail domains that LDAP lists.
 type Listing struct {
 	Servers []ListedServer
-	// Domains holds the first hundred domains that accept mail.
+	// Domains holds the domains that accept mail, among the first hundred and the default domain.
 	Domains []string
 	// DefaultDomain and PublicHostname are zimbraDefaultDomainName and zimbraPublicServiceHostname of the global
 	// configuration.
@@ -48,23 +50,24 @@ type ListedServer struct {
 }
 
 // ReadListing logs in to the LDAP server on a node, and returns the servers and domains that it lists. It uses the
-// setting logins.directory, or else the node's own login. Like the probes, it sends the password only to a server with
-// a valid certificate for the node's name. Its errors quote nothing that the server sent after it got the password.
+// setting logins.directory, or else the node's own login. Like the probes, it sends the password only to a server that
+// it has authenticated. A node that is listed in [platform.DiscoveredOnThisNode] is reached through its socket.
+// The errors quote nothing that the server sent after it got the password.
 func ReadListing(ctx context.Context, host checks.Host, scope checks.Scope, node platform.Node) (Listing, error) {
 	login, err := loadListingCredentials(host, scope)
 	if err != nil {
 		return Listing{}, err
 	}
 
-	pool := newSessionPool(ctx, ctx, host, serversParams{Servers: []ldapServer{{Name: node.Name, Address: node.Address}}})
+	params := serversParams{Servers: []ldapServer{{Name: node.Name, Address: node.Address}}}
+	if slices.Contains(node.ListedIn, platform.DiscoveredOnThisNode) {
+		params.LocalNode = node.Name
+	}
+	pool := newSessionPool(ctx, ctx, host, params)
 	defer pool.closeAll()
 
-	// The pool is given no login, so it only connects.
 	server := pool.Members[0]
-	if !pool.connect(server) {
-		return Listing{}, errors.New(server.connectionError().String())
-	}
-	if err := server.verifyIdentity(); err != nil {
+	if err := pool.connectAuthenticated(server); err != nil {
 		return Listing{}, err
 	}
 
@@ -103,7 +106,7 @@ func (s *ldapSession) readListing() (Listing, error) {
 	if listing.Servers, err = s.readServers(); err != nil {
 		return Listing{}, err
 	}
-	if listing.Domains, err = s.readMailDomains(); err != nil {
+	if listing.Domains, err = s.readMailDomains(domainFilter); err != nil {
 		return Listing{}, err
 	}
 
@@ -120,6 +123,18 @@ func (s *ldapSession) readListing() (Listing, error) {
 		listing.DefaultDomain = entry.GetEqualFoldAttributeValue("zimbraDefaultDomainName")
 		listing.PublicHostname = entry.GetEqualFoldAttributeValue("zimbraPublicServiceHostname")
 	}
+
+	if listing.DefaultDomain == "" || slices.Contains(listing.Domains, listing.DefaultDomain) {
+		return listing, nil
+	}
+
+	// The default domain need not be among the first that the server returns.
+	defaultDomain, err := s.readMailDomains(
+		"(&" + domainFilter + "(zimbraDomainName=" + ldap.EscapeFilter(listing.DefaultDomain) + "))")
+	if err != nil {
+		return Listing{}, err
+	}
+	listing.Domains = append(listing.Domains, defaultDomain...)
 	return listing, nil
 }
 
@@ -152,9 +167,9 @@ func (s *ldapSession) readServers() ([]ListedServer, error) {
 	return servers, nil
 }
 
-// readMailDomains returns the domains that accept mail, including alias domains.
-func (s *ldapSession) readMailDomains() ([]string, error) {
-	request := newSearchRequest("", ldap.ScopeWholeSubtree, "(objectClass=zimbraDomain)",
+// readMailDomains returns the domains that match the filter and accept mail, including alias domains.
+func (s *ldapSession) readMailDomains(filter string) ([]string, error) {
+	request := newSearchRequest("", ldap.ScopeWholeSubtree, filter,
 		"zimbraDomainName", "zimbraDomainStatus", "zimbraMailStatus")
 	request.SizeLimit = maxListedDomains
 

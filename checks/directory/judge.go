@@ -25,7 +25,8 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		}
 	}
 
-	for _, state := range buildDirectoryStates(scope, observations) {
+	states := buildDirectoryStates(scope, observations)
+	for _, state := range states {
 		state.comparedMasters = comparedMasters
 		isServerListComplete = isServerListComplete && state.knowsAllServers
 
@@ -45,6 +46,10 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	}
 	for result := range canaryProbe.Results(observations) {
 		findings = append(findings, judgeCanary(scope, result, isServerListComplete)...)
+	}
+
+	for _, state := range states {
+		findings = state.groupWithheldLogins(findings)
 	}
 	return findings, clusters
 }

@@ -19,6 +19,9 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 			finding = finding.CausedBy(
 				reachableCheck.Ref(master), checks.PortRef(master, ldapPort, "tcp"), checks.PingRef(master))
 		}
+		if result.ProbeError().Code == codeUnauthenticatedServer {
+			finding = finding.WithRemedy(authenticateRemedy(node, result.Target.Ask.Masters))
+		}
 		return finding
 	}
 

@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// judgeReachable checks that a server responds on port 389, offers StartTLS and has a valid certificate.
+// judgeReachable checks that a server responds on port 389, and that its TLS works for those who require it.
 func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	node := server.Name
 	contact := server.LDAP.Contact
@@ -31,42 +31,99 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 			CausedBy(checks.DataDiskRef(checks.LDAPData, node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
 	case server.StartTLSError != "":
-		return reachableCheck.Fail(d, node, "%s refuses StartTLS on port 389", node).
-			Got("%s", server.StartTLSError).
-			Want("StartTLS, which replication requires")
+		return d.judgeRefusedStartTLS(server)
 	}
 
 	for _, certificate := range []*peer.Certificate{server.LDAP.Certificate, server.LDAPS.Certificate} {
-		fault := server.certificateFault(certificate, d.At)
-		// Without Carbonio's CA certificates, the probing node cannot tell whether an issuer is trusted.
-		issuerIsUnverifiable := d.CarbonioCAFiles == 0 && fault == peer.UntrustedCA
-		if fault != "" && !issuerIsUnverifiable {
-			return d.reportCertificateFault(node, certificate, fault)
+		if finding, found := d.findCertificateProblem(server, certificate); found {
+			return finding.
+				WithEvidence("subject", "%s", certificate.Subject).
+				WithEvidence("issuer", "%s", certificate.Issuer)
 		}
 	}
 	return d.judgeLDAPSPort(server)
 }
 
-// reportCertificateFault returns the finding for a faulty certificate. A certificate that has expired or is not yet
-// valid is a failure. Any other fault is a warning.
-func (d directoryState) reportCertificateFault(
-	node string, certificate *peer.Certificate, fault peer.CertificateFault,
-) checks.Finding {
-	finding := reachableCheck.Warn(d, node, "other servers may reject the LDAP certificate on %s", node)
-	if fault == peer.Expired || fault == peer.NotYetValid {
-		finding = reachableCheck.Fail(d, node,
-			"the LDAP certificate on %s is expired or not yet valid, so replication will stop at the next "+
-				"reconnection", node).
-			WithRemedy(renewCertificateRemedy(node))
+// judgeRefusedStartTLS returns the finding for a server that responds on port 389, but only without TLS.
+func (d directoryState) judgeRefusedStartTLS(server *serverState) checks.Finding {
+	node := server.Name
+
+	switch clients := d.tlsClientsOf(server); {
+	case len(clients) > 0:
+		return reachableCheck.Fail(d, node, "%s refuses StartTLS on port 389", node).
+			Got("%s", server.StartTLSError).
+			Want("TLS, which %s requires", clients[0].description)
+	case d.TLSPolicy == nil:
+		return d.unknownTLSPolicy(server).Got("%s", server.StartTLSError)
 	}
-	if fault == peer.NameMismatch {
-		finding = finding.WithEvidence("names", "%s", cmp.Or(strings.Join(certificate.Names, ", "), certificate.Common))
+	return d.judgeLDAPSPort(server)
+}
+
+// unknownTLSPolicy returns the finding for a server whose TLS has a fault that matters only if TLS is required.
+func (d directoryState) unknownTLSPolicy(server *serverState) checks.Finding {
+	return reachableCheck.Unknown(d, server.Name,
+		"TLS on %s has a fault, and whether Carbonio requires TLS is unknown because localconfig.xml was not read",
+		server.Name)
+}
+
+// findCertificateProblem returns the finding for a fault of the certificate that matters, and whether there is one.
+// A certificate that is not valid now is always reported, and any other fault only if TLS may be required.
+func (d directoryState) findCertificateProblem(server *serverState, certificate *peer.Certificate) (checks.Finding, bool) {
+	fault := server.certificateFault(certificate, d.At)
+	if fault == "" {
+		return checks.Finding{}, false
 	}
 
-	return finding.
-		Got("%s", certificate.DescribeFault(d.At, node)).
-		WithEvidence("subject", "%s", certificate.Subject).
-		WithEvidence("issuer", "%s", certificate.Issuer)
+	node := server.Name
+	clients := d.tlsClientsOf(server)
+	description := certificate.DescribeFault(d.At, node)
+	if fault == peer.Expired || fault == peer.NotYetValid {
+		return d.reportCertificateDates(node, clients).Got("%s", description), true
+	}
+	if len(clients) == 0 && d.TLSPolicy != nil {
+		return checks.Finding{}, false
+	}
+
+	// The name is examined apart from the fault, because an unknown CA would hide it.
+	if certificate.Misnamed && !certificate.HasOnlyCommonName(node) {
+		names := cmp.Or(strings.Join(certificate.Names, ", "), certificate.Common)
+		if len(clients) == 0 {
+			return d.unknownTLSPolicy(server).Got("a certificate for %s", names), true
+		}
+
+		for _, client := range clients {
+			if !client.acceptsNamesOf(certificate) {
+				return d.reportWrongName(node, client).Got("%s", names), true
+			}
+		}
+	}
+
+	// Without Carbonio's CA certificates, the probing node cannot tell whether an issuer is trusted.
+	if fault == peer.NameMismatch || fault == peer.UntrustedCA && d.CarbonioCAFiles == 0 {
+		return checks.Finding{}, false
+	}
+	return reachableCheck.Warn(d, node, "other servers may reject the LDAP certificate on %s", node).
+		Got("%s", description).
+		WithRemedy(checks.Fixf("On %s, deploy a certificate with zmcertmgr whose CA the other nodes have in "+
+			"/opt/zextras/conf/ca.", node)), true
+}
+
+// reportCertificateDates returns the finding for a certificate that has expired or is not yet valid.
+func (d directoryState) reportCertificateDates(node string, clients []tlsClient) checks.Finding {
+	finding := reachableCheck.Warn(d, node, "the LDAP certificate on %s is expired or not yet valid", node)
+	if len(clients) > 0 {
+		finding = reachableCheck.Fail(d, node,
+			"the LDAP certificate on %s is expired or not yet valid, and %s requires TLS", node, clients[0].description)
+	}
+	return finding.WithRemedy(renewCertificateRemedy(node))
+}
+
+func (d directoryState) reportWrongName(node string, client tlsClient) checks.Finding {
+	return reachableCheck.Fail(d, node,
+		"the LDAP certificate on %s lacks the server's name, and %s requires TLS", node, client.description).
+		Want("%s", node).
+		WithRemedy(checks.Fixf("Get a certificate that also includes %s. Deploy it on that node with zmcertmgr, and "+
+			"restart slapd.", node))
 }
 
 // renewCertificateRemedy returns the advice for a certificate that is not valid now. It has no command to paste, because
@@ -84,6 +141,9 @@ func renewCertificateRemedy(node string) checks.Remedy {
 func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 	node := server.Name
 	pass := reachableCheck.Pass(d, node, "%s responds on port 389 and offers StartTLS", node)
+	if server.StartTLSError != "" {
+		pass = reachableCheck.Pass(d, node, "%s responds on port 389, and localconfig.xml requires no TLS", node)
+	}
 	if certificate := server.LDAP.Certificate; certificate != nil {
 		pass = pass.WithEvidence("certificate", "valid until %s", checks.Amount(certificate.Until.Format(time.DateOnly)))
 	}

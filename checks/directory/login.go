@@ -3,7 +3,6 @@ package directory
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
@@ -42,40 +41,23 @@ func loadRootCredentials(host checks.Host) (ldapCredentials, error) {
 	return ldapCredentials{}, errors.New("the local configuration has no ldap_root_password")
 }
 
-// logIn binds the server's session, but only if the server has a valid certificate.
-// It records the login in s.User, or the reason for not logging in in s.LoginError.
-func (s *serverState) logIn(loadLogin func() (ldapCredentials, error)) {
-	login, err := loadLogin()
-	if err == nil {
-		err = s.verifyIdentity()
+// logIn binds the server's session, but only if the server is authenticated. This node's own server is reached through
+// its socket from here on. logIn records the login in server.User, or the reason for none in server.LoginError.
+func (p *sessionPool) logIn(server *serverState) {
+	server.UsesSocket = p.switchToSocket(server)
+
+	login, err := p.loadLogin()
+	if err == nil && !server.UsesSocket {
+		err = server.verifyIdentity()
 	}
 	if err != nil {
-		s.LoginError = newProbeError(err.Error())
+		server.LoginError = checks.ClassifyError(err)
 		return
 	}
 
-	if err := s.session.conn.Bind(login.user, login.password); err != nil {
-		s.LoginError = newProbeError(fmt.Sprintf("login as %s failed: %s", login.user, s.session.toProbeError(err)))
+	if err := server.session.conn.Bind(login.user, login.password); err != nil {
+		server.LoginError = newProbeError(fmt.Sprintf("login as %s failed: %s", login.user, server.session.toProbeError(err)))
 		return
 	}
-	s.User = login.user
-}
-
-// verifyIdentity returns an error unless the session is encrypted with a valid certificate for this server.
-// Passwords may be sent only after this verification has succeeded.
-func (s *serverState) verifyIdentity() error {
-	if s.Unconfirmed {
-		return errors.New(
-			"the password was not sent, because the server is not listed in /etc/hosts or another local file")
-	}
-
-	certificate := s.LDAP.Certificate
-	if certificate == nil {
-		return errors.New("the password was not sent, because the connection is not encrypted")
-	}
-
-	if now := time.Now(); s.certificateFault(certificate, now) != "" {
-		return errors.New("the password was not sent, because the certificate " + certificate.DescribeFault(now, s.Name))
-	}
-	return nil
+	server.User = login.user
 }

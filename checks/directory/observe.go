@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"bytes"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -44,6 +45,7 @@ func observeServers(
 
 	pool := newSessionPool(ctx, connectCtx, host, target.Ask)
 	defer pool.closeAll()
+	pool.TLSPolicy = readTLSPolicy(host)
 
 	var probes sync.WaitGroup
 	for _, server := range pool.Members {
@@ -69,8 +71,12 @@ func observeServers(
 // A sessionPool opens and holds one session for each LDAP server, and collects the servers' states.
 type sessionPool struct {
 	directorySnapshot
-	network checks.Network
-	roots   *x509.CertPool
+	host checks.Host
+	// localNode is the name of the probing node, whose server has a socket.
+	localNode string
+	roots     *x509.CertPool
+	// deployedCertificates holds the probing node's own certificates, in DER form.
+	deployedCertificates [][]byte
 	// loadLogin returns the LDAP login. It reads the password only once, when the first server needs it.
 	loadLogin func() (ldapCredentials, error)
 
@@ -82,12 +88,14 @@ type sessionPool struct {
 
 func newSessionPool(sessionCtx, connectCtx context.Context, host checks.Host, params serversParams) *sessionPool {
 	pool := &sessionPool{
-		network:    host.Network,
+		host:       host,
+		localNode:  params.LocalNode,
 		loadLogin:  sync.OnceValues(func() (ldapCredentials, error) { return loadCredentials(host, params) }),
 		sessionCtx: sessionCtx,
 		connectCtx: connectCtx,
 	}
 	pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
+	pool.deployedCertificates = readDeployedCertificates(host)
 	pool.Members = newServerStates(params.Servers)
 	return pool
 }
@@ -107,7 +115,7 @@ func (p *sessionPool) dial(server *serverState, port uint16, result *portResult)
 		return nil
 	}
 
-	conn, err := p.network.Dial(p.connectCtx, "tcp", netip.AddrPortFrom(server.Address, port).String())
+	conn, err := p.host.Network.Dial(p.connectCtx, "tcp", netip.AddrPortFrom(server.Address, port).String())
 	result.setConnectionResult(peer.ClassifyDialError(p.connectCtx, err))
 	if err != nil {
 		return nil
@@ -118,9 +126,19 @@ func (p *sessionPool) dial(server *serverState, port uint16, result *portResult)
 	return session
 }
 
-// connect opens the server's session on port 389, and reports whether that succeeded.
-// It encrypts the session if the server offers StartTLS, and logs in if that is safe.
+// connect opens the server's session and logs in, if that is safe. It reports whether port 389 responds.
 func (p *sessionPool) connect(server *serverState) bool {
+	if !p.connectToPort(server) {
+		return false
+	}
+
+	p.logIn(server)
+	return true
+}
+
+// connectToPort opens the server's session on port 389, and reports whether that succeeded.
+// It encrypts the session if the server offers StartTLS.
+func (p *sessionPool) connectToPort(server *serverState) bool {
 	session := p.dial(server, ldapPort, &server.LDAP)
 	if session == nil {
 		return false
@@ -138,7 +156,9 @@ func (p *sessionPool) connect(server *serverState) bool {
 	}
 
 	server.session = session
-	server.logIn(p.loadLogin)
+	server.HasDeployedCertificate = slices.ContainsFunc(p.deployedCertificates, func(deployed []byte) bool {
+		return bytes.Equal(deployed, session.peerCertificate)
+	})
 	return true
 }
 

@@ -108,8 +108,13 @@ func contentsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[content
 	}
 
 	params := contentsParams{
-		serversParams: serversParams{Servers: masters, Login: loginSetting.Value(scope), HasLocalLogin: true},
-		MinAge:        time.Duration(minEntryAgeSetting.Value(scope)),
+		serversParams: serversParams{
+			Servers:       masters,
+			Login:         loginSetting.Value(scope),
+			HasLocalLogin: true,
+			LocalNode:     scope.Self().Node,
+		},
+		MinAge: time.Duration(minEntryAgeSetting.Value(scope)),
 	}
 	return []checks.Target[contentsParams]{{Name: directoryTarget, Ask: params}}, nil
 }

@@ -85,7 +85,7 @@ type passwordData struct {
 	Refused  []string `json:"refused,omitempty"`
 }
 
-// observePasswords tries the node's LDAP passwords on the first master that responds with a valid certificate.
+// observePasswords tries the node's LDAP passwords on the first master that responds and is authenticated.
 func observePasswords(ctx context.Context, host checks.Host, target checks.Target[passwordParams]) (passwordData, error) {
 	passwords, err := readLocalPasswords(host, platform.Node{Components: target.Ask.Components})
 	if err != nil || len(passwords) == 0 {
@@ -101,7 +101,7 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 	for i, master := range masters {
 		// The masters that have not been tried yet share the remaining time equally.
 		masterCtx, cancel := checks.WithTimeFraction(ctx, 0.9/float64(len(masters)-i))
-		data, err := tryPasswords(masterCtx, host, master, passwords)
+		data, err := tryPasswords(masterCtx, host, target.Node, master, passwords)
 		cancel()
 		if err == nil {
 			return data, nil
@@ -174,16 +174,13 @@ func hostsBehind(host checks.Host, urlHost string) []string {
 
 // tryPasswords logs in to one master with each password, and returns which ones the master accepted.
 func tryPasswords(
-	ctx context.Context, host checks.Host, master ldapServer, passwords map[string]string,
+	ctx context.Context, host checks.Host, localNode string, master ldapServer, passwords map[string]string,
 ) (passwordData, error) {
-	pool := newSessionPool(ctx, ctx, host, serversParams{Servers: []ldapServer{master}})
+	pool := newSessionPool(ctx, ctx, host, serversParams{Servers: []ldapServer{master}, LocalNode: localNode})
 	defer pool.closeAll()
 
 	server := pool.Members[0]
-	if !pool.connect(server) {
-		return passwordData{}, errors.New(server.connectionError().String())
-	}
-	if err := server.verifyIdentity(); err != nil {
+	if err := pool.connectAuthenticated(server); err != nil {
 		return passwordData{}, err
 	}
 

@@ -132,7 +132,7 @@ func TestCertificates(t *testing.T) {
 				return l.serverWithCertificate(t, l.ca, now.AddDate(0, -1, 0), now.AddDate(0, 1, 0), secondMaster,
 					secondMaster)
 			},
-			want: checks.Warn,
+			want: checks.Fail, // The other master's agreement requires TLS.
 		},
 		"stranger": {
 			newServer: func(l *testPlatform) *fakeServer {

@@ -70,8 +70,10 @@ type ldapSession struct {
 	// deadlineCtx is the context whose deadline currently limits the wait for responses.
 	deadlineCtx context.Context
 	socket      *readLimitedConn
-	// conn is the library's client. It is nil until startClientWithStartTLS has run.
+	// conn is the library's client. It is nil until startClient has run.
 	conn *ldap.Conn
+	// peerCertificate is the certificate, in DER form, with which the server completed the TLS handshake.
+	peerCertificate []byte
 	// connectionErr is the error of the last search that got no response.
 	connectionErr    error
 	stopContextWatch func() bool
@@ -153,10 +155,14 @@ func (s *ldapSession) startClientWithStartTLS(serverName string, roots *x509.Cer
 	}
 
 	if isEncrypted := err == nil; isEncrypted || isServerRefusal(err) {
-		s.conn = ldap.NewConn(conn, isEncrypted)
-		s.conn.Start()
+		s.startClient(conn, isEncrypted)
 	}
 	return certificate, err
+}
+
+func (s *ldapSession) startClient(conn net.Conn, isEncrypted bool) {
+	s.conn = ldap.NewConn(conn, isEncrypted)
+	s.conn.Start()
 }
 
 // startTLSRequest is the BER encoding of a StartTLS request with message ID 1 (RFC 4511, section 4.14).
@@ -179,7 +185,7 @@ func (s *ldapSession) requestStartTLS() error {
 }
 
 // handshakeTLS returns the encrypted connection and the examined certificate. It accepts any certificate, so that the
-// judge can report its faults. verifyIdentity keeps passwords away from a server whose certificate is invalid.
+// judge can report its faults. verifyIdentity keeps passwords away from a server that it does not authenticate.
 func (s *ldapSession) handshakeTLS(serverName string, roots *x509.CertPool) (net.Conn, *peer.Certificate, error) {
 	config := &tls.Config{
 		ServerName:         serverName,
@@ -190,7 +196,12 @@ func (s *ldapSession) handshakeTLS(serverName string, roots *x509.CertPool) (net
 		return nil, nil, fmt.Errorf("the TLS handshake failed: %w", err)
 	}
 
-	certificate := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, serverName, roots)
+	chain := conn.ConnectionState().PeerCertificates
+	if len(chain) > 0 {
+		s.peerCertificate = chain[0].Raw
+	}
+
+	certificate := peer.ExamineCertificate(chain, serverName, roots)
 	return conn, &certificate, nil
 }
 
