@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -98,11 +99,17 @@ func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	for _, problem := range r.Problems {
 		updates[problem.Key()] = &problemUpdate{problem: problem}
 		if problem.wasPresentInLastRun() || problem.Flapping {
+			problem.BlockedInRun = r.Summary.Blocked
 			active = append(active, problem.Known)
 		}
 	}
 
+	var predecessors []report.Known
 	for _, change := range report.Compare(active, current) {
+		if len(change.Predecessors) > 0 {
+			updates[change.Key()] = &problemUpdate{problem: oldestProblem(change.Predecessors, updates)}
+			predecessors = append(predecessors, change.Predecessors...)
+		}
 		if updates[change.Key()] == nil {
 			updates[change.Key()] = &problemUpdate{}
 		}
@@ -111,6 +118,13 @@ func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	for _, known := range current.KnownProblems() {
 		updates[known.Key()].problem.Known = known
 		updates[known.Key()].isPresent = true
+	}
+
+	// The history of a predecessor goes on under the new name. Its own entry would be reported as fixed a second time.
+	for _, predecessor := range predecessors {
+		if update := updates[predecessor.Key()]; update != nil && !update.isPresent && update.change == nil {
+			delete(updates, predecessor.Key())
+		}
 	}
 
 	var ordered []*problemUpdate
@@ -127,6 +141,12 @@ func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 		takeOnce(problem.Key())
 	}
 	return ordered
+}
+
+// oldestProblem returns the stored entry of the known problem that began first.
+func oldestProblem(known []report.Known, updates map[string]*problemUpdate) Problem {
+	problems := xslices.Map(known, func(k report.Known) Problem { return updates[k.Key()].problem })
+	return slices.MinFunc(problems, func(a, b Problem) int { return a.Since.Compare(b.Since) })
 }
 
 // WithChangesUnreported returns a copy of the run whose list of problems is taken from the previous run. Store this

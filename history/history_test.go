@@ -332,3 +332,31 @@ func TestTrends(t *testing.T) {
 
 	assert.Len(t, Trends(runs)[0].Points, 10)
 }
+
+// If an upgrade names a cause for an old failure, the cause inherits the failure's age, and is fixed in its place.
+func TestNewCauseOfAnOldFailure(t *testing.T) {
+	symptom := newResult("network.outbound", checks.Fail, "is unreachable")
+	symptom.FingerprintVersion = 2
+	cause := newResult("dns.resolvers", checks.Fail, "do not resolve")
+	cause.FingerprintVersion = 3
+	blocked := newResult(symptom.Check, checks.Skip, "blocked")
+	blocked.OwnStatus = checks.Fail
+	blocked.BlockedBy = &report.Ref{Check: cause.Check, Target: cause.Target}
+
+	var last Run
+	var got []string
+	for night, findings := range [][]report.Result{
+		{symptom},
+		{cause, blocked},
+		{cause, blocked},
+		{newResult(cause.Check, checks.Pass, "resolve"), newResult(symptom.Check, checks.Pass, "is reachable")},
+	} {
+		var changes []report.Change
+		last, changes = last.Advance(newReport(firstNight.AddDate(0, 0, night), findings...), week)
+		for _, change := range changes {
+			got = append(got, fmt.Sprintf("%d: %s %s", night, change.Kind, change.Check))
+			assert.Equal(t, firstNight, change.Since)
+		}
+	}
+	assert.Equal(t, []string{"0: new network.outbound", "1: changed dns.resolvers", "3: fixed dns.resolvers"}, got)
+}

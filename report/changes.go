@@ -31,12 +31,7 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 			listWithAnd(nodesBefore, maxNodeNamesInError), listWithAnd(nodesAfter, maxNodeNamesInError))
 	}
 
-	known := before.KnownProblems()
-	for i := range known {
-		known[i].Result = renames.Result(known[i].Result)
-	}
-	changes := Compare(known, after)
-
+	changes := compareReports(before, after, renames)
 	worse = len(changesOfKind(changes, ChangeNew)) > 0
 	return worse, WriteChanges(w, after, before.Run.Started, changes, term)
 }

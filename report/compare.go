@@ -21,7 +21,7 @@ type ChangeKind string
 // The kinds of change, in the order in which they are shown.
 const (
 	ChangeNew       ChangeKind = "new"               // the problem is new, or has become worse
-	ChangeModified  ChangeKind = "changed"           // the problem has other evidence, or has become less serious
+	ChangeModified  ChangeKind = "changed"           // the problem has other evidence or another cause, or is less serious
 	ChangeSettled   ChangeKind = "settled"           // the problem no longer comes and goes, but stays
 	ChangeReminder  ChangeKind = "still"             // the problem has lasted so long that it is shown again
 	ChangeFlapping  ChangeKind = "flapping"          // the problem comes and goes
@@ -46,6 +46,9 @@ type Change struct {
 	Result
 	Since  time.Time // when the problem was first found; zero if that is not known
 	Reason string    // for ChangeUnchecked, why the check did not run
+	// Predecessors are the problems as which another release reported this one. They get no ChangeGone or ChangeFixed,
+	// unless they pass.
+	Predecessors []Known
 }
 
 // A Known is a problem that an earlier run reported, with some facts about that run. If a later run no longer reports
@@ -59,6 +62,8 @@ type Known struct {
 	// Given lists the optional inputs that the earlier run had, such as "inventory (-i)".
 	// A later run without them checks less, so it cannot show that the problem is fixed.
 	Given []string `json:"given,omitempty"`
+	// BlockedInRun is the [Summary.Blocked] of the earlier run, and so the same for all its problems.
+	BlockedInRun int `json:"-"`
 }
 
 // KnownProblems returns the report's problems in the form that [Compare] needs for a later run.
@@ -71,7 +76,12 @@ func (r Report) KnownProblems() []Known {
 	}
 
 	return xslices.Map(r.Problems(), func(problem Result) Known {
-		return Known{Result: problem, Alone: !hasPass[problem.checkAndNodeKey()], Given: r.Run.optionalInputNames()}
+		return Known{
+			Result:       problem,
+			Alone:        !hasPass[problem.checkAndNodeKey()],
+			Given:        r.Run.optionalInputNames(),
+			BlockedInRun: r.Summary.Blocked,
+		}
 	})
 }
 
@@ -89,13 +99,36 @@ func (r RunInfo) optionalInputNames() []string {
 
 // Compare returns how the current report differs from an earlier run that had the given problems. An earlier problem
 // counts as unchanged if its check could not decide this time, because the result is unknown or another failure blocked
-// the check.
+// the check. A problem that another release attributed to another cause counts as modified, and not as new.
 func Compare(earlier []Known, current Report) []Change {
+	var predecessors map[string][]Known
+	if isFromAnotherRelease(earlier, current) {
+		comparison := newReleaseComparison(earlier, current)
+		predecessors = comparison.findPredecessors(comparison.inferConsequences())
+	}
+	return listChanges(earlier, current, predecessors)
+}
+
+// compareReports is like [Compare], but has the whole earlier report, and so need not infer its consequences.
+func compareReports(before, after Report, renames NodeRenames) []Change {
+	earlier := before.KnownProblems()
+	for i := range earlier {
+		earlier[i].Result = renames.Result(earlier[i].Result)
+	}
+
+	var predecessors map[string][]Known
+	if isFromAnotherRelease(earlier, after) {
+		predecessors = newReleaseComparison(earlier, after).findPredecessors(listConsequences(before, renames))
+	}
+	return listChanges(earlier, after, predecessors)
+}
+
+// listChanges returns the changes since the earlier problems. The map has the predecessors of current problems by key.
+func listChanges(earlier []Known, current Report, predecessors map[string][]Known) []Change {
 	earlierByKey := map[string]Known{}
 	for _, problem := range earlier {
 		earlierByKey[problem.Key()] = problem
 	}
-	regrouped := findProblemsGroupedByNewerRelease(earlierByKey, current)
 	nodes := newNodeNameSet(current.AllNodeNames())
 
 	var changes []Change
@@ -107,9 +140,10 @@ func Compare(earlier []Known, current Report) []Change {
 		if problem, wasKnown := earlierByKey[result.Key()]; wasKnown {
 			change = compareResults(problem.Result, result, nodes)
 		} else if result.IsProblem() {
-			change = Change{Kind: ChangeNew, Result: result}
-			if regrouped[result.ref()] == result.Status {
+			change = Change{Kind: ChangeNew, Result: result, Predecessors: predecessors[result.Key()]}
+			for _, predecessor := range change.Predecessors {
 				change.Kind = ChangeModified
+				isInCurrent[predecessor.Key()] = true
 			}
 		}
 
@@ -128,32 +162,6 @@ func Compare(earlier []Known, current Report) []Change {
 		}
 	}
 	return changes
-}
-
-// findProblemsGroupedByNewerRelease finds the problems that look new only because carbonio-check was upgraded. Since
-// release 0.3, related findings are merged into one combined finding, which an older run cannot contain. The returned
-// map gives, for each combined finding, the worst status that its parts had in the older run.
-//
-// Earlier runs of release 0.3 or later are ignored. If such a run reported a single network path and the current run
-// reports a combined finding, the fault has really spread.
-func findProblemsGroupedByNewerRelease(earlierByKey map[string]Known, current Report) map[Ref]checks.Status {
-	regrouped := map[Ref]checks.Status{}
-	for _, result := range current.Findings {
-		if result.BlockedBy == nil || regrouped[*result.BlockedBy] == checks.Fail {
-			continue
-		}
-
-		earlier, wasKnown := earlierByKey[result.Key()]
-		if !wasKnown || earlier.Fingerprint != "" { // Only results of releases before 0.3 lack a fingerprint.
-			continue
-		}
-
-		isPingBlockedByPing := result.Check == checks.NetworkPingID && result.BlockedBy.Check == checks.NetworkPingID
-		if isPingBlockedByPing || result.beforeGrouping().Status == earlier.Status {
-			regrouped[*result.BlockedBy] = earlier.Status
-		}
-	}
-	return regrouped
 }
 
 // compareResults returns the change from an earlier problem to the current result with the same key.

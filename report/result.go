@@ -65,6 +65,10 @@ type Result struct {
 	// ungrouped holds the original status and message of this finding, if it was merged with similar findings into one.
 	// Otherwise the field is nil.
 	ungrouped *ungroupedVerdict
+	// group and possibleCauses are what the judge declared for the finding, whether or not the run has such findings.
+	// They are empty for a result that was read from a file.
+	group          checks.FindingRef
+	possibleCauses []checks.FindingRef
 
 	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
 	// The function markSelfReportedProblems sets it, together with parsedTarget.
@@ -105,6 +109,8 @@ type Ref struct {
 	Target string `json:"target"`
 }
 
+func newRef(ref checks.FindingRef) Ref { return Ref{Check: ref.Check(), Target: ref.Target()} }
+
 // String returns a text such as "network.ping mbox2.example.com".
 func (r Ref) String() string { return strings.TrimSpace(r.Check + " " + r.Target) }
 
@@ -112,21 +118,23 @@ func (r Ref) String() string { return strings.TrimSpace(r.Check + " " + r.Target
 func newResult(finding checks.Finding, module *checks.Module) Result {
 	steps := finding.Remedy.ForVantage(finding.Vantage)
 	result := Result{
-		Check:      finding.Check.ID,
-		Target:     finding.Target,
-		Vantage:    finding.Vantage,
-		Status:     finding.Status,
-		Message:    finding.Message.String(),
-		Reason:     finding.Reason.String(),
-		Evidence:   map[string]string{},
-		Remedy:     steps.String(),
-		Steps:      steps,
-		Stopped:    finding.Stopped,
-		Passes:     finding.Passes,
-		Took:       finding.Took,
-		liveCheck:  finding.Check,
-		liveModule: module,
-		checkTitle: finding.Check.Title,
+		Check:          finding.Check.ID,
+		Target:         finding.Target,
+		Vantage:        finding.Vantage,
+		Status:         finding.Status,
+		Message:        finding.Message.String(),
+		Reason:         finding.Reason.String(),
+		Evidence:       map[string]string{},
+		Remedy:         steps.String(),
+		Steps:          steps,
+		Stopped:        finding.Stopped,
+		Passes:         finding.Passes,
+		Took:           finding.Took,
+		liveCheck:      finding.Check,
+		liveModule:     module,
+		checkTitle:     finding.Check.Title,
+		group:          finding.Whole,
+		possibleCauses: finding.Needs,
 	}
 
 	for name, text := range finding.Evidence {
@@ -168,7 +176,7 @@ func (r *Result) setRootCause(finding checks.Finding) {
 		return
 	}
 
-	cause := &Ref{Check: finding.Cause.Check(), Target: finding.Cause.Target()}
+	cause := new(newRef(*finding.Cause))
 	if finding.Status != checks.Skip {
 		r.CausedBy = cause
 		return
@@ -231,6 +239,25 @@ func (r Result) ref() Ref { return Ref{Check: r.Check, Target: r.Target} }
 
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
+
+// isBlocked reports whether the result is skipped because of a cause that is not waived.
+func (r Result) isBlocked() bool {
+	return r.BlockedBy != nil && r.Status == checks.Skip && r.Waived == nil
+}
+
+func (r Result) isGroupMember() bool { return r.ungrouped != nil }
+
+// statusBeforeAttribution returns the status that the judge gave the finding. It returns "" for a consequence in the
+// report of a release that did not record this status.
+func (r Result) statusBeforeAttribution() checks.Status {
+	switch {
+	case r.BlockedBy == nil || r.Status != checks.Skip:
+		return r.Status
+	case r.isGroupMember():
+		return r.ungrouped.status
+	}
+	return r.OwnStatus
+}
 
 // beforeGrouping returns the result as it was before it was merged with similar findings into one. The connection
 // matrix needs the original status and message, to show which network paths fail and how.
