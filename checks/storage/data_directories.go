@@ -66,9 +66,11 @@ var dataLocations = []dataLocation{
 		contents:    []string{"version-2"},
 	},
 	{
-		store:    checks.RabbitMQData,
-		homes:    []string{"/var/lib/rabbitmq"},
-		contents: []string{"mnesia"},
+		store:       checks.RabbitMQData,
+		homes:       []string{"/var/lib/carbonio-message-broker"},
+		configFiles: "/etc/carbonio/message-broker/rabbitmq-env.conf",
+		setting:     lazyregexp.New(`(?m)^[ \t]*(?:RABBITMQ_)?MNESIA_(?:BASE|DIR)=["']?([^"'\s]+)`),
+		contents:    []string{"mnesia"},
 	},
 	{
 		store:    checks.MariaDBData,

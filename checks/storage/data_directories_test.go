@@ -21,6 +21,9 @@ func TestFilesystemsOfDataStores(t *testing.T) {
 37 30 0:40 / /var/lib/service-discover rw - autofs systemd-1 rw
 38 37 0:41 / /var/lib/service-discover rw - tmpfs tmpfs rw
 39 30 8:8 / /var/lib/docker rw - ext4 /dev/sda8 rw
+40 30 8:9 / /var/lib/carbonio-message-broker rw - ext4 /dev/sda9 rw
+41 30 8:10 / /srv/queues rw - ext4 /dev/sda10 rw
+42 30 8:11 / /var/lib/rabbitmq rw - ext4 /dev/sda11 rw
 `,
 		"var/lib/postgresql/16/main/base/1": "",
 		"srv/wal/pg/000001":                 "",
@@ -31,6 +34,11 @@ func TestFilesystemsOfDataStores(t *testing.T) {
 		"var/lib/queue/kafka/logs/meta.properties": "",
 		"srv/kafka/logs/meta.properties":           "",
 		"var/lib/service-discover/data/node-id":    "",
+
+		"var/lib/carbonio-message-broker/mnesia/node":   "",
+		"etc/carbonio/message-broker/rabbitmq-env.conf": "MNESIA_BASE=/srv/queues/mnesia\n",
+		"srv/queues/mnesia/node":                        "",
+		"var/lib/rabbitmq/mnesia/node":                  "", // This RabbitMQ is not Carbonio's.
 	})
 	files["var/lib/postgresql/16/main/pg_wal"] = symlinkTo("../../../../../srv/wal/pg")
 	files["var/lib/postgresql/16/main/pg_tblspc/16384"] = symlinkTo("../../../../../../srv/tables")
@@ -45,13 +53,15 @@ func TestFilesystemsOfDataStores(t *testing.T) {
 
 	postgres := []checks.DataStore{checks.PostgresData}
 	require.Equal(t, map[string]filesystemParams{
-		"/":                            {"8:1", []checks.DataStore{}, false, nil},
-		"/var/lib/postgresql/16/main":  {"8:2", postgres, true, nil},
-		"/srv/wal":                     {"8:3", postgres, true, nil},
-		"/srv/tables":                  {"8:4", postgres, true, nil},
-		"/var/lib/postgresql/snapshot": {"8:5", postgres, false, nil},
-		"/var/lib/queue":               {"8:6", []checks.DataStore{checks.KafkaData, checks.ZooKeeperData}, true, nil},
-		"/srv/kafka":                   {"8:7", []checks.DataStore{checks.KafkaData}, true, nil},
-		"/var/lib/service-discover":    {"0:41", []checks.DataStore{checks.ConsulData}, true, nil},
+		"/":                                {"8:1", []checks.DataStore{}, false, nil},
+		"/var/lib/postgresql/16/main":      {"8:2", postgres, true, nil},
+		"/srv/wal":                         {"8:3", postgres, true, nil},
+		"/srv/tables":                      {"8:4", postgres, true, nil},
+		"/var/lib/postgresql/snapshot":     {"8:5", postgres, false, nil},
+		"/var/lib/queue":                   {"8:6", []checks.DataStore{checks.KafkaData, checks.ZooKeeperData}, true, nil},
+		"/srv/kafka":                       {"8:7", []checks.DataStore{checks.KafkaData}, true, nil},
+		"/var/lib/service-discover":        {"0:41", []checks.DataStore{checks.ConsulData}, true, nil},
+		"/var/lib/carbonio-message-broker": {"8:9", []checks.DataStore{checks.RabbitMQData}, true, nil},
+		"/srv/queues":                      {"8:10", []checks.DataStore{checks.RabbitMQData}, true, nil},
 	}, got)
 }
