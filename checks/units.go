@@ -38,6 +38,7 @@ var unitByMeshService = map[string]string{
 	"carbonio-advanced":                  "carbonio-appserver",
 	"carbonio-auth":                      "carbonio-appserver",
 	"carbonio-address-book":              "carbonio-appserver",
+	"carbonio-authz":                     "carbonio-appserver",
 	"carbonio-license":                   "carbonio-appserver",
 	"carbonio-mta":                       "carbonio-postfix",
 	"carbonio-clamav":                    "carbonio-antivirus",
@@ -45,6 +46,10 @@ var unitByMeshService = map[string]string{
 	"carbonio-clamav-signature-provider": "carbonio-nginx",
 	"carbonio-message-dispatcher-http":   "carbonio-message-dispatcher",
 	"carbonio-message-dispatcher-xmpp":   "carbonio-message-dispatcher",
+
+	// RabbitMQ registers the first service itself, and serves the metrics of the second.
+	"carbonio-message-broker-clustered":   "carbonio-message-broker",
+	"carbonio-prometheus-rabbit-exporter": "carbonio-message-broker",
 }
 
 // UnitOfMeshService returns the systemd unit that runs a Consul service. For "" it returns the unit of the agent.

@@ -31,6 +31,7 @@ var allowedImports = map[string][]string{
 	"internal":         nil,
 	"internal/cli":     everyPackage,
 	"internal/dnfconf": {"platform/text"},
+	"internal/meshdef": {"checks"},
 	"internal/secrets": {"checks", "platform"},
 	"machine":          {"platform", "checks", "machine"},
 	"platform":         {"platform/text"},

@@ -22,6 +22,9 @@ import (
 
 const testAdminToken = "11111111-2222-3333-4444-555555555555"
 
+// testCheckKey is the secret that the node's only service definition has Consul send with its health check.
+const testCheckKey = "s3cr3t-4f9a"
+
 // filteredBody makes fakeConsul reply with an empty list and the header that marks it as filtered by ACLs.
 const filteredBody = "filtered"
 
@@ -137,6 +140,9 @@ func observeListenerOwnedBy(
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 
 	host := checks.Host{
+		Files: checkstest.FakeFiles(map[string]string{
+			"etc/zextras/service-discover/a.hcl": `service { name = "a", check { header { X-Key = ["` + testCheckKey + `"] } } }`,
+		}),
 		Owner: func(net.Conn) (string, error) { return owner, nil },
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
 			require.Equal(t, agentAddress, address, "the probe may connect only to the local agent")

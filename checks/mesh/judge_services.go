@@ -189,10 +189,25 @@ func (i serviceInstance) isDatabase() bool {
 	return strings.HasPrefix(i.service, "carbonio-") && strings.HasSuffix(i.service, "-db")
 }
 
-// unitOverridesByService lists the Consul services that a unit of another product or service runs.
-var unitOverridesByService = map[string]string{
-	patroniServiceName:                    "patroni",
-	"carbonio-prometheus-rabbit-exporter": "carbonio-message-broker",
+// servicesWithOwnUnit lists the Consul services that are known to have a unit of the same name.
+var servicesWithOwnUnit = []string{
+	"carbonio-catalog", "carbonio-docs-connector", "carbonio-docs-editor", "carbonio-files", "carbonio-memcached",
+	"carbonio-message-broker", "carbonio-message-dispatcher-auth", "carbonio-preview", "carbonio-storages",
+	"carbonio-tasks", "carbonio-user-management", "carbonio-videoserver", "carbonio-ws-collaboration",
+}
+
+// findUnit returns the unit that runs the instance, or "" if none is known. The name of an unknown service is no guide,
+// because a unit may run several services, and the instance may be on a node whose units were not probed.
+func (i serviceInstance) findUnit() string {
+	unit := checks.UnitOfMeshService(i.service)
+
+	switch {
+	case i.service == patroniServiceName:
+		return "patroni"
+	case unit != i.service, slices.Contains(servicesWithOwnUnit, unit), strings.HasPrefix(unit, "carbonio-prometheus"):
+		return unit
+	}
+	return ""
 }
 
 // zmcontrolUnits are the units of Consul services that do not exist where zmcontrol starts the mail services.
@@ -203,7 +218,7 @@ var zmcontrolUnits = []string{
 // inspectInstanceRemedy returns the commands that show why the program behind a service instance does not work.
 func (s meshState) inspectInstanceRemedy(instance serviceInstance) checks.Remedy {
 	node := instance.node
-	unit := cmp.Or(unitOverridesByService[instance.service], checks.UnitOfMeshService(instance.service))
+	unit := instance.findUnit()
 	system := cmp.Or(s.scope.Vantage(node).OS, s.scope.Vantage(s.Vantage).OS)
 
 	switch {
@@ -212,6 +227,8 @@ func (s meshState) inspectInstanceRemedy(instance serviceInstance) checks.Remedy
 			RunOn(node, "systemctl list-units --all 'postgresql*' 'patroni*' 'haproxy*'\nss -ltnp 'sport = :5432'")
 	case instance.service != "" && !strings.HasPrefix(instance.service, "carbonio-"):
 		return checks.Fixf("Check the program that registered the service %s on %s.", instance.service, node)
+	case unit == "":
+		return checks.Fixf("Find the unit that runs %s, and read its log.", instance.service).RunOn(node, listUnitsCommand)
 	case system.UsesZmcontrol() && slices.Contains(zmcontrolUnits, unit):
 		return checks.Fixf("Find out which mail service is stopped.").RunOn(node, "%s", fix.AsZextras("zmcontrol status"))
 	}

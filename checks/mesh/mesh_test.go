@@ -157,6 +157,14 @@ func TestRemediesNameOnlyUnitsThatExist(t *testing.T) {
 		{"carbonio-clamav", "24.04", "systemctl status carbonio-antivirus\n"},
 		{"carbonio-clamav", "22.04", "zmcontrol status"},
 		{"carbonio-files", "22.04", "systemctl status carbonio-files\n"},
+		{"carbonio-authz", "24.04", "systemctl status carbonio-appserver\n"},
+		{"carbonio-preview-db", "24.04", "'postgresql*'"},
+		{"carbonio-message-broker-clustered", "24.04", "systemctl status carbonio-message-broker\n"},
+		{"carbonio-prometheus-rabbit-exporter", "24.04", "systemctl status carbonio-message-broker\n"},
+		{"carbonio-prometheus-node-exporter", "24.04", "systemctl status carbonio-prometheus-node-exporter\n"},
+		{"carbonio-psql-cluster", "24.04", "systemctl status patroni\n"},
+		{"", "24.04", "systemctl status service-discover\n"},
+		{"carbonio-of-tomorrow", "24.04", listUnitsCommand},
 		{"grafana", "24.04", "Check the program"},
 	}
 

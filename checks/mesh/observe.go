@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
 
@@ -78,7 +79,7 @@ func observeAgent(ctx context.Context, host checks.Host, target checks.Target[ag
 	}
 
 	if report.Leader.Value != "" {
-		requests.Go(func() { report.Services = fetchServiceHealth(ctx, client) })
+		requests.Go(func() { report.Services = fetchServiceHealth(ctx, client, readDefinitionSecrets(host)) })
 		requests.Go(func() { report.AgentTokenUnknown = isAgentTokenUnknown(ctx, client) })
 		if client.token != "" {
 			requests.Go(func() { report.Autopilot = fetchAutopilot(ctx, client) })
@@ -177,7 +178,7 @@ func fetchAutopilot(ctx context.Context, client consulClient) apiReply[*autopilo
 
 // fetchServiceHealth returns a summary of the health checks. It requests all checks and not only the critical ones,
 // because an empty list of critical checks could also mean that the token lacks permission.
-func fetchServiceHealth(ctx context.Context, client consulClient) apiReply[serviceHealth] {
+func fetchServiceHealth(ctx context.Context, client consulClient, secrets []string) apiReply[serviceHealth] {
 	// Raise the size limit on a copy, because other requests are using the HTTP client concurrently.
 	httpClient := *client.HTTPClient
 	httpClient.Max = maxHealthReplyBytes
@@ -189,11 +190,21 @@ func fetchServiceHealth(ctx context.Context, client consulClient) apiReply[servi
 	}
 
 	markPendingChecks(ctx, client, reply.Value)
-	health := summarizeHealthChecks(reply.Value)
+	health := summarizeHealthChecks(reply.Value, secrets)
 	if len(health.NodesByService) == 0 && client.isHealthFilteredForAdmin(ctx) {
 		return apiReply[serviceHealth]{Err: classifyAgentError(errFilteredByACL)}
 	}
 	return apiReply[serviceHealth]{Value: health}
+}
+
+// readDefinitionSecrets returns the secrets in the node's service definitions, if it can read them. The output of an
+// HTTP check ends with the service's response, which may repeat a secret of the request.
+func readDefinitionSecrets(host checks.Host) []string {
+	if host.Files == nil {
+		return nil
+	}
+	services, _ := meshdef.Read(host)
+	return meshdef.Secrets(services)
 }
 
 // markPendingChecks sets Pending on those checks of the local agent that have not run yet.
@@ -216,7 +227,8 @@ func markPendingChecks(ctx context.Context, client consulClient, healthChecks []
 }
 
 // summarizeHealthChecks returns the nodes of each service, and the failing checks with their texts shortened.
-func summarizeHealthChecks(healthChecks []healthCheck) serviceHealth {
+// It removes the secrets from those texts.
+func summarizeHealthChecks(healthChecks []healthCheck, secrets []string) serviceHealth {
 	health := serviceHealth{Count: len(healthChecks), NodesByService: map[string][]string{}}
 	for _, check := range healthChecks {
 		service := check.ServiceName
@@ -227,7 +239,7 @@ func summarizeHealthChecks(healthChecks []healthCheck) serviceHealth {
 			continue
 		}
 
-		check.Output = peer.HTTPResponse{Body: []byte(check.Output)}.ErrorText()
+		check.Output = peer.HTTPResponse{Body: []byte(check.Output)}.ErrorText(secrets...)
 		check.Notes = peer.HTTPResponse{Body: []byte(check.Notes)}.ErrorText()
 		if _, inMaintenance := check.serviceInMaintenance(); !inMaintenance {
 			check.Notes = ""

@@ -334,3 +334,12 @@ func TestObserveHostile(t *testing.T) {
 		})
 	}
 }
+
+// The output of an HTTP check ends with the service's response, which may repeat a header of the request.
+func TestObserveRedactsTheSecretsOfDefinitions(t *testing.T) {
+	report, _ := observeFakeConsul(t, consulWith(map[string]string{
+		healthChecksAPIPath: `[{"Node": "a", "ServiceName": "a", "Status": "critical", "Output": "Output: bad key ` + testCheckKey + `"}]`,
+	}), configuredToken)
+
+	require.Equal(t, "Output: bad key [redacted]", report.Services.Value.Failing[0].Output)
+}

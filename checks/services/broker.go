@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -11,12 +12,15 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/meshdef"
 )
 
 const (
 	// brokerMetricsAddress is where the plugin rabbitmq_prometheus serves metrics. Carbonio enables the plugin, and
 	// leaves it on its default port of all addresses.
 	brokerMetricsAddress = "127.0.0.1:15692"
+	// defaultAMQPAddress is where Carbonio's rabbitmq.conf has the broker accept clients.
+	defaultAMQPAddress = "127.78.0.18:10000"
 	// maxBrokerMetricsBytes limits the response, which has about 100 KB unless it lists every queue.
 	maxBrokerMetricsBytes = 16 << 20
 )
@@ -33,7 +37,10 @@ type brokerAlarm struct {
 	remedy               checks.Remedy
 }
 
-const brokerDiskAlarmName = "disk alarm"
+const (
+	brokerDiskAlarmName       = "disk alarm"
+	brokerDescriptorAlarmName = "file descriptor alarm"
+)
 
 var brokerAlarms = []brokerAlarm{
 	{
@@ -45,7 +52,7 @@ var brokerAlarms = []brokerAlarm{
 		valueName:   "free",
 		limitName:   "at least",
 		remedy: checks.Fixf("Free up space on the broker's disk, or correct disk_free_limit if it is too high.").
-			RunHere("df -h /var/lib/carbonio-message-broker\ngrep disk_free_limit " + brokerConfigPath),
+			RunHere("df -h /var/lib/carbonio-message-broker\ngrep -r disk_free_limit " + brokerConfigDir),
 	},
 	{
 		name:        "memory alarm",
@@ -56,18 +63,19 @@ var brokerAlarms = []brokerAlarm{
 		valueName:   "in use",
 		limitName:   "less than",
 		remedy: checks.Fixf("If messages are accumulating for a stopped service, start that service. Otherwise, raise vm_memory_high_watermark if it is too low.").
-			RunHere(listUnitsCommand + "\ngrep vm_memory_high_watermark " + brokerConfigPath),
+			RunHere(listUnitsCommand + "\ngrep -r vm_memory_high_watermark " + brokerConfigDir),
 	},
 	{
-		name:   "file descriptor alarm",
+		name:   brokerDescriptorAlarmName,
 		metric: "rabbitmq_alarms_file_descriptor_limit",
 		effect: "accepts no new connections because it has run out of file descriptors",
 		remedy: checks.Fixf("Find the client that opens too many connections, or raise LimitNOFILE for the unit.").
-			RunHere("ss -tnp 'dst 127.78.0.18:10000'\nsystemctl show -p LimitNOFILE " + brokerUnit),
+			RunHere("systemctl show -p LimitNOFILE " + brokerUnit),
 	},
 }
 
-const brokerConfigPath = "/etc/carbonio/message-broker/rabbitmq.conf"
+// brokerConfigDir holds rabbitmq.conf. RabbitMQ also reads any other *.conf file there.
+const brokerConfigDir = "/etc/carbonio/message-broker/conf.d"
 
 // brokerMetrics is the broker's response to a request for its metrics.
 type brokerMetrics struct {
@@ -75,11 +83,16 @@ type brokerMetrics struct {
 	Status int `json:"status,omitempty"`
 	// Values holds the metrics that brokerAlarms lists.
 	Values map[string]float64 `json:"values,omitempty"`
+	// AMQPAddress is the address in the broker's Consul service definition. It is empty if there is none, and in
+	// observations of 0.4.0.
+	AMQPAddress string `json:"amqp_address,omitempty"`
 }
+
+func (m brokerMetrics) amqpAddress() string { return cmp.Or(m.AMQPAddress, defaultAMQPAddress) }
 
 // brokerTargets returns the local node if it has the broker's unit or its Consul service definition.
 func brokerTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
-	isDefined, _ := host.Exists(meshDefinitionsDir + "/" + brokerUnit + ".hcl")
+	isDefined, _ := host.Exists(meshdef.Dir + "/" + brokerUnit + ".hcl")
 	if !isDefined && !hasUnitFile(host, brokerUnit) {
 		return nil, nil
 	}
@@ -97,13 +110,25 @@ func observeBrokerMetrics(ctx context.Context, host checks.Host, _ targetWithout
 	response, err := client.Get(ctx, "http://"+brokerMetricsAddress+"/metrics", nil)
 	if err != nil {
 		contact, err := classifyRequestError(ctx, err)
-		return brokerMetrics{Contact: contact}, err
+		return brokerMetrics{Contact: contact, AMQPAddress: findAMQPAddress(host)}, err
 	}
 	return brokerMetrics{
-		Contact: peer.Contact{State: peer.Open},
-		Status:  response.Status,
-		Values:  parseBrokerMetrics(string(response.Body)),
+		Contact:     peer.Contact{State: peer.Open},
+		Status:      response.Status,
+		Values:      parseBrokerMetrics(string(response.Body)),
+		AMQPAddress: findAMQPAddress(host),
 	}, nil
+}
+
+// findAMQPAddress returns the address at which Consul checks the broker, or "" if no readable definition has one.
+func findAMQPAddress(host checks.Host) string {
+	definitions, _ := meshdef.Read(host)
+	for _, service := range definitions {
+		if service.Name == brokerUnit {
+			return service.TCPAddress
+		}
+	}
+	return ""
 }
 
 // parseBrokerMetrics returns the values of the metrics that brokerAlarms lists, from Prometheus' text format.
@@ -134,7 +159,7 @@ func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]
 	var findings []checks.Finding
 	for _, alarm := range brokerAlarms {
 		if metrics.Values[alarm.metric] > 0 {
-			findings = append(findings, alarm.failure(result, metrics.Values))
+			findings = append(findings, alarm.failure(result, metrics))
 		}
 	}
 	if len(findings) > 0 {
@@ -162,27 +187,30 @@ func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]
 			brokerMetricsAddress, strconv.Itoa(metrics.Status))
 	default:
 		finding = brokerCheck.Unknown(result, target, "the message broker's metrics endpoint %s %s", brokerMetricsAddress, metrics.Contact).
-			CausedBy(unitRef, portsCheck.Ref(checks.ServiceTarget("127.78.0.18:10000", node))).
+			CausedBy(unitRef, portsCheck.Ref(checks.ServiceTarget(metrics.amqpAddress(), node))).
 			CausedBy(dataDiskRefs(brokerUnit, node)...)
 	}
 	return []checks.Finding{finding}
 }
 
 // failure returns the finding for an alarm that is in effect.
-func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], values map[string]float64) checks.Finding {
+func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics brokerMetrics) checks.Finding {
 	node := result.Vantage
 	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node),
 		"the message broker has a %s on %s, and %s", a.name, node, a.effect).
 		WithRemedy(a.remedy.Repeatable())
 
-	value, hasValue := values[a.valueMetric]
-	limit, hasLimit := values[a.limitMetric]
+	value, hasValue := metrics.Values[a.valueMetric]
+	limit, hasLimit := metrics.Values[a.limitMetric]
 	if hasValue && hasLimit {
 		finding = finding.Got("%s %s", formatMegabytes(value), a.valueName).Want("%s %s", a.limitName, formatMegabytes(limit))
 	}
 
-	if a.name == brokerDiskAlarmName {
+	switch a.name {
+	case brokerDiskAlarmName:
 		finding = finding.CausedBy(dataDiskRefs(brokerUnit, node)...)
+	case brokerDescriptorAlarmName:
+		finding = finding.WithRemedy(a.remedy.RunHere("ss -tnp dst %s", metrics.amqpAddress()).Repeatable())
 	}
 	return finding
 }

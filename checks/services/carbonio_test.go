@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -13,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
 
@@ -46,7 +48,7 @@ func runHealthCheck(t *testing.T, scope checks.Scope, state string, replacements
 	host := hostDialingOnly(server.Listener.Addr().String())
 
 	host.Files = checkstest.FakeFiles(map[string]string{
-		meshDefinitionsDir + "/a.hcl": carbonio.Output("hcl/carbonio-" + name),
+		meshdef.Dir + "/a.hcl": carbonio.Output("hcl/carbonio-" + name),
 	})
 
 	return runCheck(t, healthCheck, scope, host)
@@ -90,7 +92,7 @@ func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
 
 		host := hostDialingOnly(server.Listener.Addr().String())
 		host.Files = checkstest.FakeFiles(map[string]string{
-			meshDefinitionsDir + "/a.hcl": carbonio.Output("hcl/carbonio-tasks", "/rest/health/ready/",
+			meshdef.Dir + "/a.hcl": carbonio.Output("hcl/carbonio-tasks", "/rest/health/ready/",
 				"/q/health/live"),
 		})
 
@@ -116,8 +118,8 @@ func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {
 	}
 }
 
-func TestAdvancedModulesRunInTheMailbox(t *testing.T) {
-	for _, name := range []string{"advanced", "auth", "address-book", "license"} {
+func TestModulesRunInTheMailbox(t *testing.T) {
+	for _, name := range []string{"advanced", "auth", "address-book", "license", "authz"} {
 		assert.Equal(t, "carbonio-appserver", checks.UnitOfMeshService("carbonio-"+name))
 	}
 }
@@ -204,7 +206,7 @@ func TestUnitsInTransition(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		host := hostWithUnits([]string{meshDefinitionsDir + "/carbonio-mta.hcl"}, test.unit)
+		host := hostWithUnits([]string{meshdef.Dir + "/carbonio-mta.hcl"}, test.unit)
 		_, got := runCheck(t, unitsCheck, scope, host)
 		assert.Regexp(t, "^"+test.want+"$", got, name)
 	}
@@ -225,7 +227,7 @@ func TestExportersAreNeededOnlyWithMonitoring(t *testing.T) {
 	const exporter = "carbonio-prometheus-node-exporter"
 	host := hostWithUnits(nil, meshAgentUnitState, unitInState("switched-off", exporter+".service"))
 
-	host.Files.(fstest.MapFS)[meshDefinitionsDir+"/a.hcl"] = &fstest.MapFile{
+	host.Files.(fstest.MapFS)[meshdef.Dir+"/a.hcl"] = &fstest.MapFile{
 		Data: []byte(carbonio.Output("hcl/" + exporter)),
 	}
 
@@ -349,5 +351,23 @@ func TestPackagesOfAComponent(t *testing.T) {
 			"var/lib/dpkg/status": "Package: " + test.installed + "\nStatus: install ok installed\nVersion: 1\n",
 		})})
 		assert.Regexp(t, test.want, got, test)
+	}
+}
+
+// On Ubuntu 22.04 the mailbox's package installs carbonio-appserver-legacy.service as carbonio-appserver.service.
+// The unit stays inactive, because zmcontrol starts the mailbox.
+func TestTheMailboxUnitIsUnusedBesideZmcontrol(t *testing.T) {
+	for _, unit := range []string{"carbonio-appserver.service", "carbonio-appserver-legacy.service"} {
+		host := hostWithUnits(slices.Concat(initFiles, []string{meshdef.Dir + "/carbonio-authz.hcl"}),
+			meshAgentUnitState,
+			unitInState("init-script", "carbonio.service"),
+			unitInState("switched-off", unit),
+			carbonio.RunningUnit("carbonio-authz-sidecar.service", "multi-user.target"))
+		host.Zextras = checkstest.FakeCommands(map[string]string{"zmcontrol status": carbonio.Output("zmcontrol/mailstore")})
+
+		for _, check := range []*checks.Check{unitsCheck, serviceManagerCheck, startAtBootCheck} {
+			_, got := runCheck(t, check, ubuntu2204Scope(platform.ComponentMailstore), host)
+			assert.Regexp(t, "^pass [^\n]*$", got, unit)
+		}
 	}
 }

@@ -1,16 +1,21 @@
 package services
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
+	"net"
 	"net/http"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -53,17 +58,17 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	isErrorStatus := reply.Status >= http.StatusMultipleChoices
 	requiredDown, optionalDown := reply.downDependencies(scope)
 
-	url := result.Target.Ask.URL
-	if result.Target.Ask.Details != "" && !reply.NoDetails {
-		url = "http://" + result.Target.Address + result.Target.Ask.Details
+	endpoint := result.Target.Ask
+	url := endpoint.URL
+	isConsulURL := endpoint.Details == "" || reply.NoDetails
+	if !isConsulURL {
+		url = "http://" + result.Target.Address + endpoint.Details
 	}
-	unit := checks.UnitOfMeshService(service)
-	unitRef := checks.UnitRef(unit, node)
-	inspectService := checks.Fixf("Request the service's health status, and read its log.").
-		RunHere("curl -si %s\n%s", url, showLogCommand(scope.Vantage(node).OS, unit)).
-		Repeatable()
-	inspectDependencies := checks.Fixf("Check the status of the service and of the units that it depends on.").
-		RunHere("curl -si %s\n"+listUnitsCommand, url).
+
+	unitRef := checks.UnitRef(checks.UnitOfMeshService(service), node)
+	inspectService := inspectServiceRemedy(scope, result, url).Repeatable()
+	inspectDependencies := endpoint.requestRemedy("Check the status of the service and of the units that it depends on.", url).
+		RunHere(listUnitsCommand).
 		Repeatable()
 
 	switch {
@@ -83,8 +88,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			WithRemedy(inspectDependencies)
 
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
-		remedy := checks.Fixf("Query the Auth module, and look for its errors in the mailbox log.").
-			RunHere("curl -si %s\n"+grepModuleErrorsCommand, url)
+		remedy := endpoint.requestRemedy("Query the Auth module, and look for its errors in the mailbox log.", url).
+			RunHere(grepModuleErrorsCommand)
 		return healthCheck.Fail(result, target,
 			"logins fail because the Auth module on %s has not started or cannot reach its database",
 			node).
@@ -101,6 +106,12 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			Want("HTTP 200").
 			WithRemedy(inspectService)
 
+	case isConsulURL && endpoint.Method == "" && mayDependOnRequest(reply.Status):
+		return healthCheck.Unknown(result, target,
+			"%s on %s rejected the request of an older carbonio-check, which differed from Consul's request", service, node).
+			Got("%s", status).
+			WithRemedy(inspectService)
+
 	case isErrorStatus:
 		return healthCheck.Fail(result, target, "%s on %s reports that it is unhealthy", service, node).
 			Got("%s", status).
@@ -115,6 +126,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			Want("all dependencies are up").
 			WithRemedy(inspectDependencies)
 
+	case reply.PassesInConsul:
+		return healthCheck.Pass(result, target, "%s on %s passes its health check in Consul", service, node)
 	case path.Base(url) == "live":
 		return healthCheck.Pass(result, target, "%s on %s is running, but its readiness was not checked", service, node)
 	}
@@ -124,6 +137,26 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		finding = finding.Got("healthy dependencies: %d", len(up))
 	}
 	return finding
+}
+
+// mayDependOnRequest reports whether a status may be due to the request's headers or method, or is a redirect that
+// Consul would follow.
+func mayDependOnRequest(status int) bool {
+	return status >= http.StatusMultipleChoices && status < http.StatusInternalServerError && status != http.StatusNotFound
+}
+
+// inspectServiceRemedy returns the commands that repeat a health request and lead to the service's log.
+func inspectServiceRemedy(scope checks.Scope, result healthResult, url string) checks.Remedy {
+	endpoint := result.Target.Ask
+	unit := checks.UnitOfMeshService(result.Target.Name)
+
+	if endpoint.LacksUnit && !serviceForUnit(unit).isMailService() {
+		_, port, _ := net.SplitHostPort(result.Target.Address)
+		return endpoint.requestRemedy("Request the service's health status, and find the unit that runs the service.", url).
+			RunHere("ss -ltnp 'sport = :%s'\n"+listUnitsCommand, port)
+	}
+	return endpoint.requestRemedy("Request the service's health status, and read its log.", url).
+		RunHere("%s", showLogCommand(scope.Vantage(result.Vantage).OS, unit))
 }
 
 // grepModuleErrorsCommand shows why a module of Carbonio Advanced has not started.
@@ -152,10 +185,12 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 			Got("connection refused").
 			Want("a response")
 	case peer.AcceptsButSilent:
+		// Carbonio's definitions set a timeout of one second, unless the administrator has changed it.
+		timeout := cmp.Or(result.Target.Ask.Timeout, time.Second)
 		return healthCheck.Fail(result, target,
 			"%s on %s accepts connections but does not respond to its health check", service, node).
 			Got("no response").
-			Want("a response within 1 second")
+			Want("a response within %s", english.Count(int(math.Ceil(timeout.Seconds())), "second"))
 	}
 	return healthCheck.Fail(result, target, "the health endpoint of %s on %s %s", service, node, contact).
 		Got("%s", contact).

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
 
@@ -26,7 +27,7 @@ func vendorNode(sample string, states map[string]string, enabledServices ...stri
 		name := fields[0]
 		if strings.HasSuffix(name, ".hcl") {
 			// An empty file defines the service of its name.
-			definitions = append(definitions, meshDefinitionsDir+"/"+name)
+			definitions = append(definitions, meshdef.Dir+"/"+name)
 			continue
 		}
 

@@ -9,15 +9,14 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/meshdef"
 )
 
-const (
-	maxHealthReplyBytes   = 64 << 10
-	maxHealthDependencies = 50
-)
+const maxHealthDependencies = 50
 
 // These are the URL paths at which Carbonio's Auth module reports its health.
 // Consul requests authLivePath, which succeeds as soon as the port is open. Only authReadyPath queries the database
@@ -50,10 +49,24 @@ var chatsRequiredDependencies = []string{"database", "authentication_service", "
 
 // healthEndpoint is where a service reports its health over HTTP.
 type healthEndpoint struct {
-	// URL is the address of the service's health check in Consul.
+	// URL is the address of the service's health check in Consul, without any login and query.
 	URL string `json:"url"`
 	// Details is a path on the same server that also tests the service's dependencies. It may be empty.
 	Details string `json:"details,omitempty"`
+
+	// Method is the HTTP method of Consul's check. It is empty in observations of 0.4.0 and earlier, whose requests
+	// lacked Consul's headers.
+	Method           string `json:"method,omitempty"`
+	DisableRedirects bool   `json:"disable_redirects,omitempty"`
+	// Timeout is the time that Consul waits for a response. It is zero if the definition sets none.
+	Timeout time.Duration `json:"timeout,omitempty"`
+	// PrivatePartsFile is the path of the definition, if its request has parts that are not stored here.
+	PrivatePartsFile string `json:"private_parts_file,omitempty"`
+	// LacksUnit is set if the node has no unit with the name that [checks.UnitOfMeshService] returns.
+	LacksUnit bool `json:"lacks_unit,omitempty"`
+
+	// Definition is never stored, because it may hold secrets.
+	Definition meshdef.Service `json:"-"`
 }
 
 // healthReply is a service's response to a health request.
@@ -67,6 +80,14 @@ type healthReply struct {
 	// NoDetails is set if this Carbonio release lacks the health path that lists dependencies, so the probe requested
 	// the URL of Consul's health check instead.
 	NoDetails bool `json:"no_details,omitempty"`
+	// PassesInConsul is set if the probe's request showed no healthy service, but Consul's check of the same URL passes.
+	// The reply then holds nothing else about that request.
+	PassesInConsul bool `json:"passes_in_consul,omitempty"`
+}
+
+// isBareError reports whether the response has an error status, and names no dependency that would explain it.
+func (r healthReply) isBareError() bool {
+	return r.Status >= http.StatusMultipleChoices && len(r.Dependencies) == 0
 }
 
 // serviceDependency is another service or a database that a service lists in its health reply.
@@ -79,23 +100,37 @@ type serviceDependency struct {
 // healthTargets returns the local services that Consul checks over plain HTTP. The services that Consul checks over
 // HTTPS are left out, because they are parts of the mailbox service, which is probed anyway.
 func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[healthEndpoint], error) {
-	definitions, err := readMeshDefinitions(host)
+	definitions, err := meshdef.Read(host)
 	if err != nil {
 		return nil, err
 	}
 
 	var targets []checks.Target[healthEndpoint]
 	for _, service := range definitions {
-		checkURL, err := url.Parse(service.HTTP)
+		check := service.HTTPCheck
+		checkURL, err := url.Parse(check.URL)
 		if err != nil || checkURL.Scheme != "http" || checkURL.Port() == "" {
 			continue
+		}
+
+		endpoint := healthEndpoint{
+			URL:              check.PublicURL(),
+			Details:          findDetailedHealthPath(service.Name, checkURL.Path),
+			Method:           check.Method,
+			DisableRedirects: check.DisableRedirects,
+			Timeout:          check.Timeout,
+			LacksUnit:        !hasUnitFile(host, checks.UnitOfMeshService(service.Name)),
+			Definition:       service,
+		}
+		if check.HasPrivateParts() {
+			endpoint.PrivatePartsFile = service.File
 		}
 
 		targets = append(targets, checks.Target[healthEndpoint]{
 			Name:    service.Name,
 			Node:    scope.Self().Node,
 			Address: checkURL.Host,
-			Ask:     healthEndpoint{URL: service.HTTP, Details: findDetailedHealthPath(service.Name, checkURL.Path)},
+			Ask:     endpoint,
 		})
 	}
 	return targets, nil
@@ -116,30 +151,66 @@ func findDetailedHealthPath(service, consulPath string) string {
 // observeHealth requests a service's health and returns the reply. It uses the path that lists the service's
 // dependencies or, if there is no such path, the URL of Consul's health check.
 func observeHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
-	// End the request before the probe's own deadline. The report then says that the service hangs, and not merely that
+	endpoint := target.Ask
+	secrets := meshdef.Secrets([]meshdef.Service{endpoint.Definition})
+	for _, secret := range secrets {
+		host.RegisterSecret(secret)
+	}
+
+	// End the requests before the probe's own deadline. The report then says that the service hangs, and not merely that
 	// the probe timed out.
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
+	requestCtx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
-	client := peer.NewHTTPClient(host.Network, maxHealthReplyBytes, 0)
-	defer client.Close()
-
-	endpoint := target.Ask
 	if endpoint.Details != "" {
-		reply, err := fetchHealth(ctx, client, "http://"+target.Address+endpoint.Details)
+		reply, err := fetchHealthDetails(requestCtx, host, target, secrets)
 		if err != nil || reply.Status != http.StatusNotFound {
 			return reply, err
 		}
 	}
 
-	reply, err := fetchHealth(ctx, client, endpoint.URL)
-	reply.NoDetails = endpoint.Details != ""
+	started := time.Now()
+	response, err := sendHealthRequest(requestCtx, host.Network, endpoint.Definition.HTTPCheck)
+	reply, err := newHealthReply(requestCtx, response, err, secrets)
+
+	isRedirected := errors.Is(err, errForeignRedirect)
+	gaveUpBeforeConsul := reply.State == peer.AcceptsButSilent && time.Since(started) < endpoint.Timeout
+	if reply.isBareError() || isRedirected || gaveUpBeforeConsul {
+		switch status := findConsulStatus(ctx, host, endpoint.Definition); {
+		case status == consulPassing:
+			reply, err = healthReply{Contact: peer.Contact{State: peer.Open}, PassesInConsul: true}, nil
+		case status != "" && isRedirected:
+			reply, err = newHealthReply(ctx, response, nil, secrets)
+		}
+	}
+
+	reply.NoDetails = endpoint.Details != "" && err == nil
 	return reply, err
 }
 
-// fetchHealth requests a health URL and returns the parsed reply.
-func fetchHealth(ctx context.Context, client *peer.HTTPClient, healthURL string) (healthReply, error) {
-	response, err := client.Get(ctx, healthURL, nil)
+// fetchHealthDetails requests the path that lists a service's dependencies, with the headers and the login of its check.
+func fetchHealthDetails(
+	ctx context.Context, host checks.Host, target checks.Target[healthEndpoint], secrets []string,
+) (healthReply, error) {
+	check := target.Ask.Definition.HTTPCheck
+	checkURL, err := url.Parse(check.URL)
+	if err != nil {
+		return healthReply{}, withoutURL(err)
+	}
+
+	check.URL = checkURL.ResolveReference(&url.URL{Path: target.Ask.Details}).String()
+	check.Method, check.Body = http.MethodGet, ""
+	response, err := sendHealthRequest(ctx, host.Network, check)
+
+	// An incomplete list could hide a dependency that is down.
+	return newHealthReply(ctx, response, cmp.Or(err, response.bodyErr), secrets)
+}
+
+// newHealthReply returns the facts in the outcome of a request, without the given secrets.
+func newHealthReply(ctx context.Context, response healthResponse, err error, secrets []string) (healthReply, error) {
+	if errors.Is(err, errForeignRedirect) {
+		return healthReply{}, err
+	}
 	if err != nil {
 		contact, err := classifyRequestError(ctx, err)
 		return healthReply{Contact: contact}, err
@@ -148,10 +219,10 @@ func fetchHealth(ctx context.Context, client *peer.HTTPClient, healthURL string)
 	reply := healthReply{
 		Contact:      peer.Contact{State: peer.Open},
 		Status:       response.Status,
-		Dependencies: append(parseCarbonioDependencies(response), parseQuarkusDependencies(response)...),
+		Dependencies: append(parseCarbonioDependencies(response.HTTPResponse), parseQuarkusDependencies(response.HTTPResponse)...),
 	}
-	if len(reply.Dependencies) == 0 && response.Status >= http.StatusMultipleChoices {
-		reply.ErrorText = response.ErrorText()
+	if reply.isBareError() {
+		reply.ErrorText = response.ErrorText(secrets...)
 	}
 	return reply, nil
 }

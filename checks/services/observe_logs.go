@@ -197,7 +197,7 @@ func findLogSignatures(text string, source logSource) []logSignatureMatch {
 
 		match := logSignatureMatch{Pattern: signature.pattern}
 		for i, line := range lines {
-			if strings.Contains(line, signature.pattern) {
+			if signature.matches(line) {
 				match.Count++
 				match.LastLine = line
 				lines[i] = "" // Blank the line, so that it counts only for the first fault pattern that it matches.

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/internal/xslices"
 )
 
@@ -15,6 +17,29 @@ const (
 	meshAgentAddress   = "127.0.0.1:8500"
 	maxAgentReplyBytes = 4 << 20
 )
+
+// consulPassing is the status of a Consul health check that succeeds.
+const consulPassing = "passing"
+
+// meshServiceDefinition is the part of a service's definition that observations store.
+type meshServiceDefinition struct {
+	Name string `json:"name"`
+	// Sidecar is set if the service has a sidecar proxy. Prometheus exporters have none.
+	Sidecar bool `json:"sidecar,omitempty"`
+	// HTTP is the URL of the service's health check, without any login and query, if Consul checks it over HTTP.
+	HTTP string `json:"http,omitempty"`
+	// TCP is the address of the service's health check, if Consul only opens a connection.
+	TCP string `json:"tcp,omitempty"`
+}
+
+func newMeshServiceDefinition(service meshdef.Service) meshServiceDefinition {
+	return meshServiceDefinition{
+		Name:    service.Name,
+		Sidecar: service.HasSidecar,
+		HTTP:    service.HTTPCheck.PublicURL(),
+		TCP:     service.TCPAddress,
+	}
+}
 
 // meshRegistrationData lists the services that are registered with the local Consul agent.
 type meshRegistrationData struct {
@@ -34,14 +59,14 @@ func (d meshRegistrationData) isRegistered(service meshServiceDefinition) bool {
 // meshRegistrationTargets returns the local Consul agent, with the services that it should have registered.
 // It returns no target if the node defines no service.
 func meshRegistrationTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]meshServiceDefinition], error) {
-	definitions, err := readMeshDefinitions(host)
+	definitions, err := meshdef.Read(host)
 	if len(definitions) == 0 || err != nil {
 		return nil, err
 	}
 
 	self := scope.Self().Node
 	return []checks.Target[[]meshServiceDefinition]{
-		{Name: self, Node: self, Address: meshAgentAddress, Ask: definitions},
+		{Name: self, Node: self, Address: meshAgentAddress, Ask: xslices.Map(definitions, newMeshServiceDefinition)},
 	}, nil
 }
 
@@ -89,6 +114,29 @@ func observeMeshRegistration(
 	delete(catalog, "consul") // Ignore the service "consul", because it is visible even without a token.
 	data.Hidden = len(catalog) == 0
 	return data, err
+}
+
+// findConsulStatus returns the status of a service's HTTP check in the local Consul agent. It returns "" if the agent
+// does not show the check, or has loaded another URL for it.
+func findConsulStatus(ctx context.Context, host checks.Host, service meshdef.Service) string {
+	client := peer.NewHTTPClient(host.Network, maxAgentReplyBytes, 0)
+	defer client.Close()
+
+	var agentChecks map[string]struct{ ServiceName, Type, Status, Output string }
+	if _, err := queryMeshAgent(ctx, client, "/v1/agent/checks", &agentChecks); err != nil {
+		return ""
+	}
+
+	var status string
+	for _, check := range agentChecks {
+		// The output starts with "HTTP GET URL: ", unless the agent has the setting discard_check_output.
+		hasURL := check.Output == "" || strings.Contains(check.Output, " "+service.HTTPCheck.URL+": ")
+		isOurs := check.ServiceName == service.Name && check.Type == "http" && hasURL
+		if isOurs && (status == "" || status == consulPassing) {
+			status = check.Status
+		}
+	}
+	return status
 }
 
 // queryMeshAgent decodes a reply of the local Consul agent, and returns whether Consul marked it as filtered by ACLs.

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
 
@@ -115,7 +116,7 @@ var protocolsByMeshService = map[string]portProtocol{
 // meshPortTargets returns the local Consul services that protocolsByMeshService lists, each at the address of its
 // Consul health check.
 func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[portProtocol], error) {
-	definitions, err := readMeshDefinitions(host)
+	definitions, err := meshdef.Read(host)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +125,7 @@ func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[port
 	var targets []checks.Target[portProtocol]
 	for _, service := range definitions {
 		protocol, isKnown := protocolsByMeshService[service.Name]
-		address, err := netip.ParseAddrPort(service.TCP)
+		address, err := netip.ParseAddrPort(service.TCPAddress)
 		if !isKnown || err != nil {
 			continue
 		}
@@ -132,9 +133,9 @@ func meshPortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[port
 		protocol.Service = service.Name
 		protocol.Port = int(address.Port())
 		targets = append(targets, checks.Target[portProtocol]{
-			Name:    checks.ServiceTarget(service.TCP, node),
+			Name:    checks.ServiceTarget(service.TCPAddress, node),
 			Node:    node,
-			Address: service.TCP,
+			Address: service.TCPAddress,
 			Ask:     protocol,
 		})
 	}

@@ -24,9 +24,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
 
@@ -35,45 +35,16 @@ var (
 	memcachedHCL = carbonio.Output("hcl/carbonio-memcached")
 )
 
-// unusualHCL uses the rest of the syntax: comments, quoted keys, and a "name" in a nested block.
-const unusualHCL = `service = {
-  "name" = "a" # }
-  "tags" = ["x"] /* } */
-  meta = { name = "not this one" } // {
-}
-services = [{ name = "b", checks = [{ name = "nor this", tcp = "b:1" }] }, { name = "c" }]
-`
+func TestStoredDefinitions(t *testing.T) {
+	targets, err := meshRegistrationTargets(checkstest.Scope(checkstest.Node("a", "")), checks.Host{
+		Files: checkstest.FakeFiles(map[string]string{meshdef.Dir + "/a.hcl": filesHCL, meshdef.Dir + "/b.hcl": memcachedHCL}),
+	})
+	require.NoError(t, err)
 
-func TestParseDefinitions(t *testing.T) {
 	require.Equal(t, []meshServiceDefinition{
 		{Name: "carbonio-files", Sidecar: true, HTTP: "http://127.78.0.2:10000/health/ready/"},
-	}, parseMeshDefinitions(filesHCL))
-	require.Equal(t, []meshServiceDefinition{{Name: "a"}, {Name: "b", TCP: "b:1"}, {Name: "c"}},
-		parseMeshDefinitions(unusualHCL))
-	require.Equal(t, []meshServiceDefinition{{Name: "carbonio-memcached", Sidecar: true, TCP: "127.0.0.1:11211"}},
-		parseMeshDefinitions(memcachedHCL))
-	require.Empty(t, parseMeshDefinitions("datacenter = \"dc1\"\nacl { name = \"x\" }"))
-	require.Empty(t, parseMeshDefinitions("service { name = \"x; reboot\" }"))
-}
-
-func FuzzParseDefinitions(f *testing.F) {
-	texts := []string{
-		filesHCL,
-		unusualHCL,
-		memcachedHCL,
-		"}]= service {{ name = = \"",
-		"service { name = \"a\" service { name = b",
-	}
-
-	for _, text := range texts {
-		f.Add(text)
-	}
-
-	f.Fuzz(func(t *testing.T, text string) {
-		for _, definition := range parseMeshDefinitions(text) {
-			require.True(t, shell.IsPlain(definition.Name))
-		}
-	})
+		{Name: "carbonio-memcached", Sidecar: true, TCP: "127.0.0.1:11211"},
+	}, targets[0].Ask)
 }
 
 func TestObserveControl(t *testing.T) {
@@ -215,8 +186,8 @@ func TestObserveHealthWithoutReply(t *testing.T) {
 		}
 
 		ctx, cancel := context.WithTimeout(t.Context(), wait)
-		got, err := observeHealth(ctx, host,
-			checks.Target[healthEndpoint]{Ask: healthEndpoint{URL: "http://127.78.0.2:10000/ready"}})
+		definition := meshdef.Service{HTTPCheck: meshdef.HTTPCheck{URL: "http://127.78.0.2:10000/ready"}}
+		got, err := observeHealth(ctx, host, checks.Target[healthEndpoint]{Ask: healthEndpoint{Definition: definition}})
 		cancel()
 		require.NoError(t, err, state)
 		require.Equal(t, state, got.State, got.Words)
@@ -232,11 +203,14 @@ func TestHealthTargets(t *testing.T) {
 
 	got, err := healthTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
+	require.Len(t, got, 1)
+
+	got[0].Ask.Definition = meshdef.Service{}
 	require.Equal(t, []checks.Target[healthEndpoint]{{
 		Name:    "carbonio-files",
 		Node:    "a",
 		Address: "127.78.0.2:10000",
-		Ask:     healthEndpoint{"http://127.78.0.2:10000/health/ready/", "/health/"},
+		Ask:     healthEndpoint{URL: "http://127.78.0.2:10000/health/ready/", Details: "/health/", Method: "GET", LacksUnit: true},
 	}}, got)
 }
 

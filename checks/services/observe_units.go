@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/meshdef"
 	"carbonio-check/internal/xslices"
 )
 
@@ -70,10 +71,10 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 		return unitsData{Units: units}, err
 	}
 
-	definitions, err := readMeshDefinitions(host)
+	definitions, err := meshdef.Read(host)
 	return unitsData{
 		Units:           units,
-		MeshServices:    xslices.Map(definitions, func(d meshServiceDefinition) string { return d.Name }),
+		MeshServices:    xslices.Map(definitions, func(service meshdef.Service) string { return service.Name }),
 		Init:            initScript,
 		HasRunTemplates: slices.Contains(files, "carbonio-run-exec@.service"),
 	}, err

@@ -2,7 +2,7 @@
 //
 // Each node probes only itself: its systemd units and zmcontrol, the health endpoints and ports of its services,
 // its registrations in Consul, its packages, its configuration files, its open files and its logs. The Consul
-// service definitions that the packages install (definitions.go) show which services a node should run and where
+// service definitions that the packages install (package meshdef) show which services a node should run and where
 // they report their health. The judge compares nodes only for package versions and for configuration.
 //
 // This file declares the checks and probes. The probes are in observe_*.go and the judges in judge_*.go. Start
@@ -199,7 +199,8 @@ var healthCheck = &checks.Check{
 	ID:    "services.health",
 	Title: "The services report that they and their dependencies are healthy",
 	Why: "Consul sends no requests to an unhealthy service, so its features are unavailable. Consul does not show " +
-		"the reason, so this check queries the service to find out which dependency is down.",
+		"the reason, so this check queries the service to find out which dependency is down. It sends the same " +
+		"request as Consul. If Consul's own check of a URL passes, an error status alone does not fail this check.",
 	Manual: "curl -si http://127.0.0.1:8080/service/health     # mailbox\n" +
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
@@ -312,7 +313,8 @@ var exposedPortsCheck = &checks.Check{
 	Title: "No internal ports are open on a public address",
 	Why: "Anyone who can reach LDAP, the databases, Kafka or Consul can use these services or make unlimited attempts to guess passwords. " +
 		"Only mail, webmail, Chats, the address book and video need to be reachable from the Internet. The Admin " +
-		"Panel on port 6071 should be behind a VPN.",
+		"Panel on port 6071 should be behind a VPN. The check reports every other port of a Carbonio process. It " +
+		"ignores the ports of other programs, such as a backup agent.",
 	Manual:  "ip -br addr\nss -ltnup",
 	Remedy:  checks.Fixf("Block the internal ports on the public address, in the node's firewall or in an external one."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},

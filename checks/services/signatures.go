@@ -1,21 +1,26 @@
 package services
 
 import (
+	"strings"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
 // logSignature is a text in a log that indicates one known fault.
 type logSignature struct {
 	log logSource
-	// pattern is matched as a plain substring of a log line.
+	// pattern is matched as a plain substring of a log line. It is also the target of the finding.
 	pattern string
-	meaning string
-	remedy  checks.Remedy
-	source  platform.Source
+	// variants matches the other forms of the text, if it has any.
+	variants *lazyregexp.Regexp
+	meaning  string
+	remedy   checks.Remedy
+	source   platform.Source
 	// blockedPort is the port that a firewall blocks, if that is the fault.
 	blockedPort firewall.PortRange
 	// needsDatabase is set if a stopped PostgreSQL explains the line.
@@ -65,7 +70,9 @@ var (
 var (
 	lostBrokerTokenSignature = logSignature{
 		pattern: `lacks permission 'key:write' on "rabbitmq/default/startup_lock"`,
-		meaning: "the message broker cannot start because it has lost its Consul token",
+		// The start of the key is the setting cluster_formation.consul.lock_prefix.
+		variants: lazyregexp.New(`lacks permission 'key:write' on "[^"]*/startup_lock"`),
+		meaning:  "the message broker cannot start because it has lost its Consul token",
 		remedy: checks.Fixf("Create a new token for the broker. The command prompts for the cluster credential password.").
 			RunHere("carbonio-message-broker setup"),
 		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
@@ -78,6 +85,11 @@ var (
 		source: platform.SourceManualUpgrade.WithDetail("known issues"),
 	}
 )
+
+// matches reports whether a log line shows the fault.
+func (s logSignature) matches(line string) bool {
+	return strings.Contains(line, s.pattern) || s.variants != nil && s.variants.MatchString(line)
+}
 
 // in returns the signature for the given log.
 func (s logSignature) in(log logSource) logSignature {
