@@ -68,15 +68,22 @@ func unitFileLimitRemedy(unit string) checks.Remedy {
 		Repeatable()
 }
 
-// findServiceUnit returns the systemd service of the process with the given directory in /proc, or "" if it has none.
+// findLimitingUnit returns the systemd service that sets the limits of a process, or "" if there is none.
 // carbonio.service does not count, because it only runs zmcontrol, whose services get the limits of the user zextras.
-func findServiceUnit(host checks.Host, procDir string) string {
-	cgroups, _ := host.ReadFile(procDir + "/cgroup") // Without the file, the unit stays unknown.
-	match := serviceCgroupPattern.FindStringSubmatch(cgroups)
-	if match == nil || match[1] == "carbonio.service" {
-		return ""
+func findLimitingUnit(host checks.Host, procDir string) string {
+	if unit := readServiceUnit(host, procDir); unit != initScriptUnit {
+		return unit
 	}
-	return match[1]
+	return ""
+}
+
+// readServiceUnit returns the systemd service of the process with the given directory in /proc, or "" if it has none.
+func readServiceUnit(host checks.Host, procDir string) string {
+	cgroups, _ := host.ReadFile(procDir + "/cgroup") // Without the file, the unit stays unknown.
+	if match := serviceCgroupPattern.FindStringSubmatch(cgroups); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // observeFileDescriptors returns the descriptor usage of each daemon, from proc_pid_fd(5) and proc_pid_limits(5).
@@ -113,7 +120,7 @@ func observeFileDescriptors(ctx context.Context, host checks.Host, _ targetWitho
 			PID:     process.PID,
 			Open:    len(descriptors),
 			Limit:   limit,
-			Unit:    findServiceUnit(host, procDir),
+			Unit:    findLimitingUnit(host, procDir),
 		})
 	}
 	return usages, ctx.Err()

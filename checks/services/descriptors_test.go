@@ -21,7 +21,7 @@ func TestFixForOpenFilesDependsOnWhatStartedTheProcess(t *testing.T) {
 		{"consul", "", "LimitNOFILE", false},
 	} {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"proc/12/cgroup": test.cgroup})}
-		remedy := fileDescriptorUsage{Process: test.process, Unit: findServiceUnit(host, "proc/12")}.remedy().String()
+		remedy := fileDescriptorUsage{Process: test.process, Unit: findLimitingUnit(host, "proc/12")}.remedy().String()
 
 		assert.Contains(t, remedy, test.want)
 		if !test.namesZextras {

@@ -15,16 +15,17 @@ import (
 	"carbonio-check/platform"
 )
 
-// clientFacingPorts are the ports that may be open to the Internet: SSH, and those that the Carbonio manual lists under
-// "Requirements".
-var clientFacingPorts = []int{22, 25, 80, 110, 143, 443, 465, 587, 993, 995, 5222, 8636}
-
 // publicPortsData holds the public addresses of a node, and the ports that listen on them.
 type publicPortsData struct {
 	Public []netip.Addr  `json:"public,omitempty"`
 	Ports  []exposedPort `json:"ports,omitempty"`
 	// Firewall is the zero value if the node has no public address, and in observations of 0.3.0.
 	Firewall firewall.State `json:"firewall,omitzero"`
+	// EphemeralPorts is the range from which the kernel picks a port for a socket that asks for none. It is the zero value
+	// if it could not be read, and in observations of 0.4.0 and earlier.
+	EphemeralPorts portInterval `json:"ephemeral_ports,omitzero"`
+	// HidesProcesses is set if the probe did not run as root, and so could not see the processes of other users.
+	HidesProcesses bool `json:"hides_processes,omitempty"`
 }
 
 // exposedPort is a port that listens on a public address.
@@ -32,6 +33,8 @@ type exposedPort struct {
 	Port     int    `json:"port"`
 	Protocol string `json:"protocol"`
 	Process  string `json:"process,omitempty"`
+	// Origin is the zero value if the process is unknown, and in observations of 0.4.0 and earlier.
+	Origin processOrigin `json:"origin,omitzero"`
 }
 
 // observePublicPorts returns the public addresses of the node, and the ports that are bound to them or to all
@@ -57,29 +60,49 @@ func observePublicPorts(ctx context.Context, host checks.Host, _ targetWithoutPa
 	// If the firewall's rules cannot be read, the judge assumes that they close nothing.
 	data.Firewall, _ = firewall.Read(ctx, host)
 
+	data.EphemeralPorts = readEphemeralPorts(host)
+	data.HidesProcesses = host.Machine.UID() != 0
+
 	hasPublicIPv4 := slices.ContainsFunc(data.Public, netip.Addr.Is4)
 	sockets, err := host.Machine.Listeners(ctx)
 	for _, socket := range sockets {
 		// A socket on "::" accepts IPv4 connections too.
 		isWildcard := socket.Address.IsUnspecified() && (socket.Address.Is6() || hasPublicIPv4)
 		if isWildcard || slices.Contains(data.Public, socket.Address.Unmap()) {
-			data.Ports = append(data.Ports,
-				exposedPort{Port: socket.Port, Protocol: socket.Protocol, Process: socket.Process})
+			data.Ports = append(data.Ports, exposedPort{
+				Port:     socket.Port,
+				Protocol: socket.Protocol,
+				Process:  socket.Process,
+				Origin:   readProcessOrigin(host, socket.PID),
+			})
 		}
 	}
 
 	// Sort by port, protocol and descending process name.
 	// If a port is listed twice, the entry with a process name then comes first and survives the removal of duplicates.
+	// Different programs on one port all stay, because only some of them may be Carbonio's.
 	slices.SortStableFunc(data.Ports, func(a, b exposedPort) int {
 		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol), cmp.Compare(b.Process, a.Process))
 	})
 	data.Ports = slices.CompactFunc(data.Ports, func(a, b exposedPort) bool {
-		return a.Port == b.Port && a.Protocol == b.Protocol
+		return a == b || a.hasSamePort(b) && (a.Process == "" || b.Process == "")
 	})
 	return data, err
 }
 
-// judgeExposedPorts returns a warning if any of Carbonio's internal ports listens on a public address.
+// readEphemeralPorts returns the kernel's range of ephemeral ports, or the zero value if it cannot be read.
+func readEphemeralPorts(host checks.Host) portInterval {
+	content, _ := host.ReadFile("proc/sys/net/ipv4/ip_local_port_range")
+
+	var ports portInterval
+	if _, err := fmt.Sscan(content, &ports.First, &ports.Last); err != nil {
+		return portInterval{}
+	}
+	return ports
+}
+
+// judgeExposedPorts returns a warning if a process of Carbonio listens on a public address, on a port that is not for
+// clients.
 func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPortsData]) checks.Finding {
 	node := result.Vantage
 	if !result.Proof().IsComplete() {
@@ -90,34 +113,56 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 		return exposedPortsCheck.Pass(result, node, "%s has no public address", node)
 	}
 
-	internal := xslices.Filter(data.Ports, func(port exposedPort) bool { return internalPortPurpose(port) != "" })
+	internal := slices.CompactFunc(xslices.Filter(data.Ports, data.isInternal), exposedPort.hasSamePort)
+	exposed := xslices.Filter(internal, data.isExposedAnywhere)
+	unidentified := xslices.Filter(xslices.Filter(data.Ports, data.isUnidentified), data.isExposedAnywhere)
 	addresses := strings.Join(xslices.Map(data.Public, netip.Addr.String), ", ")
-	if len(internal) == 0 {
-		return exposedPortsCheck.Pass(result, node, "only client ports are open on the public address of %s", node).
-			Got("%s", addresses)
-	}
 
-	var ports, gotLines []string
-	for _, port := range internal {
-		if slices.ContainsFunc(data.Public, func(address netip.Addr) bool { return data.isExposed(port, address) }) {
-			ports = append(ports, port.portRange().String())
-			line := fmt.Sprintf("%s (%s) %s", port.portRange(), internalPortPurpose(port), port.Process)
-			gotLines = append(gotLines, strings.TrimSpace(line))
-		}
-	}
-	if len(ports) == 0 {
+	switch {
+	case len(exposed) == 0 && len(unidentified) > 0:
+		return exposedPortsCheck.Unknown(result, node,
+			"only root can see whether these ports on the public address of %s belong to Carbonio: %s",
+			node, formatPorts(unidentified))
+	case len(internal) == 0:
+		return exposedPortsCheck.Pass(result, node, "Carbonio listens only on client ports on the public address of %s", node).
+			Got("%s", addresses)
+	case len(exposed) == 0:
 		return exposedPortsCheck.Pass(result, node,
 			"%s blocks the internal ports on the public address of %s", data.Firewall.Program, node).
 			Got("%s", addresses)
 	}
 
-	return exposedPortsCheck.Warn(result, node,
+	finding := exposedPortsCheck.Warn(result, node,
 		"%s exposes internal ports on its public address %s, unless a firewall blocks them: %s",
-		node, addresses, strings.Join(ports, ", ")).
-		Got("%s", strings.Join(gotLines, "\n")).
-		Want("only client ports").
-		WithRemedy(closePortsRemedy(scope, node, data, internal))
+		node, addresses, formatPorts(exposed)).
+		Got("%s", strings.Join(xslices.Map(exposed, exposedPort.describe), "\n")).
+		Want("only client ports")
+	if len(unidentified) > 0 {
+		finding = finding.WithEvidence("not checked", "%s, whose programs only root can see", formatPorts(unidentified))
+	}
+
+	remedy := closePortsRemedy(scope, node, data, internal)
+	if changing := xslices.Filter(exposed, data.mayBeEphemeral); len(changing) > 0 {
+		remedy = remedy.Then(checks.Fixf("%s may change when the service restarts, so it is safer to block every port "+
+			"that is not explicitly allowed.", formatPorts(changing)))
+	}
+	return finding.WithRemedy(remedy)
 }
+
+func formatPorts(ports []exposedPort) string {
+	return strings.Join(xslices.Map(ports, func(port exposedPort) string { return port.portRange().String() }), ", ")
+}
+
+// describe returns the port with its purpose and its program, as far as they are known.
+func (p exposedPort) describe() string {
+	text := p.portRange().String()
+	if purpose := p.purpose(); purpose != "" {
+		text += " (" + purpose + ")"
+	}
+	return strings.TrimSpace(text + " " + p.Process)
+}
+
+func (p exposedPort) hasSamePort(other exposedPort) bool { return p.portRange() == other.portRange() }
 
 func (p exposedPort) portRange() firewall.PortRange {
 	return firewall.PortRange{Protocol: p.Protocol, First: p.Port}
@@ -126,6 +171,10 @@ func (p exposedPort) portRange() firewall.PortRange {
 // isExposed reports whether the node's own firewall may let the Internet reach a port at one of the public addresses.
 func (d publicPortsData) isExposed(port exposedPort, address netip.Addr) bool {
 	return d.Firewall.AccessFromInternet(port.portRange(), address) != firewall.Closed
+}
+
+func (d publicPortsData) isExposedAnywhere(port exposedPort) bool {
+	return slices.ContainsFunc(d.Public, func(address netip.Addr) bool { return d.isExposed(port, address) })
 }
 
 // closePortsRemedy returns the remedy that closes the exposed ones among the internal ports, at each public address.
@@ -161,27 +210,4 @@ func closePortsRemedy(scope checks.Scope, node string, data publicPortsData, int
 		}
 	}
 	return remedy
-}
-
-// internalPortPurpose returns the purpose of a Carbonio port that no outside client needs, or "" for any other port.
-func internalPortPurpose(port exposedPort) string {
-	if slices.Contains(clientFacingPorts, port.Port) {
-		return ""
-	}
-
-	switch port.Port {
-	case 4369:
-		return "Erlang port mapper"
-	case 6071:
-		return "Admin Panel, for VPN access only"
-	case 15692:
-		return "message broker metrics"
-	}
-
-	for _, known := range platform.Ports {
-		if known.Covers(port.Port, port.Protocol) && (known.Protocol == "tcp" || known.Last == 0) {
-			return known.Purpose
-		}
-	}
-	return ""
 }
