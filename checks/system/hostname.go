@@ -16,8 +16,10 @@ var hostnameCheck = &checks.Check{
 	ID:    "system.hostname",
 	Title: "The hostname is the node's fully qualified domain name",
 	Why: "Carbonio uses the hostname in LDAP, Consul, Kafka and its certificates, so a wrong name breaks the " +
-		"installation. From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\".",
-	Manual: "uname -n; hostname -f",
+		"installation. From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +
+		"hostname must stay equal to zimbra_server_hostname, which is compared if the check runs as root.",
+	Manual: "uname -n; hostname -f\n" +
+		"su - zextras -c 'zmlocalconfig zimbra_server_hostname'   # after the installation",
 	Remedy: checks.Fixf("Set the hostname to the node's fully qualified name, and add that name and the node's address to /etc/hosts."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
@@ -42,6 +44,10 @@ type hostnameData struct {
 	Static *string `json:"static,omitempty"`
 	// Addresses lists the addresses of the network interfaces.
 	Addresses []netip.Addr `json:"addresses,omitempty"`
+	// ServerName is zimbra_server_hostname. It is empty if Carbonio has not been set up, or if the name was not read.
+	ServerName string `json:"server_name,omitempty"`
+	// ServerNameError is the reason why the name was not read. Only root and zextras may read it.
+	ServerNameError checks.ProbeError `json:"server_name_error,omitzero"`
 }
 
 func observeHostname(ctx context.Context, host checks.Host) (hostnameData, error) {
@@ -50,6 +56,9 @@ func observeHostname(ctx context.Context, host checks.Host) (hostnameData, error
 		return hostnameData{}, err
 	}
 	data := hostnameData{Kernel: kernelName, Addresses: reachableAddresses(host)}
+
+	data.ServerName, err = readServerName(host)
+	data.ServerNameError = checks.ClassifyError(err)
 
 	content, err := host.ReadFile("/etc/hostname")
 	switch {
@@ -117,8 +126,18 @@ func addHostnameFacts(_ checks.Scope, observations checks.Observations, facts ch
 
 // judgeHostname judges the node's hostname. If the machine may be another one, hosts.self reports that as the cause.
 func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
+	// Carbonio's own name shows that the machine is the right one, whatever its hostname is now.
+	mayBeOtherMachine := result.scope.Identity(result.Vantage).MayBeOtherMachine
+	isRightMachine := !mayBeOtherMachine || isSameHostname(result.data.ServerName, result.Vantage)
+	if current := findChangedName(result); current != "" && isRightMachine {
+		return reportChangedName(result, current)
+	}
+
 	finding := findHostnameProblem(result)
-	if finding.Status == checks.Fail && result.scope.Identity(result.Vantage).MayBeOtherMachine {
+	if err := result.data.ServerNameError; finding.Status == checks.Pass && err != (checks.ProbeError{}) {
+		return finding.WithEvidence("not compared", "zimbra_server_hostname: %s", err)
+	}
+	if finding.Status == checks.Fail && mayBeOtherMachine {
 		return finding.
 			WithRemedy(fix.IdentityConflictRemedy(result.scope, result.Vantage)).
 			CausedBy(checks.HostsSelfRef(result.Vantage))

@@ -1,0 +1,70 @@
+package system
+
+// This file compares the hostname with the name under which Carbonio was installed. LDAP, Consul, nginx and the
+// certificates all use that name, so they fail after the machine has been renamed.
+
+import (
+	"errors"
+	"io/fs"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/platform"
+)
+
+// readServerName returns Carbonio's name for this node, or "" if Carbonio has not been set up.
+func readServerName(host checks.Host) (string, error) {
+	name, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
+
+	// Until carbonio-bootstrap has run, the name is "localhost".
+	if errors.Is(err, fs.ErrNotExist) || name == "localhost" {
+		return "", nil
+	}
+	return name, err
+}
+
+func isSameHostname(a, b string) bool {
+	return strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, "."))
+}
+
+// findChangedName returns the name that the machine has in place of Carbonio's, or "" if it has not been renamed.
+func findChangedName(result nodeResult[hostnameData]) string {
+	data := result.data
+	if data.ServerName == "" || result.node.Phase != checks.Health {
+		return ""
+	}
+
+	// A short hostname, or a wrong line in /etc/hosts for the right name, has a more specific finding.
+	shortName, _, _ := strings.Cut(data.ServerName, ".")
+	hasRightKernelName := isSameHostname(data.Kernel, data.ServerName) || isSameHostname(data.Kernel, shortName)
+
+	switch {
+	case !hasRightKernelName:
+		return data.Kernel
+	case !isSameHostname(result.Vantage, data.ServerName) && !isSameHostname(data.FQDN, data.ServerName):
+		return data.FQDN
+	}
+	return ""
+}
+
+// reportChangedName returns the failure for a renamed machine. Its fix restores the name, because renaming Carbonio
+// means changing LDAP, Consul and the certificates too.
+func reportChangedName(result nodeResult[hostnameData], current string) checks.Finding {
+	node, serverName := result.Vantage, result.data.ServerName
+
+	remedy := checks.Fixf("Restore the hostname with which Carbonio was installed.")
+	if platform.IsValidFQDN(serverName) {
+		remedy = remedy.RunHere("%s", fix.SetHostname{Name: serverName}.Command())
+	}
+	remedy = remedy.Then(checks.Fixf("Make %s the first name of this node's address in /etc/hosts, and restore its DNS "+
+		"records. Then restart Carbonio.", serverName))
+
+	// The aliases make this failure the cause of whatever depends on the node's name or on its LDAP server.
+	return hostnameCheck.Fail(result, node, "the hostname is %s, but Carbonio was installed as %s", current, serverName).
+		Got("%s", current).
+		Want("%s (zimbra_server_hostname)", serverName).
+		WithRemedy(remedy).
+		WithAliases(checks.HostsSelfRef(node), checks.LDAPReachableRef(node))
+}
