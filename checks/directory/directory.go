@@ -183,6 +183,10 @@ var passwordsProbe = &checks.Probe[passwordParams, passwordData]{
 	Observe: observePasswords,
 }
 
+// clientToolsNote precedes the LDAP commands of a check that also runs on other nodes than LDAP servers.
+// Since its version 4.5.12, carbonio-core no longer depends on the package that has those commands.
+const clientToolsNote = "# Run the ldap commands on an LDAP server. Other nodes may lack them.\n"
+
 var serversProbeList = []checks.AnyProbe{serversProbe}
 
 var reachableCheck = &checks.Check{
@@ -191,7 +195,8 @@ var reachableCheck = &checks.Check{
 	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
 		"starts, and restarts every 15 seconds until LDAP responds. By default Carbonio uses no TLS towards LDAP, so " +
 		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS.",
-	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
+	Manual: clientToolsNote +
+		"ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
 		"openssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\n" +
 		"openssl s_client -connect svc1.example.com:636 </dev/null",
 	Remedy: checks.Fixf("Check whether slapd is running on that server, and read its log.").Run("pgrep -a slapd\n%s", showLogCommand),
@@ -209,8 +214,9 @@ var passwordsCheck = &checks.Check{
 	Title: "LDAP accepts the passwords that are stored on each node",
 	Why: "With an outdated LDAP password, a node's services fail the next time they connect to LDAP. Each node " +
 		"stores a copy of the passwords, which becomes outdated if the node is restored from an old backup or " +
-		"missed during a password change.",
+		"missed during a password change. Where user management has an LDAP account, its password in Consul is tried too.",
 	Manual: "su - zextras -c 'zmlocalconfig -s zimbra_ldap_password ldap_postfix_password ldap_amavis_password ldap_nginx_password ldap_replication_password'\n" +
+		clientToolsNote +
 		"ldapwhoami -x -ZZ -H ldap://svc1.example.com -D uid=zimbra,cn=admins,cn=zimbra -W",
 	Remedy: setPasswordsRemedy("zimbra_ldap_password"),
 	Sources: []platform.Source{
@@ -299,7 +305,8 @@ var futureCSNCheck = &checks.Check{
 	Why: "After a master has dated a change in the future, the other servers ignore its later changes. LDAP orders " +
 		"changes by the clock of the master that made them, so the later changes look older once the clock is " +
 		"corrected.",
-	Manual: "date -u; ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -s base -b '' contextCSN",
+	Manual: clientToolsNote +
+		"date -u; ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -s base -b '' contextCSN",
 	Remedy: checks.Fixf("First correct the clock on every master.").
 		Run("timedatectl").
 		Then(checks.Fixf(
@@ -326,7 +333,8 @@ var csnCheck = &checks.Check{
 	Why: "An LDAP server that is behind routes mail to the old mailstore and rejects new passwords. A delay of a " +
 		"second or two is normal, so a server that is behind is queried again before it is reported. This check " +
 		"compares only the latest changes (contextCSN); directory.contents compares the entries.",
-	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
+	Manual: clientToolsNote +
+		"for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
 	Remedy: checks.Fixf("Read the replication log on the server that is behind.").Run("%s", showSyncreplLogCommand),
 	Sources: []platform.Source{
@@ -424,7 +432,8 @@ var canaryCheck = &checks.Check{
 	Title: "A test entry that is written on one LDAP master reaches every server",
 	Why: "If the test entry does not arrive, new passwords and accounts do not reach that server either. Only " +
 		"this test proves that replication works right now, and it also measures how long a change takes.",
-	Manual: "ldapadd -x -ZZ -H ldap://svc1.example.com -D cn=config -W <<EOF\n" +
+	Manual: clientToolsNote +
+		"ldapadd -x -ZZ -H ldap://svc1.example.com -D cn=config -W <<EOF\n" +
 		"dn: cn=canary,cn=zimbra\n" +
 		"objectClass: organizationalRole\n" +
 		"cn: canary\n" +
@@ -448,7 +457,8 @@ var failureToleranceCheck = &checks.Check{
 	Title: "LDAP keeps working if one more server fails",
 	Why: "If the last LDAP server fails, Carbonio stops, and if the last master fails, accounts and passwords " +
 		"cannot be changed. Clients use the first server that responds, but only a master accepts changes.",
-	Manual: "for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done",
+	Manual: clientToolsNote +
+		"for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done",
 	Remedy: checks.Fixf("Run the checks as root on an LDAP server, to find out which server cannot take over and why.").
 		Run("carbonio-check directory"),
 	Sources: []platform.Source{

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +22,15 @@ import (
 func TestMain(m *testing.M) { checkstest.Main(m) }
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
+
+func TestManualsSayWhereTheClientToolsAre(t *testing.T) {
+	for _, check := range allChecks {
+		runsElsewhere := len(check.Components) == 0 || slices.Contains(check.Components, platform.ComponentMailstore)
+		if runsElsewhere && strings.Contains(check.Manual, " -H ldap") {
+			require.Contains(t, check.Manual, "on an LDAP server", check.ID)
+		}
+	}
+}
 
 func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
 

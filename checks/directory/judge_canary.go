@@ -84,7 +84,7 @@ func deleteCanaryRemedy(write canaryWrite) checks.Remedy {
 	}
 
 	return checks.Fixf("Delete the test entry. Enter the LDAP root password when prompted.").
-		RunOn(write.Node, "%s %s", ldapClientCommand("ldapdelete", write.Node), write.DN).
+		RunOn(write.Node, "%s %s", socketClientCommand("ldapdelete"), write.DN).
 		Or(advice)
 }
 

@@ -25,15 +25,24 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 		return finding
 	}
 
+	// Consul's login is repaired with the node's main password, so a failure of that password comes first.
+	account := mostImportantAccount(data.Refused)
+	if data.UserManagementRefused && (len(data.Refused) == 0 || account.isMinor) {
+		return reportRefusedUserManagementLogin(result, node, data.Master)
+	}
+
 	if len(data.Accepted)+len(data.Refused) == 0 {
 		return passwordsCheck.Skip(result, node, "the local configuration on %s has no LDAP password", node)
 	}
 	if len(data.Refused) == 0 {
-		return passwordsCheck.Pass(result, node,
+		pass := passwordsCheck.Pass(result, node,
 			"LDAP accepts the passwords stored on %s: %s", node, strings.Join(data.Accepted, ", "))
+		if isProbeErrorSet(data.UserManagementError) {
+			return pass.WithEvidence("not tried", "%s: %s", userManagementPasswordKey, data.UserManagementError)
+		}
+		return pass
 	}
 
-	account := mostImportantAccount(data.Refused)
 	verdict := passwordsCheck.Fail
 	if account.isMinor {
 		verdict = passwordsCheck.Warn

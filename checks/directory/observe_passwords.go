@@ -83,13 +83,36 @@ type passwordData struct {
 	Master   string   `json:"master,omitempty"`
 	Accepted []string `json:"accepted,omitempty"`
 	Refused  []string `json:"refused,omitempty"`
+
+	// UserManagementRefused is set if the master refused the login that is stored in Consul.
+	// Refused does not list it, because that field holds keys of the local configuration.
+	UserManagementRefused bool `json:"user_management_refused,omitempty"`
+	// UserManagementError is the reason why that login could not be read.
+	UserManagementError checks.ProbeError `json:"user_management_error,omitzero"`
+}
+
+// A storedLogin is an LDAP login, and the key under which its password is stored.
+type storedLogin struct {
+	ldapCredentials
+	key string
 }
 
 // observePasswords tries the node's LDAP passwords on the first master that responds and is authenticated.
 func observePasswords(ctx context.Context, host checks.Host, target checks.Target[passwordParams]) (passwordData, error) {
-	passwords, err := readLocalPasswords(host, platform.Node{Components: target.Ask.Components})
-	if err != nil || len(passwords) == 0 {
+	logins, err := readLocalLogins(host, platform.Node{Components: target.Ask.Components})
+	if err != nil {
 		return passwordData{}, err
+	}
+
+	// The other passwords are tried even if Consul does not respond, which the mesh checks report.
+	consulCtx, cancel := checks.WithTimeFraction(ctx, 0.2)
+	login, consulErr := readUserManagementLogin(consulCtx, host)
+	cancel()
+	if login.password != "" {
+		logins = append(logins, storedLogin{login, userManagementPasswordKey})
+	}
+	if len(logins) == 0 {
+		return passwordData{}, nil
 	}
 
 	masters := target.Ask.Masters
@@ -101,9 +124,10 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 	for i, master := range masters {
 		// The masters that have not been tried yet share the remaining time equally.
 		masterCtx, cancel := checks.WithTimeFraction(ctx, 0.9/float64(len(masters)-i))
-		data, err := tryPasswords(masterCtx, host, target.Node, master, passwords)
+		data, err := tryPasswords(masterCtx, host, target.Node, master, logins)
 		cancel()
 		if err == nil {
+			data.UserManagementError = checks.ClassifyError(consulErr)
 			return data, nil
 		}
 		firstErr = cmp.Or(firstErr, fmt.Errorf("%s: %w", master.Name, err))
@@ -111,10 +135,9 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 	return passwordData{}, cmp.Or(ctx.Err(), firstErr, errors.New("no LDAP master is known"))
 }
 
-// readLocalPasswords returns the LDAP passwords of the node's components from Carbonio's local configuration, keyed by
-// setting name.
-func readLocalPasswords(host checks.Host, node platform.Node) (map[string]string, error) {
-	passwords := map[string]string{}
+// readLocalLogins returns the LDAP logins of the node's components from Carbonio's local configuration.
+func readLocalLogins(host checks.Host, node platform.Node) ([]storedLogin, error) {
+	var logins []storedLogin
 	for _, account := range serviceAccounts {
 		if !node.Has(account.usedBy...) {
 			continue
@@ -125,10 +148,10 @@ func readLocalPasswords(host checks.Host, node platform.Node) (map[string]string
 			return nil, err
 		}
 		if password != "" {
-			passwords[account.passwordKey] = password
+			logins = append(logins, storedLogin{ldapCredentials{account.dn, password}, account.passwordKey})
 		}
 	}
-	return passwords, nil
+	return logins, nil
 }
 
 // readConfiguredMasters returns the masters in Carbonio's local configuration, for a topology that has none.
@@ -174,7 +197,7 @@ func hostsBehind(host checks.Host, urlHost string) []string {
 
 // tryPasswords logs in to one master with each password, and returns which ones the master accepted.
 func tryPasswords(
-	ctx context.Context, host checks.Host, localNode string, master ldapServer, passwords map[string]string,
+	ctx context.Context, host checks.Host, localNode string, master ldapServer, logins []storedLogin,
 ) (passwordData, error) {
 	pool := newSessionPool(ctx, ctx, host, serversParams{Servers: []ldapServer{master}, LocalNode: localNode})
 	defer pool.closeAll()
@@ -185,21 +208,19 @@ func tryPasswords(
 	}
 
 	data := passwordData{Master: server.Name}
-	for _, account := range serviceAccounts {
-		password := passwords[account.passwordKey]
-		if password == "" {
-			continue
-		}
+	for _, login := range logins {
+		err := server.session.conn.Bind(login.user, login.password)
 
-		err := server.session.conn.Bind(account.dn, password)
+		// The server returns "invalid credentials" for a wrong password and also for an unknown user.
 		switch {
 		case err == nil:
-			data.Accepted = append(data.Accepted, account.passwordKey)
-		case serverResultCode(err) == ldap.LDAPResultInvalidCredentials:
-			// The server returns "invalid credentials" for a wrong password and also for an unknown user.
-			data.Refused = append(data.Refused, account.passwordKey)
+			data.Accepted = append(data.Accepted, login.key)
+		case serverResultCode(err) != ldap.LDAPResultInvalidCredentials:
+			return passwordData{}, fmt.Errorf("login as %s failed: %s", login.user, server.session.toProbeError(err))
+		case login.key == userManagementPasswordKey:
+			data.UserManagementRefused = true
 		default:
-			return passwordData{}, fmt.Errorf("login as %s failed: %s", account.dn, server.session.toProbeError(err))
+			data.Refused = append(data.Refused, login.key)
 		}
 	}
 	return data, nil

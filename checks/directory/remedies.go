@@ -22,14 +22,21 @@ var (
 )
 
 // ldapClientCommand returns the start of a command that logs in to a server as cn=config, and prompts for the password.
-// It has the full path, because Carbonio's LDAP clients are not on root's PATH.
+// It has the full path, because Carbonio's LDAP clients are not on root's PATH. Only LDAP servers are sure to have
+// them, so the command must be run on one.
 func ldapClientCommand(program shell.Format, node string) shell.Command {
 	return shell.Commandf("/opt/zextras/common/bin/%s -x -ZZ -H ldap://%s -D cn=config -W", shell.Commandf(program), node)
 }
 
+// socketClientCommand is like ldapClientCommand, for a command that runs on the server's own node. It uses the socket,
+// so it works whatever certificate the server has.
+func socketClientCommand(program shell.Format) shell.Command {
+	return shell.Commandf("/opt/zextras/common/bin/%s -x -H ldapi:/// -D cn=config -W", shell.Commandf(program))
+}
+
 // modifyConfigRemedy returns the remedy followed by the command that applies LDIF changes to a server's cn=config.
 func modifyConfigRemedy(remedy checks.Remedy, node string, ldif shell.Command) checks.Remedy {
-	return remedy.RunOn(node, "%s <<'EOF'\n%s\nEOF", ldapClientCommand("ldapmodify", node), ldif)
+	return remedy.RunOn(node, "%s <<'EOF'\n%s\nEOF", socketClientCommand("ldapmodify"), ldif)
 }
 
 // replaceAttributeLDIF returns the LDIF that sets an attribute of an entry.

@@ -273,7 +273,7 @@ func TestAllowWritesCommands(t *testing.T) {
 	}{
 		"a database": {
 			restrictions: []writeRestriction{{"olcDatabase={3}mdb,cn=config", "olcReadOnly", "TRUE"}},
-			want:         "ldapmodify -x -ZZ",
+			want:         "ldapmodify -x -H ldapi:///",
 			never:        "systemctl",
 		},
 		"all": {
