@@ -3,6 +3,7 @@ package dns
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"carbonio-check/checks"
@@ -84,15 +85,19 @@ var forwardLookupCheck = &checks.Check{
 	ID:    "dns.forward",
 	Title: "Every resolver returns the correct address for every node",
 	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
-		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others.",
+		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others. " +
+		"An installed node behind NAT may have its public address in DNS. For a mailstore, the check then looks the name up " +
+		"as Postfix does (lmtp_host_lookup), and fails if the mailstore does not respond at that address. " +
+		"That test runs on an MTA and needs root or zextras. Without it, the result is a warning.",
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
 	Remedy: checks.Fixf("Add an A record for the node on the DNS server."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 		platform.SourceManualScenarioHA.WithDetail("an empty answer is a DNS resolution problem"),
 		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
+		platform.SourcePostfixDocs.WithDetail("postconf.5.html, lmtp_host_lookup"),
 	},
-	Probes: nodeRecordProbes,
+	Probes: slices.Concat(nodeRecordProbes, []checks.AnyProbe{lmtpRouteProbe}),
 }
 
 var hostsFileAgreementCheck = &checks.Check{

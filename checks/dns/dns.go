@@ -3,8 +3,8 @@
 //
 // The probes do not use the system's resolver library. They read /etc/resolv.conf (resolvconf.go) and send every
 // question (questions.go) to each listed server directly and concurrently (exchange.go), so that one broken server
-// cannot hide behind the others. On an MTA, two more probes collect the DKIM key (dkim.go) and the records that a
-// receiver looks up for outgoing mail (outgoing.go).
+// cannot hide behind the others. On an MTA, more probes collect the DKIM key (dkim.go), the records that a
+// receiver looks up for outgoing mail (outgoing.go), and the address that Postfix uses for a mailstore (lmtp_route.go).
 //
 // The judge combines everything that one node observed in a probingNode (state.go). Start reading at judge in
 // judge.go.
@@ -60,6 +60,15 @@ var (
 		Optional: true,
 		Targets:  externalNamesTargets,
 		Observe:  observeExternalNames,
+	}
+	// lmtpRouteProbe only decides whether a mailstore's public address in DNS is a problem.
+	lmtpRouteProbe = &checks.Probe[[]mailstoreAddress, []lmtpRoute]{
+		Kind:     "lmtp",
+		Optional: true,
+		Repeats:  true,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Targets:  lmtpRouteTargets,
+		Observe:  observeLMTPRoutes,
 	}
 	dkimProbe = &checks.Probe[dkimParams, dkimData]{
 		Kind:    "dkim",

@@ -57,8 +57,8 @@ func TestUnreadableFiles(t *testing.T) {
 			require.Empty(t, plan, "no resolver is known")
 			continue
 		}
-		if probe.Name() == "dkim" || probe.Name() == "outgoing" {
-			require.Empty(t, plan, "there is no DKIM key and no outgoing mail before the installation")
+		if probe.Name() == "dkim" || probe.Name() == "outgoing" || probe.Name() == "lmtp" {
+			require.Empty(t, plan, "there is no DKIM key, no outgoing mail and no Postfix before the installation")
 			continue
 		}
 

@@ -41,9 +41,9 @@ func (v probingNode) judgeForwardLookup(
 	differing := firstDifferingReply(replies)
 	switch {
 	case len(wrong) > 0 && v.looksTranslated(node, wrong):
-		finding = forwardLookupCheck.Warn(basis, node.Name,
-			"%s has a public address in DNS, but its interfaces have only private addresses", node.Name).
-			WithRemedy(natRemedy(node))
+		if finding = v.judgeTranslatedNode(node, wrong, basis); finding.Status != checks.Warn {
+			return finding
+		}
 	case len(wrong) > 0:
 		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
 	case configured == "" && differing > 0:
@@ -245,6 +245,10 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
 	if differing < 0 {
 		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
+	}
+
+	if v.isInstalledBehindNAT(node) {
+		return hostsFileAgreementCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name)
 	}
 
 	isOnInterface := func(address string) bool { return slices.Contains(v.interfaceAddressesOf(node), address) }

@@ -76,6 +76,9 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 	switch {
 	case finding.Status == checks.Pass:
 		return finding
+	case finding.Status == checks.Warn && v.isInstalledBehindNAT(node):
+		return reverseLookupCheck.Skip(unobserved, node.Name,
+			"%s is behind NAT without split DNS, so its private address needs no PTR record", node.Name)
 	case node.AddressFrom == hostsPath && len(v.interfaceAddressesOf(node)) == 0 && v.resolvesToOtherAddress(node):
 		remedy := checks.Fixf("First find out which address %s has, because /etc/hosts and DNS disagree. "+
 			"Only that address needs a PTR record.", node.Name)

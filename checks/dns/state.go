@@ -23,6 +23,10 @@ type probingNode struct {
 	isSingleServer bool
 	// interfaceAddresses maps the lower-case name of each probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]string
+	// isInstalled is true for the lower-case name of each probed node on which Carbonio is installed.
+	isInstalled map[string]bool
+	// lmtpRoutes holds the routes that the MTAs have to each mailstore behind NAT, by its lower-case name.
+	lmtpRoutes map[string][]observedRoute
 }
 
 // A resolverState is one name server as one node observed it.
@@ -93,6 +97,12 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 		return resolver
 	}
 
+	isInstalled := map[string]bool{}
+	for _, vantage := range scope.Vantages {
+		isInstalled[strings.ToLower(vantage.Node)] = vantage.Phase == checks.Health
+	}
+	lmtpRoutes := collectLMTPRoutes(observations)
+
 	var vantages []probingNode
 	isSingleServer := scope.IsSingleServer() && len(scope.Topology.Nodes) == 1
 	for _, view := range cluster.ViewsByVantage(observations, resolverProbe, newResolver) {
@@ -104,6 +114,8 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 			externalNames:      externalNames[view.Vantage],
 			isSingleServer:     isSingleServer,
 			interfaceAddresses: interfaceAddresses,
+			isInstalled:        isInstalled,
+			lmtpRoutes:         lmtpRoutes,
 		})
 	}
 	return vantages

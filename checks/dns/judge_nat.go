@@ -1,0 +1,86 @@
+package dns
+
+// This file judges a node behind NAT whose name has the router's public address in DNS.
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// An observedRoute is the route to a mailstore as one MTA observed it.
+type observedRoute struct {
+	checks.Origin
+	lmtpRoute
+}
+
+// collectLMTPRoutes returns the observed routes by the lower-case name of their mailstore.
+func collectLMTPRoutes(observations checks.Observations) map[string][]observedRoute {
+	routesByMailstore := map[string][]observedRoute{}
+	for result := range lmtpRouteProbe.Results(observations) {
+		routes, _ := result.Data()
+		for _, route := range routes {
+			name := strings.ToLower(route.Mailstore)
+			routesByMailstore[name] = append(routesByMailstore[name], observedRoute{result.Origin, route})
+		}
+	}
+	return routesByMailstore
+}
+
+// isInstalledBehindNAT reports whether a node has a public address in DNS that only Postfix would use. That is so once
+// carbonio-bootstrap has run, if the probing node has the private address in /etc/hosts.
+func (v probingNode) isInstalledBehindNAT(node platform.Node) bool {
+	replies, _ := v.repliesTo("A", node.Name)
+	listed, _ := v.hostsFileAddresses(node)
+
+	return v.isInstalled[strings.ToLower(v.Vantage)] && v.isInstalled[strings.ToLower(node.Name)] &&
+		slices.Equal(listed, []string{node.Address.String()}) && len(replies) > 0 && v.looksTranslated(node, replies)
+}
+
+// judgeTranslatedNode judges the A record of a node that seems to be behind NAT, by the address that Postfix uses for it.
+// If that address is not known, the finding is a warning.
+func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverReply, basis checks.Provenance) checks.Finding {
+	routes := v.lmtpRoutes[strings.ToLower(node.Name)]
+	for _, route := range routes {
+		if route.Vantage == v.Vantage && route.isBroken() {
+			return judgeBrokenRoute(node, route)
+		}
+	}
+
+	// Another MTA reports its own broken route.
+	isDecided := func(route observedRoute) bool { return route.works(node.Address) || route.isBroken() }
+	isRouteKnown := len(routes) > 0 && xslices.All(routes, isDecided)
+	if v.isInstalledBehindNAT(node) && (isRouteKnown || !node.Has(platform.ComponentMailstore)) {
+		return forwardLookupCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name).Got("%s", formatReplies(replies))
+	}
+
+	return forwardLookupCheck.Warn(basis, node.Name,
+		"%s has a public address in DNS, but its interfaces have only private addresses", node.Name).
+		WithRemedy(natRemedy(node))
+}
+
+const behindNATSkipReason = "%s is behind NAT, so DNS has its public address and /etc/hosts has its private one"
+
+// judgeBrokenRoute returns the failure for a mailstore that Postfix tries to reach at the public address.
+func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
+	mta := route.Vantage
+
+	remedy := checks.Fixf("Make sure that /etc/hosts on %s has the address %s for %s.", mta, node.Address, node.Name)
+	if route.UsesDNS {
+		remedy = checks.Fixf("Make Postfix take the mailstore's address from /etc/hosts, which must have %s for %s. "+
+			"Or make the resolvers return that address (split DNS). Postfix then retries automatically.", node.Address, node.Name).
+			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
+	}
+
+	return forwardLookupCheck.Fail(route, node.Name,
+		"Postfix on %s cannot deliver mail to the mailstore %s because it uses the public address %s, which %s",
+		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), route.Public).
+		Got("%s", route.Address).
+		Want("%s, where the mailstore responds", node.Address).
+		WithRemedy(remedy)
+}
