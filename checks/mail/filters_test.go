@@ -3,8 +3,11 @@ package mail
 import (
 	"context"
 	"io"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -72,33 +75,17 @@ func TestMaildrop(t *testing.T) {
 	}
 }
 
-func TestLookups(t *testing.T) {
-	tests := map[string]checks.Status{
-		"":                                     checks.Pass,
-		recorded.Output("postmap/query-error"): checks.Fail,
-		"postmap: warning: main.cf, line 9: overriding earlier entry":           checks.Pass,
-		"postmap: fatal: open /opt/zextras/conf/ldap-vmd.cf: Permission denied": checks.Unknown,
-	}
-
-	for stderr, want := range tests {
-		host := checks.Host{Zextras: func(context.Context, string, ...string) (string, error) {
-			return "", &checks.ExitError{Name: postmapPath, Code: 1, Stderr: stderr}
-		}}
-		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, ldapLookupsCheck, host), stderr)
-	}
-}
-
 func TestOnlyFiltersInUseAreProbed(t *testing.T) {
 	mainConfig := map[string]string{
 		"smtpd_milters": "inet:[::1]:7026, { inet:scan.example.com:11332, default_action=accept }, unix:/run/milter",
 	}
 
 	want := []mailFilter{{Address: "[::1]:7026", Milter: true}, {Address: "scan.example.com:11332", Milter: true}}
-	got, err := parseFilters(mainConfig, recorded.Output("postconf/without-opendkim"))
+	got, err := parseFilters(mainConfig, recorded.Output("postconf/without-opendkim"), nil)
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
 
-	got, err = parseFilters(mainConfig, recorded.Output("postconf/with-opendkim"))
+	got, err = parseFilters(mainConfig, recorded.Output("postconf/with-opendkim"), nil)
 	require.NoError(t, err)
 	assert.Equal(t,
 		append(want, mailFilter{Address: "127.0.0.1:10032"}, mailFilter{Address: "localhost:8465", Milter: true}), got)
@@ -139,8 +126,9 @@ func TestFilters(t *testing.T) {
 					return "Id=a.service\n" + test.unit, nil
 				},
 				Zextras: checkstest.FakeCommands(map[string]string{
-					mainCommand:   recorded.Output("postconf/filters"),
-					masterCommand: recorded.Output("postconf/with-opendkim"),
+					mainCommand:                    recorded.Output("postconf/filters"),
+					masterCommand:                  recorded.Output("postconf/with-opendkim"),
+					carbonio.PostconfPath + " -nx": "",
 				}),
 				Network: checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
 					serve := test.amavis
@@ -165,10 +153,44 @@ func TestFilters(t *testing.T) {
 	}
 }
 
+func TestFiltersInAccessTablesAreProbed(t *testing.T) {
+	host := checks.Host{
+		Run: checkstest.FakeCommands(nil),
+		Zextras: checkstest.FakeCommands(map[string]string{
+			carbonio.PostconfPath + " -x content_filter smtpd_milters non_smtpd_milters": "content_filter = a:[127.0.0.1]:10024\n" +
+				"smtpd_milters =\nnon_smtpd_milters =\n",
+			carbonio.PostconfPath + " -Px */*/content_filter */*/smtpd_milters": "",
+			carbonio.PostconfPath + " -nx": "header_checks = pcre:/headers\n" +
+				"own_class = check_client_access static:{FILTER scan:[::1]:10041}, check_recipient_access proxy:lmdb:/recipients\n" +
+				"smtpd_sender_restrictions = check_sender_access regexp:/own.re, permit_mynetworks, " +
+				"check_sender_access regexp:/foreign.re, check_sender_access lmdb:/missing\n",
+		}),
+		Files: checkstest.FakeFiles(map[string]string{
+			"own.re":     "/^/  FILTER smtp-amavis:[127.0.0.1]:10026\n",
+			"foreign.re": "# /^/ FILTER old:[127.0.0.1]:10099\n/^/  FILTER smtp-amavis:[127.0.0.1]:10024\n",
+			"recipients": "a.example filter scan:[10.0.0.9]:10040\nb.example FILTER smtp:[relay.example.net]:587\nc.example FILTER slow:\n",
+			"headers":    "/^X-Scan:/ FILTER scan:localhost:10042\n",
+			"unused.re":  "/^/ FILTER scan:[127.0.0.1]:10098\n",
+		}),
+		Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			return nil, syscall.ECONNREFUSED
+		}},
+	}
+
+	messagesByAddress := map[string]string{}
+	for _, finding := range findingsOnMTA(t, filtersCheck, host) {
+		messagesByAddress[strings.TrimSuffix(finding.Target, " on mta1.example.com")] = finding.Message.String()
+	}
+
+	assert.ElementsMatch(t, []string{"127.0.0.1:10024", "127.0.0.1:10026", "10.0.0.9:10040", "[::1]:10041", "localhost:10042"},
+		slices.Collect(maps.Keys(messagesByAddress)))
+	assert.Contains(t, messagesByAddress["127.0.0.1:10026"], "amavis")
+}
+
 func FuzzFilters(f *testing.F) {
 	f.Add(recorded.Output("postconf/with-opendkim", "10032", "10030")) // The filter leads back to itself.
 	f.Fuzz(func(t *testing.T, text string) {
-		filters, _ := parseFilters(map[string]string{"content_filter": text}, text)
+		filters, _ := parseFilters(map[string]string{"content_filter": text}, text, parseFilterActions(text))
 		require.LessOrEqual(t, len(filters), maxFilters)
 	})
 }

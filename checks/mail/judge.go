@@ -9,9 +9,16 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeQueue(scope, result))
 	}
 
+	lookupsFail := map[string]bool{}
+	for result := range ldapLookupProbe.Results(observations) {
+		data, _ := result.Data()
+		lookupsFail[result.Target.Name] = data.hasFault() && scope.IsSelected(ldapLookupsCheck.ID)
+	}
+
 	refusalCauses := findRefusalCauses(observations)
 	for result := range acceptanceProbe.Results(observations) {
-		findings = append(findings, judgeAcceptance(result, refusalCauses(result.Target.Name)))
+		mta := result.Target.Name
+		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta]))
 	}
 	for result := range trafficProbe.Results(observations) {
 		findings = append(findings, judgeTraffic(scope, result, refusalCauses(result.Target.Name)))

@@ -3,14 +3,16 @@ package mail
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
 
 // judgeAcceptance returns a finding on whether an MTA accepts mail from its own address.
-// The causes are the other mail findings that would explain a refusal.
-func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.FindingRef) checks.Finding {
+// The causes are the other mail findings that would explain a refusal. If mail.lookups reports the outage of this
+// MTA, the finding is not marked as a second outage, so that it is shown as a consequence.
+func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	endpoint := netip.AddrPortFrom(data.Address, smtpPort)
@@ -28,6 +30,10 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 	case data.Command == "":
 		return acceptanceCheck.Pass(result, mta, "Postfix accepts mail from this node on %s", endpoint)
 
+	case data.IsKnownAccount && isUnknownRecipient(data.Refusal):
+		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s for an account that LDAP has: %s", endpoint, data.Refusal).
+			Got("%s in reply to %s", data.Refusal, data.Command).
+			Want("250 Ok")
 	case data.Refusal != "" && !isServerFault(data.Refusal):
 		return acceptanceCheck.Skip(result, mta,
 			"the test is inconclusive because a Postfix restriction applies to this node: %s", data.Refusal)
@@ -50,7 +56,15 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 			endpoint, data.Command).
 			Want("250 Ok")
 	}
+
+	finding.Stopped = finding.Stopped && !lookupsFail
 	return finding.CausedBy(postfixUnitRef(mta)).CausedBy(causes...)
+}
+
+// isUnknownRecipient reports whether Postfix's reply means that its tables lack the recipient, or the recipient's domain.
+func isUnknownRecipient(reply string) bool {
+	return strings.Contains(reply, "User unknown") || strings.Contains(reply, "Relay access denied") ||
+		parseReplyCode(reply).Status == "5.1.1"
 }
 
 // isServerFault reports whether an SMTP reply means that the server cannot take mail from anybody.

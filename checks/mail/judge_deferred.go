@@ -328,7 +328,11 @@ func (q queueJudge) connectionCauses(group deferralGroup) []checks.FindingRef {
 		return nil
 	}
 	if node := findNode(q.scope, hop).Name; node != "" {
-		return []checks.FindingRef{checks.PortRef(node, hop.Port, "tcp"), checks.PingRef(node)}
+		causes := []checks.FindingRef{checks.PortRef(node, hop.Port, "tcp"), checks.PingRef(node)}
+		if hop.Address.IsValid() && hop.Address != q.scope.Node(node).Address {
+			causes = append(causes, checks.DNSForwardRef(node))
+		}
+		return causes
 	}
 	if hop.Address.IsLoopback() {
 		return []checks.FindingRef{filtersCheck.Ref(checks.ServiceTarget(hop.endpoint(), q.mta))}

@@ -61,9 +61,7 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice))
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
-		return openRelayCheck.Skip(result, mta,
-			"the open relay test for %s must run on a machine outside mynetworks", mta).
-			Got("%s", mynetworks)
+		return judgeTrustedClients(scope, result, mta, data)
 	}
 
 	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add other machines only if they need to relay mail.")
@@ -88,8 +86,7 @@ func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta strin
 		return !slices.Contains(faulty.Networks, entry)
 	})}
 
-	// Amavis and the node's own programs submit mail from the loopback address.
-	clients := []netip.Addr{netip.MustParseAddr("127.0.0.1")}
+	clients := slices.Clone(loopbackAddresses)
 	for _, entry := range xslices.Filter(entries, hasHostBits) {
 		network, _ := parseMynetworksEntry(entry)
 		clients = append(clients, network.Addr())
@@ -99,7 +96,7 @@ func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta strin
 	}
 	for _, client := range clients {
 		if faulty.includesClient(client) == cluster.Yes && corrected.includesClient(client) != cluster.Yes {
-			corrected.Networks = append(corrected.Networks, formatMynetworksEntry(netip.PrefixFrom(client, client.BitLen())))
+			corrected.Networks = append(corrected.Networks, formatSingleAddress(client))
 		}
 	}
 

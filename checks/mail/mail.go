@@ -204,10 +204,12 @@ var (
 	ldapLookupProbe = &checks.LocalProbe[ldapLookupData]{
 		Kind:    "lookup",
 		Root:    checks.RootForCarbonioCommands,
-		Timeout: checks.CarbonioCommandTimeout,
+		Timeout: 2 * checks.CarbonioCommandTimeout, // The probe runs several of Carbonio's commands in turn.
 		Targets: localMTATargets(""),
 		Observe: observeLDAPLookup,
-		Certain: func(data ldapLookupData) bool { return !data.QueryFailed },
+		Certain: func(data ldapLookupData) bool {
+			return data.FailedTable == "" && data.RecipientErr == checks.ProbeError{}
+		},
 	}
 	filtersProbe = &checks.LocalProbe[[]mailFilter]{
 		Kind:    "filters",
@@ -250,7 +252,8 @@ var acceptanceCheck = &checks.Check{
 	Title: "The MTA accepts mail from its own node",
 	Why: "If Postfix refuses mail, users receive no messages, even though the service is running. " +
 		"The check connects to port 25 on the MTA's own address and specifies a sender and a recipient, but sends no message. " +
-		"It uses the email address in the local setting smtp_destination, or the postmaster address if Postfix does not recognize that address. Additional restrictions apply to external senders. The checks " +
+		"It uses an enabled system account that LDAP confirms, or the postmaster address if there is none. " +
+		"Additional restrictions apply to external senders. The checks " +
 		"mail.policy and mail.traffic cover those restrictions.",
 	Manual: "# on the MTA, with its own address and an existing account\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<ann@example.com>, RCPT TO:<ann@example.com>, QUIT",
@@ -329,12 +332,12 @@ var ldapLookupsCheck = &checks.Check{
 	Title: "Postfix can query LDAP",
 	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
 		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
-		"after a few days.",
-	Manual: fix.AsZextras(ldapLookupCommand).String() + "     # prints nothing",
-	Remedy: checks.Fixf("Run the LDAP query manually to see whether the problem is caused by the password, the certificate or the network.").
-		RunHere("%s", fix.AsZextras(ldapLookupCommand)).
-		Repeatable().
-		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix so that its lookup tables are regenerated.")),
+		"after a few days. The check queries each LDAP table as Postfix's own user. The domain, mailbox and transport " +
+		"tables must return a system account and its domain, which \"carbonio prov -l\" confirms with another LDAP login. " +
+		"Without root, the check queries as zextras, and compares the owner and mode of each table with Postfix's user.",
+	Manual: fix.AsUser(defaultMailOwner, "%s -q example.com %s", postmapPath, domainLookupTable).String() +
+		"     # with your domain; prints the domain",
+	Remedy: failedQueryRemedy(domainLookupTable),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
 		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
@@ -348,7 +351,8 @@ var filtersCheck = &checks.Check{
 	ID:    "mail.filters",
 	Title: "The mail filters respond",
 	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
-		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested.",
+		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested. " +
+		"That includes the filters that a FILTER action in an access table names.",
 	Manual: fix.AsZextras("%s -n; %[1]s -P", carbonio.PostconfPath).String() +
 		" | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy: checks.Fixf("Find out which program listens on the filter's port, and read the filter's log.").
@@ -405,7 +409,10 @@ var openRelayCheck = &checks.Check{
 	Title: "No MTA is an open relay",
 	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. " +
 		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
-		"An invalid entry in mynetworks makes Postfix defer all mail from outside.",
+		"An invalid entry in mynetworks makes Postfix defer all mail from outside. " +
+		"The check warns if mynetworks lacks the MTA's own address, or has a public range with room for more than the nodes. " +
+		"Single addresses and IPv6 networks up to /64 are only listed. It also warns if the default gateway is in mynetworks " +
+		"and the mail log shows that mail from outside arrives from that address.",
 	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks are allowed to relay mail.").

@@ -189,7 +189,7 @@ func TestCountCorrupt(t *testing.T) {
 }
 
 func TestObserveConfiguration(t *testing.T) {
-	host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{
+	host := checks.Host{Files: checkstest.FakeFiles(nil), Machine: checkstest.FakeMachine{}, Zextras: checkstest.FakeCommands(map[string]string{
 		"/opt/zextras/common/sbin/postconf -x mynetworks": "mynetworks = 127.0.0.0/8, [::1]/128 10.0.0.0/24\n",
 	})}
 
@@ -368,6 +368,6 @@ func FuzzCountQueue(f *testing.F) {
 func FuzzNetwork(f *testing.F) {
 	f.Add("[::1]/128")
 	f.Fuzz(func(_ *testing.T, entry string) {
-		_ = mynetworksData{[]string{entry}}.includesClient(netip.IPv4Unspecified())
+		_ = mynetworksData{Networks: []string{entry}}.includesClient(netip.IPv4Unspecified())
 	})
 }

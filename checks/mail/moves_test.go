@@ -207,6 +207,23 @@ func TestLogIsReadAcrossARotation(t *testing.T) {
 	assert.Equal(t, []string{"qmgr first", "smtpd second"}, lines)
 }
 
+// The sources are src/global/log_adhoc.c and src/postqueue/showq_json.c of Postfix 3.11.
+func TestFieldsThatPostfix311AddsAreIgnored(t *testing.T) {
+	line := logLine{text: "to=<a@example.com>, relay=mbox1[10.0.0.11]:7025, delay=1, delays=0/0/0/1, tls=may, dsn=2.1.5, status=sent (250 OK)"}
+	attempt, ok := line.deliveryAttempt()
+	require.True(t, ok)
+	assert.Equal(t, lmtpPort, attempt.hop.Port)
+	assert.Equal(t, statusSent, attempt.status)
+
+	plain := queued(1, "deferred", "deferred transport")
+	want, err := parseQueueListing(plain, deliveryHistory{})
+	require.NoError(t, err)
+	got, err := parseQueueListing(strings.ReplaceAll(plain, `{"address"`, `{"orig_address": "a@example.com", "bounce_reason": "x", "address"`),
+		deliveryHistory{})
+	require.NoError(t, err)
+	assert.Equal(t, want, got)
+}
+
 func TestTraditionalTimestampAtNewYear(t *testing.T) {
 	now := time.Date(2027, 1, 1, 0, 5, 0, 0, time.FixedZone("CET", 3600))
 	line, ok := parseLogLine("Dec 31 23:55:00 MTA1 postfix/qmgr[7]: A1: removed", "mta1.example.com", now)

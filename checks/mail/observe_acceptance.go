@@ -2,7 +2,6 @@ package mail
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/netip"
 	"net/smtp"
@@ -39,6 +38,8 @@ type acceptanceData struct {
 	Command string `json:"command,omitempty"`
 	// Refusal is the MTA's reply to that command, without email addresses.
 	Refusal string `json:"reply,omitempty"`
+	// IsKnownAccount is set if the refusal is about an account that LDAP has, and not about the postmaster.
+	IsKnownAccount bool `json:"is_known_account,omitempty"`
 	// Starting is set if the port refuses connections and systemd is still starting Postfix.
 	Starting bool `json:"starting,omitempty"`
 }
@@ -61,7 +62,7 @@ func observeAcceptance(ctx context.Context, host checks.Host, target targetWitho
 		address = known.Addr()
 	}
 
-	mailbox := findKnownMailbox(ctx, host)
+	mailbox := findKnownAccount(ctx, host)
 	data, err := offerMessage(ctx, host, address, mailbox)
 	if data.State == peer.Refused {
 		// The parameter inet_interfaces may bind Postfix to another of the node's addresses.
@@ -69,6 +70,7 @@ func observeAcceptance(ctx context.Context, host checks.Host, target targetWitho
 			data, err = offerMessage(ctx, host, other, mailbox)
 		}
 	}
+	data.IsKnownAccount = mailbox != "" && data.Refusal != ""
 	data.Starting = data.State == peer.Refused && postfixDaemon.isStarting(ctx, host)
 
 	// If the probe ran out of time, a silent MTA did not get its full timeout and must not be blamed.
@@ -124,21 +126,15 @@ func findOtherSMTPAddress(ctx context.Context, host checks.Host, tried netip.Add
 	return netip.Addr{}, false
 }
 
-// findKnownMailbox returns the address to which Carbonio sends its reports, or "" if that address may not exist.
-// Carbonio's setup.pl creates the first administrator with it, but the account may have been removed since.
-// An unknown recipient must never be tried, because fail2ban counts that as an attack.
-func findKnownMailbox(ctx context.Context, host checks.Host) string {
-	address, err := carbonio.LocalConfig(host, "smtp_destination")
-	if err != nil || emailAddressPattern.FindString(address) != address || address == "" {
-		return ""
-	}
+// findKnownAccount returns the address of an account that Postfix must know, or "" if LDAP confirms none in time.
+// A guessed recipient must never be tried, because fail2ban counts an unknown one as an attack.
+func findKnownAccount(ctx context.Context, host checks.Host) string {
+	// The rest of the time is left for the SMTP session.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
 
-	// If the query fails, so does Postfix's own, which ends in a temporary error and not in "User unknown".
-	found, err := queryParameters(ctx, host, address, "virtual_mailbox_maps", "virtual_alias_maps")
-	if found || errors.Is(err, errQueryFailed) {
-		return address
-	}
-	return ""
+	recipient, _ := findKnownRecipient(ctx, host) // mail.lookups reports the error.
+	return recipient.account
 }
 
 // postmasterAt returns the postmaster's address at one of the MTA's IP addresses. Postfix always knows this recipient.

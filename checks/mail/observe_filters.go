@@ -34,9 +34,10 @@ var (
 	amavisDaemon = mailDaemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
 
 	// filterDaemonsByPort maps a TCP port to the Carbonio mail filter that listens on it.
-	// The source is postfix_master.cf.in in carbonio-mta.
+	// The source is postfix_master.cf.in and the FILTER tables in carbonio-mta.
 	filterDaemonsByPort = map[string]mailDaemon{
 		"10024": amavisDaemon,
+		"10026": amavisDaemon,
 		"10032": amavisDaemon,
 		"8465":  {name: "OpenDKIM", unit: "carbonio-opendkim", script: "zmopendkimctl"},
 		"7026":  {name: "Carbonio's milter", unit: "carbonio-milter", script: "zmmilterctl"},
@@ -71,8 +72,12 @@ func observeFilters(ctx context.Context, host checks.Host, _ targetWithoutParams
 	if err != nil {
 		return nil, err
 	}
+	mainCF, err := host.Zextras(ctx, carbonio.PostconfPath, "-nx")
+	if err != nil {
+		return nil, err
+	}
 
-	filters, err := parseFilters(mainConfig, masterConfig)
+	filters, err := parseFilters(mainConfig, masterConfig, findTableFilters(host, mainCF))
 	var connections sync.WaitGroup
 	for i := range filters {
 		connections.Go(func() { filters[i].testConnection(ctx, host) })
@@ -95,11 +100,11 @@ var (
 )
 
 // parseFilters returns the content filters and milters that mail passes through. It reads them from Postfix's main.cf
-// and from the services in master.cf.
+// and from the services in master.cf, and adds those that access tables name.
 //
 // A service that listens on loopback counts only if mail is routed to that service. The reason is that Carbonio keeps
 // the service for OpenDKIM in master.cf even when OpenDKIM is switched off.
-func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilter, error) {
+func parseFilters(mainConfig map[string]string, masterConfig string, tableFilters []mailFilter) ([]mailFilter, error) {
 	overrides := masterCfOverridePattern.FindAllStringSubmatch(masterConfig, -1)
 	if len(overrides) == 0 && strings.TrimSpace(masterConfig) != "" {
 		return nil, errors.New("postconf printed no master.cf parameters")
@@ -108,6 +113,7 @@ func parseFilters(mainConfig map[string]string, masterConfig string) ([]mailFilt
 	pending := slices.Concat(
 		parseTCPFilters(mainConfig["content_filter"], false),
 		parseTCPFilters(mainConfig["smtpd_milters"]+" "+mainConfig["non_smtpd_milters"], true),
+		tableFilters,
 	)
 	filtersByLoopbackService := map[string][]mailFilter{}
 	for _, override := range overrides {

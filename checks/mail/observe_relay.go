@@ -17,15 +17,37 @@ import (
 type mynetworksData struct {
 	// Networks lists the clients that may relay mail to any recipient.
 	Networks []string `json:"networks"`
+	// OwnAddresses are the MTA's addresses except loopback. Observations of release 0.4 and older lack them.
+	OwnAddresses []netip.Addr `json:"own_addresses,omitempty"`
+	// Gateway is the default gateway, if mynetworks includes it.
+	Gateway netip.Addr `json:"gateway,omitzero"`
+	// GatewaySenders is a lower bound of the outside senders whose mail recently came from the gateway's address.
+	GatewaySenders int `json:"gateway_senders,omitempty"`
 }
 
-// observeMynetworks returns the entries of mynetworks on the local MTA.
+// observeMynetworks returns the entries of mynetworks on the local MTA, and what is needed to judge them.
 func observeMynetworks(ctx context.Context, host checks.Host, _ targetWithoutParams) (mynetworksData, error) {
+	data, err := readMynetworks(ctx, host)
+	if err != nil {
+		return mynetworksData{}, err
+	}
+
+	if gateway := findDefaultGateway(host); gateway.IsValid() && data.includesClient(gateway) == cluster.Yes {
+		data.Gateway = gateway
+		data.GatewaySenders = countOutsideSenders(ctx, host, gateway)
+	}
+	return data, nil
+}
+
+// readMynetworks returns the entries of mynetworks and the MTA's own addresses.
+func readMynetworks(ctx context.Context, host checks.Host) (mynetworksData, error) {
 	parameters, err := carbonio.PostfixParameters(ctx, host, "mynetworks")
 	if err != nil {
 		return mynetworksData{}, err
 	}
-	return mynetworksData{Networks: splitPostfixList(parameters["mynetworks"])}, nil
+
+	ownAddresses, err := listOwnAddresses(host)
+	return mynetworksData{Networks: splitPostfixList(parameters["mynetworks"]), OwnAddresses: ownAddresses}, err
 }
 
 // splitPostfixList returns the items of a list that is separated by commas or white space.
@@ -33,15 +55,18 @@ func splitPostfixList(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
-// includesClient reports whether the client is in mynetworks.
-// It returns Unknown if the answer depends on an entry that is a file, a lookup table or an exclusion; see postconf(5).
+// includesClient reports whether the client is in mynetworks. The first entry that matches decides, and "!" makes an
+// entry an exclusion; see postconf(5). It returns Unknown if the answer depends on a file or a lookup table.
 func (d mynetworksData) includesClient(client netip.Addr) cluster.Tristate {
 	trusted := cluster.No
 	for _, entry := range d.Networks {
-		network, ok := parseMynetworksEntry(entry)
+		pattern, isExclusion := strings.CutPrefix(entry, "!")
+		network, ok := parseMynetworksEntry(pattern)
 		switch {
-		case !ok:
+		case !ok, isExclusion && hasHostBits(entry):
 			trusted = cluster.Unknown
+		case network.Contains(client) && isExclusion:
+			return trusted
 		case network.Contains(client):
 			return cluster.Yes
 		}

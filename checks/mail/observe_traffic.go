@@ -55,18 +55,14 @@ type deliveryCounts struct {
 }
 
 // observeTraffic returns the counts of this host's Postfix lines in the last trafficWindow.
-func observeTraffic(ctx context.Context, host checks.Host, target targetWithoutParams) (trafficData, error) {
-	mynetworks, err := observeMynetworks(ctx, host, target)
-	if err != nil {
-		return trafficData{}, err
-	}
-	ownAddresses, err := listOwnAddresses(host)
+func observeTraffic(ctx context.Context, host checks.Host, _ targetWithoutParams) (trafficData, error) {
+	mynetworks, err := readMynetworks(ctx, host)
 	if err != nil {
 		return trafficData{}, err
 	}
 
 	counter := newTrafficCounter(func(client netip.Addr) bool {
-		return client.IsValid() && !client.IsLoopback() && !slices.Contains(ownAddresses, client) &&
+		return client.IsValid() && !client.IsLoopback() && !slices.Contains(mynetworks.OwnAddresses, client) &&
 			mynetworks.includesClient(client) != cluster.Yes
 	})
 

@@ -3,9 +3,7 @@ package mail
 import (
 	"context"
 	"io/fs"
-	"strconv"
 	"strings"
-	"syscall"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
@@ -39,8 +37,7 @@ func findUnwritableQueueDirs(ctx context.Context, host checks.Host) []string {
 
 // findQueueDirsClosedTo returns the queue directories that a local user certainly cannot read and write.
 func findQueueDirsClosedTo(host checks.Host, user string) []string {
-	passwd, _ := host.ReadFile("/etc/passwd") // Without the file, the user is not found.
-	uid, found := findUID(passwd, user)
+	account, found := findLocalUser(host, user)
 	if !found {
 		return nil
 	}
@@ -50,27 +47,16 @@ func findQueueDirsClosedTo(host checks.Host, user string) []string {
 		if err != nil {
 			return false
 		}
-		stat, ok := info.Sys().(*syscall.Stat_t)
-		if !ok {
+		uid, _, known := ownerIDs(info)
+		if !known {
 			return false
 		}
 
 		grantsAll := func(bits fs.FileMode) bool { return info.Mode()&bits == bits }
-		if stat.Uid == uid {
+		if uid == account.uid {
 			return !grantsAll(0o700)
 		}
 		// The bits of the group may stand for an access control list that admits the user.
 		return !grantsAll(0o070) && !grantsAll(0o007)
 	})
-}
-
-// findUID returns a user's ID from the content of /etc/passwd.
-func findUID(passwd, user string) (uid uint32, found bool) {
-	for line := range strings.Lines(passwd) {
-		if fields := strings.Split(line, ":"); len(fields) > 2 && fields[0] == user {
-			number, err := strconv.ParseUint(fields[2], 10, 32)
-			return uint32(number), err == nil
-		}
-	}
-	return 0, false
 }

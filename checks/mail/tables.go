@@ -17,9 +17,9 @@ const postmapPath = "/opt/zextras/common/sbin/postmap"
 var errQueryFailed = errors.New("the query of a Postfix table failed")
 
 // queryTable reports whether a table, such as "ldap:/opt/zextras/conf/ldap-vmd.cf", has the key.
-func queryTable(ctx context.Context, host checks.Host, key, table string) (found bool, err error) {
+func queryTable(ctx context.Context, run checks.Command, key, table string) (found bool, err error) {
 	// Only Postfix's own daemons may use its proxy service.
-	_, err = host.Zextras(ctx, postmapPath, "-q", key, strings.TrimPrefix(table, "proxy:"))
+	_, err = run(ctx, postmapPath, "-q", key, strings.TrimPrefix(table, "proxy:"))
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	if !exited || exit.Code != 1 {
 		return err == nil, err
@@ -48,7 +48,7 @@ func queryParameters(ctx context.Context, host checks.Host, key string, names ..
 		for _, entry := range splitPostfixList(parameters[name]) {
 			found = strings.EqualFold(entry, key)
 			if strings.Contains(entry, ":") {
-				found, err = queryTable(ctx, host, key, entry)
+				found, err = queryTable(ctx, host.Zextras, key, entry)
 			}
 
 			if errors.Is(err, errQueryFailed) {
@@ -64,6 +64,11 @@ func queryParameters(ctx context.Context, host checks.Host, key string, names ..
 
 // isInHostedDomain reports whether Postfix is known to receive the mail for the domain of an address.
 func isInHostedDomain(ctx context.Context, host checks.Host, address string) bool {
-	found, _ := queryParameters(ctx, host, domainOf(address), "virtual_mailbox_domains", "virtual_alias_domains", "mydestination")
+	found, _ := isHostedDomain(ctx, host, domainOf(address))
 	return found
+}
+
+// isHostedDomain reports whether Postfix receives the mail for a domain.
+func isHostedDomain(ctx context.Context, host checks.Host, domain string) (bool, error) {
+	return queryParameters(ctx, host, domain, "virtual_mailbox_domains", "virtual_alias_domains", "mydestination")
 }

@@ -1,0 +1,88 @@
+package mail
+
+// This file finds out whether mail from outside arrives with the address of the default gateway. That happens behind a
+// router that rewrites the source address of the connections that it forwards.
+
+import (
+	"context"
+	"encoding/binary"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// minGatewaySenders is the number of different outside senders from which mail is not the gateway's own.
+// A router or a firewall sends its alerts with one or two addresses.
+const minGatewaySenders = 5
+
+// findDefaultGateway returns the gateway of the first IPv4 default route, or the zero value if there is none.
+func findDefaultGateway(host checks.Host) netip.Addr {
+	const zeroAddress = "00000000"
+
+	routes, _ := host.ReadFile("/proc/net/route")
+	for line := range strings.Lines(routes) {
+		// The columns are: interface, destination, gateway, flags, references, use, metric, mask, and three more.
+		fields := strings.Fields(line)
+		if len(fields) < 8 || fields[1] != zeroAddress || fields[7] != zeroAddress {
+			continue
+		}
+
+		if number, err := strconv.ParseUint(fields[2], 16, 32); err == nil && number != 0 {
+			gateway, _ := netip.AddrFromSlice(binary.NativeEndian.AppendUint32(nil, uint32(number)))
+			return gateway
+		}
+	}
+	return netip.Addr{}
+}
+
+// countOutsideSenders returns at least how many senders in other organizations' domains have sent mail from the
+// client's address without logging in, according to the recent mail log.
+func countOutsideSenders(ctx context.Context, host checks.Host, client netip.Addr) int {
+	sendersByDomain := listSendersByDomain(ctx, host, client)
+
+	domains := slices.Sorted(maps.Keys(sendersByDomain))
+	slices.SortStableFunc(domains, func(a, b string) int { return len(sendersByDomain[b]) - len(sendersByDomain[a]) })
+
+	count := 0
+	for _, domain := range domains[:min(len(domains), minGatewaySenders+maxQueriedDomains)] {
+		if isHosted, err := isHostedDomain(ctx, host, domain); err == nil && !isHosted {
+			count += len(sendersByDomain[domain])
+		}
+	}
+	return count
+}
+
+// listSendersByDomain returns the set of senders of the messages that came from the client without a login.
+func listSendersByDomain(ctx context.Context, host checks.Host, client netip.Addr) map[string]map[string]bool {
+	sendersByDomain := map[string]map[string]bool{}
+	isFromClient := map[string]bool{}
+
+	// The error is ignored, because mail.traffic reports a log that cannot be read.
+	_, _ = readMailLog(ctx, host, time.Now(), func(line logLine) {
+		if line.service == "smtpd" && strings.HasPrefix(line.text, "client=") {
+			isFromClient[line.queueID] = findHop(line.text).Address == client && !strings.Contains(line.text, ", sasl_")
+		}
+
+		text, hasSender := strings.CutPrefix(line.text, "from=<")
+		if line.service != "qmgr" || !hasSender || !isFromClient[line.queueID] {
+			return
+		}
+		delete(isFromClient, line.queueID)
+
+		sender, _, _ := strings.Cut(strings.ToLower(text), ">")
+		domain := domainOf(sender)
+		if !strings.Contains(sender, "@") || !isPlainKey(domain) {
+			return
+		}
+		if sendersByDomain[domain] == nil {
+			sendersByDomain[domain] = map[string]bool{}
+		}
+		sendersByDomain[domain][sender] = true
+	})
+	return sendersByDomain
+}

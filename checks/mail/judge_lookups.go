@@ -1,0 +1,146 @@
+package mail
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+const (
+	// domainLookupTable is the LDAP table in which Carbonio's Postfix looks up every recipient's domain.
+	// Observations of release 0.4 and older are about this table only.
+	domainLookupTable = "ldap:/opt/zextras/conf/ldap-vmd.cf"
+	// postfixBindDN is the account with which Carbonio's tables log in to LDAP (mtainit.sh in carbonio-core-utils).
+	postfixBindDN = "uid=zmpostfix,cn=appaccts,cn=zimbra"
+)
+
+// hasFault reports whether the lookups keep Postfix from accepting or delivering mail.
+func (d ldapLookupData) hasFault() bool { return d.QueryFailed || len(d.MissingFrom) > 0 }
+
+// judgeLDAPLookup returns a failure, marked as an outage, if Postfix cannot query LDAP or does not find what is there.
+func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupData]) checks.Finding {
+	mta := result.Target.Name
+
+	var ldapCauses []checks.FindingRef
+	for _, server := range scope.Topology.NodesWith(platform.ComponentDirectory) {
+		ldapCauses = append(ldapCauses,
+			checks.LDAPReachableRef(server.Name),
+			checks.PortRef(server.Name, ldapPort, "tcp"),
+			checks.PingRef(server.Name))
+	}
+
+	data, ok := result.Data()
+	switch {
+	case !ok:
+		return ldapLookupsCheck.UnknownFromProbe(result, mta).CausedBy(ldapCauses...)
+	case len(data.ClosedPaths) > 0:
+		return judgeClosedTables(result, scope.Vantage(mta).OS, mta, data)
+	case data.QueryFailed:
+		table := strings.TrimPrefix(cmp.Or(data.FailedTable, domainLookupTable), "proxy:")
+		return ldapLookupsCheck.Fail(result, mta,
+			"Postfix on %s cannot query LDAP, so it accepts no mail", mta).
+			Got("%s: query error", table).
+			Want("a successful query").
+			WithRemedy(failedQueryRemedy(table)).
+			CausedBy(checks.DirectoryPasswordsRef(mta)).
+			CausedBy(ldapCauses...).
+			AsOutage()
+	case len(data.MissingFrom) > 0:
+		return judgeMissingRecipient(result, scope.Vantage(mta).OS, mta, data)
+	case data.HasNoTables:
+		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
+	case data.RecipientErr != checks.ProbeError{}:
+		return ldapLookupsCheck.Unknown(result, mta,
+			"Postfix can query LDAP, but no account could be chosen to test its lookups: %s", data.RecipientErr).
+			CausedBy(checks.DirectoryPasswordsRef(mta)).
+			CausedBy(ldapCauses...)
+	case slices.Equal(data.FoundIn, []string{domainsParameter, mailboxesParameter, transportParameter}):
+		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s, a mailbox in it and its mailstore", data.Domain)
+	case slices.Contains(data.FoundIn, domainsParameter):
+		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s", data.Domain)
+	}
+	return ldapLookupsCheck.Pass(result, mta, "Postfix can query LDAP")
+}
+
+// failedQueryRemedy returns the steps that show why the query of a table fails.
+func failedQueryRemedy(table string) checks.Remedy {
+	return checks.Fixf("Run the LDAP query manually to see whether the problem is caused by the password, the certificate or the network.").
+		RunHere("%s", fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)).
+		Repeatable().
+		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix so that its lookup tables are regenerated."))
+}
+
+// judgeClosedTables returns the finding for tables whose owner and mode keep Postfix's user out.
+func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ldapLookupData) checks.Finding {
+	finding := ldapLookupsCheck.Unknown(basis, mta,
+		"the owner and mode of the LDAP tables seem to keep the user %s from reading them; run carbonio-check as root to test that",
+		data.MailOwner)
+	if data.QueryFailed {
+		finding = ldapLookupsCheck.Fail(basis, mta,
+			"Postfix on %s accepts no mail because the user %s cannot read its LDAP tables", mta, data.MailOwner).
+			AsOutage()
+	}
+
+	var evidence, files, directories []string
+	for _, closed := range data.ClosedPaths {
+		evidence = append(evidence,
+			fmt.Sprintf("%s: owner %s, group %s, mode %s", closed.Path, closed.Owner, closed.Group, closed.Mode))
+		if closed.IsDirectory {
+			directories = append(directories, closed.Path)
+		} else {
+			files = append(files, closed.Path)
+		}
+	}
+
+	var remedy checks.Remedy
+	if len(directories) > 0 {
+		remedy = checks.Fixf("Let Postfix enter the directory of its tables.").RunHere("chmod go+x %s", directories)
+	}
+	if len(files) > 0 {
+		commands := xslices.Map(files, func(file string) shell.Command {
+			return shell.Commandf("chgrp %s %s && chmod g+r %[2]s", data.MailGroup, file)
+		})
+		remedy = remedy.Then(checks.Fixf("Let the group %s read the tables. They hold a password, so do not open them to everybody.",
+			data.MailGroup).RunHere("%s", shell.Lines(commands...)))
+	}
+
+	return finding.Got("%s", strings.Join(evidence, "\n")).
+		Want("files that the group %s can read", data.MailGroup).
+		WithRemedy(remedy.Then(postfixDaemon.restartRemedy(system)))
+}
+
+// judgeMissingRecipient returns the failure for tables that do not return a domain or an account that LDAP has.
+func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, data ldapLookupData) checks.Finding {
+	var finding checks.Finding
+	switch {
+	case slices.Contains(data.MissingFrom, domainsParameter):
+		finding = ldapLookupsCheck.Fail(basis, mta,
+			"Postfix on %s does not find the domain %s, which LDAP has, so it refuses mail from outside", mta, data.Domain).
+			AsOutage()
+	case slices.Contains(data.MissingFrom, transportParameter):
+		finding = ldapLookupsCheck.Fail(basis, mta,
+			"Postfix on %s does not find the mailstore of an account in %s, so it cannot deliver mail", mta, data.Domain).
+			AsOutage()
+	default:
+		// This need not be an outage, because Postfix also accepts the recipients in virtual_alias_maps.
+		finding = ldapLookupsCheck.Fail(basis, mta,
+			"Postfix on %s does not find a mailbox in %s that LDAP has, so it may refuse mail for existing users", mta, data.Domain)
+	}
+
+	remedy := checks.Fixf("Make sure that these parameters name Carbonio's LDAP tables.").
+		RunHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
+		Then(checks.Fixf("If they do, restore the right of %s to read domains and accounts, in the access rules (olcAccess) "+
+			"of the LDAP server. If the tables were edited, a restart writes them again.", postfixBindDN)).
+		Then(postfixDaemon.restartRemedy(system))
+	return finding.Got("no result from %s", strings.Join(data.MissingFrom, ", ")).
+		Want("the entry that \"carbonio prov -l\" finds").
+		WithRemedy(remedy)
+}

@@ -1,0 +1,179 @@
+package mail
+
+// This file judges a valid mynetworks that does not trust everybody: whether it trusts strangers, or lacks the node.
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+const (
+	// ipv6SiteBits is the length of the smallest IPv6 network that providers assign. It belongs to one customer, like a
+	// single IPv4 address (RFC 6177).
+	ipv6SiteBits = 64
+	// globalUnicastBits is the length of 2000::/3. A shorter prefix may hold the Internet between two reserved ends.
+	globalUnicastBits = 3
+)
+
+// judgeTrustedClients returns a warning if mynetworks trusts strangers or lacks the MTA itself, and otherwise a skip.
+func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, data mynetworksData) checks.Finding {
+	platformAddresses := slices.Concat(data.OwnAddresses,
+		xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }))
+	shared, foreign := data.classifyPublicEntries(platformAddresses)
+
+	var problems []checks.Text
+	var advice checks.Remedy
+	corrected := data.Networks
+
+	if len(shared) > 0 {
+		problems = append(problems, checks.Textf(
+			"%s relays mail for every machine in the public network %s, and not only for the platform's nodes",
+			mta, strings.Join(shared, ", ")))
+		advice = advice.Then(checks.Fixf("Replace the public network in mynetworks with the addresses of the nodes. " +
+			"Add other machines only if they need to relay mail."))
+		corrected = narrowEntries(corrected, shared, platformAddresses)
+	}
+	if data.GatewaySenders >= minGatewaySenders {
+		problems = append(problems, checks.Textf(
+			"%s may be an open relay because mail from %s arrived from the default gateway %s, which is in mynetworks",
+			mta, "at least "+checks.CountOf(data.GatewaySenders, "outside sender"), data.Gateway))
+		advice = advice.Then(checks.Fixf("Exclude the gateway from mynetworks. If possible, also make the router keep the " +
+			"clients' addresses when it forwards port 25."))
+		corrected = slices.Concat([]string{"!" + formatSingleAddress(data.Gateway)}, corrected)
+	}
+	if address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta)); isMissing {
+		problems = append(problems, checks.Textf(
+			"mynetworks lacks %s, the address of %s, so programs that connect from that address cannot send mail to other domains",
+			address, mta))
+		advice = advice.Then(checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one."))
+		corrected = slices.Concat([]string{formatSingleAddress(address)}, corrected)
+	}
+
+	finding := openRelayCheck.Skip(basis, mta, "the open relay test for %s must run on a machine outside mynetworks", mta)
+	if len(problems) > 0 {
+		command := fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(corrected, " "))
+		finding = openRelayCheck.Warn(basis, mta, "%s", checks.JoinTexts(problems, "; ")).
+			Want("the platform's nodes, and no strangers").
+			WithRemedy(advice.RunOn(mta, "%s", command).Or(advice))
+	}
+
+	finding = finding.Got("%s", strings.Join(data.Networks, " "))
+	if len(foreign) > 0 {
+		finding = finding.WithEvidence("not nodes", "%s", strings.Join(foreign, " "))
+	}
+	return finding
+}
+
+// classifyPublicEntries returns the public entries of mynetworks that trust more than the platform's addresses.
+// The shared ones are ranges. The foreign ones are single machines or sites, which somebody has added on purpose.
+func (d mynetworksData) classifyPublicEntries(platformAddresses []netip.Addr) (shared, foreign []string) {
+	for i, entry := range d.Networks {
+		network, ok := parseMynetworksEntry(entry)
+		if !ok || !hasPublicAddresses(network) || isExcluded(network, d.Networks[:i]) {
+			continue
+		}
+
+		var members []netip.Addr
+		for _, address := range platformAddresses {
+			if network.Contains(address) && !slices.Contains(members, address) {
+				members = append(members, address)
+			}
+		}
+
+		switch isSingle := network.IsSingleIP() || network.Addr().Is6() && network.Bits() >= ipv6SiteBits; {
+		case isSingle && len(members) == 0:
+			foreign = append(foreign, entry)
+		case !isSingle && hasRoomForStrangers(network, len(members)):
+			shared = append(shared, entry)
+		}
+	}
+	return shared, foreign
+}
+
+// hasPublicAddresses reports whether a part of the network can be reached from the Internet.
+func hasPublicAddresses(network netip.Prefix) bool {
+	last := network.Addr().AsSlice()
+	for bit := network.Bits(); bit < network.Addr().BitLen(); bit++ {
+		last[bit/8] |= 0x80 >> (bit % 8)
+	}
+	lastAddress, _ := netip.AddrFromSlice(last)
+
+	return xnetip.IsPublic(network.Addr()) || xnetip.IsPublic(lastAddress) || network.Bits() < globalUnicastBits
+}
+
+// isExcluded reports whether one of the entries is an exclusion that covers the whole network.
+func isExcluded(network netip.Prefix, entries []string) bool {
+	return slices.ContainsFunc(entries, func(entry string) bool {
+		pattern, isExclusion := strings.CutPrefix(entry, "!")
+		excluded, ok := parseMynetworksEntry(pattern)
+		return isExclusion && ok && excluded.Bits() <= network.Bits() && excluded.Contains(network.Addr())
+	})
+}
+
+// hasRoomForStrangers reports whether a range has more addresses than its nodes and their router need.
+func hasRoomForStrangers(network netip.Prefix, nodeCount int) bool {
+	if network.Addr().Is6() || nodeCount == 0 {
+		return true
+	}
+
+	// The network address, the broadcast address and the router take three addresses.
+	const reserved = 3
+	return int64(1)<<(network.Addr().BitLen()-network.Bits()) > int64(nodeCount+reserved)
+}
+
+// narrowEntries returns the entries with each shared one replaced by the platform's addresses in it.
+// The order stays, so exclusions and tables keep their meaning.
+func narrowEntries(entries, shared []string, platformAddresses []netip.Addr) []string {
+	var narrowed []string
+	for _, entry := range entries {
+		if !slices.Contains(shared, entry) {
+			narrowed = append(narrowed, entry)
+			continue
+		}
+
+		network, _ := parseMynetworksEntry(entry)
+		for _, address := range slices.Concat(loopbackAddresses, platformAddresses) {
+			if network.Contains(address) && (mynetworksData{Networks: narrowed}).includesClient(address) != cluster.Yes {
+				narrowed = append(narrowed, formatSingleAddress(address))
+			}
+		}
+	}
+	return narrowed
+}
+
+// loopbackAddresses are the addresses from which amavis and the node's own programs submit mail.
+var loopbackAddresses = []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
+
+// findUntrustedOwnAddress returns the node's address if mynetworks certainly lacks it.
+//
+// Local programs connect to the node's name, so the address in /etc/hosts counts. An address from DNS or from the
+// inventory may belong to a NAT router or to a management network. Then any of the node's addresses is enough.
+func (d mynetworksData) findUntrustedOwnAddress(node platform.Node) (address netip.Addr, isMissing bool) {
+	candidates := d.OwnAddresses
+	mayBeOwn := len(d.OwnAddresses) == 0 || slices.Contains(d.OwnAddresses, node.Address)
+	if node.AddressFrom == "/etc/hosts" && node.Address.IsGlobalUnicast() && mayBeOwn {
+		candidates = []netip.Addr{node.Address}
+	}
+
+	isUntrusted := func(address netip.Addr) bool { return d.includesClient(address) == cluster.No }
+	if len(candidates) == 0 || !xslices.All(candidates, isUntrusted) {
+		return netip.Addr{}, false
+	}
+	if slices.Contains(candidates, node.Address) {
+		return node.Address, true
+	}
+	return candidates[0], true
+}
+
+// formatSingleAddress returns the entry of mynetworks for one address.
+func formatSingleAddress(address netip.Addr) string {
+	return formatMynetworksEntry(netip.PrefixFrom(address, address.BitLen()))
+}

@@ -1,0 +1,287 @@
+package mail
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/fstest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/checkstest"
+	recorded "carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
+)
+
+const (
+	zextrasID, postfixID = 998, 997
+	tableDir             = "opt/zextras/conf"
+	spamAccount          = "spam.x7@example.com"
+)
+
+// lookupMTA is a fake MTA with LDAP tables. Its postmap exits as that of Postfix 3.7 does.
+type lookupMTA struct {
+	files      fstest.MapFS
+	parameters map[string]string
+	// keysByTable holds what Postfix's LDAP account finds in each table.
+	keysByTable map[string][]string
+	// prov holds the output of "carbonio prov -l" by its subcommand, or by "gd DOMAIN".
+	prov map[string]string
+
+	isRoot, isLDAPDown, hasACL, isPostmapUntrusted bool
+	// postmapUsers collects the users who have queried an LDAP table.
+	postmapUsers []string
+}
+
+func newLookupMTA() *lookupMTA {
+	m := &lookupMTA{
+		isRoot: true,
+		files: checkstest.FakeFiles(map[string]string{
+			"etc/passwd": "root:x:0:0::/:\nzextras:x:998:998::/:\npostfix:x:997:997::/:\n",
+			"etc/group":  "root:x:0:\nzextras:x:998:\npostfix:x:997:zextras\n",
+		}),
+		parameters:  map[string]string{"mail_owner": "postfix"},
+		keysByTable: map[string][]string{"vmd": {"example.com"}, "vmm": {spamAccount}, "transport": {spamAccount}},
+		prov:        map[string]string{"sa": spamAccount + "\n", "gcf": "zimbraDefaultDomainName: example.com\n"},
+	}
+	m.setDomain("example.com", "local", "enabled")
+
+	for parameter, table := range map[string]string{
+		"virtual_mailbox_domains": "vmd", "virtual_mailbox_maps": "vmm", "transport_maps": "transport", "canonical_maps": "canonical",
+	} {
+		m.parameters[parameter] = "proxy:ldap:/" + tableDir + "/ldap-" + table + ".cf"
+		m.setTable(table, postfixID, 0o640)
+	}
+	return m
+}
+
+func (m *lookupMTA) setTable(name string, gid uint32, mode fs.FileMode) {
+	m.files[tableDir+"/ldap-"+name+".cf"] = &fstest.MapFile{Mode: mode, Sys: &syscall.Stat_t{Uid: zextrasID, Gid: gid}}
+}
+
+func (m *lookupMTA) setDomain(name, kind, mailStatus string) {
+	m.prov["gd "+name] = recorded.Output("prov/domain-status", "example.com", name, "local", kind, "enabled", mailStatus)
+}
+
+func (m *lookupMTA) canRead(user, path string) bool {
+	file := m.files[path[1:]]
+	dir := m.files[tableDir]
+	isOpen := file.Sys.(*syscall.Stat_t).Gid == postfixID && file.Mode&0o040 != 0 && (dir == nil || dir.Mode&0o001 != 0)
+	return user == "zextras" || isOpen || m.hasACL
+}
+
+func (m *lookupMTA) commandAs(user string) checks.Command {
+	return func(_ context.Context, name string, args ...string) (string, error) {
+		failure := &checks.ExitError{Name: name, Code: 1}
+
+		switch {
+		case user != "zextras" && (!m.isRoot || m.isPostmapUntrusted && name == postmapPath):
+			return "", fs.ErrPermission
+		case name == "test" && m.canRead(user, args[1]), name == postmapPath && strings.HasPrefix(args[2], "static:"):
+			return "", nil
+		case name == postmapPath:
+			return "", m.queryTable(user, args[1], args[2])
+		case name == carbonio.PostconfPath && args[0] == "-x":
+			output := ""
+			for _, parameter := range args[1:] {
+				output += parameter + " = " + m.parameters[parameter] + "\n"
+			}
+			return output, nil
+		case name == carbonio.PostconfPath:
+			return "", nil
+		case name == "carbonio":
+			for _, key := range []string{args[2], args[2] + " " + args[3]} {
+				if output, found := m.prov[key]; found {
+					return output, nil
+				}
+			}
+			failure.Stderr = "ERROR: service.FAILURE"
+		}
+		return "", failure
+	}
+}
+
+func (m *lookupMTA) queryTable(user, key, table string) error {
+	m.postmapUsers = append(m.postmapUsers, user)
+	path := strings.TrimPrefix(table, "ldap:")
+	if m.isLDAPDown || !m.canRead(user, path) {
+		return &checks.ExitError{Name: postmapPath, Code: 1, Stderr: recorded.Output("postmap/query-error")}
+	}
+
+	name := strings.TrimSuffix(strings.TrimPrefix(path, "/"+tableDir+"/ldap-"), ".cf")
+	if slices.Contains(m.keysByTable[name], key) {
+		return nil
+	}
+	return &checks.ExitError{Name: postmapPath, Code: 1, Stderr: "postmap: warning: main.cf, line 9: overriding earlier entry"}
+}
+
+func (m *lookupMTA) host() checks.Host {
+	return checks.Host{
+		Files:   m.files,
+		Zextras: m.commandAs("zextras"),
+		Plugin:  m.commandAs,
+		Machine: checkstest.FakeMachine{
+			Name:  "mta1.example.com",
+			Links: []checks.Interface{{Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.21/24")}}},
+		},
+	}
+}
+
+func TestLookups(t *testing.T) {
+	const findsAll = "finds the domain example.com, a mailbox"
+	loseGroup := func(m *lookupMTA) { m.setTable("vmd", zextrasID, 0o640) }
+
+	tests := map[string]struct {
+		change func(*lookupMTA)
+		want   checks.Status
+		text   string // text is a part of the rendered finding.
+	}{
+		"healthy":      {func(*lookupMTA) {}, checks.Pass, findsAll},
+		"LDAP is down": {func(m *lookupMTA) { m.isLDAPDown = true }, checks.Fail, "cannot query LDAP"},
+
+		"a table has lost its group": {loseGroup, checks.Fail, "ldap-vmd.cf: owner zextras, group zextras, mode 0640"},
+		"a table that may be empty is closed": {
+			func(m *lookupMTA) { m.setTable("canonical", postfixID, 0o600) }, checks.Fail, "chmod g+r /opt/zextras/conf/ldap-canonical.cf",
+		},
+		"the directory is closed": {
+			func(m *lookupMTA) {
+				m.files[tableDir] = &fstest.MapFile{Mode: fs.ModeDir | 0o750, Sys: &syscall.Stat_t{Uid: zextrasID, Gid: zextrasID}}
+			},
+			checks.Fail, "chmod go+x /opt/zextras/conf\n",
+		},
+		"an access control list opens a table": {func(m *lookupMTA) { loseGroup(m); m.hasACL = true }, checks.Pass, findsAll},
+		"Postfix opens a table as root": {
+			func(m *lookupMTA) {
+				loseGroup(m)
+				m.parameters["virtual_mailbox_domains"] = "ldap:/opt/zextras/conf/ldap-vmd.cf"
+			},
+			checks.Pass, findsAll,
+		},
+		"an unused table is closed": {func(m *lookupMTA) { m.setTable("splitdomain", zextrasID, 0o600) }, checks.Pass, findsAll},
+
+		"healthy, without root":      {func(m *lookupMTA) { m.isRoot = false }, checks.Pass, findsAll},
+		"a lost group, without root": {func(m *lookupMTA) { loseGroup(m); m.isRoot = false }, checks.Unknown, "as root"},
+		"a lost group, and zextras owns postmap": {
+			func(m *lookupMTA) { loseGroup(m); m.isPostmapUntrusted = true }, checks.Fail, "cannot read its LDAP tables",
+		},
+
+		"Postfix may read nothing": {func(m *lookupMTA) { clear(m.keysByTable) }, checks.Fail, "does not find the domain example.com"},
+		"no mailbox is found":      {func(m *lookupMTA) { delete(m.keysByTable, "vmm") }, checks.Fail, "does not find a mailbox"},
+		"no transport is found":    {func(m *lookupMTA) { delete(m.keysByTable, "transport") }, checks.Fail, "does not find the mailstore"},
+		"the domain table is not used": {
+			func(m *lookupMTA) { m.parameters["virtual_mailbox_domains"] = "" }, checks.Fail, "does not find the domain",
+		},
+		"the domains are in a plain file": {
+			func(m *lookupMTA) { m.parameters["virtual_mailbox_domains"] = "/etc/domains" }, checks.Pass, "can query LDAP",
+		},
+
+		"no system account is enabled": {func(m *lookupMTA) { m.prov["sa"] = "" }, checks.Pass, "finds the domain example.com\n"},
+		"no system account, and Postfix may read nothing": {
+			func(m *lookupMTA) { m.prov["sa"] = ""; clear(m.keysByTable) }, checks.Fail, "does not find the domain",
+		},
+		"no default domain":                 {func(m *lookupMTA) { m.prov["gcf"] = "" }, checks.Pass, findsAll},
+		"neither an account nor any domain": {func(m *lookupMTA) { m.prov["sa"], m.prov["gcf"] = "", "" }, checks.Pass, "can query LDAP"},
+		"the default domain is an alias": {
+			func(m *lookupMTA) {
+				m.prov["sa"] = ""
+				m.setDomain("example.com", "alias", "enabled")
+				clear(m.keysByTable)
+			},
+			checks.Pass, "can query LDAP",
+		},
+		"mail is disabled for the only domain": {
+			func(m *lookupMTA) { m.setDomain("example.com", "local", "disabled"); clear(m.keysByTable) }, checks.Pass, "can query LDAP",
+		},
+		"the first system account is in a disabled domain": {
+			func(m *lookupMTA) {
+				m.prov["sa"] += "galsync@old.example\n"
+				m.setDomain("old.example", "local", "disabled")
+			},
+			checks.Pass, findsAll,
+		},
+		"a system account has an internationalized domain": {
+			func(m *lookupMTA) { m.prov["sa"] += "galsync@münchen.example\n" }, checks.Pass, findsAll,
+		},
+		"the administrator's login fails": {func(m *lookupMTA) { clear(m.prov) }, checks.Unknown, "service.FAILURE"},
+		"the answer is unexpected":        {func(m *lookupMTA) { m.prov["sa"] = "usage: sa" }, checks.Unknown, "list of accounts"},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			mta := newLookupMTA()
+			test.change(mta)
+
+			finding := findingOnMTA(t, ldapLookupsCheck, mta.host())
+			rendered := checkstest.RenderFindings([]checks.Finding{finding})
+			assert.Equal(t, test.want, finding.Status, rendered)
+			assert.Contains(t, rendered, test.text)
+			assert.NotContains(t, rendered, spamAccount)
+		})
+	}
+}
+
+func TestTablesAreQueriedAsTheMailOwnerButNeverAsRoot(t *testing.T) {
+	for owner, want := range map[string]string{"postfix": "postfix", "root": "zextras"} {
+		mta := newLookupMTA()
+		mta.parameters["mail_owner"] = owner
+
+		findingOnMTA(t, ldapLookupsCheck, mta.host())
+		assert.Equal(t, []string{want}, slices.Compact(mta.postmapUsers))
+	}
+}
+
+// hostThatRefuses returns the MTA's host with an SMTP server that answers every recipient with the reply.
+func (m *lookupMTA) hostThatRefuses(t *testing.T, reply string) checks.Host {
+	t.Helper()
+	server := checkstest.Serve(t, func(conn net.Conn) {
+		fmt.Fprintf(conn, "220 mta1\r\n250 mta1\r\n250 Ok\r\n%s\r\n221 Bye\r\n", reply)
+		_, _ = io.Copy(io.Discard, conn)
+	})
+
+	host := m.host()
+	host.Network = checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, network, server)
+	}}
+	return host
+}
+
+func TestAnUnknownRecipientFailsOnlyIfLDAPHasIt(t *testing.T) {
+	const reply = "550 5.1.1 <" + spamAccount + ">: Recipient address rejected: User unknown in virtual mailbox table"
+
+	mta := newLookupMTA()
+	finding := findingOnMTA(t, acceptanceCheck, mta.hostThatRefuses(t, reply))
+	assert.Equal(t, checks.Fail, finding.Status)
+	assert.NotContains(t, checkstest.RenderFindings([]checks.Finding{finding}), spamAccount)
+
+	mta.prov["sa"] = ""
+	assert.Equal(t, checks.Skip, findingOnMTA(t, acceptanceCheck, mta.hostThatRefuses(t, reply)).Status)
+}
+
+func TestARefusalIsNoSecondOutageBesideFailedLookups(t *testing.T) {
+	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA))
+	observation := func(kind, data string) checks.Observation {
+		target := checks.Target[json.RawMessage]{Name: "mta1.example.com"}
+		return checks.Observation{Kind: kind, Target: target, Data: json.RawMessage(data)}
+	}
+
+	for lookup, isOutage := range map[string]bool{`{}`: true, `{"failed": true}`: false} {
+		findings, _ := judge(scope, checks.NewObservations([]checks.Observation{
+			observation("accepts", `{"address": "10.0.0.21", "state": "open", "command": "RCPT TO", "reply": "451 4.3.0 Temporary lookup failure"}`),
+			observation("lookup", lookup),
+		}))
+
+		require.Equal(t, acceptanceCheck, findings[0].Check)
+		assert.Equal(t, isOutage, findings[0].Stopped, lookup)
+	}
+}

@@ -1,0 +1,229 @@
+package mail
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/xslices"
+)
+
+// These are the Postfix parameters that must know a local domain, a mailbox, and the way to its mailstore.
+const (
+	domainsParameter   = "virtual_mailbox_domains"
+	mailboxesParameter = "virtual_mailbox_maps"
+	transportParameter = "transport_maps"
+)
+
+// tableParameters are the Postfix parameters in which Carbonio names LDAP tables (configd.cf in carbonio-core-utils).
+var tableParameters = []string{
+	domainsParameter, mailboxesParameter, transportParameter,
+	"virtual_alias_domains", "virtual_alias_maps", "canonical_maps", "sender_canonical_maps", "smtpd_sender_login_maps",
+}
+
+const (
+	// nonexistentDomain is the key with which every LDAP table is tested for errors.
+	nonexistentDomain = "carbonio-check.invalid"
+	// proxiedLDAPPrefix starts an LDAP table that Postfix's proxymap service opens, as the user in mail_owner.
+	// Postfix opens a table without "proxy:" before it gives up the rights of root.
+	proxiedLDAPPrefix = "proxy:ldap:"
+)
+
+// ldapLookupData is the outcome of LDAP queries made with Postfix's own lookup tables.
+// The probe stops at the first kind of fault, in the order of the fields.
+type ldapLookupData struct {
+	// MailOwner and MailGroup are the user that Postfix's daemons run as, and its primary group.
+	MailOwner string `json:"mail_owner,omitempty"`
+	MailGroup string `json:"mail_group,omitempty"`
+	// HasNoTables is set if none of tableParameters names an LDAP table.
+	HasNoTables bool `json:"has_no_tables,omitempty"`
+
+	// ClosedPaths are the tables, or their directories, whose owner and mode keep MailOwner out. QueryFailed is set too
+	// if a test as that user has confirmed it. Without root there is no such test.
+	ClosedPaths []closedPath `json:"closed_paths,omitempty"`
+
+	QueryFailed bool   `json:"failed,omitempty"`
+	FailedTable string `json:"failed_table,omitempty"`
+
+	// RecipientErr is the reason why LDAP could not be searched for a domain and an account that Postfix must know.
+	RecipientErr checks.ProbeError `json:"recipient_err,omitzero"`
+	// Domain is that domain. It is empty if the platform has none.
+	Domain string `json:"domain,omitempty"`
+	// FoundIn and MissingFrom are the parameters that have and lack the domain, or the account.
+	FoundIn     []string `json:"found_in,omitempty"`
+	MissingFrom []string `json:"missing_from,omitempty"`
+}
+
+// observeLDAPLookup queries Postfix's LDAP tables with postmap. The mail log is no substitute, because it shows only
+// past lookups, and only if mail came in.
+func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutParams) (ldapLookupData, error) {
+	parameters, err := carbonio.PostfixParameters(ctx, host, append([]string{"mail_owner"}, tableParameters...)...)
+	if err != nil {
+		return ldapLookupData{}, err
+	}
+	tables := listLDAPTables(parameters)
+	client := newTableClient(ctx, host, parameters["mail_owner"])
+	data := ldapLookupData{MailOwner: parameters["mail_owner"], MailGroup: client.owner.primaryGroup, HasNoTables: len(tables) == 0}
+
+	data.ClosedPaths, data.QueryFailed = client.findClosedTables(ctx, tables)
+	if len(data.ClosedPaths) > 0 {
+		return data, nil
+	}
+
+	for _, table := range tables {
+		_, err := client.query(ctx, nonexistentDomain, table)
+		if errors.Is(err, errQueryFailed) {
+			data.QueryFailed = true
+			data.FailedTable = table
+			return data, nil
+		}
+		if err != nil && !errors.Is(err, errOnlyRootReadsTable) {
+			return ldapLookupData{}, err
+		}
+	}
+
+	// An LDAP account that may read nothing gets no error, only "not found".
+	recipient, err := findKnownRecipient(ctx, host)
+	data.RecipientErr = checks.ClassifyError(err)
+	data.Domain = recipient.domain
+	data.FoundIn, data.MissingFrom = client.lookUpRecipient(ctx, parameters, recipient)
+
+	if ctx.Err() != nil {
+		return ldapLookupData{}, ctx.Err()
+	}
+	return data, nil
+}
+
+// listLDAPTables returns each LDAP table of tableParameters once.
+func listLDAPTables(parameters map[string]string) []string {
+	var tables []string
+	for _, name := range tableParameters {
+		for _, entry := range splitPostfixList(parameters[name]) {
+			isLDAP := strings.HasPrefix(strings.TrimPrefix(entry, "proxy:"), "ldap:")
+			if isLDAP && !slices.Contains(tables, entry) {
+				tables = append(tables, entry)
+			}
+		}
+	}
+	return tables
+}
+
+// tableClient queries lookup tables with the rights that Postfix has for them, as far as this process can get those.
+type tableClient struct {
+	host  checks.Host
+	owner localUser // owner is the zero value if /etc/passwd lacks the user in mail_owner.
+	// runAsOwner is nil if no program may run as that user.
+	runAsOwner checks.Command
+	// runPostmap runs postmap for a table of the proxymap service: as that user if possible, or else as zextras.
+	runPostmap checks.Command
+}
+
+func newTableClient(ctx context.Context, host checks.Host, mailOwner string) tableClient {
+	client := tableClient{host: host, runPostmap: host.Zextras}
+	owner, found := findLocalUser(host, mailOwner)
+
+	// Postfix refuses a privileged mail_owner. So must we, because zextras can set that parameter.
+	if !found || owner.uid == "0" {
+		return client
+	}
+	client.owner = owner
+	if host.Plugin == nil {
+		return client
+	}
+
+	// The command refuses to run without root, and refuses a postmap that another user could have replaced.
+	client.runAsOwner = host.Plugin(mailOwner)
+	if _, err := client.runAsOwner(ctx, postmapPath, "-q", nonexistentDomain, "static:found"); err == nil {
+		client.runPostmap = client.runAsOwner
+	}
+	return client
+}
+
+// findClosedTables returns the paths that keep Postfix's user from reading tables, and whether a test as that user has
+// confirmed one of them. The test is needed because an access control list may grant what the mode denies.
+func (c tableClient) findClosedTables(ctx context.Context, tables []string) (paths []closedPath, confirmed bool) {
+	for _, table := range tables {
+		file, isProxied := strings.CutPrefix(table, proxiedLDAPPrefix)
+		if !isProxied || c.owner.uid == "" {
+			continue
+		}
+		closed, isClosed := c.owner.findClosedPath(c.host, file)
+		if !isClosed || slices.Contains(paths, closed) {
+			continue
+		}
+
+		if c.runAsOwner != nil {
+			_, err := c.runAsOwner(ctx, "test", "-r", file)
+			if err == nil {
+				continue
+			}
+			confirmed = confirmed || errors.As(err, new(*checks.ExitError))
+		}
+		paths = append(paths, closed)
+	}
+	return paths, confirmed
+}
+
+// errOnlyRootReadsTable means that a table was not queried, because postmap never runs as root.
+var errOnlyRootReadsTable = errors.New("the user zextras cannot read a Postfix table")
+
+// query reports whether a table has the key.
+func (c tableClient) query(ctx context.Context, key, table string) (found bool, err error) {
+	if strings.HasPrefix(table, proxiedLDAPPrefix) {
+		return queryTable(ctx, c.runPostmap, key, table)
+	}
+
+	_, file, _ := strings.Cut(table, ":")
+	if zextras, exists := findLocalUser(c.host, "zextras"); exists {
+		if _, isClosed := zextras.findClosedPath(c.host, file); isClosed {
+			return false, errOnlyRootReadsTable
+		}
+	}
+	return queryTable(ctx, c.host.Zextras, key, table)
+}
+
+// lookUpRecipient returns the parameters that have the recipient's domain or account, and those that certainly lack it.
+func (c tableClient) lookUpRecipient(
+	ctx context.Context, parameters map[string]string, recipient knownRecipient,
+) (foundIn, missingFrom []string) {
+	for _, lookup := range []struct{ parameter, key string }{
+		{domainsParameter, recipient.domain},
+		{mailboxesParameter, recipient.account},
+		{transportParameter, recipient.account},
+	} {
+		// Without a table of mailboxes, Postfix accepts every recipient in its domains.
+		if lookup.key == "" || lookup.parameter == mailboxesParameter && parameters[mailboxesParameter] == "" {
+			continue
+		}
+
+		found, isCertain := c.searchList(ctx, lookup.key, splitPostfixList(parameters[lookup.parameter]))
+		if found {
+			foundIn = append(foundIn, lookup.parameter)
+		} else if isCertain {
+			missingFrom = append(missingFrom, lookup.parameter)
+		}
+	}
+	return foundIn, missingFrom
+}
+
+// searchList reports whether a list of names and tables has the key. If not, the answer is certain only if every entry
+// could be searched. A plain file, such as /etc/postfix/domains, is not searched.
+func (c tableClient) searchList(ctx context.Context, key string, entries []string) (found, isCertain bool) {
+	isCertain = xslices.All(entries, func(entry string) bool { return !strings.HasPrefix(entry, "/") })
+
+	for _, entry := range entries {
+		found = strings.EqualFold(entry, key)
+		if strings.Contains(entry, ":") {
+			var err error
+			found, err = c.query(ctx, key, entry)
+			isCertain = isCertain && err == nil
+		}
+		if found {
+			return true, true
+		}
+	}
+	return false, isCertain
+}
