@@ -119,6 +119,10 @@ func observeMeshRegistration(
 // findConsulStatus returns the status of a service's HTTP check in the local Consul agent. It returns "" if the agent
 // does not show the check, or has loaded another URL for it.
 func findConsulStatus(ctx context.Context, host checks.Host, service meshdef.Service) string {
+	// An agent that hangs must leave the probe time to report what it has seen itself.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+
 	client := peer.NewHTTPClient(host.Network, maxAgentReplyBytes, 0)
 	defer client.Close()
 

@@ -155,7 +155,8 @@ func newHTTPCheck(definition block) HTTPCheck {
 	for _, header := range definition.blocks("header") {
 		for name, values := range header {
 			for _, value := range values {
-				check.Header.Add(name, value.text)
+				// Like Consul, keep the name as it is written. Only "Accept", not "accept", replaces the default.
+				check.Header[name] = append(check.Header[name], value.text)
 			}
 		}
 	}
@@ -187,7 +188,7 @@ func (c HTTPCheck) secrets() []string {
 	secrets := []string{strings.TrimSpace(c.Body)}
 
 	for name, values := range c.Header {
-		if slices.Contains(descriptiveHeaders, name) {
+		if slices.Contains(descriptiveHeaders, http.CanonicalHeaderKey(name)) {
 			continue
 		}
 		for _, value := range values {
