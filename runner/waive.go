@@ -98,7 +98,7 @@ func (c *findingCollector) staleWaiverWarning(
 		return check.Warn(basis, waiver.Target, "the waiver for this check expires on %s", waiver.Until).
 			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting until to a later date in the configuration.")), true
 
-	case !isMatched && c.isWaivedCheckFullyJudged(waiver):
+	case !isMatched && c.isWaivedCheckFullyJudged(waiver) && !c.areWaivedFindingsSkipped(waiver):
 		return check.Warn(basis, waiver.Target, "the waiver for this check matches no finding").
 			WithRemedy(checks.Fixf("Remove the waiver from the configuration, or correct its target and vantage.")), true
 	}
@@ -125,6 +125,32 @@ func (c *findingCollector) isWaivedCheckFullyJudged(waiver checks.Waiver) bool {
 		anyJudged = anyJudged || finding.Status != checks.Skip
 	}
 	return anyJudged
+}
+
+// areWaivedFindingsSkipped reports whether a waiver is for findings that do not apply. Such a waiver is not stale: it
+// was right when it was written, and may be needed again with other data or with an earlier release.
+//
+// A skip without a target stands for all targets of the check on its node. Most checks have such skips on the nodes
+// of other components, so these count only if the waiver is for those nodes alone.
+func (c *findingCollector) areWaivedFindingsSkipped(waiver checks.Waiver) bool {
+	var isSkippedOnNode, isJudgedOnNode, namesSkippedNode, namesJudgedFinding bool
+	for _, finding := range c.findings {
+		if finding.Check.ID != waiver.Check || !waiver.MatchesVantage(finding.Vantage) {
+			continue
+		}
+
+		switch {
+		case finding.Status != checks.Skip:
+			isJudgedOnNode = true
+			namesJudgedFinding = namesJudgedFinding || waiver.Matches(finding)
+		case finding.Target == "":
+			isSkippedOnNode = true
+			namesSkippedNode = namesSkippedNode || waiver.Matches(finding)
+		case waiver.Matches(finding):
+			return true
+		}
+	}
+	return isSkippedOnNode && !isJudgedOnNode || namesSkippedNode && !namesJudgedFinding
 }
 
 // UnknownMaintenanceNodeNotes returns a note for each active maintenance window whose node is not in the inventory.
