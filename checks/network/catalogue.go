@@ -68,12 +68,13 @@ var portCheck = &checks.Check{
 	ID:    checks.NetworkPortID,
 	Title: "Every port that Carbonio uses between nodes is reachable",
 	Why: "A blocked port can leave a cluster without a leader, stop replication or keep mail in the queue. Before the " +
-		"installation, a refused connection passes, because it shows that no firewall is in the way.",
+		"installation, a refused connection passes, because it shows that no firewall is in the way. The port of a " +
+		"Prometheus exporter is needed only where its package is installed.",
 	Manual:  "nc -zv svc1.example.com 8301\nnc -zvu svc1.example.com 8301",
 	Remedy:  checks.Fixf("In every firewall between the nodes, allow access to the port from the other nodes only."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
-	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe},
+	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe, exportersProbe},
 }
 
 var firewallCheck = &checks.Check{
@@ -124,9 +125,10 @@ var outboundCheck = &checks.Check{
 	Title: "The node reaches the repositories and external services that it needs",
 	Why: "Without these services, the node cannot install packages, renew its license or send mail to other domains. " +
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
-		"unless it uses a relay.",
+		"unless it uses a relay. The proxy of apt or dnf counts only for repositories and their keys.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
-	Remedy: checks.Fixf("Allow outgoing connections to this host and port in the firewall, or configure a proxy for apt or dnf."),
+	Remedy: checks.Fixf("Allow outgoing connections to this host and port in the firewall. For a package " +
+		"repository, you can instead configure a proxy for apt or dnf."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceManualRequirements,

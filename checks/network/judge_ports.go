@@ -122,6 +122,9 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 	}
 
 	switch {
+	case p.to.lacksExporter(p.transportPort):
+		return portCheck.Skip(p.basis, p.target, "%s (%s) is not needed, because the package %s is not installed",
+			p.target, p.spec.Purpose, exportersByPort[p.number].packageName)
 	case p.to.listener.listenedOn(p.transportPort):
 		return p.judgeAgainstListener()
 	case p.lacksGreeting():
@@ -158,15 +161,8 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 
 // judgeRefused judges a port on which a service should be listening but none is.
 func (p probedPort) judgeRefused() checks.Finding {
-	// A missing Prometheus exporter is less serious, because it is a separate package that mail does not need.
 	if p.spec.Exporter {
-		showExporters := checks.Fixf("Start the exporter for port %d, or install it if it is missing.", p.number).
-			RunOn(p.to.Name, "systemctl list-units --all '*exporter*'")
-		return portCheck.Warn(p.basis, p.target,
-			"nothing listens on %s (%s), so its metrics are not collected", p.target, p.spec.Purpose).
-			Got("refused").
-			Want("open").
-			WithRemedy(showExporters.Repeatable())
+		return p.judgeRefusedExporter()
 	}
 
 	showServices := checks.Fixf("Find out why no service listens on port %d.", p.number).

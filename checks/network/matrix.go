@@ -117,6 +117,9 @@ func linkFromPorts(results portResults, from, to *indexedNode) linkState {
 		if result.ProbeError.Code != "" || result.refusalIsAmbiguous && !listened {
 			continue
 		}
+		if !result.ReachedHost() && to.lacksExporter(result.transportPort) { // A firewall may close an unneeded port.
+			continue
+		}
 
 		switch {
 		case listened && result.ReachedHost() && to.listener.wasAnsweredByOtherHost(result, from.Address):

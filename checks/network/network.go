@@ -81,6 +81,14 @@ var (
 		Observe:  observeFirewall,
 		Certain:  checks.AlwaysConclusive[firewall.State],
 	}
+	// exportersProbe tells the judge which exporters the monitoring node must reach on this node.
+	exportersProbe = &checks.LocalProbe[exportersData]{
+		Kind:     "exporters",
+		Optional: true,
+		Targets:  exportersTargets,
+		Observe:  observeExporters,
+		Certain:  checks.AlwaysConclusive[exportersData],
+	}
 	// defaultRouteProbe runs after the other probes, because their traffic makes the kernel look for the gateway.
 	defaultRouteProbe = &checks.LocalProbe[defaultRouteData]{
 		Kind:    "default-route",

@@ -37,6 +37,8 @@ type indexedNode struct {
 	listener *listenerLog
 	// firewall is the zero value if the node's firewall was not observed.
 	firewall firewall.State
+	// exporters is nil if the node's packages are not known.
+	exporters *exportersData
 	// managementAddress is the node's address on a management network, if it has one. The node's ansible_host counts as
 	// such an address if the node's name resolves to a different address of the same machine.
 	managementAddress string
@@ -70,6 +72,11 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 	}
 	for result := range firewallProbe.Results(observations) {
 		p.nodeNamedIgnoringCase(result.Vantage).firewall, _ = result.Data()
+	}
+	for result := range exportersProbe.Results(observations) {
+		if data, ok := result.Data(); ok && result.ProbeError() == (checks.ProbeError{}) {
+			p.nodeNamedIgnoringCase(result.Vantage).exporters = &data
+		}
 	}
 
 	if inventory := scope.Topology.Inventory; inventory != nil {
