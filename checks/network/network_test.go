@@ -135,6 +135,7 @@ func TestObserveAndJudge(t *testing.T) {
 
 	host := checks.Host{
 		Files:   checkstest.FakeFiles(nil),
+		Run:     printingSettings("", ""),
 		Network: network,
 		Machine: checkstest.FakeMachine{
 			Links: []checks.Interface{

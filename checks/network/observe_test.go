@@ -484,10 +484,10 @@ func TestInterrupted(t *testing.T) {
 			})
 		},
 		"lookup": func(ctx context.Context) (any, error) {
-			return connectToService(ctx, checks.Host{Files: checkstest.FakeFiles(nil), Network: hanging}, repo.Name)
+			return connectToService(ctx, checks.Host{Files: checkstest.FakeFiles(nil), Network: hanging}, repo.Name, tryNoProxy)
 		},
 		"outbound": func(ctx context.Context) (any, error) {
-			return connectToService(ctx, checks.Host{Files: checkstest.FakeFiles(nil), Network: hangingNetwork()}, repo.Name)
+			return connectToService(ctx, checks.Host{Files: checkstest.FakeFiles(nil), Network: hangingNetwork()}, repo.Name, tryNoProxy)
 		},
 		"own name": func(ctx context.Context) (any, error) {
 			return observeInterfaces(ctx, checks.Host{Network: hanging, Machine: checkstest.FakeMachine{}}, repo)

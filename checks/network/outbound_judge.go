@@ -108,6 +108,18 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	}
 
 	switch {
+	case data.IsProxyUntested:
+		return outboundCheck.Skip(origin, target,
+			"%s (%s) is not reachable directly, and the proxy %s cannot be tested", target, service.Why, data.Proxy)
+	case data.State == peer.Open && wasReachedThroughForeignProxy(data, service):
+		return outboundCheck.Skip(origin, target,
+			"%s (%s) was tried only through the package manager's proxy, which does not apply to it", target, service.Why)
+	case data.IsOnlyForApt:
+		return outboundCheck.Warn(origin, target,
+			"%s (%s) is reachable only through the proxy %s, which the installer does not use for keys",
+			target, service.Why, data.Proxy).
+			WithSources(service.Sources...).
+			WithRemedy(installerProxyRemedy(service))
 	case data.State == peer.Open && data.Proxy != "":
 		return outboundCheck.Pass(origin, target, "%s (%s) is reachable through the proxy %s", target, service.Why, data.Proxy)
 	case data.State == peer.Open:
@@ -158,6 +170,11 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 	case service.Port == smtpPort:
 		return checks.Fixf("Open outgoing port 25 in the firewall, and ask your provider to unblock it. If mail will " +
 			"be sent through a relay, waive this check until zimbraMtaRelayHost is set.")
+	case slices.Contains(keyServers, service.String()):
+		return installerProxyRemedy(service)
+	case !slices.Contains(builtInRepositories, service.String()):
+		return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall. If the program that needs "+
+			"this service has a proxy of its own, waive this check.", service.Port, service.Host)
 	}
 
 	proxyFile := shell.PerOS(shell.Sentencef("/etc/apt/apt.conf.d/95proxy"), shell.Sentencef("/etc/dnf/dnf.conf"))
@@ -167,4 +184,10 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 	return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall, or configure a proxy in %s with a line like this.",
 		service.Port, service.Host, proxyFile).
 		RunHere("%s", proxyLine)
+}
+
+func installerProxyRemedy(service Outbound) checks.Remedy {
+	return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall, or configure a proxy in "+
+		"/etc/environment with a line like this.", service.Port, service.Host).
+		RunHere("# https_proxy=http://HOST:PORT")
 }

@@ -24,8 +24,8 @@ func TestOutboundOfAnMTA(t *testing.T) {
 	)
 
 	tests := map[string]struct {
-		file, text   string
-		closed, want []string
+		file, text, environment string
+		closed, want            []string
 	}{
 		"port 25 is blocked": {
 			file:   postfix,
@@ -34,10 +34,10 @@ func TestOutboundOfAnMTA(t *testing.T) {
 			want:   []string{"fail " + provider},
 		},
 		"a proxy takes no mail": {
-			file:   "etc/environment",
-			text:   "https_proxy=proxy.example.com:3128\n",
-			closed: []string{provider},
-			want:   []string{"fail " + provider},
+			file:        postfix,
+			environment: "http_proxy=proxy.example.com:3128\nhttps_proxy=proxy.example.com:3128\n",
+			closed:      []string{provider},
+			want:        []string{"fail " + provider},
 		},
 		"a relay": {
 			file:   postfix,
@@ -71,6 +71,7 @@ func TestOutboundOfAnMTA(t *testing.T) {
 
 		host := checks.Host{
 			Files: checkstest.FakeFiles(map[string]string{test.file: test.text}),
+			Run:   printingSettings("", test.environment),
 			Network: checkstest.FakeNetwork{
 				LookupFunc: lookupSucceeds,
 				DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {

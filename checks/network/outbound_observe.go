@@ -3,9 +3,9 @@ package network
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
-	"strconv"
 
 	"golang.org/x/sync/errgroup"
 
@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/xslices"
 )
 
@@ -30,9 +31,14 @@ type outboundData struct {
 	LookupError string `json:"unresolved,omitempty"`
 	// LookupTimedOut is set if no name server responded to the query for the service's name.
 	LookupTimedOut bool `json:"unanswered,omitempty"`
-	// Proxy is the HTTP proxy that the node is configured with. It is recorded only if the service was
+	// Proxy is the HTTP proxy that the service's client uses. It is recorded only if the service was
 	// reached through the proxy, or is unreachable.
 	Proxy string `json:"proxy,omitempty"`
+	// IsProxyUntested is set if the proxy is of a kind that the probe cannot use.
+	IsProxyUntested bool `json:",omitempty"`
+	// IsOnlyForApt is set if apt's proxy reaches a key server, but the installer, which has yet to download the key,
+	// does not.
+	IsOnlyForApt bool `json:",omitempty"`
 
 	// RelaySetting is the Postfix setting that names a relay host, which makes outgoing port 25 unnecessary.
 	RelaySetting string `json:"relay,omitempty"`
@@ -56,6 +62,9 @@ func outboundTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.
 
 // observeOutbound connects to an outside service, unless the node is configured to use a relay or a mirror instead.
 func observeOutbound(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) (outboundData, error) {
+	isInstalled, _ := host.Exists("opt/zextras/.version")
+	installerNeedsKey := !isInstalled && slices.Contains(keyServers, target.Name)
+
 	switch target.Name {
 	case checks.OutboundSMTPRef().Target():
 		if setting, _, err := carbonio.RelayHost(host); setting != "" || err != nil {
@@ -79,13 +88,20 @@ func observeOutbound(ctx context.Context, host checks.Host, target checks.Target
 			}
 			return data, err
 		}
+		installerNeedsKey = installerNeedsKey && len(origins) == 0
 
 	default:
 		if file := packages.FindMirrorFile(host, target.Name); file != "" {
 			return outboundData{MirrorListPath: file}, nil
 		}
 	}
-	return connectToService(ctx, host, target.Name)
+
+	data, err := connectToService(ctx, host, target.Name, proxyTestFor(host, target.Name))
+	if installerNeedsKey && data.State == peer.Open && data.Proxy != "" {
+		asInstaller, err := connectToService(ctx, host, target.Name, tryProxyOfEnvironment)
+		data.IsOnlyForApt = err == nil && asInstaller.State != peer.Open && !asInstaller.IsProxyUntested
+	}
+	return data, err
 }
 
 // findUnnamedMirror returns the repository that offers Carbonio under another name, as a list of at most one element.
@@ -111,28 +127,40 @@ func connectToMirrors(ctx context.Context, host checks.Host, origins []packages.
 	var group errgroup.Group
 	for i := range mirrors {
 		group.Go(func() (err error) {
-			mirrors[i].Connection, err = connectToService(ctx, host, mirrors[i].Address)
+			mirrors[i].Connection, err = connectToService(ctx, host, mirrors[i].Address, packages.TryProxy)
 			return err
 		})
 	}
 	return mirrors, group.Wait()
 }
 
-// connectToService opens a TCP connection to hostPort, through the node's proxy or else directly.
-func connectToService(ctx context.Context, host checks.Host, hostPort string) (outboundData, error) {
-	name, port, err := net.SplitHostPort(hostPort)
-	if err != nil {
-		return outboundData{}, err
+// connectToService opens a TCP connection to hostPort, through the proxy of the service's client or else directly.
+func connectToService(ctx context.Context, host checks.Host, hostPort string, tryProxy proxyTest) (outboundData, error) {
+	proxyCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+
+	attempt, proxyErr := tryProxy(proxyCtx, host, hostPort)
+	if attempt.Outcome == httpproxy.Reached {
+		return outboundData{Contact: peer.Contact{State: peer.Open}, Proxy: attempt.Proxy}, nil
 	}
 
-	var proxy httpProxy
-	if port != strconv.Itoa(smtpPort) { // An HTTP proxy does not carry mail.
-		proxy = findConfiguredProxy(host)
+	data, err := connectDirectly(ctx, host, hostPort)
+	if err != nil || data.State == peer.Open {
+		return data, err
 	}
-	proxyCtx, cancelProxy := checks.WithTimeFraction(ctx, 0.5)
-	defer cancelProxy()
-	if proxy.reaches(proxyCtx, host, hostPort) {
-		return outboundData{Contact: peer.Contact{State: peer.Open}, Proxy: proxy.String()}, nil
+	if proxyErr != nil {
+		return data, fmt.Errorf("could not read the proxy settings: %w", proxyErr)
+	}
+
+	data.Proxy = attempt.Proxy
+	data.IsProxyUntested = attempt.Outcome == httpproxy.Untested
+	return data, nil
+}
+
+func connectDirectly(ctx context.Context, host checks.Host, hostPort string) (outboundData, error) {
+	name, _, err := net.SplitHostPort(hostPort)
+	if err != nil {
+		return outboundData{}, err
 	}
 
 	// Use 90% of the time for the attempt, so that a timeout can still be reported before the probe's deadline.
@@ -158,10 +186,6 @@ func connectToService(ctx context.Context, host checks.Host, hostPort string) (o
 		return data, err
 	default:
 		data.LookupError = err.Error()
-	}
-
-	if data.State != peer.Open {
-		data.Proxy = proxy.String()
 	}
 	return data, nil
 }

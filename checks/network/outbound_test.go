@@ -128,14 +128,14 @@ func TestObserveOutbound(t *testing.T) {
 	}
 
 	tests := map[string]struct {
-		network checkstest.FakeNetwork
-		files   map[string]string
-		want    string
+		network     checkstest.FakeNetwork
+		environment string
+		want        string
 	}{
 		"open": {
-			network: open,
-			files:   map[string]string{"etc/environment": "https_proxy=proxy.example.com:3128\n"},
-			want:    `{"state":"open"}`,
+			network:     open,
+			environment: "https_proxy=proxy.example.com:3128\n",
+			want:        `{"state":"open"}`,
 		},
 		"no such name": {
 			network: checkstest.FakeNetwork{},
@@ -152,44 +152,22 @@ func TestObserveOutbound(t *testing.T) {
 			}},
 			want: `{"unanswered":true}`,
 		},
-		"apt's proxy": {
-			network: hangingNetwork(),
-			files: map[string]string{
-				"etc/apt/apt.conf.d/95proxy": "// Acquire::http::Proxy \"http://old:1\";\n" +
-					"Acquire::https::Proxy \"http://user:secret@proxy.example.com:3128/\";\n",
-			},
-			want: `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/apt/apt.conf.d/95proxy)"}`,
-		},
-		"the environment's proxy": {
-			network: hangingNetwork(),
-			files: map[string]string{
-				"etc/environment": "PATH=\"/usr/bin\"\nhttps_proxy=user:secret@proxy.example.com:3128\n",
-			},
-			want: `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/environment)"}`,
-		},
-		"dnf's proxy": {
-			network: hangingNetwork(),
-			files: map[string]string{
-				"etc/dnf/dnf.conf": "[main]\nproxy = http://proxy.example.com:3128\nproxy_username=user\n",
-			},
-			want: `{"state":"silent","proxy":"proxy.example.com:3128 (/etc/dnf/dnf.conf)"}`,
+		"a proxy that does not respond": {
+			network:     hangingNetwork(),
+			environment: "PATH=/usr/bin\nhttps_proxy=user:secret@proxy.example.com:3128\n",
+			want:        `{"state":"silent","proxy":"proxy.example.com:3128 (environment)"}`,
 		},
 		"no proxy": {
-			network: hangingNetwork(),
-			files: map[string]string{
-				"etc/apt/apt.conf":  "Acquire::http::Proxy \"DIRECT\";\nAcquire::Retries \"3\";\n",
-				"etc/dnf/dnf.conf":  "[main]\nproxy=_none_\n",
-				"etc/environment":   "no_proxy=localhost\n# http_proxy=http://off:1\n",
-				"etc/apt/apt.conf2": "Acquire::http::Proxy \"http://not-read:1\";\n",
-			},
-			want: `{"state":"silent"}`,
+			network:     hangingNetwork(),
+			environment: "no_proxy=localhost\n",
+			want:        `{"state":"silent"}`,
 		},
 	}
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			host := checks.Host{Files: checkstest.FakeFiles(test.files), Network: test.network}
-			data, err := connectToService(contextWithTimeout(t, 20*time.Millisecond), host, "repo.zextras.io:443")
+			host := checks.Host{Run: printingSettings("", test.environment), Network: test.network}
+			data, err := connectToService(contextWithTimeout(t, 20*time.Millisecond), host, "repo.zextras.io:443", tryProxyOfEnvironment)
 			require.NoError(t, err)
 			require.JSONEq(t, test.want, toJSON(t, data))
 		})
@@ -209,7 +187,7 @@ func TestObserveOutboundDNSTimeoutWhileDialling(t *testing.T) {
 	}
 
 	data, err := connectToService(contextWithTimeout(t, time.Minute), checks.Host{Files: checkstest.FakeFiles(nil), Network: network},
-		"repo.zextras.io:443")
+		"repo.zextras.io:443", tryNoProxy)
 	require.ErrorContains(t, err, "lookup repo.zextras.io: i/o timeout")
 	require.Zero(t, data)
 }
@@ -222,7 +200,7 @@ func TestObserveOutboundLocalFailure(t *testing.T) {
 	}
 
 	host := checks.Host{Files: checkstest.FakeFiles(nil), Network: network, Machine: checkstest.FakeMachine{}}
-	data, err := connectToService(t.Context(), host, "repo.zextras.io:443")
+	data, err := connectToService(t.Context(), host, "repo.zextras.io:443", tryNoProxy)
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Zero(t, data)
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -96,18 +97,8 @@ func FindUnnamedMirror(ctx context.Context, host checks.Host) (RepositoryOrigin,
 }
 
 // WithProxyVariablesScript is a shell script that runs its arguments with the proxy variables of /etc/environment and of
-// our own environment, which [checks.Host.Run] withholds. The shell reads them itself, because they may hold a password,
-// and other users can see arguments. The script also limits the size of a written file to 64 MiB.
-const WithProxyVariablesScript = `set -f
-for variable in $({ cat /etc/environment; echo; tr '\0' '\n' < /proc/$PPID/environ; } 2>/dev/null |
-  sed -nE 's/^ *(export +)?((https?|all|no)_proxy)=/\2=/Ip' | tr -d "\"' "); do export "$variable"; done
-ulimit -f 131072
-exec "$@" 2>&1`
-
-// runWithProxyVariables runs a program, and returns its standard output and its standard error together.
-func runWithProxyVariables(ctx context.Context, host checks.Host, command ...string) (string, error) {
-	return host.Run(ctx, "sh", append([]string{"-c", WithProxyVariablesScript, "sh"}, command...)...)
-}
+// our own environment, which [checks.Host.Run] withholds.
+const WithProxyVariablesScript = httpproxy.WithVariablesScript
 
 // faultPatterns classify the error messages of apt and of dnf's librepo and libcurl. The first match wins.
 var faultPatterns = []struct {
@@ -171,25 +162,4 @@ func serverOfURL(address string) string {
 
 	port := cmp.Or(parsed.Port(), defaultPortByScheme[strings.TrimPrefix(parsed.Scheme, "mirror+")])
 	return strings.TrimSuffix(net.JoinHostPort(strings.ToLower(parsed.Hostname()), port), ":")
-}
-
-// proxyAddressPattern captures the host and port in the URL of a proxy, which may have no scheme.
-var proxyAddressPattern = lazyregexp.New(`^(?:\w+://)?(?:.*@)?([^/]*)`)
-
-// addressOfProxy returns the host and port of a proxy without its login, or "" if the setting turns the proxy off.
-func addressOfProxy(setting string) string {
-	if strings.EqualFold(setting, "DIRECT") || setting == "_none_" || setting == "false" {
-		return ""
-	}
-	return proxyAddressPattern.FindStringSubmatch(setting)[1]
-}
-
-// isExemptFromProxy reports whether the value of the variable no_proxy covers a host.
-func isExemptFromProxy(hostname, noProxy string) bool {
-	for suffix := range strings.SplitSeq(noProxy, ",") {
-		if suffix == "*" || suffix != "" && strings.HasSuffix(hostname, suffix) {
-			return true
-		}
-	}
-	return false
 }

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
@@ -183,7 +184,7 @@ func (d aptDownloader) downloadRelease(ctx context.Context, subdir string, sourc
 		Name:   source.suite,
 		File:   source.file,
 		Server: serverOfURL(source.repositoryURL),
-		Proxy:  settings.proxyFor(source.releaseURL),
+		Proxy:  settings.proxyFor(ctx, d.host, source.releaseURL).Address,
 	}
 	if strings.HasPrefix(source.releaseURL, "cdrom:") {
 		return d.examineCDROM(download, source)
@@ -260,7 +261,7 @@ var aptFetchErrorPattern = lazyregexp.New(`(?m)^E: Failed to fetch \S+\s+(.*)`)
 
 // download downloads a URL into a subdirectory, and records any fault in result.
 func (d aptDownloader) download(ctx context.Context, subdir, address string, result *Download) {
-	output, err := runWithProxyVariables(ctx, d.host, "sh", "-c", AptDownloadScript, "sh", path.Join(d.dir, subdir), address)
+	output, err := httpproxy.RunWithVariables(ctx, d.host, "sh", "-c", AptDownloadScript, "sh", path.Join(d.dir, subdir), address)
 	match := aptFetchErrorPattern.FindStringSubmatch(output)
 
 	switch {
@@ -284,7 +285,7 @@ type aptSettings map[string]string
 const AptSettingsScript = `apt-config dump --format '%f=%v%n' Acquire; env`
 
 func (m aptManager) readSettings(ctx context.Context) (aptSettings, error) {
-	output, err := runWithProxyVariables(ctx, m.host, "sh", "-c", AptSettingsScript)
+	output, err := httpproxy.RunWithVariables(ctx, m.host, "sh", "-c", AptSettingsScript)
 
 	settings := aptSettings{}
 	for line := range strings.Lines(output) {
@@ -295,22 +296,6 @@ func (m aptManager) readSettings(ctx context.Context) (aptSettings, error) {
 		settings[name] = value
 	}
 	return settings, err
-}
-
-// proxyFor returns the proxy that apt uses for a URL, or "". The options for HTTP also apply to HTTPS
-// (apt-transport-https(1)).
-func (s aptSettings) proxyFor(address string) string {
-	parsed, err := url.Parse(address)
-	if err != nil || defaultPortByScheme[parsed.Scheme] == "" || isExemptFromProxy(parsed.Hostname(), s["no_proxy"]) {
-		return ""
-	}
-
-	option, hostname := "acquire::"+parsed.Scheme+"::proxy", strings.ToLower(parsed.Hostname())
-	return addressOfProxy(cmp.Or(
-		s[option+"::"+hostname], s["acquire::http::proxy::"+hostname],
-		s[option], s["acquire::http::proxy"],
-		s[parsed.Scheme+"_proxy"], s["http_proxy"],
-	))
 }
 
 // searchIndexScript succeeds if one of the package lists in its arguments has Carbonio's basic package.

@@ -6,12 +6,12 @@ import (
 	_ "embed"
 	"encoding/json"
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/xslices"
 )
 
@@ -28,10 +28,10 @@ type dnfDownload struct {
 	Error      string `json:"error"`
 	IsOptional bool   `json:"optional"`
 	// Head is the start of the downloaded file.
-	Head           string            `json:"head"`
-	OffersCarbonio bool              `json:"carbonio"`
-	Proxy          string            `json:"proxy"`
-	Environment    map[string]string `json:"environment"`
+	Head           string                `json:"head"`
+	OffersCarbonio bool                  `json:"carbonio"`
+	Proxy          string                `json:"proxy"`
+	Environment    httpproxy.Environment `json:"environment"`
 }
 
 // runDownloadScript returns the last line that dnfDownloadScript printed about each repository, sorted by ID.
@@ -50,7 +50,7 @@ func (m dnfManager) runDownloadScript(ctx context.Context, ids ...string) ([]dnf
 	}
 	seconds := strconv.Itoa(max(1, int(timeLimit.Seconds()*scriptTimeFraction)))
 
-	output, err := runWithProxyVariables(ctx, m.host, append([]string{python, "-I", "-c", dnfDownloadScript, seconds}, ids...)...)
+	output, err := httpproxy.RunWithVariables(ctx, m.host, append([]string{python, "-I", "-c", dnfDownloadScript, seconds}, ids...)...)
 
 	lastByID := map[string]dnfDownload{}
 	for line := range strings.Lines(output) {
@@ -71,7 +71,8 @@ func (m dnfManager) downloadReleaseFiles(ctx context.Context) ([]Download, error
 }
 
 func (d dnfDownload) withoutSecrets() Download {
-	download := Download{Name: d.ID, File: d.File, Server: d.server(), Proxy: d.effectiveProxy(), IsOptional: d.IsOptional}
+	proxy := d.Environment.ProxyFor(d.URL, httpproxy.Parse(d.Proxy, d.File))
+	download := Download{Name: d.ID, File: d.File, Server: d.server(), Proxy: proxy.Address, IsOptional: d.IsOptional}
 
 	switch {
 	case d.State == "done" && isWebPage(d.Head):
@@ -98,21 +99,6 @@ func (d dnfDownload) server() string {
 		return serverOfURL("file:" + d.URL)
 	}
 	return serverOfURL(d.URL)
-}
-
-// effectiveProxy returns the proxy that libcurl uses for the repository, or "".
-func (d dnfDownload) effectiveProxy() string {
-	parsed, err := url.Parse(d.URL)
-	noProxy := cmp.Or(d.Environment["no_proxy"], d.Environment["NO_PROXY"])
-	if err != nil || parsed.Host == "" || isExemptFromProxy(parsed.Hostname(), noProxy) {
-		return ""
-	}
-
-	fromEnvironment := d.Environment[parsed.Scheme+"_proxy"]
-	if parsed.Scheme == "https" {
-		fromEnvironment = cmp.Or(fromEnvironment, d.Environment["HTTPS_PROXY"])
-	}
-	return addressOfProxy(cmp.Or(d.Proxy, fromEnvironment, d.Environment["all_proxy"], d.Environment["ALL_PROXY"]))
 }
 
 // findUnnamedMirror ignores all errors, because a repository that cannot be read is not known to be a mirror.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/httpproxy"
 )
 
 // The messages are those of apt 2.6 and dnf 4.14, with other names and addresses.
@@ -45,7 +46,7 @@ func FuzzDownloadOutput(f *testing.F) {
 		source := aptSource{releaseURL: output}
 		source.addIndexes(output)
 		serverOfURL(output)
-		addressOfProxy(output)
+		httpproxy.Parse(output, "")
 	})
 }
 
@@ -75,7 +76,7 @@ func TestProxyOfApt(t *testing.T) {
 		"http://mirror.internal/":    "",
 		"file:/srv/debs/":            "",
 	} {
-		assert.Equal(t, want, settings.proxyFor(address), address)
+		assert.Equal(t, want, settings.proxyFor(t.Context(), checks.Host{}, address).Address, address)
 	}
 }
 
