@@ -6,6 +6,7 @@ package meshdef
 
 import (
 	"cmp"
+	"encoding/base64"
 	"errors"
 	"io/fs"
 	"net/http"
@@ -200,7 +201,8 @@ func (c HTTPCheck) secrets() []string {
 
 	if parsed, err := url.Parse(c.URL); err == nil {
 		if password, hasPassword := parsed.User.Password(); hasPassword {
-			secrets = append(secrets, password, parsed.User.Username()+":"+password)
+			login := []byte(parsed.User.Username() + ":" + password)
+			secrets = append(secrets, password, base64.StdEncoding.EncodeToString(login))
 		}
 		for _, values := range parsed.Query() {
 			secrets = append(secrets, values...)

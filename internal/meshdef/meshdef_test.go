@@ -65,7 +65,7 @@ func TestRead(t *testing.T) {
 
 	assert.ElementsMatch(t, []string{
 		"service-token", "sidecar-token", "first-key", "Bearer second-key", "second-key", `} "body`, "password",
-		"me:password", "query-key",
+		"bWU6cGFzc3dvcmQ=", "query-key",
 	}, registered)
 }
 
