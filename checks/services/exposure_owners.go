@@ -124,22 +124,23 @@ func (p exposedPort) isForClients() bool {
 		return true
 	}
 
-	known, _ := p.findKnownPort()
+	known := p.findKnownPort()
 	isInRangeOfCalls := known.Component == platform.ComponentVideo && p.Protocol == "udp"
 	return slices.Contains(clientFacingPorts, p.Port) || isInRangeOfCalls && p.Process == ""
 }
 
-func (p exposedPort) findKnownPort() (platform.Port, bool) {
+// findKnownPort returns the entry of [platform.Ports] for the port, or the zero value.
+func (p exposedPort) findKnownPort() platform.Port {
 	i := slices.IndexFunc(platform.Ports, func(known platform.Port) bool { return known.Covers(p.Port, p.Protocol) })
 	if i < 0 {
-		return platform.Port{}, false
+		return platform.Port{}
 	}
-	return platform.Ports[i], true
+	return platform.Ports[i]
 }
 
 // purpose returns what Carbonio uses an internal port for, or "" if that is not known.
 func (p exposedPort) purpose() string {
-	known, _ := p.findKnownPort()
+	known := p.findKnownPort()
 
 	switch {
 	case p.Protocol == "tcp":
