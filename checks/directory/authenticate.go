@@ -45,6 +45,8 @@ func (e unauthenticatedServerError) Error() string {
 // ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
 func (unauthenticatedServerError) ProbeErrorCode() checks.ErrorCode { return codeUnauthenticatedServer }
 
+func isUnauthenticatedServer(err error) bool { return errors.As(err, new(unauthenticatedServerError)) }
+
 // readDeployedCertificates returns the node's own certificates in DER form, without the CAs that follow them in their
 // files. A file that cannot be read authenticates nobody.
 func readDeployedCertificates(host checks.Host) [][]byte {

@@ -130,7 +130,12 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 			data.UserManagementError = checks.ClassifyError(consulErr)
 			return data, nil
 		}
-		firstErr = cmp.Or(firstErr, fmt.Errorf("%s: %w", master.Name, err))
+
+		// A server that got no password is named first, because no other check reports it.
+		err = fmt.Errorf("%s: %w", master.Name, err)
+		if firstErr == nil || isUnauthenticatedServer(err) && !isUnauthenticatedServer(firstErr) {
+			firstErr = err
+		}
 	}
 	return passwordData{}, cmp.Or(ctx.Err(), firstErr, errors.New("no LDAP master is known"))
 }

@@ -53,7 +53,7 @@ func TestPasswords(t *testing.T) {
 			noInventory: true,
 			masterURL:   "ldap://localhost:389",
 			want:        checks.Unknown,
-			wantText:    "could not check",
+			wantText:    "deploy the same certificate on this node and on",
 		},
 		"that of Postfix is old": {
 			node:        platform.ComponentMTA,
@@ -74,7 +74,7 @@ func TestPasswords(t *testing.T) {
 			certified:   "other.example.com",
 			noInventory: false,
 			want:        checks.Unknown,
-			wantText:    "could not check",
+			wantText:    "deploy the same certificate on this node and on",
 		},
 	}
 
