@@ -31,7 +31,8 @@ func ldapClientCommand(program shell.Format, node string) shell.Command {
 // socketClientCommand is like ldapClientCommand, for a command that runs on the server's own node. It uses the socket,
 // so it works whatever certificate the server has.
 func socketClientCommand(program shell.Format) shell.Command {
-	return shell.Commandf("/opt/zextras/common/bin/%s -x -H ldapi:/// -D cn=config -W", shell.Commandf(program))
+	return shell.Commandf("/opt/zextras/common/bin/%s -x -H ldapi://%%2Frun%%2Fcarbonio%%2Frun%%2Fldapi -D cn=config -W",
+		shell.Commandf(program))
 }
 
 // modifyConfigRemedy returns the remedy followed by the command that applies LDIF changes to a server's cn=config.

@@ -273,7 +273,7 @@ func TestAllowWritesCommands(t *testing.T) {
 	}{
 		"a database": {
 			restrictions: []writeRestriction{{"olcDatabase={3}mdb,cn=config", "olcReadOnly", "TRUE"}},
-			want:         "ldapmodify -x -H ldapi:///",
+			want:         "ldapmodify -x -H ldapi://%2Frun%2Fcarbonio%2Frun%2Fldapi",
 			never:        "systemctl",
 		},
 		"all": {
