@@ -113,8 +113,13 @@ func (c releaseComparison) findFormerGroup(result Result) (formerConsequence, bo
 	return formerConsequence{}, false
 }
 
+// mayHaveBeenGroupOf reports whether an earlier problem has vanished, and resembles a result or the result's group.
 func (c releaseComparison) mayHaveBeenGroupOf(group Known, result Result) bool {
-	return group.Check == result.Check && c.hasVanished(group) && !c.areAboutDifferentNodes(group.Result, result)
+	resembles := func(other Result) bool {
+		return group.Check == other.Check && !c.areAboutDifferentNodes(group.Result, other)
+	}
+	resemblesGroup := result.isGroupMember() && resembles(Result{Check: result.BlockedBy.Check, Target: result.BlockedBy.Target})
+	return c.hasVanished(group) && (resembles(result) || resemblesGroup)
 }
 
 // mayHaveRepairs reports whether an earlier failure may have been repaired. Its consequences would be gone too, so

@@ -139,14 +139,14 @@ func (c releaseComparison) findPredecessors(former formerConsequences) map[strin
 	return predecessors
 }
 
-// hasWorsened reports whether a finding of an incident has a worse status than before, or the fault has spread to
-// another finding. The first finding of the incident is its problem.
+// hasWorsened reports whether a finding of an incident has become a failure, or the fault has spread to another
+// finding. The first finding of the incident is its problem.
 func (c releaseComparison) hasWorsened(incident []Result, former formerConsequences) bool {
 	for i, result := range incident {
 		was := cmp.Or(c.earlierByKey[result.Key()].Status, former[result.Key()].status)
 		is := result.statusBeforeAttribution()
 
-		if was != "" && severityOf(is) > severityOf(was) {
+		if was != "" && was != checks.Fail && is == checks.Fail {
 			return true
 		}
 		if was == "" && i > 0 && is == incident[0].Status && !c.isAnotherView(result) {

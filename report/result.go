@@ -245,7 +245,7 @@ func (r Result) isBlocked() bool {
 	return r.BlockedBy != nil && r.Status == checks.Skip && r.Waived == nil
 }
 
-func (r Result) isGroupMember() bool { return r.ungrouped != nil }
+func (r Result) isGroupMember() bool { return r.BlockedBy != nil && r.ungrouped != nil }
 
 // statusBeforeAttribution returns the status that the judge gave the finding. It returns "" for a consequence in the
 // report of a release that did not record this status.
