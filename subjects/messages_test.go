@@ -51,11 +51,7 @@ var (
 // extractMessages returns the constant texts that a package passes to the constructors of findings and remedies.
 func extractMessages(decls []ast.Decl) []string {
 	packageConstants := constantTable{}
-	for _, decl := range decls {
-		if _, isFunction := decl.(*ast.FuncDecl); !isFunction {
-			packageConstants.addDeclaredIn(decl)
-		}
-	}
+	packageConstants.addDeclaredOutsideFunctions(decls)
 
 	var messages []string
 	for _, decl := range decls {
@@ -100,6 +96,14 @@ func findTextArgument(node ast.Node) (label string, argument ast.Expr) {
 
 // A constantTable maps the names of constants to their expressions.
 type constantTable map[string]ast.Expr
+
+func (c constantTable) addDeclaredOutsideFunctions(decls []ast.Decl) {
+	for _, decl := range decls {
+		if _, isFunction := decl.(*ast.FuncDecl); !isFunction {
+			c.addDeclaredIn(decl)
+		}
+	}
+}
 
 func (c constantTable) addDeclaredIn(decl ast.Decl) {
 	for node := range ast.Preorder(decl) {
