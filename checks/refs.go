@@ -130,6 +130,12 @@ func SupportedOSRef(node string) FindingRef { return FindingRef{SystemOSID, node
 // InstallationRef returns a reference to the finding that the node's installation was completed.
 func InstallationRef(node string) FindingRef { return FindingRef{SystemInstallationID, node} }
 
+// ServerNameRef returns a reference to the failure that the node no longer has the name with which Carbonio was
+// installed. Other faults of the hostname do not match it, because they stop no service.
+func ServerNameRef(node string) FindingRef {
+	return FindingRef{"system.hostname", ServiceTarget("server name", node)}
+}
+
 // ClockOffsetRef returns a reference to the finding that the node's clock is right.
 func ClockOffsetRef(node string) FindingRef { return FindingRef{ClockOffsetID, node} }
 

@@ -149,7 +149,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 		RunOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
 
 	// A server in LDAP whose name does not even resolve may be retired, which the check hosts.nodes reports.
-	causes := unreachableNodeCauses(node)
+	causes := append(unreachableNodeCauses(node), checks.ServerNameRef(node))
 	if isInLDAP && !s.scope.Node(node).Address.IsValid() {
 		causes = append(causes, checks.HostsEntryRef(node))
 	}

@@ -141,6 +141,10 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
 		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
 
+	// A renamed machine is in Consul under its old name, which belongs to no node.
+	if _, isKnown := s.scope.Topology.Node(instance.node); !isKnown && len(s.scope.Topology.Nodes) == 1 {
+		finding = finding.CausedBy(checks.ServerNameRef(s.Vantage))
+	}
 	if instance.service == "carbonio-mailbox" {
 		const mailboxHTTPPort = 8080
 		finding = finding.CausedBy(checks.LocalPortRef(instance.node, mailboxHTTPPort))

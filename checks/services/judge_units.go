@@ -38,6 +38,9 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
 			"%s on %s %s, so check again in a few minutes", service.unit, n.Node, service.problem).
 			CausedBy(n.blockingServiceRefs(service)...)
+		if slices.Contains(unitsThatUseTheHostname, service.unit) {
+			finding = finding.CausedBy(checks.ServerNameRef(n.Node))
+		}
 		findings = append(findings, finding)
 	}
 
@@ -70,6 +73,9 @@ func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []s
 		return service.isEssential() || slices.Contains(mailTargetUnits, service.unit)
 	})
 }
+
+// unitsThatUseTheHostname do not start on a renamed machine, because their configuration or data has the old name.
+var unitsThatUseTheHostname = []string{ldapUnit, "carbonio-nginx", "carbonio-appserver", "carbonio-message-broker"}
 
 // judgeNodeWideStop returns the one failure that explains all the services that are down together.
 func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.Finding {
@@ -124,6 +130,10 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 
 	if service.mayHaveCrashed() {
 		finding = n.addCrashEvidence(finding, service).CausedBy(dataDiskRefs(service.unit, n.Node)...)
+	}
+
+	if service.mayHaveCrashed() && slices.Contains(unitsThatUseTheHostname, service.unit) {
+		finding = finding.CausedBy(checks.ServerNameRef(n.Node))
 	}
 
 	// slapd binds to the address of the node's name, and exits if no interface has it.

@@ -66,5 +66,5 @@ func reportChangedName(result nodeResult[hostnameData], current string) checks.F
 		Got("%s", current).
 		Want("%s (zimbra_server_hostname)", serverName).
 		WithRemedy(remedy).
-		WithAliases(checks.HostsSelfRef(node), checks.LDAPReachableRef(node))
+		WithAliases(checks.ServerNameRef(node), checks.HostsSelfRef(node), checks.LDAPReachableRef(node))
 }
