@@ -5,39 +5,25 @@ package mail
 
 import (
 	"context"
-	"encoding/binary"
 	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xnetip"
 )
 
 // minGatewaySenders is the number of different outside senders from which mail is not the gateway's own.
 // A router or a firewall sends its alerts with one or two addresses.
 const minGatewaySenders = 5
 
-// findDefaultGateway returns the gateway of the first IPv4 default route, or the zero value if there is none.
+// findDefaultGateway returns the gateway of the preferred IPv4 default route, or the zero value if there is none.
 func findDefaultGateway(host checks.Host) netip.Addr {
-	const zeroAddress = "00000000"
-
 	routes, _ := host.ReadFile("/proc/net/route")
-	for line := range strings.Lines(routes) {
-		// The columns are: interface, destination, gateway, flags, references, use, metric, mask, and three more.
-		fields := strings.Fields(line)
-		if len(fields) < 8 || fields[1] != zeroAddress || fields[7] != zeroAddress {
-			continue
-		}
-
-		if number, err := strconv.ParseUint(fields[2], 16, 32); err == nil && number != 0 {
-			gateway, _ := netip.AddrFromSlice(binary.NativeEndian.AppendUint32(nil, uint32(number)))
-			return gateway
-		}
-	}
-	return netip.Addr{}
+	gateway, _ := xnetip.ParseDefaultRoute(routes)
+	return gateway
 }
 
 // countOutsideSenders returns at least how many senders in other organizations' domains have sent mail from the

@@ -6,15 +6,14 @@ package network
 
 import (
 	"context"
-	"encoding/binary"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xnetip"
 )
 
 // routeLookupAddress stands for any host on the Internet. It is the retired anycast address of 6to4 (RFC 7526), so no
@@ -63,23 +62,10 @@ func observeDefaultRoute(
 	return data, nil
 }
 
-// parseDefaultRoute returns the first default route in /proc/net/route, which has the lowest metric.
+// parseDefaultRoute returns the preferred default route in /proc/net/route.
 func parseDefaultRoute(table string) defaultRouteData {
-	const zeroAddress = "00000000"
-	for line := range strings.Lines(table) {
-		// The columns are: interface, destination, gateway, flags, references, use, metric, mask, and three more.
-		fields := strings.Fields(line)
-		if len(fields) < 8 || fields[1] != zeroAddress || fields[7] != zeroAddress {
-			continue
-		}
-
-		route := defaultRouteData{Interface: fields[0]}
-		if gateway, err := strconv.ParseUint(fields[2], 16, 32); err == nil && gateway != 0 {
-			route.Gateway, _ = netip.AddrFromSlice(binary.NativeEndian.AppendUint32(nil, uint32(gateway)))
-		}
-		return route
-	}
-	return defaultRouteData{}
+	gateway, interfaceName := xnetip.ParseDefaultRoute(table)
+	return defaultRouteData{Gateway: gateway, Interface: interfaceName}
 }
 
 // hasUnresolvedGateway reports whether /proc/net/arp has an entry for the gateway that is incomplete or has failed.
