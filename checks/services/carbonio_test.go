@@ -219,7 +219,11 @@ func TestUnitsInTransition(t *testing.T) {
 	assert.Empty(t, findings[0].Needs, "the hanging unit is the root cause")
 
 	for _, finding := range findings[1:] {
-		assert.Equal(t, []checks.FindingRef{checks.UnitRef("carbonio-configd", "a")}, finding.Needs, finding.Target)
+		want := []checks.FindingRef{checks.UnitRef("carbonio-configd", "a")}
+		if finding.Target == "carbonio-nginx on a" {
+			want = append(want, checks.ServerNameRef("a")) // nginx also cannot start on a renamed machine.
+		}
+		assert.Equal(t, want, finding.Needs, finding.Target)
 	}
 }
 
