@@ -22,7 +22,7 @@ func TestEveryPathIsOnTheLookAlikeOrHasASource(t *testing.T) {
 
 	unlisted := findNamedPaths(t)
 	for _, section := range list.Files {
-		for _, listed := range strings.Fields(string(section.Data)) {
+		for listed := range strings.FieldsSeq(string(section.Data)) {
 			_, isNamed := unlisted[listed]
 			assert.True(t, isNamed, "%s is listed twice, or nothing names it any more", listed)
 			delete(unlisted, listed)
@@ -46,7 +46,8 @@ func findNamedPaths(t *testing.T) map[string]string {
 	constantsByPackage := map[string]constantTable{}
 	for name, file := range sourceFiles(t) {
 		top, _, _ := strings.Cut(name, "/")
-		if !slices.Contains([]string{"checks", "discovery", "machine", "platform"}, top) || file.Name.Name == "checkstest" {
+		if !slices.Contains([]string{"checks", "discovery", "internal", "machine", "platform"}, top) ||
+			file.Name.Name == "checkstest" || isWithin(name, "internal/cli") {
 			continue
 		}
 
