@@ -32,6 +32,7 @@ var allowedImports = map[string][]string{
 	"internal/cli":       everyPackage,
 	"internal/dnfconf":   {"platform/text"},
 	"internal/httpproxy": {"checks"},
+	"internal/localuser": {"checks"},
 	"internal/meshdef":   {"checks"},
 	"internal/secrets":   {"checks", "platform"},
 	"machine":            {"platform", "checks", "machine"},

@@ -145,10 +145,11 @@ func TestServiceCanReadItsKey(t *testing.T) {
 // The fix does not follow symbolic links, so it must name the file that certbot's link points to.
 func TestAccessDenialNamesTheTargetOfALink(t *testing.T) {
 	files := fstest.MapFS{
+		"etc/passwd":           {Data: []byte("zextras:x:987:987::/opt/zextras:/bin/bash\n")},
 		"live/privkey.pem":     {Mode: fs.ModeSymlink, Data: []byte("../archive/privkey1.pem")},
 		"archive/privkey1.pem": {Mode: 0o600, Sys: &syscall.Stat_t{}},
 	}
 
-	denial := userAccount{uid: "987"}.findAccessDenial(files, "/live/privkey.pem")
+	denial := findAccessDenial(t.Context(), checks.Host{Files: files}, "/live/privkey.pem")
 	assert.Equal(t, &fileAccessDenial{File: "/live/privkey.pem", DeniedAt: "/archive/privkey1.pem", Mode: 0o600, Owner: "0:0"}, denial)
 }

@@ -1,13 +1,16 @@
 package mail
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/localuser"
 	"carbonio-check/internal/xslices"
 )
 
@@ -57,6 +60,15 @@ type ldapLookupData struct {
 	MissingFrom []string `json:"missing_from,omitempty"`
 }
 
+// closedPath is a file or a directory whose owner and mode keep a user out.
+type closedPath struct {
+	Path        string `json:"path"`
+	IsDirectory bool   `json:"is_directory,omitempty"`
+	Owner       string `json:"owner"`
+	Group       string `json:"group"`
+	Mode        string `json:"mode"` // Mode is in octal, such as "0640".
+}
+
 // observeLDAPLookup queries Postfix's LDAP tables with postmap. The mail log is no substitute, because it shows only
 // past lookups, and only if mail came in.
 func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutParams) (ldapLookupData, error) {
@@ -66,7 +78,11 @@ func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutPar
 	}
 	tables := listLDAPTables(parameters)
 	client := newTableClient(ctx, host, parameters["mail_owner"])
-	data := ldapLookupData{MailOwner: parameters["mail_owner"], MailGroup: client.owner.primaryGroup, HasNoTables: len(tables) == 0}
+	data := ldapLookupData{
+		MailOwner:   parameters["mail_owner"],
+		MailGroup:   cmp.Or(localuser.GroupName(host, client.owner.GID), client.owner.GID),
+		HasNoTables: len(tables) == 0,
+	}
 
 	data.ClosedPaths, data.QueryFailed = client.findClosedTables(ctx, tables)
 	if len(data.ClosedPaths) > 0 {
@@ -114,7 +130,7 @@ func listLDAPTables(parameters map[string]string) []string {
 // tableClient queries lookup tables with the rights that Postfix has for them, as far as this process can get those.
 type tableClient struct {
 	host  checks.Host
-	owner localUser // owner is the zero value if /etc/passwd lacks the user in mail_owner.
+	owner localuser.User // owner is the zero value if /etc/passwd lacks the user in mail_owner.
 	// runAsOwner is nil if no program may run as that user.
 	runAsOwner checks.Command
 	// runPostmap runs postmap for a table of the proxymap service: as that user if possible, or else as zextras.
@@ -123,10 +139,10 @@ type tableClient struct {
 
 func newTableClient(ctx context.Context, host checks.Host, mailOwner string) tableClient {
 	client := tableClient{host: host, runPostmap: host.Zextras}
-	owner, found := findLocalUser(host, mailOwner)
+	owner, found := localuser.Find(host, mailOwner)
 
 	// Postfix refuses a privileged mail_owner. So must we, because zextras can set that parameter.
-	if !found || owner.uid == "0" {
+	if !found || owner.UID == "0" {
 		return client
 	}
 	client.owner = owner
@@ -147,10 +163,10 @@ func newTableClient(ctx context.Context, host checks.Host, mailOwner string) tab
 func (c tableClient) findClosedTables(ctx context.Context, tables []string) (paths []closedPath, confirmed bool) {
 	for _, table := range tables {
 		file, isProxied := strings.CutPrefix(table, proxiedLDAPPrefix)
-		if !isProxied || c.owner.uid == "" {
+		if !isProxied || c.owner.UID == "" {
 			continue
 		}
-		closed, isClosed := c.owner.findClosedPath(c.host, file)
+		closed, isClosed := findClosedPath(c.host, c.owner, file)
 		if !isClosed || slices.Contains(paths, closed) {
 			continue
 		}
@@ -167,6 +183,22 @@ func (c tableClient) findClosedTables(ctx context.Context, tables []string) (pat
 	return paths, confirmed
 }
 
+// findClosedPath returns the file, or the directory above it, whose owner and mode keep the user out.
+func findClosedPath(host checks.Host, user localuser.User, file string) (closed closedPath, found bool) {
+	barrier, found := user.FindBarrier(host.Files, file)
+	if !found {
+		return closedPath{}, false
+	}
+
+	return closedPath{
+		Path:        barrier.Path,
+		IsDirectory: barrier.Mode.IsDir(),
+		Owner:       cmp.Or(localuser.Name(host, barrier.UID), barrier.UID),
+		Group:       cmp.Or(localuser.GroupName(host, barrier.GID), barrier.GID),
+		Mode:        fmt.Sprintf("%04o", barrier.Mode.Perm()),
+	}, true
+}
+
 // errOnlyRootReadsTable means that a table was not queried, because postmap never runs as root.
 var errOnlyRootReadsTable = errors.New("the user zextras cannot read a Postfix table")
 
@@ -177,8 +209,8 @@ func (c tableClient) query(ctx context.Context, key, table string) (found bool, 
 	}
 
 	_, file, _ := strings.Cut(table, ":")
-	if zextras, exists := findLocalUser(c.host, "zextras"); exists {
-		if _, isClosed := zextras.findClosedPath(c.host, file); isClosed {
+	if zextras, exists := localuser.Find(c.host, "zextras"); exists {
+		if _, isClosed := zextras.FindBarrier(c.host.Files, file); isClosed {
 			return false, errOnlyRootReadsTable
 		}
 	}

@@ -3,10 +3,13 @@ package mail
 import (
 	"context"
 	"io/fs"
+	"strconv"
 	"strings"
+	"syscall"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/localuser"
 	"carbonio-check/internal/xslices"
 )
 
@@ -37,7 +40,7 @@ func findUnwritableQueueDirs(ctx context.Context, host checks.Host) []string {
 
 // findQueueDirsClosedTo returns the queue directories that a local user certainly cannot read and write.
 func findQueueDirsClosedTo(host checks.Host, user string) []string {
-	account, found := findLocalUser(host, user)
+	account, found := localuser.Find(host, user)
 	if !found {
 		return nil
 	}
@@ -47,13 +50,13 @@ func findQueueDirsClosedTo(host checks.Host, user string) []string {
 		if err != nil {
 			return false
 		}
-		uid, _, known := ownerIDs(info)
+		stat, known := info.Sys().(*syscall.Stat_t)
 		if !known {
 			return false
 		}
 
 		grantsAll := func(bits fs.FileMode) bool { return info.Mode()&bits == bits }
-		if uid == account.uid {
+		if strconv.Itoa(int(stat.Uid)) == account.UID {
 			return !grantsAll(0o700)
 		}
 		// The bits of the group may stand for an access control list that admits the user.

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/localuser"
 	"carbonio-check/platform"
 )
 
@@ -73,20 +74,9 @@ func readProcessOrigin(host checks.Host, pid int) processOrigin {
 
 	status, _ := host.ReadFile(procDir + "/status")
 	if match := realUIDPattern.FindStringSubmatch(status); match != nil {
-		origin.User = findUserName(host, match[1])
+		origin.User = localuser.Name(host, match[1])
 	}
 	return origin
-}
-
-// findUserName returns the name of a local user, or "" if /etc/passwd has none with that ID.
-func findUserName(host checks.Host, uid string) string {
-	passwd, _ := host.ReadFile("etc/passwd")
-	for line := range strings.Lines(passwd) {
-		if fields := strings.Split(line, ":"); len(fields) > 2 && fields[2] == uid {
-			return fields[0]
-		}
-	}
-	return ""
 }
 
 // isCarbonio reports whether the process is part of Carbonio or of its database. The unit alone does not show that,
