@@ -30,7 +30,12 @@ var hostnameCheck = &checks.Check{
 	FixFirst: true, // Fix the hostname first, because the remedies for /etc/hosts depend on it.
 }
 
-var hostnameProbe = checks.NewLocalProbe("hostname", observeHostname)
+var hostnameProbe = &checks.LocalProbe[hostnameData]{
+	Kind:    "hostname",
+	Root:    "after the installation, Carbonio's name for the node is read",
+	Targets: checks.ThisNode,
+	Observe: observeHostname,
+}
 
 type hostnameData struct {
 	// Kernel is the current hostname, as "uname -n" prints it.
@@ -50,7 +55,7 @@ type hostnameData struct {
 	ServerNameError checks.ProbeError `json:"server_name_error,omitzero"`
 }
 
-func observeHostname(ctx context.Context, host checks.Host) (hostnameData, error) {
+func observeHostname(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (hostnameData, error) {
 	kernelName, err := host.Machine.Hostname()
 	if err != nil {
 		return hostnameData{}, err
