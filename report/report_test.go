@@ -195,7 +195,7 @@ func TestJSONSchema(t *testing.T) {
 }
 
 // The published schema must accept the reports of every release with the same format version, past or future.
-func TestPublishedSchemaAcceptsOtherReleases(t *testing.T) {
+func TestSlowPublishedSchemaAcceptsOtherReleases(t *testing.T) {
 	schema := schematest.Compile(t, "../docs/report.schema.json")
 
 	future := strings.ReplaceAll(render(t, WriteJSON, faultsScenario().report(Options{})), `"check":`,

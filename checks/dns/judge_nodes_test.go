@@ -95,7 +95,7 @@ func TestResolverLatencyIsJudgedByMajority(t *testing.T) {
 }
 
 // On a large platform, records that are as expected are only counted. That shortcut must never hide a problem.
-func TestCountingPassesHidesNoProblem(t *testing.T) {
+func TestSlowCountingPassesHidesNoProblem(t *testing.T) {
 	for _, base := range checkstest.ReadCases(t, Module, "testdata") {
 		for _, c := range append(base.Variants(t, Module), base) {
 			require.Equal(t, nodeRecordProblems(c, 0), nodeRecordProblems(c, checks.MaxListedFindings+1), c.Name)

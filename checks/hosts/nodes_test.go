@@ -79,7 +79,7 @@ func TestPassesOfALongFileAreCountedNotKept(t *testing.T) {
 }
 
 // On a large platform, correct lines are only counted. That shortcut must never hide a problem.
-func TestCountingPassesHidesNoProblem(t *testing.T) {
+func TestSlowCountingPassesHidesNoProblem(t *testing.T) {
 	for _, base := range checkstest.ReadCases(t, Module, "testdata") {
 		for _, c := range append(base.Variants(t, Module), base) {
 			require.Equal(t, nodeProblems(c, 0), nodeProblems(c, checks.MaxListedFindings+1), c.Name)

@@ -16,7 +16,7 @@ import (
 )
 
 // On a large platform, plain passes are only counted. That shortcut must never hide a problem.
-func TestCountingPassesHidesNoProblem(t *testing.T) {
+func TestSlowCountingPassesHidesNoProblem(t *testing.T) {
 	for _, base := range checkstest.ReadCases(t, Module, "testdata") {
 		for _, c := range append(base.Variants(t, Module), base) {
 			require.Equal(t, peerProblems(c, 0), peerProblems(c, checks.MaxListedFindings+1), c.Name)
