@@ -162,8 +162,23 @@ func (v *probingNode) judgeGateway(observations checks.Observations, outbound []
 		return []checks.Finding{v.failGateway(basis, route, needed)}
 	case !wasProbed:
 		return nil
+	case (route.IsMissing || route.GatewayIsSilent) && v.hasUntestedService(observations, outbound):
+		return []checks.Finding{gatewayCheck.Unknown(basis, v.Node,
+			"%s has no working IPv4 default route, and a service that may require one could not be tested", v.Node)}
 	}
 	return []checks.Finding{judgeUnneededOrWorkingRoute(basis, v.Node, route)}
+}
+
+// hasUntestedService reports whether the probe of an outside service failed, and its finding is not waived.
+func (v *probingNode) hasUntestedService(observations checks.Observations, outbound []checks.Finding) bool {
+	isUntested := map[string]bool{}
+	for result := range outboundProbe.Results(observations) {
+		isUntested[result.Target.Name] = !result.Proof().IsComplete()
+	}
+
+	return slices.ContainsFunc(outbound, func(finding checks.Finding) bool {
+		return finding.Status == checks.Unknown && isUntested[finding.Target] && !v.isWaived(finding)
+	})
 }
 
 func (a outboundAttempts) anyLacksRoute() bool {
@@ -182,9 +197,11 @@ func (v *probingNode) isRequiredAndNotWaived(finding checks.Finding) bool {
 	isRequired := finding.Status == checks.Fail ||
 		finding.Status == checks.Unknown && finding.Whole == checks.ExternalNamesRef(v.Node)
 
-	return isRequired && !slices.ContainsFunc(checks.Waivers.Value(v.scope), func(waiver checks.Waiver) bool {
-		return waiver.Matches(finding)
-	})
+	return isRequired && !v.isWaived(finding)
+}
+
+func (v *probingNode) isWaived(finding checks.Finding) bool {
+	return slices.ContainsFunc(checks.Waivers.Value(v.scope), func(waiver checks.Waiver) bool { return waiver.Matches(finding) })
 }
 
 // asConsequenceOfGateway returns a finding about an outside service with the default route as its first cause.
