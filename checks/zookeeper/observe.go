@@ -143,6 +143,12 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 // An election usually takes less than a second.
 func querySrvrAfterElection(ctx context.Context, network checks.Network, address string) (serverData, error) {
 	data, err := querySrvr(ctx, network, address)
+
+	// A server that loses its leader closes all connections, so one hang-up proves no fault.
+	if err == nil && data.Contact.State == peer.HungUp && checks.WaitBeforeRetry(ctx) {
+		data, err = querySrvr(ctx, network, address)
+	}
+
 	for err == nil && data.Idle && checks.WaitBeforeRetry(ctx) {
 		data, err = querySrvr(ctx, network, address)
 	}

@@ -264,6 +264,21 @@ func TestObserveElection(t *testing.T) {
 	}, data)
 }
 
+func TestObserveServerThatHangsUpAsAnElectionBegins(t *testing.T) {
+	var requests atomic.Int32
+	port := func(conn net.Conn) {
+		if requests.Add(1) == 1 {
+			replyToSrvr("")(conn)
+		} else {
+			replyToSrvr(leaderReply)(conn)
+		}
+	}
+
+	data, err := observeServer(t.Context(), newFakeServerHost(t, port, nil), serverTarget{Address: "10.0.0.11:2181"})
+	require.NoError(t, err)
+	require.Equal(t, modeLeader, data.Mode)
+}
+
 func TestRefusedConnectionIsRecorded(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
