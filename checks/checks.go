@@ -107,6 +107,11 @@ type Check struct {
 	// FixFirst is set if the remedies of other checks work only after this check's fault is fixed. The generated
 	// Ansible playbook then starts with this check's remedy, even if other checks are listed earlier.
 	FixFirst bool
+	// Plan is set if a pass is a plan that the user wants to read, such as an order of restarts.
+	Plan bool
+	// Implicit is set if a command adds the check to runs that did not ask for it. Its pass alone does not show that
+	// anything was checked.
+	Implicit bool
 
 	// assembledProbes is the value that Assemble last stored in both Probes and its deprecated alias, the field Looks.
 	// Comparing each field with this copy reveals which field a caller has changed since then.
@@ -152,4 +157,9 @@ type Cluster struct {
 	Rests []string
 	// Leader is the leading member. It is empty if there is no leader, or the leader is unknown.
 	Leader string
+	// Requires lists, for each member, the findings of any module that must not fail if a failover is to rely on that
+	// member. The runner moves a member with such a failure from Able to Unseen.
+	Requires map[string][]FindingRef
+	// Obstacles maps each member that the runner has moved from Able to Unseen to the failure that was the reason.
+	Obstacles map[string]FindingRef
 }

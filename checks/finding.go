@@ -30,11 +30,18 @@ type Finding struct {
 	Target string
 	// Vantage is the node that made the observation. It is empty for a finding about the whole platform.
 	Vantage string
-	Status  Status
+	// Node is the node that the finding is about, or empty if it is about none. If a judge leaves it empty, the runner
+	// takes the node from the target.
+	Node   string
+	Status Status
 	// Message is one sentence that starts in lower case and has no full stop.
 	Message Text
 	// Reason is the message without its prefix "could not check: ". Only [Check.CouldNotCheck] sets it.
 	Reason Text
+	// ErrorCode classifies the probe error that made the finding unknown. Only [Check.CouldNotCheck] sets it.
+	ErrorCode ErrorCode
+	// Peer is set on a failure that shows a broken connection between Node and this other node; see [Finding.Between].
+	Peer string
 	// Evidence holds supporting facts by name. Reports show the keys "seen" and "want" side by side.
 	Evidence map[string]Text
 	// Measurements are values of the check's metrics.
@@ -59,6 +66,11 @@ type Finding struct {
 	Whole FindingRef
 	// Stopped is set if the finding reports that a needed service has stopped working; see [Finding.AsOutage].
 	Stopped bool
+	// Waivable is set on an outage that a waiver or a maintenance window can cover; see [Finding.AsWaivableOutage].
+	Waivable bool
+	// MayBeConsequence is set on a warning that the runner reports as a consequence if one of its causes fails.
+	// Any other warning stays a problem of its own.
+	MayBeConsequence bool
 
 	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef
@@ -147,6 +159,7 @@ func (c *Check) UnknownFromProbe(basis Basis, target string) Finding {
 func (c *Check) CouldNotCheck(basis Basis, target, format string, args ...any) Finding {
 	finding := c.Unknown(basis, target, "could not check: "+format, args...)
 	finding.Reason = Textf(format, args...)
+	finding.ErrorCode = basis.Proof().err.Code
 	return finding
 }
 
@@ -239,6 +252,22 @@ func (f Finding) WithAliases(aliases ...FindingRef) Finding {
 // A finding that is not a failure is not marked.
 func (f Finding) AsOutage() Finding {
 	f.Stopped = f.Status == Fail
+	return f
+}
+
+// AsWaivableOutage marks a failure as an outage that an administrator may plan, such as the stop of the only mailstore.
+// A waiver or a maintenance window keeps it out of the verdict, but the report still shows it as an outage.
+func (f Finding) AsWaivableOutage() Finding {
+	f = f.AsOutage()
+	f.Waivable = f.Stopped
+	return f
+}
+
+// Between returns f as a finding about the connection between two nodes. Use it only if both nodes may be running and
+// the network between them may be at fault, which a refused connection or a rejected login rules out.
+func (f Finding) Between(node, peer string) Finding {
+	f.Node = node
+	f.Peer = peer
 	return f
 }
 

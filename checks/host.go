@@ -3,6 +3,7 @@ package checks
 import (
 	"context"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/netip"
@@ -22,6 +23,9 @@ type Host struct {
 	// It returns fs.ErrPermission if we may not become that user. At most two commands run at a time, at low
 	// priority, and the others wait, so a probe that calls it needs the timeout [CarbonioCommandTimeout].
 	Zextras Command
+	// StreamZextras is like Zextras, but copies the standard output to a writer as it arrives, without a size limit.
+	// If the field is nil, Zextras is used.
+	StreamZextras func(ctx context.Context, stdout io.Writer, name string, args ...string) error
 	// Plugin returns a Command that runs programs named in the configuration as the given user, or as the current
 	// user if the name is empty. The Command has a fixed PATH, which includes the directories of Nagios plugins.
 	// It refuses a program or #! interpreter that another user could have modified.
