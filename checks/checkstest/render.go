@@ -36,6 +36,9 @@ func renderFinding(finding checks.Finding) string {
 			fmt.Fprintf(&text, "  tasks: %s\n", strings.Join(names, "; "))
 		}
 	}
+	if finding.Peer != "" {
+		fmt.Fprintf(&text, "  between: %s and %s\n", finding.Node, finding.Peer)
+	}
 	for _, alias := range finding.Aliases {
 		fmt.Fprintf(&text, "  alias: %s\n", alias)
 	}

@@ -139,7 +139,24 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	if finding.Status == checks.Pass {
 		return finding
 	}
+
+	if master := soleMasterWithChanges(xslices.Filter(gaps, csnGap.isStuck)); master != nil {
+		finding = d.markBrokenConnection(finding, server, master)
+	}
 	return finding.WithRemedy(showSyncreplLogRemedy(node))
+}
+
+// soleMasterWithChanges returns the master that has the missing changes, or nil unless there is exactly one.
+func soleMasterWithChanges(gaps []csnGap) *serverState {
+	var masters []*serverState
+	for _, gap := range gaps {
+		masters = append(masters, xslices.Filter(gap.sources, (*serverState).isMaster)...)
+	}
+
+	if masters = slices.Compact(masters); len(masters) != 1 {
+		return nil
+	}
+	return masters[0]
 }
 
 // addLagDetails returns the finding with two additions: how far the server is behind or ahead of each other server, and

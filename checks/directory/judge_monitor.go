@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -48,6 +49,7 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	var broken, neverStarted, refreshing, awaitingReconnect []string
 	var causes []checks.FindingRef
+	var lostProvider *serverState
 	for _, link := range server.Last.Links {
 		provider := d.serverAtURL(link.Provider)
 		switch {
@@ -62,6 +64,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		default:
 			broken = append(broken, link.Provider)
 			causes = append(causes, brokenLinkCauses(server, provider)...)
+			lostProvider = provider
 		}
 	}
 
@@ -73,6 +76,9 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
 			CausedBy(outOfSpaceCauses(node)...)
+		if len(broken) == 1 && lostProvider != nil {
+			finding = d.markBrokenConnection(finding, server, lostProvider)
+		}
 	case len(neverStarted) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
 			"%s does not replicate from %s yet, because nothing has been written since the servers were set up",
@@ -90,6 +96,21 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		return replicationLinksCheck.Pass(d, node, "all replication connections on %s are up", node)
 	}
 	return finding.Want("connected, Persist")
+}
+
+// markBrokenConnection returns the failure of a consumer that receives nothing from its provider. The failure is marked
+// as a broken connection if both servers run, and neither has a fault that would explain it.
+func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, provider *serverState) checks.Finding {
+	hasOwnFault := func(server *serverState) bool {
+		findings := []checks.Finding{d.judgeServerID(server), d.judgeAgreements(server), d.judgeDatabaseSpace(server)}
+		return server.isResponding() != cluster.Yes || server.hasNeverSynced() ||
+			slices.ContainsFunc(findings, func(finding checks.Finding) bool { return finding.Status == checks.Fail })
+	}
+
+	if consumer == provider || hasOwnFault(consumer) || hasOwnFault(provider) {
+		return failure
+	}
+	return connection.MarkBroken(failure, consumer.Name, provider.Name, ldapPort)
 }
 
 // hasOwnChangesButNoneFrom reports whether an LDAP server (the consumer) holds changes of its own, but none from the

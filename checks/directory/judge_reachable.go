@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 )
 
 // judgeReachable checks that a server responds on port 389, and that its TLS works for those who require it.
@@ -24,12 +25,13 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	case server.Descriptors.isExhausted():
 		return d.reportExhaustedDescriptors(server)
 	case contact.State != peer.Open:
-		return reachableCheck.Fail(d, node, "the LDAP server on %s %s", node, contact).
+		finding := reachableCheck.Fail(d, node, "the LDAP server on %s %s", node, contact).
 			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
 			Want("LDAP on 389/tcp").
 			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp"), checks.UnitRef("carbonio-openldap", node)).
 			CausedBy(checks.DataDiskRef(checks.LDAPData, node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
+		return connection.MarkIfUnreachable(finding, node, contact)
 	case server.StartTLSError != "":
 		return d.judgeRefusedStartTLS(server)
 	}

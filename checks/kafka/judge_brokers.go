@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -56,10 +57,11 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	}
 
 	if c.isAlive(broker) == cluster.No {
-		return brokersCheck.Fail(broker, node, "the broker on %s responds, but the other brokers do not list it as alive", node).
+		finding := brokersCheck.Fail(broker, node, "the broker on %s responds, but the other brokers do not list it as alive", node).
 			Got("not listed by the others").
 			Want("listed by every broker").
 			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
+		return c.markCutOffFromController(finding, node)
 	}
 	return brokersCheck.Pass(broker, node, "the broker on %s responds with ID %s", node, id)
 }
@@ -70,6 +72,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	finding := brokersCheck.Fail(broker, node, "the broker on %s %s", node, broker.describeProblem()).
 		Want("a response on port 9092, without TLS or a login").
 		CausedBy(checks.PingRef(node), checks.PortRef(node, brokerPort, "tcp"), dataDiskRef(node))
+	finding = connection.MarkIfUnreachable(finding, node, broker.Contact)
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:

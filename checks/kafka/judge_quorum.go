@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -19,6 +20,9 @@ const (
 	// maxVoterLag is how long a KRaft voter may stay behind its leader. The limit is this project's policy.
 	maxVoterLag = 30 * time.Second
 )
+
+// controllerPort is the port on which the brokers and the KRaft voters reach a controller.
+const controllerPort = 9093
 
 // controllerRole is the entry in process.roles that makes a node a KRaft voter.
 const controllerRole = "controller"
@@ -179,6 +183,9 @@ func (c clusterState) judgeVoters() checks.Finding {
 			Got("%s", checks.JoinTexts(problems, "; ")).
 			Want("a fetch within %v", maxVoterFetchAge).
 			WithRemedy(c.controllerConnectivityRemedy(brokersOnNodes(c.Members, laggingNodes)))
+		if running := brokersOnNodes(c.responding, laggingNodes); len(running) == 1 {
+			finding = c.markCutOffFromController(finding, running[0].Node())
+		}
 		if lost := brokersOnNodes(c.lost, laggingNodes); len(lost) == len(laggingNodes) {
 			return cluster.CausedByMembers(finding, brokersCheck, lost)
 		}
@@ -198,6 +205,20 @@ func (c clusterState) judgeVoters() checks.Finding {
 	return quorumCheck.Pass(c, clusterTarget,
 		"%s is the quorum leader in epoch %d, and every voter is in sync (%s checked)",
 		leader, quorum.Epoch, checks.CountOf(len(quorum.Voters), "voter"))
+}
+
+// markCutOffFromController returns the failure of a running broker, marked as a broken connection to the KRaft leader.
+// It returns the failure unchanged if no other node is known to lead.
+func (c clusterState) markCutOffFromController(failure checks.Finding, node string) checks.Finding {
+	if c.quorum == nil {
+		return failure
+	}
+
+	leader := c.nodeByID[c.quorum.Leader]
+	if leader == "" || leader == node {
+		return failure
+	}
+	return connection.MarkBroken(failure, node, leader, controllerPort)
 }
 
 // isKeepingUp reports whether the voter is the leader or follows it closely enough.

@@ -173,7 +173,8 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 			RunOn(node, grepRecentLogCommand+" probe")
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy.Repeatable()).
+			Between(node, s.Vantage)
 	}
 
 	// If the probing node sees no quorum, it may itself be cut off from a working mesh. Restarting a server that only

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -45,12 +46,16 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 		remedy := checks.Fixf("Check that the firewalls allow TCP port 8300 between the Consul servers, and read the "+
 			"log of the unreachable server.").
 			RunOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n"+agentLogCommand)
-		return replicationCheck.Fail(s.replication, node,
+		finding := replicationCheck.Fail(s.replication, node,
 			"the Consul leader cannot reach the server on %s, so that server receives no changes", node).
 			Got("no response from %s, last known Raft index %d", stalled.Address, stalled.Index).
 			Want("index %d", stalled.LeaderIndex).
 			WithRemedy(remedy.Repeatable()).
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
+		if leader := s.leaderNode(); leader != "" && s.isAliveServer(server) {
+			return connection.MarkBroken(finding, leader, node, serverRPCPort).Between(node, leader)
+		}
+		return finding
 	}
 
 	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").

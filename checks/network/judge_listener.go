@@ -84,7 +84,8 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			"a firewall refuses connections to %s (%s), although the node listens on that port", p.target, purpose).
 			Got("refused").
 			Want("open").
-			WithRemedy(p.openFirewallRemedy())
+			WithRemedy(p.openFirewallRemedy()).
+			Between(p.to.Name, p.from.Node)
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
 		return portCheck.Fail(p.basis, p.target,

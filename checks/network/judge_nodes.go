@@ -113,7 +113,11 @@ func (v *probingNode) judgePeer(p *measuredPeer) {
 		// the connections to the node's ports, so it is about that traffic too.
 		traffic := trafficAnyPingAnswered | trafficAllPingsAnswered | allPortTraffic.onlyIf(!p.wasPinged())
 		address := v.nodeNamed(p.name).formatAddressWithSource(p.Target.Address)
-		report(p.withPingMetrics(p.judgePing()).WithEvidence("address", "%s", address), traffic)
+		finding := p.withPingMetrics(p.judgePing()).WithEvidence("address", "%s", address)
+		if finding.Status == checks.Fail {
+			finding = finding.Between(p.name, v.Node)
+		}
+		report(finding, traffic)
 	}
 
 	if !p.needsNoTrace() {

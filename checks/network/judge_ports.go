@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -66,7 +67,14 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 		if probed.portResult != nil && probed.refusalIsAmbiguous {
 			traffic |= port.sameNumberTCPPort().asTrafficSet()
 		}
-		v.reportTrafficFinding(probed.judgePort(hasData), to.Name, probed.triedAddress, traffic)
+		finding := probed.judgePort(hasData)
+		if probed.portResult != nil {
+			finding = connection.MarkIfUnreachable(finding, to.Name, probed.Contact)
+		}
+		if finding.Peer != "" && port.protocol == protocolTCP {
+			finding = finding.WithAliases(connection.BlockedPortRef(to.Name, port.number))
+		}
+		v.reportTrafficFinding(finding, to.Name, probed.triedAddress, traffic)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -19,13 +20,14 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	case member.Target.Address == "":
 		return memberListAgreementCheck.UnknownAddress(member, node, node)
 	case member.lacksStatus() && member.Contact.State != "":
-		return memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
+		finding := memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
 			Got("%s", member.Contact).
 			Want("a response on port %s", strconv.Itoa(patroniPort)).
 			WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
 				RunOn(node, "systemctl status patroni\n%s", showJournalCommand).
 				Repeatable()).
 			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"), dataDiskRef(node))
+		return connection.MarkIfUnreachable(finding, node, member.Contact)
 	case member.lacksStatus():
 		return memberListAgreementCheck.UnknownFromProbe(member, node)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 )
 
 // replicaStartupGrace is how long a replica may take to start streaming after PostgreSQL starts.
@@ -106,9 +107,13 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
 	case connectionState == "":
-		return replicasCheck.Fail(replica, node, "%s is not streaming from %s", node, leader.Node()).
+		finding := replicasCheck.Fail(replica, node, "%s is not streaming from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
 			WithRemedy(rejoinReplicaRemedy(replica))
+		if c.isFromOtherCluster(replica) {
+			return finding
+		}
+		return connection.MarkBroken(finding, node, leader.Node(), postgresPort)
 	case connectionState != stateStreaming:
 		return replicasCheck.Warn(replica, node, "%s is catching up with %s (state: %s)", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -16,6 +17,9 @@ import (
 // maxFollowerLag is the number of transactions that a follower may be behind its leader. The limit is this project's
 // policy. Some lag is normal, because the servers are not queried at the same instant.
 const maxFollowerLag = 1000
+
+// followerPort is the port on which the followers reach their leader.
+const followerPort = 2888
 
 // judgeEnsemble returns the findings of all ZooKeeper checks, and one cluster for each node that ran the probe.
 func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
@@ -135,6 +139,9 @@ func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Findi
 	down := xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
 	if 2*len(down) >= len(e.Members) {
 		return cluster.CausedByMembers(finding, serverModeCheck, down)
+	}
+	if e.hasOneLeader() {
+		return connection.MarkBroken(finding, node, e.leaders[0].Node(), followerPort)
 	}
 	return finding
 }
