@@ -1,0 +1,48 @@
+package amount
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+)
+
+// A Size is a number of bytes in decimal units, in which disks and networks are sold. It has three significant digits:
+// "512 B", "12.4 GB".
+type Size float64
+
+func (s Size) String() string {
+	units := []string{"B", "kB", "MB", "GB", "TB"}
+
+	// A value from 999.5 upward would be rounded to 1000.
+	value := float64(s)
+	for math.Abs(value) >= 999.5 && len(units) > 1 {
+		value /= 1000
+		units = units[1:]
+	}
+
+	scale := 1.0
+	for scale < 100 && math.Abs(value)*scale < 100 {
+		scale *= 10
+	}
+	rounded := math.Round(value*scale)/scale + 0 // adding 0 turns a negative zero into a positive one
+	return strconv.FormatFloat(rounded, 'f', -1, 64) + " " + units[0]
+}
+
+// A BinarySize is a number of bytes in binary units, in which memory, PostgreSQL's WAL and S3 objects are counted:
+// "512 B", "64 KiB", "1.5 GiB".
+type BinarySize int64
+
+func (s BinarySize) String() string {
+	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
+
+	value := float64(s)
+	for value >= 1024 && len(units) > 1 {
+		value /= 1024
+		units = units[1:]
+	}
+
+	if value == math.Trunc(value) {
+		return fmt.Sprintf("%.0f %s", value, units[0])
+	}
+	return fmt.Sprintf("%.1f %s", value, units[0])
+}
