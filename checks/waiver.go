@@ -16,8 +16,9 @@ import (
 var Waivers = &Setting[[]Waiver]{
 	Key: "waivers",
 	Doc: "Findings that you accept until a given date. They are shown as waived and do not affect the verdict. " +
-		"A waiver does not cover an outage, a status worse than accept (warn, unknown or fail), or the " +
-		"consequences of the finding. The keys target and vantage (the node that ran the check) are " +
+		"A waiver does not cover a status worse than accept (warn, unknown or fail), the consequences of the finding, " +
+		"or an outage. It does cover the stop of the only mailstore, MTA or proxy, but the report still says that the " +
+		"service is down. The keys target and vantage (the node that ran the check) are " +
 		"optional, and * in them matches any text.",
 	Sample: "- check: storage.space\n" +
 		"  target: /opt*\n" +
@@ -31,7 +32,9 @@ var Waivers = &Setting[[]Waiver]{
 var MaintenanceWindowsSetting = &Setting[[]MaintenanceWindow]{
 	Key: "maintenance",
 	Doc: "Nodes that are under maintenance. Findings from or about these nodes, and their consequences, are shown " +
-		"but do not affect the verdict, except for outages. If from is omitted, the maintenance starts immediately.",
+		"but do not affect the verdict, except for outages. The stop of the only mailstore, MTA or proxy does not " +
+		"affect the verdict either, but the report still says that the service is down. " +
+		"If from is omitted, the maintenance starts immediately.",
 	Sample: "- node: svc2.example.com\n" +
 		"  from: 2027-01-15T22:00+01:00\n" +
 		"  until: 2027-01-16T02:00+01:00\n" +
@@ -111,7 +114,7 @@ func (w Waiver) RefusalReason(finding Finding, now time.Time) string {
 	switch {
 	case !now.Before(w.Until.End()):
 		return "its waiver expired on " + w.Until.String()
-	case finding.Stopped:
+	case finding.Stopped && !finding.Waivable:
 		return "a waiver does not cover an outage"
 	case slices.Index(Statuses, finding.Status) > slices.Index(Statuses, w.Accept):
 		return fmt.Sprintf("its waiver accepts no status worse than %s", w.Accept)
