@@ -2,6 +2,7 @@ package checks
 
 import (
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -24,4 +25,13 @@ func (c *Check) syncProbeFields() []AnyProbe {
 		c.assembledProbes = slices.Clone(c.Looks)
 	}
 	return c.Probes
+}
+
+// upgradedCode returns the code that a probe gives the error today. Releases up to 0.4.0 stored the error
+// carbonio.ErrAppserverDown with [CodeOther], so only its text identifies it in their observations.
+func (e ProbeError) upgradedCode() ErrorCode {
+	if e.Code == CodeOther && strings.Contains(e.Words, "carbonio-appserver does not respond to the carbonio command") {
+		return "appserver-down"
+	}
+	return e.Code
 }

@@ -38,7 +38,7 @@ type Finding struct {
 	Message Text
 	// Reason is the message without its prefix "could not check: ". Only [Check.CouldNotCheck] sets it.
 	Reason Text
-	// ErrorCode classifies the probe error that made the finding unknown. Only [Check.CouldNotCheck] sets it.
+	// ErrorCode classifies the probe error that an unknown finding gives as its reason; see [Check.Unknown].
 	ErrorCode ErrorCode
 	// Peer is set on a failure that shows a broken connection between Node and this other node; see [Finding.Between].
 	Peer string
@@ -140,9 +140,30 @@ func (c *Check) Skip(basis Basis, target, format string, args ...any) Finding {
 }
 
 // Unknown returns a finding with the status Unknown, for a check that could not be decided.
-// The message gives the reason.
+// The message gives the reason. If an argument is a [ProbeError], the finding carries its code.
 func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding {
-	return c.newFinding(basis.Proof(), Unknown, target, format, args...)
+	finding := c.newFinding(basis.Proof(), Unknown, target, format, args...)
+	finding.ErrorCode = findErrorCode(args)
+	return finding
+}
+
+// findErrorCode returns the code of the first probe error among the arguments of a message, or "" if there is none.
+func findErrorCode(args []any) ErrorCode {
+	for _, arg := range args {
+		switch arg := arg.(type) {
+		case ProbeError:
+			return arg.upgradedCode()
+		case *ProbeError:
+			if arg != nil {
+				return arg.upgradedCode()
+			}
+		case Text:
+			if code := findErrorCode(arg.args); code != "" {
+				return code
+			}
+		}
+	}
+	return ""
 }
 
 // UnknownFromProbe returns a finding of status Unknown that quotes the error of the probe behind basis.
@@ -159,7 +180,6 @@ func (c *Check) UnknownFromProbe(basis Basis, target string) Finding {
 func (c *Check) CouldNotCheck(basis Basis, target, format string, args ...any) Finding {
 	finding := c.Unknown(basis, target, "could not check: "+format, args...)
 	finding.Reason = Textf(format, args...)
-	finding.ErrorCode = basis.Proof().err.Code
 	return finding
 }
 

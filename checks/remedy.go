@@ -32,6 +32,9 @@ type Step struct {
 	Repeatable bool `json:"repeatable,omitempty"`
 	// Here is set if the step is for the node that made the finding. [Remedy.ForVantage] fills in that node's name.
 	Here bool `json:"-"`
+	// IdentifiesMachine is set if the commands only show which machine a node is. They need no caution that it may be
+	// the wrong one.
+	IdentifiesMachine bool `json:"-"`
 	// Automation is set if the judge proposes the step for the generated playbook.
 	Automation *Automation `json:"-"`
 	// State is a shell command that prints what the step changes, such as "cat /etc/hosts". Only modules that were

@@ -48,9 +48,7 @@ func cautionAboutOtherMachines(scope checks.Scope, nodesInDoubt []string, findin
 	for i := range finding.Remedy {
 		step := &finding.Remedy[i]
 		for _, node := range nodesOfStep(*step, finding.Vantage, nodesInDoubt) {
-			// The fix for the conflict itself quotes it, and only shows which machine this is.
-			identity := scope.Identity(node)
-			if !identity.MayBeOtherMachine || strings.Contains(step.Summary, identity.Conflict) {
+			if !scope.Identity(node).MayBeOtherMachine || step.IdentifiesMachine {
 				continue
 			}
 

@@ -17,6 +17,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
 	}
 
+	isNode := c.knownNodeNames()
 	hasFinding := map[string]bool{} // whether the check has a finding, by probing node
 	platformPassed := true          // whether all findings about the whole platform are passes
 	for _, finding := range judged {
@@ -32,6 +33,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 			}
 		}
 		if skipReasons[finding.Vantage] == "" {
+			fillNode(finding, isNode)
 			c.findings = append(c.findings, withCheckDefaults(*finding))
 		}
 	}

@@ -249,7 +249,7 @@ func (g causeGraph) directCause(i int) (int, bool) {
 
 	for _, dependency := range dependencies {
 		for _, failure := range g.failures[dependency] {
-			if failure != i && g.canFailureOnNodeExplain(g.findings[failure].Vantage, dependency, finding) {
+			if failure != i && g.canExplain(&g.findings[failure], dependency, finding) {
 				return failure, true
 			}
 		}
@@ -257,12 +257,11 @@ func (g causeGraph) directCause(i int) (int, bool) {
 	return 0, false
 }
 
-// canFailureOnNodeExplain reports whether a failure can be the cause of the given finding, judging by the nodes that
-// reported the two. The parameter dependency refers to the failure, and vantage names the node that reported the
-// failure.
-func (g causeGraph) canFailureOnNodeExplain(vantage string, dependency checks.FindingRef, finding *checks.Finding) bool {
+// canExplain reports whether a failure can be the cause of the given finding, judging by the nodes that reported the
+// two. The parameter dependency is the reference by which the finding names the failure.
+func (g causeGraph) canExplain(failure *checks.Finding, dependency checks.FindingRef, finding *checks.Finding) bool {
 	switch {
-	case vantage == finding.Vantage, vantage == "":
+	case failure.Vantage == finding.Vantage, failure.Vantage == "":
 		// A failure explains the findings made by the same node, and a platform-wide failure explains those of all
 		// nodes.
 		return true
@@ -273,5 +272,8 @@ func (g causeGraph) canFailureOnNodeExplain(vantage string, dependency checks.Fi
 
 	// A failure that a node found on itself explains the findings of all nodes. For example, only a node can see that
 	// its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
-	return dependency.IsAboutNode(vantage)
+	if isAlias := dependency != findingRefOf(failure); isAlias {
+		return dependency.IsAboutNode(failure.Vantage)
+	}
+	return isAboutNode(failure, failure.Vantage)
 }

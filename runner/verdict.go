@@ -20,9 +20,9 @@ func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
 	var anyFailed, anyUnknown, anyChecked bool
 	for _, finding := range findings {
 		switch {
-		case finding.Status == checks.Pass && finding.Check.ID == checks.ControlNodesID:
-			// The command "fleet" adds the check control.nodes to every run.
-			// A pass of that check counts as "something was checked" only if the user requested no other module.
+		case finding.Status == checks.Pass && finding.Check.Implicit:
+			// A command added this check to the run.
+			// Its pass counts as "something was checked" only if the user requested no other module.
 			anyChecked = anyChecked || run.Asked.HasOnlyModules(moduleNameOfCheck(finding.Check.ID))
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
 			anyChecked = true

@@ -79,7 +79,7 @@ func waiveForMaintenance(finding *checks.Finding, maintenance []checks.Waived) {
 	}
 
 	for _, window := range maintenance {
-		if finding.Vantage == window.Node || findingRefOf(finding).IsAboutNode(window.Node) {
+		if finding.Vantage == window.Node || isAboutNode(finding, window.Node) {
 			finding.Waived = &window
 		}
 	}

@@ -27,8 +27,20 @@ var (
 	ErrCommandMissing = fmt.Errorf(
 		"the carbonio command is missing because carbonio-advanced is not installed (%w)", fs.ErrNotExist)
 	// ErrAppserverDown is returned if the carbonio command ran, but could not reach the service that executes it.
-	ErrAppserverDown = errors.New("carbonio-appserver does not respond to the carbonio command")
+	ErrAppserverDown error = appserverDownError{}
 )
+
+// codeAppserverDown is the code with which observations store [ErrAppserverDown].
+const codeAppserverDown checks.ErrorCode = "appserver-down"
+
+type appserverDownError struct{}
+
+func (appserverDownError) Error() string {
+	return "carbonio-appserver does not respond to the carbonio command"
+}
+
+// ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
+func (appserverDownError) ProbeErrorCode() checks.ErrorCode { return codeAppserverDown }
 
 // AppserverUnit is the service that executes the commands of Carbonio Advanced.
 const AppserverUnit = "carbonio-appserver"
@@ -130,7 +142,7 @@ func (a Answer) RequireSuccess() error {
 // [ErrAppserverDown]. Otherwise one stopped service would leave many checks unknown without an explanation.
 func AddCommandCauses(findings []checks.Finding) []checks.Finding {
 	for i, finding := range findings {
-		if finding.Status == checks.Unknown && strings.Contains(finding.Message.String(), ErrAppserverDown.Error()) {
+		if finding.Status == checks.Unknown && finding.ErrorCode == codeAppserverDown {
 			findings[i] = finding.CausedBy(checks.AdvancedRef(finding.Vantage), checks.UnitRef(AppserverUnit, finding.Vantage))
 		}
 	}

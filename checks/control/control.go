@@ -105,9 +105,10 @@ var FleetNodesCheck = &checks.Check{
 	Manual: "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy: checks.Fixf("On the control node, run Ansible's ping module for this node with verbose output, to see where " +
 		"Ansible fails."),
-	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
-	Needs:   []*checks.Check{sshCheck},
-	Probes:  []checks.AnyProbe{fleetVisitProbe},
+	Sources:  []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
+	Needs:    []*checks.Check{sshCheck},
+	Probes:   []checks.AnyProbe{fleetVisitProbe},
+	Implicit: true,
 }
 
 // installAnsibleRemedy returns a remedy that installs the complete Ansible next to the distribution's package, which may

@@ -85,7 +85,9 @@ func IdentityConflictRemedy(scope checks.Scope, node string) checks.Remedy {
 			"Otherwise, add %s to DNS. Then check again.", conflict, node)
 	}
 
-	return checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, or a mistake in DNS "+
+	remedy := checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, or a mistake in DNS "+
 		"or in the inventory.", conflict).
 		RunOn(node, "uname -n\nip -br -4 address").Repeatable()
+	remedy[len(remedy)-1].IdentifiesMachine = true
+	return remedy
 }

@@ -51,4 +51,5 @@ var restartOrderCheck = &checks.Check{
 	Sources:   []platform.Source{platform.SourceManualScenarioHA},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,
+	Plan:      true,
 }

@@ -307,6 +307,7 @@ var maintenanceWindowCheck = &checks.Check{
 	Remedy:  checks.Fixf("Find out which services become unavailable when each node restarts.").Run("carbonio-check resilience"),
 	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
 	Phases:  upgradePhaseList,
+	Plan:    true,
 }
 
 // dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.
