@@ -37,6 +37,9 @@ type Module struct {
 	// SharedFiles is set if a path in a finding's target is a file of the whole platform, such as the inventory.
 	// Otherwise a report blames the node that read the file.
 	SharedFiles bool
+	// NeedsMailService is set if users read the subject as "mail works". Reports then mark it as affected while the only
+	// mailstore, MTA or proxy is down, even if its own checks pass; see [Finding.AsWaivableOutage].
+	NeedsMailService bool
 }
 
 // A RemedyScope is the part of the platform that a module's remedies change.
