@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
 // checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.
@@ -14,7 +15,8 @@ const checkmkCacheLifetime = 24 * time.Hour
 
 // WriteCheckmk writes the report as "local checks" for the monitoring system Checkmk. The output can go into the
 // Checkmk agent's spool directory, or be printed by a script in the agent's directory "local". It defines one Checkmk
-// service for the verdict, and one for each check module (such as dns) that applies.
+// service for the verdict, and one for each selected subject (such as dns). That includes a subject that does not
+// apply, because Checkmk raises an alarm for a service that it once knew and no longer gets.
 //
 // Every line must be valid: a single empty or malformed line makes Checkmk discard all local checks of the node.
 func WriteCheckmk(w io.Writer, report Report) error {
@@ -27,56 +29,60 @@ func WriteCheckmk(w io.Writer, report Report) error {
 	output.WriteString("<<<local:sep(0)>>>\n")
 	writeService(report.NagiosExitCode(), "Carbonio", verdictHeadline(report)+": "+describeCounts(report))
 
-	var subjects []string
-	resultsBySubject := map[string][]Result{}
-	for _, result := range report.Findings {
-		if isInapplicable := result.Status == checks.Skip && result.BlockedBy == nil; isInapplicable {
-			continue
-		}
-
-		subject := result.Subject()
-		if resultsBySubject[subject] == nil {
-			subjects = append(subjects, subject)
-		}
-		resultsBySubject[subject] = append(resultsBySubject[subject], result)
-	}
-
 	describer := newDescriber(report)
-	for _, subject := range subjects {
-		state, text := describer.checkmkServiceState(resultsBySubject[subject])
-		writeService(state, "Carbonio "+subject, text)
+	overview := report.overview()
+	for _, subject := range overview.subjects {
+		writeService(checkmkState(subject.alarmStatus()), "Carbonio "+subject.Name, describer.checkmkText(overview, subject))
 	}
 
 	_, err := io.WriteString(w, output.String())
 	return err
 }
 
-// checkmkServiceState returns the Checkmk state and status text for the results of one module, such as dns.
-// Results that were skipped because of another failure are ignored. If no other result remains, the state is unknown.
-func (d describer) checkmkServiceState(results []Result) (state int, text string) {
-	var summary Summary
-	for _, result := range results {
-		summary.add(result)
+// checkmkState returns the state of a Checkmk service whose worst result has the given status.
+func checkmkState(status checks.Status) int {
+	switch status {
+	case checks.Fail:
+		return nagiosCritical
+	case checks.Unknown:
+		return NagiosUnknown
+	case checks.Warn:
+		return nagiosWarning
+	}
+	return nagiosOK
+}
+
+// checkmkText returns the status text of a subject's service.
+func (d describer) checkmkText(overview *overview, subject *resultTotals) string {
+	if !subject.Applies() {
+		return "does not apply: " + subject.skipReason
 	}
 
-	parts := d.describeWorstProblems(results)
-	if summary.Waived > 0 {
-		parts = append(parts, fmt.Sprintf("%d waived", summary.Waived))
+	var parts []string
+	if causes := subject.CauseNames(); causes != "" {
+		parts = append(parts, "affected by "+causes)
 	}
-	if summary.Pass > 0 {
-		parts = append(parts, fmt.Sprintf("%d passed", summary.Pass))
-	}
-	text = strings.Join(parts, "; ")
+	parts = append(parts, d.describeWaivedOutages(entriesOfSubject(overview.waivedOutages, subject.Name))...)
+	parts = append(parts, d.describeWorstProblems(entriesOfSubject(overview.entries(), subject.Name))...)
 
-	switch {
-	case summary.Fail > 0:
-		return nagiosCritical, text
-	case summary.Unknown > 0:
-		return NagiosUnknown, text
-	case summary.Warn > 0:
-		return nagiosWarning, text
-	case summary.Pass+summary.Waived > 0:
-		return nagiosOK, text
+	if subject.Waived > 0 {
+		parts = append(parts, fmt.Sprintf("%d waived", subject.Waived))
 	}
-	return NagiosUnknown, "not checked, because of " + results[0].BlockedBy.String()
+	if subject.Pass > 0 {
+		parts = append(parts, fmt.Sprintf("%d passed", subject.Pass))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// entriesOfSubject returns the entries that have lines of the subject, each with only those lines.
+// Unknown results of several subjects share an entry if they have the same reason.
+func entriesOfSubject(entries []*problemEntry, subject string) []*problemEntry {
+	var selected []*problemEntry
+	for _, entry := range entries {
+		lines := xslices.Filter(entry.lines, func(line *entryLine) bool { return moduleNameOf(line.check) == subject })
+		if len(lines) > 0 {
+			selected = append(selected, entry.withLines(lines))
+		}
+	}
+	return selected
 }

@@ -35,15 +35,10 @@ type problemSection struct {
 
 // problemSections lists the sections in the order in which they are shown, the most serious first.
 var problemSections = []problemSection{
-	{"Stopped", checks.Fail, func(result Result) bool { return result.Stopped }},
+	{"Stopped", checks.Fail, Result.isOpenOutage},
 	{"Problems", checks.Fail, func(result Result) bool { return !result.Stopped && result.Waived == nil }},
 	{"Warnings", checks.Warn, Result.isNotWaived},
 	{"Unknown", checks.Unknown, Result.isNotWaived},
-}
-
-// entries returns the section's entries for the given results.
-func (s problemSection) entries(results []Result) []*problemEntry {
-	return collapseResults(results, s.status, s.include)
 }
 
 // A problemEntry is one heading of a report, with the messages below it that the reader can fix together. Normally the
@@ -195,14 +190,18 @@ func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 // Lines with the status unknown are never grouped by fault. If several checks are unknown with the same message and
 // remedy, their lines share a heading.
 func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemEntry {
-	type entryKey struct{ check, message, remedy string }
+	type entryKey struct {
+		check, message, remedy string
+		// An outage that has a cause shows no fix, so it must not share an entry with one that needs its fix.
+		hasCause bool
+	}
 	isSharedMessage := findMessagesSharedByChecks(lines)
 
 	var entries []*problemEntry
 	entriesByKey := map[entryKey]*problemEntry{}
 	entriesByFault := map[faultKey]*problemEntry{}
 	for _, line := range lines {
-		key := entryKey{check: line.check, remedy: line.remedyText()}
+		key := entryKey{check: line.check, remedy: line.remedyText(), hasCause: line.results[0].CausedBy != nil}
 		if status == checks.Unknown && isSharedMessage[line.message] {
 			key = entryKey{message: line.message, remedy: key.remedy}
 		}
@@ -313,6 +312,15 @@ func (e *problemEntry) sharedEvidence() map[string]string {
 func (e *problemEntry) hasSingleCheck() bool {
 	return xslices.All(e.lines, func(line *entryLine) bool { return line.check == e.lines[0].check })
 }
+
+// withLines returns a copy of the entry that has other lines.
+func (e *problemEntry) withLines(lines []*entryLine) *problemEntry {
+	entry := *e
+	entry.lines = lines
+	return &entry
+}
+
+func (e *problemEntry) isOutage() bool { return e.lines[0].results[0].Stopped }
 
 // isConsequence reports whether the problem is an outage that another finding caused. The report shows no fix for such
 // an outage.

@@ -176,13 +176,17 @@ func compareResults(earlier, current Result, nodes nodeNameSet) Change {
 		return Change{Kind: ChangeUnchecked, Result: earlier, Reason: current.Message}
 	case current.Status == checks.Pass:
 		return Change{Kind: ChangeFixed, Result: earlier}
-	case severityOf(current.Status) > severityOf(earlier.Status), current.Stopped && !earlier.Stopped:
+	case severityOf(current.Status) > severityOf(earlier.Status), current.isNewOutageSince(earlier.Stopped):
 		return Change{Kind: ChangeNew, Result: current}
 	case current.Status != earlier.Status, current.hasChangedSince(earlier, nodes):
 		return Change{Kind: ChangeModified, Result: current}
 	}
 	return Change{}
 }
+
+// isNewOutageSince reports whether a failure has grown into an outage. A stopped mailstore, MTA or proxy has not: it is
+// the same failure whether or not a run can tell that there is no other, which releases up to 0.4.0 never could.
+func (r Result) isNewOutageSince(wasOutage bool) bool { return r.Stopped && !r.Waivable && !wasOutage }
 
 type checkAndNodeKey struct{ check, vantage string }
 
@@ -257,7 +261,7 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	missingInputs := xslices.Filter(problem.Given, func(input string) bool {
 		return !slices.Contains(run.optionalInputNames(), input)
 	})
-	isAboutKnownNode := slices.Contains(x.nodeNames, checks.ParseTargetName(problem.Target).Node)
+	isAboutKnownNode := slices.Contains(x.nodeNames, problem.nodeName())
 
 	switch {
 	case !wasRun && len(run.Asked)+len(run.Skipped) > 0:

@@ -201,5 +201,28 @@ func (e *problemEntry) describeBlockedChecks(maxNames int) string {
 	return listWithAnd(xslices.Map(others, func(blocked blockedCheckCount) string { return blocked.check }), maxNames)
 }
 
+// describeRisks returns what the problem means for the clusters that have lost their redundancy through it, such as
+// "PostgreSQL will stop if svc1 fails". It returns one sentence for each cluster, although nodes may word it differently.
+func (e *problemEntry) describeRisks() []string {
+	var risks []string
+	isDescribed := map[Ref]bool{}
+	for _, consequence := range e.consequences {
+		isAtRisk := consequence.OwnStatus == checks.Fail || consequence.OwnStatus == checks.Warn
+		if consequence.ownMessage != "" && isAtRisk && !isDescribed[consequence.ref()] {
+			isDescribed[consequence.ref()] = true
+			risks = append(risks, consequence.ownMessage)
+		}
+	}
+	return risks
+}
+
+// describeWaivedOutages returns a sentence for each waived outage, which says that a service is down all the same.
+func (d describer) describeWaivedOutages(outages []*problemEntry) []string {
+	return xslices.Map(outages, func(entry *problemEntry) string {
+		line := entry.lines[0]
+		return fmt.Sprintf("accepted outage: %s (%s)", d.describeLine(line, 1), line.results[0].Waived)
+	})
+}
+
 // whyItMatters returns one sentence on the effect of the problem, or "" if there is none.
 func (e *problemEntry) whyItMatters() string { return e.lines[0].results[0].whyItMatters() }

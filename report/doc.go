@@ -7,7 +7,7 @@
 //
 // [New] turns each [checks.Finding] into a [Result]. Its texts become plain strings, and every string that may
 // have come from a file or a server is sanitized. This happens once, so no format has to do it. The JSON format
-// is the Report itself. See report.go, result.go and sanitize.go.
+// is the Report itself, with the states of the subjects. See report.go, result.go and sanitize.go.
 //
 // # Mark local faults
 //
@@ -19,7 +19,8 @@
 // The formats for people sort the problems into sections: stopped, to fix, warnings, and unknown. Within a section,
 // results that say the same thing are collapsed into an entryLine, and lines that need the same fix into a
 // problemEntry. The consequences that the runner attributed to a root cause are only counted under its entry.
-// See collapse.go.
+// See collapse.go. The entries, their counts and the state of each subject form the overview, which is computed once
+// and which all formats read. See overview.go and subject_state.go.
 //
 // # Describe
 //

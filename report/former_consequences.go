@@ -134,6 +134,6 @@ func (c releaseComparison) mayHaveRepairs(unfamiliar []Result) bool {
 
 // areAboutDifferentNodes reports whether the target of each result names a node, and not the same one.
 func (c releaseComparison) areAboutDifferentNodes(a, b Result) bool {
-	nodeA, nodeB := checks.ParseTargetName(a.Target).Node, checks.ParseTargetName(b.Target).Node
+	nodeA, nodeB := a.nodeName(), b.nodeName()
 	return c.nodes[nodeA] && c.nodes[nodeB] && nodeA != nodeB
 }

@@ -25,8 +25,11 @@ func WriteGitHub(w io.Writer, report Report) error {
 	describer := newDescriber(report)
 
 	var errorLines, warningLines []string
-	for _, section := range problemSections {
-		for _, entry := range section.entries(report.Findings) {
+	for _, outage := range describer.describeWaivedOutages(report.overview().waivedOutages) {
+		warningLines = append(warningLines, "::warning title=carbonio-check::"+githubMessageEscaper.Replace(outage))
+	}
+	for _, section := range report.overview().sections {
+		for _, entry := range section.entries {
 			arguments := describer.githubAnnotationArguments(entry)
 			if section.status == checks.Fail {
 				errorLines = append(errorLines, "::error"+arguments)

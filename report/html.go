@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/browser"
 	"carbonio-check/runner"
 )
@@ -37,13 +38,11 @@ var htmlFuncs = template.FuncMap{
 	"reasonsByFrequency":     skipReasonsByFrequency,
 	"restartPlan":            describeRestartPlan,
 	"serviceName":            cluster.DisplayName,
+	"stateSymbol":            func(state subjectState) string { return state.symbol().Text },
 	"statusSymbol":           func(status checks.Status) string { return statusSymbol(status).Text },
-	"toleranceCell":          failureToleranceCell,
-	"totalsBySubject":        totalsByModule,
 	"verdictClass":           verdictCSSClass,
 	"verdictHeadline":        verdictHeadline,
 	"verdictQualifier":       partialRunSuffix,
-	"worstStatus":            Summary.worstStatus,
 }
 
 // WriteHTML writes the report as one self-contained HTML page.
@@ -79,6 +78,8 @@ type htmlPage struct {
 	describer
 
 	Trends              []Chart
+	Subjects            []*resultTotals
+	WaivedOutages       []string
 	Sections            []htmlSection // the sections that have at least one problem
 	PlatformWideEntries []*htmlEntry  // the problems that cannot be attributed to a particular node
 
@@ -102,14 +103,14 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 		healthByNode:     map[string]*nodeHealth{},
 	}
 
-	for _, section := range problemSections {
-		var entries []*htmlEntry
-		for _, entry := range section.entries(report.Findings) {
-			entries = append(entries, page.newHTMLEntry(section.status, entry))
-		}
-		if len(entries) > 0 {
-			page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
-		}
+	overview := report.overview()
+	page.WaivedOutages = page.describeWaivedOutages(overview.waivedOutages)
+	page.Subjects = xslices.Filter(overview.subjects, (*resultTotals).Applies)
+	for _, section := range overview.sections {
+		entries := xslices.Map(section.entries, func(entry *problemEntry) *htmlEntry {
+			return page.newHTMLEntry(section.status, entry)
+		})
+		page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
 	}
 
 	page.numberAndLinkEntries()
@@ -156,15 +157,19 @@ func (p *htmlPage) WaiverSections() []htmlSection {
 // InapplicableCount returns how many findings are skips because their check does not apply or is not configured.
 func (p *htmlPage) InapplicableCount() int { return p.Summary.Skip - p.Summary.Blocked }
 
-// describeTotals returns a text such as "1 failed, 12 passed". It returns "" if there are only skips.
-func describeTotals(summary Summary) string {
-	return joinNonZeroCounts(
-		fmt.Sprintf("%d failed", summary.Fail),
-		fmt.Sprintf("%d unknown", summary.Unknown),
-		fmt.Sprintf("%d with a warning", summary.Warn),
-		fmt.Sprintf("%d waived", summary.Waived),
-		fmt.Sprintf("%d passed", summary.Pass),
-	)
+// describeTotals returns a text such as "1 failed, 12 passed, affected by network.ping svc3.example.com".
+func describeTotals(totals *resultTotals) string {
+	parts := []string{
+		fmt.Sprintf("%d failed", totals.Fail),
+		fmt.Sprintf("%d unknown", totals.Unknown),
+		fmt.Sprintf("%d with a warning", totals.Warn),
+		fmt.Sprintf("%d waived", totals.Waived),
+		fmt.Sprintf("%d passed", totals.Pass),
+	}
+	if causes := totals.CauseNames(); causes != "" {
+		parts = append(parts, "affected by "+causes)
+	}
+	return joinNonZeroCounts(parts...)
 }
 
 // joinNonZeroCounts joins phrases such as "3 failed" with commas, and leaves out those whose number is 0.

@@ -21,10 +21,11 @@ type htmlEntry struct {
 	IsOpen bool   // the entry is expanded when the page loads
 
 	Heading       string
-	Check         string // the check's ID; empty if the entry covers several checks
-	VantageSuffix string // names the nodes that reported the problem
-	Why           string // one sentence on why the problem matters
-	BlockedChecks string // describes the checks that the problem blocks
+	Check         string   // the check's ID; empty if the entry covers several checks
+	VantageSuffix string   // names the nodes that reported the problem
+	Why           string   // one sentence on why the problem matters
+	BlockedChecks string   // describes the checks that the problem blocks
+	Risks         []string // what the problem means for the redundancy of clusters
 	Lines         []htmlListItem
 	Evidence      []htmlEvidence // the evidence that all findings of the entry share
 	Causes        []*htmlEntry   // the entries of the problems that caused this one, if any
@@ -65,7 +66,7 @@ func newHTMLEvidence(evidence map[string]string) []htmlEvidence {
 
 func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *htmlEntry {
 	if entry.hasSingleCheck() {
-		entry.lines = summarizeLocalFaults(entry.lines)
+		entry = entry.withLines(summarizeLocalFaults(entry.lines))
 	}
 	first := entry.lines[0]
 	results := entry.results()
@@ -79,6 +80,7 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 		Evidence:      newHTMLEvidence(sharedEvidence),
 		Why:           entry.whyItMatters(),
 		BlockedChecks: entry.describeBlockedChecks(maxNamesInList),
+		Risks:         entry.describeRisks(),
 		Sources:       results[0].Sources,
 		entry:         entry,
 	}

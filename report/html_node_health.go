@@ -96,7 +96,7 @@ type nodeState struct{ Class, Symbol, Meaning string }
 
 var (
 	nodeStateFaulty     = nodeState{"fail", "✗", "has a problem"}
-	nodeStateAffected   = nodeState{"affected", "◌", "affected by a problem elsewhere"}
+	nodeStateAffected   = nodeState{"affected", affectedSymbol, "affected by a problem elsewhere"}
 	nodeStateUnknown    = nodeState{"unknown", "?", "not fully checked"}
 	nodeStateWarning    = nodeState{"warn", "!", "has a warning"}
 	nodeStateNotCounted = nodeState{"skip", "–", "no data, or waived"}

@@ -46,8 +46,13 @@ func clusterMemberStatusCell(cluster Cluster, node string) tableCell {
 	return tableCell{"pass", ""}
 }
 
-// failureToleranceCell returns the cell that says how many more members the cluster can lose.
-func failureToleranceCell(cluster Cluster) tableCell {
+// ToleranceCell returns the cell that says how many more members the cluster can lose. The members' states alone do not
+// show that a failover would work, so the number is shown only if the cluster's own check agrees.
+func (p *htmlPage) ToleranceCell(cluster Cluster) tableCell {
+	contradicts := func(result Result) bool {
+		return result.Check == cluster.Check && severityOf(result.foldedStatus()) >= severityOf(checks.Unknown)
+	}
+
 	switch {
 	case cluster.Spare < 0 && len(cluster.Unseen) > 0:
 		return tableCell{"unknown", "may have stopped"}
@@ -55,6 +60,8 @@ func failureToleranceCell(cluster Cluster) tableCell {
 		return tableCell{"fail", "has stopped"}
 	case cluster.Spare == 0:
 		return tableCell{"", "no redundancy"}
+	case slices.ContainsFunc(p.Findings, contradicts):
+		return tableCell{"unknown", "redundancy not confirmed"}
 	}
 	return tableCell{"pass", fmt.Sprintf("can lose %d", cluster.Spare)}
 }

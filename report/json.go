@@ -3,12 +3,29 @@ package report
 import (
 	"encoding/json"
 	"io"
+
+	"carbonio-check/internal/xslices"
 )
+
+// A jsonSubject is the state of a subject in the JSON format.
+type jsonSubject struct {
+	Name       string       `json:"name"`
+	State      subjectState `json:"state"`
+	AffectedBy []Ref        `json:"affected_by,omitempty"`
+}
 
 // WriteJSON writes the report in the format that docs/report.schema.json describes.
 func WriteJSON(w io.Writer, report Report) error {
+	subjects := xslices.Map(report.overview().subjects, func(subject *resultTotals) jsonSubject {
+		return jsonSubject{Name: subject.Name, State: subject.State(), AffectedBy: subject.Causes}
+	})
+	document := struct {
+		Report
+		Subjects []jsonSubject `json:"subjects,omitempty"`
+	}{report, subjects}
+
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false) // People read this output, and <, > and & are harmless in JSON.
 	encoder.SetIndent("", "  ")
-	return encoder.Encode(report)
+	return encoder.Encode(document)
 }

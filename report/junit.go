@@ -104,7 +104,7 @@ func newJUnitReport(report Report) junitReport {
 		if len(report.Run.Vantages) > 1 {
 			// A test case goes into the suite of the node that the finding is about. The node that reported the finding
 			// is not used, because it can differ from run to run.
-			node = checks.ParseTargetName(testCase.name.Target).Node
+			node = testCase.results[0].nodeName()
 		}
 		if suitesByNode[node] == nil {
 			node = ""

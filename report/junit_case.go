@@ -83,7 +83,7 @@ const (
 
 func caseOutcomeOf(result Result) caseOutcome {
 	switch {
-	case result.rootCause() != nil:
+	case result.rootCause() != nil && !result.Stopped: // An outage fails even if it has a cause.
 		return caseConsequence
 	case result.Waived != nil:
 		return caseWaived
@@ -133,7 +133,11 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 		element.Skipped = newOutcome(deciding.beforeGrouping().Message, text)
 	case caseWaived:
 		waiver := deciding.Waived.String()
-		element.Skipped = newOutcome(waiver, waiver+"\n"+string(deciding.Status)+": "+c.detailsText())
+		label := string(deciding.Status)
+		if deciding.Stopped {
+			label = "accepted outage"
+		}
+		element.Skipped = newOutcome(waiver, waiver+"\n"+label+": "+c.detailsText())
 	case caseWarning:
 		text := newJUnitText("warning: " + c.detailsText())
 		element.Out = &text
@@ -201,7 +205,9 @@ func (c *testCaseResults) writeLineDetails(text *strings.Builder, line *entryLin
 	if why := result.whyItMatters(); why != "" {
 		fmt.Fprintf(text, "why: %s\n", why)
 	}
-	if fix := c.formatRemedies(line.results); fix != "" {
+	if result.CausedBy != nil {
+		fmt.Fprintf(text, "cause: %s\n", result.CausedBy)
+	} else if fix := c.formatRemedies(line.results); fix != "" {
 		fmt.Fprintf(text, "fix: %s\n", fix)
 	}
 }

@@ -50,7 +50,8 @@ func checkJUnit(t *testing.T, report Report) junitReport {
 	require.Equal(t, len(report.Findings), gathered, "a finding is in no case, or in two")
 
 	if !report.options.FailOnWarn {
-		require.Equal(t, report.Summary.Causes, total.Failures, "a failure is a cause, as on the terminal")
+		causedOutages := countFaults(report.Findings, func(r Result) bool { return r.isOpenOutage() && r.CausedBy != nil })
+		require.Equal(t, report.Summary.Causes+causedOutages, total.Failures, "a failure is a cause or an outage")
 	}
 
 	return got

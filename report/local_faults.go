@@ -55,8 +55,7 @@ func countFaults(results []Result, include func(Result) bool) int {
 }
 
 // markSelfReportedProblems sets isSelfReported on each problem that a node reports about itself. The flag stays false
-// if another node reports a problem for the same check and target. The function also sets the field parsedTarget of
-// every problem.
+// if another node reports a problem for the same check and target.
 func markSelfReportedProblems(results []Result) {
 	reportedByOthers := map[Ref]bool{}
 	for i := range results {
@@ -65,8 +64,7 @@ func markSelfReportedProblems(results []Result) {
 			continue
 		}
 
-		result.parsedTarget = checks.ParseTargetName(result.Target)
-		if node := result.parsedTarget.Node; node != result.Vantage || node == "" {
+		if node := result.nodeName(); node != result.Vantage || node == "" {
 			reportedByOthers[result.ref()] = true
 		}
 	}
@@ -79,7 +77,10 @@ func markSelfReportedProblems(results []Result) {
 
 // targetServiceOrPort returns the service or port that the result's target names, or "" if it names neither.
 // It is meant for a problem that a node reports about itself.
-func (r Result) targetServiceOrPort() string { return r.parsedTarget.Service + r.parsedTarget.Port }
+func (r Result) targetServiceOrPort() string {
+	target := checks.ParseTargetName(r.Target)
+	return target.Service + target.Port
+}
 
 func (r Result) hasFilePathTarget() bool { return strings.HasPrefix(r.Target, "/") }
 

@@ -12,8 +12,8 @@ func WriteMarkdown(w io.Writer, report Report) error {
 	writer := &markdownWriter{describer: newDescriber(report)}
 
 	writer.writeHeader(report)
-	for _, section := range problemSections {
-		writer.writeSection(section.title, section.entries(report.Findings))
+	for _, section := range report.overview().sections {
+		writer.writeSection(section.title, section.entries)
 	}
 	writer.writeWaived(report.Findings)
 
@@ -40,13 +40,12 @@ func (w *markdownWriter) writeHeader(report Report) {
 	if report.Run.Discovery != nil {
 		w.WriteString("\n" + escapeMarkdown(describeTopologyOrigin(report.Run)) + "\n")
 	}
+	for _, outage := range w.describeWaivedOutages(report.overview().waivedOutages) {
+		w.WriteString("\n" + escapeMarkdown(outage) + "\n")
+	}
 }
 
 func (w *markdownWriter) writeSection(title string, entries []*problemEntry) {
-	if len(entries) == 0 {
-		return
-	}
-
 	fmt.Fprintf(w, "\n## %s\n", title)
 	for _, entry := range entries {
 		w.writeEntry(entry)
@@ -69,6 +68,10 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 
 	if why := entry.whyItMatters(); why != "" {
 		fmt.Fprintf(w, "\nWhy it matters: %s\n", escapeMarkdown(why))
+	}
+
+	for _, risk := range entry.describeRisks() {
+		fmt.Fprintf(w, "\nRisk: %s\n", escapeMarkdown(risk))
 	}
 
 	if entry.isConsequence() {

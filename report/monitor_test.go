@@ -66,14 +66,15 @@ func TestMonitorsGetWholeLines(t *testing.T) {
 	checkmk := render(t, WriteCheckmk, fixture.report(Options{}))
 	checkmk, found := strings.CutPrefix(checkmk, "<<<local:sep(0)>>>\n")
 	require.True(t, found)
-	require.Equal(t, 5, strings.Count(checkmk, "\n"), "the verdict, and four subjects that apply")
+	require.Equal(t, 6, strings.Count(checkmk, "\n"), "the verdict, and five subjects")
 
 	for line := range strings.Lines(checkmk) {
-		require.Regexp(t, `^cached\(1782898202,86400\) [23] "Carbonio( [a-c]\d?)?" - [^|]+\n$`, line)
+		require.Regexp(t, `^cached\(1782898202,86400\) ([23] "Carbonio( [a-c]\d?)?"|0 "Carbonio e") - [^|]+\n$`, line)
 		require.NotContains(t, line, `\n`)
 	}
 
-	require.Contains(t, checkmk, `3 "Carbonio c" - not checked, because of a1.b 1`)
+	require.Contains(t, checkmk, `3 "Carbonio c" - affected by a1.b 1`)
+	require.Contains(t, checkmk, `0 "Carbonio e" - does not apply: does not apply`)
 }
 
 // GitHub shows ten annotations of each level, and silently drops the rest.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -33,7 +34,9 @@ var nagiosStateNames = [...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 // It leaves out the evidence, because many people can read a monitoring system.
 func WriteNagios(w io.Writer, report Report) error {
 	parts := []string{verdictHeadline(report) + ": " + describeCounts(report)}
-	parts = append(parts, newDescriber(report).describeWorstProblems(report.Findings)...)
+	describer := newDescriber(report)
+	parts = append(parts, describer.describeWaivedOutages(report.overview().waivedOutages)...)
+	parts = append(parts, describer.describeWorstProblems(report.overview().entries())...)
 
 	summary := report.Summary
 	_, err := fmt.Fprintf(w, "%s - %s | causes=%d;;0 failed=%d warnings=%d unknown=%d passed=%d time=%.3fs\n",
@@ -61,16 +64,12 @@ func (r Report) NagiosExitCode() int {
 	return nagiosOK
 }
 
-// describeWorstProblems returns a short description for each of the most serious problems, up to maxMonitorProblems.
-func (d describer) describeWorstProblems(results []Result) []string {
-	var descriptions []string
-	for _, section := range problemSections {
-		for _, entry := range section.entries(results) {
-			firstLine := summarizeLocalFaults(entry.lines)[0]
-			descriptions = append(descriptions, entry.lines[0].check+" "+d.describeLine(firstLine, 1))
-		}
-	}
-	return descriptions[:min(len(descriptions), maxMonitorProblems)]
+// describeWorstProblems returns a short description for each of the first entries, up to maxMonitorProblems.
+func (d describer) describeWorstProblems(entries []*problemEntry) []string {
+	return xslices.Map(entries[:min(len(entries), maxMonitorProblems)], func(entry *problemEntry) string {
+		firstLine := summarizeLocalFaults(entry.lines)[0]
+		return entry.lines[0].check + " " + d.describeLine(firstLine, 1)
+	})
 }
 
 // escapeMonitorText returns the text in a form that fits into a status line, cut to maxMonitorTextBytes.

@@ -54,6 +54,7 @@ func (r NodeRenames) Result(result Result) Result {
 	if vantage != result.Vantage || target != result.Target {
 		result.Vantage = vantage
 		result.Target = target
+		result.node = r.Node(result.node)
 		result.Fingerprint = ""
 	}
 	return result

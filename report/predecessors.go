@@ -200,7 +200,7 @@ func (c releaseComparison) predecessorsOf(incident []Result, former formerConseq
 	}
 
 	wasOutage := slices.ContainsFunc(incident, func(result Result) bool { return c.earlierByKey[result.Key()].Stopped })
-	isNewOutage := problem.Stopped && !wasOutage && c.hadCheck(problem)
+	isNewOutage := problem.isNewOutageSince(wasOutage) && c.hadCheck(problem)
 	if !wasAsSerious || isNewOutage {
 		return nil
 	}

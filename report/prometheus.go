@@ -21,6 +21,7 @@ func WritePrometheus(w io.Writer, report Report) error {
 	var output prometheusWriter
 	output.writeRunMetrics(report)
 	output.writeFindingCounts(report.Summary)
+	output.writeOutageCounts(report.overview())
 	output.writeCheckStatuses(report.Findings)
 	output.writeMeasurements(report)
 
@@ -65,6 +66,12 @@ func (w *prometheusWriter) writeFindingCounts(summary Summary) {
 	writeCount(checks.Skip, summary.Skip)
 	writeCount(checks.Unknown, summary.Unknown)
 	writeCount("waived", summary.Waived)
+}
+
+func (w *prometheusWriter) writeOutageCounts(overview *overview) {
+	w.declareGauge("outages", "The services that have stopped, including those that are waived or under maintenance.")
+	fmt.Fprintf(w, "carbonio_check_outages{waived=\"false\"} %d\n", overview.counts.outages)
+	fmt.Fprintf(w, "carbonio_check_outages{waived=\"true\"} %d\n", len(overview.waivedOutages))
 }
 
 func (w *prometheusWriter) writeCheckStatuses(results []Result) {

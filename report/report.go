@@ -24,6 +24,7 @@ type Report struct {
 
 	options    Options
 	metricDocs map[string]string // the description of each measured metric, by name
+	cache      *overviewCache
 }
 
 // Options control how a report's findings affect its exit code.
@@ -108,6 +109,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 
 	markSelfReportedProblems(report.Findings)
 	report.Summary.Causes = countFaults(report.Findings, Result.isRootCause)
+	report.cache = &overviewCache{findings: report.Findings}
 	return report
 }
 
@@ -199,9 +201,6 @@ func (s *Summary) add(result Result) {
 		s.Unknown++
 	}
 }
-
-// hasOnlySkips reports whether nothing passed, warned, failed, was unknown or was waived.
-func (s Summary) hasOnlySkips() bool { return s.Pass+s.Warn+s.Fail+s.Unknown+s.Waived == 0 }
 
 // worstStatus returns the most serious status that was counted, or Skip if there is no other.
 func (s Summary) worstStatus() checks.Status {

@@ -43,6 +43,8 @@ type Result struct {
 	BlockedBy *Ref `json:"blocked_by,omitempty"`
 	// Stopped marks an outage, in which something that the platform needs no longer works.
 	Stopped bool `json:"stopped,omitempty"`
+	// Waivable marks an outage of the only mailstore, MTA or proxy, which a waiver or a maintenance window can cover.
+	Waivable bool `json:"waivable,omitempty"`
 	// CausedBy is the root cause of an outage, if another failure explains it.
 	CausedBy *Ref `json:"caused_by,omitempty"`
 	// Waived is set if the finding does not count towards the verdict, and gives the reason.
@@ -59,6 +61,11 @@ type Result struct {
 	liveModule *checks.Module
 
 	checkTitle string
+	// node is the node that the finding is about. Read it through the method nodeName.
+	node string
+	// ownMessage is the message that a consequence had originally. It is set only for a check of a cluster's failure
+	// tolerance.
+	ownMessage string
 	// messageForm is a problem's message without the values that were formatted into it.
 	// See [checks.Text.WithoutValues].
 	messageForm string
@@ -71,9 +78,8 @@ type Result struct {
 	possibleCauses []checks.FindingRef
 
 	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
-	// The function markSelfReportedProblems sets it, together with parsedTarget.
+	// The function markSelfReportedProblems sets it.
 	isSelfReported bool
-	parsedTarget   checks.TargetName
 }
 
 // An ungroupedVerdict is the status and message that a finding had before it was merged with similar findings into one.
@@ -128,8 +134,10 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		Remedy:         steps.String(),
 		Steps:          steps,
 		Stopped:        finding.Stopped,
+		Waivable:       finding.Stopped && finding.Waivable,
 		Passes:         finding.Passes,
 		Took:           finding.Took,
+		node:           nodeOf(finding),
 		liveCheck:      finding.Check,
 		liveModule:     module,
 		checkTitle:     finding.Check.Title,
@@ -162,6 +170,21 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	return result.sanitized()
 }
 
+// nodeOf returns the node that a finding is about. A finding names two nodes only while their connection is broken. It
+// is then about the end that its target names, so that its JUnit suite does not depend on whether it passes.
+func nodeOf(finding checks.Finding) string {
+	if finding.Peer == "" {
+		return finding.Node
+	}
+
+	for _, end := range []string{finding.Node, finding.Peer} {
+		if finding.Check.Ref(finding.Target).IsAboutNode(end) {
+			return end
+		}
+	}
+	return ""
+}
+
 func (r *Result) setSources(finding checks.Finding) {
 	var titles []string
 	for _, source := range finding.Sources {
@@ -185,6 +208,9 @@ func (r *Result) setRootCause(finding checks.Finding) {
 	r.BlockedBy = cause
 	if original := finding.Original; original != nil {
 		r.OwnStatus = original.Status
+		if finding.Check.Clusters {
+			r.ownMessage = original.Message.String()
+		}
 		if original.Grouped {
 			r.ungrouped = &ungroupedVerdict{original.Status, original.Message.String()}
 		}
@@ -230,12 +256,34 @@ func (r Result) hasProblemStatus() bool { return r.Status != checks.Pass && r.St
 
 func (r Result) isNotWaived() bool { return r.Waived == nil }
 
+func (r Result) isOpenOutage() bool { return r.Stopped && r.Waived == nil }
+
+func (r Result) isWaivedOutage() bool { return r.Stopped && r.Waived != nil }
+
+// isOnNodeUnderMaintenance reports whether the result is from or about a node under maintenance, as opposed to being
+// waived only because its cause is.
+func (r Result) isOnNodeUnderMaintenance() bool {
+	if r.Waived == nil || r.Waived.Node == "" {
+		return false
+	}
+	return r.Vantage == r.Waived.Node || r.nodeName() == r.Waived.Node
+}
+
 // isRootCause reports whether the result is a failure that is not waived and has no cause itself.
 func (r Result) isRootCause() bool {
 	return r.Status == checks.Fail && r.Waived == nil && r.CausedBy == nil
 }
 
 func (r Result) ref() Ref { return Ref{Check: r.Check, Target: r.Target} }
+
+// nodeName returns the node that the result is about, or "". Files do not record it, so for a stored result it is taken
+// from the target, and may then be something other than a node, such as a path.
+func (r Result) nodeName() string {
+	if r.liveCheck == nil {
+		return checks.ParseTargetName(r.Target).Node
+	}
+	return r.node
+}
 
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
@@ -257,6 +305,16 @@ func (r Result) statusBeforeAttribution() checks.Status {
 		return r.ungrouped.status
 	}
 	return r.OwnStatus
+}
+
+// foldedStatus returns the status that the judge gave a consequence, or unknown if its release did not record that.
+func (r Result) foldedStatus() checks.Status {
+	return cmp.Or(r.statusBeforeAttribution(), checks.Unknown)
+}
+
+// isFoldedProblem reports whether the result is a skip only because another finding explains it. It may be waived.
+func (r Result) isFoldedProblem() bool {
+	return r.BlockedBy != nil && r.Status == checks.Skip && severityOf(r.foldedStatus()) >= severityOf(checks.Warn)
 }
 
 // beforeGrouping returns the result as it was before it was merged with similar findings into one. The connection

@@ -73,7 +73,7 @@ func sanitizeCoverage(coverage runner.Coverage) runner.Coverage {
 // sanitized returns the result with every string made safe to display. An invalid status becomes unknown.
 func (r Result) sanitized() Result {
 	sanitizeInPlace(&r.Check, &r.Target, &r.Vantage, &r.Message, &r.Pattern, &r.Reason, &r.Fingerprint, &r.Source)
-	sanitizeInPlace(&r.messageForm, &r.checkTitle)
+	sanitizeInPlace(&r.messageForm, &r.checkTitle, &r.ownMessage, &r.node)
 	r.Remedy = terminal.SanitizeText(r.Remedy)
 	r.Steps = sanitizeSteps(r.Steps)
 	r.Evidence = sanitizeEvidence(r.Evidence)

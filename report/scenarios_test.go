@@ -2,10 +2,12 @@ package report
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -28,7 +30,7 @@ type scenario struct {
 // report returns the scenario's report. Unless the scenario sets a verdict, it is derived from the findings.
 func (s scenario) report(opts Options) Report {
 	judgement := runner.Judgement{
-		Findings: s.findings,
+		Findings: xslices.Map(s.findings, withNodeOfTarget),
 		Verdict:  runner.VerdictNothingChecked,
 		Coverage: s.coverage,
 		Modules:  catalogue().Modules(),
@@ -84,6 +86,9 @@ func fakeCheck(id string) *checks.Check {
 		if original := catalogue().Check(id); original != nil {
 			fakeChecks[id].Local = original.Local
 			fakeChecks[id].FixFirst = original.FixFirst
+			fakeChecks[id].Plan = original.Plan
+			fakeChecks[id].Phases = original.Phases
+			fakeChecks[id].Clusters = original.Clusters
 		}
 	}
 
@@ -112,6 +117,14 @@ func newFinding(status checks.Status, id, target, format string, args ...any) ch
 
 	if status == checks.Fail || status == checks.Warn {
 		finding.Sources = []platform.Source{platform.SourceManualRequirements.WithDetail("network")}
+	}
+	return finding
+}
+
+// withNodeOfTarget returns the finding with the node that the runner would take from its target.
+func withNodeOfTarget(finding checks.Finding) checks.Finding {
+	if node := checks.ParseTargetName(finding.Target).Node; finding.Node == "" && strings.HasSuffix(node, ".example.com") {
+		finding.Node = node
 	}
 	return finding
 }

@@ -56,14 +56,18 @@ func describeCounts(report Report) string {
 		return explainNothingChecked(report.Coverage.Skipped)
 	}
 
-	counts := countEntries(report.Findings)
+	overview := report.overview()
+	counts := overview.counts
 
 	var parts []string
 	if counts.problems > 0 {
 		parts = append(parts, english.Count(counts.problems, "problem"))
 	}
-	if counts.causedOutages > 0 {
-		parts = append(parts, english.Count(counts.causedOutages, "outage"))
+	if counts.outages > 0 {
+		parts = append(parts, english.Count(counts.outages, "outage"))
+	}
+	if count := len(overview.waivedOutages); count > 0 {
+		parts = append(parts, english.Count(count, "accepted outage"))
 	}
 	if counts.warnings > 0 {
 		warnings := english.Count(counts.warnings, "warning")
@@ -72,8 +76,8 @@ func describeCounts(report Report) string {
 		}
 		parts = append(parts, warnings)
 	}
-	if counts.unknowns > 0 {
-		parts = append(parts, fmt.Sprintf("%d unknown", counts.unknowns))
+	if counts.unknown > 0 {
+		parts = append(parts, fmt.Sprintf("%d unknown", counts.unknown))
 	}
 	if count := report.Summary.Waived; count > 0 {
 		parts = append(parts, fmt.Sprintf("%d waived", count))
@@ -82,31 +86,6 @@ func describeCounts(report Report) string {
 		parts = append(parts, fmt.Sprintf("%d passed", report.Summary.Pass))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// entryCounts holds how many entries of each kind a report lists.
-type entryCounts struct {
-	problems, warnings, unknowns int
-	causedOutages                int // outages that one of the problems explains
-}
-
-func countEntries(results []Result) entryCounts {
-	var counts entryCounts
-	for _, section := range problemSections {
-		for _, entry := range section.entries(results) {
-			switch {
-			case entry.isConsequence():
-				counts.causedOutages++
-			case section.status == checks.Fail:
-				counts.problems++
-			case section.status == checks.Warn:
-				counts.warnings++
-			default:
-				counts.unknowns++
-			}
-		}
-	}
-	return counts
 }
 
 // explainNothingChecked returns the two most frequent reasons for which checks were skipped.
@@ -214,15 +193,10 @@ func describeDuration(run RunInfo) string {
 }
 
 // describeRestartPlan returns a summary of the order in which to restart the nodes, followed by one item for each step.
-// It returns nil unless an upgrade was checked, or the check of the restart order was requested by name.
+// It returns nil unless the user has asked for such a plan.
 func describeRestartPlan(report Report) []string {
-	isOrderRequested := slices.ContainsFunc(report.Run.Asked, func(name string) bool {
-		return strings.HasPrefix(checks.ResilienceOrderID, name)
-	})
-
 	for _, result := range report.Findings {
-		isPlan := result.Check == checks.UpgradeWindowID || result.Check == checks.ResilienceOrderID && isOrderRequested
-		if !isPlan || result.Status != checks.Pass {
+		if !result.checkDefinition().Plan || result.Status != checks.Pass || !isPlanWanted(report.Run, result) {
 			continue
 		}
 
@@ -235,35 +209,9 @@ func describeRestartPlan(report Report) []string {
 	return nil
 }
 
-// A resultTotals counts the results of one module or one check, from all nodes.
-type resultTotals struct {
-	Summary
-	Name         string          // the module's name or the check's ID
-	Checks       []*resultTotals // for a module, the totals of each of its checks
-	passMessages []string        // for a check, the message of each pass
-}
-
-// totalsByModule returns the totals of each module (such as dns), in the order in which the modules first appear.
-func totalsByModule(results []Result) []*resultTotals {
-	totalsByName := map[string]*resultTotals{}
-	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {
-		if totalsByName[name] == nil {
-			totalsByName[name] = &resultTotals{Name: name}
-			*siblings = append(*siblings, totalsByName[name])
-		}
-		return totalsByName[name]
-	}
-
-	var subjects []*resultTotals
-	for _, result := range results {
-		subject := findOrAdd(result.Subject(), &subjects)
-		subject.add(result)
-
-		check := findOrAdd(result.Check, &subject.Checks)
-		check.add(result)
-		if result.Status == checks.Pass && result.Waived == nil {
-			check.passMessages = append(check.passMessages, result.Message)
-		}
-	}
-	return subjects
+// isPlanWanted reports whether the user has asked for a plan: by the name of its check or subject, or by asking about
+// an upgrade, if the check exists for upgrades.
+func isPlanWanted(run RunInfo, plan Result) bool {
+	return slices.Contains(plan.checkDefinition().Phases, checks.Upgrade) ||
+		slices.Contains(run.Asked, plan.Check) || slices.Contains(run.Asked, plan.Subject())
 }

@@ -31,7 +31,7 @@ func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 	if !p.isVerbose && entry.resultCount() > maxNamesInList && entry.hasSingleCheck() {
 		summarized := summarizeLocalFaults(entry.lines)
 		p.hasOmissions = p.hasOmissions || len(summarized) < len(entry.lines)
-		entry.lines = summarized
+		entry = entry.withLines(summarized)
 	}
 
 	first := entry.lines[0]
@@ -91,6 +91,9 @@ func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []de
 
 	if why := entry.whyItMatters(); why != "" {
 		rows = append(rows, detailRow{label: "why", text: why})
+	}
+	for _, risk := range entry.describeRisks() {
+		rows = append(rows, detailRow{label: "risk", text: risk})
 	}
 	if blocked := entry.describeBlockedChecks(p.limit(maxPreviewItems)); blocked != "" {
 		rows = append(rows, detailRow{label: "blocks", text: blocked})

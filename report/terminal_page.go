@@ -93,12 +93,13 @@ func (p *terminalPage) drawReport(report Report) {
 	p.drawHeader(report)
 	p.WriteNewline()
 	p.drawVerdictLine(report)
+	p.drawWaivedOutages(report.overview().waivedOutages)
 	p.drawSkipHint(report)
 	p.drawNotes()
-	p.drawModuleOverview(report.Findings)
+	p.drawSubjects(report.overview())
 
-	for _, section := range problemSections {
-		p.drawSection(section.title, section.status, section.entries(report.Findings))
+	for _, section := range report.overview().sections {
+		p.drawSection(section.title, section.status, section.entries)
 	}
 	p.drawWaived(report.Findings)
 
@@ -195,20 +196,23 @@ func (p *terminalPage) drawNote(note string) {
 	p.WriteParagraph(2, 4, terminal.Span{Text: "note:", Style: terminal.StyleYellow}, plainSpan(" "+note))
 }
 
-// drawModuleOverview draws a grid of the check modules (such as dns), each with its worst status.
-// Below the grid, one line names the modules that other failures blocked entirely. A verbose page also names the
-// modules that do not apply.
-func (p *terminalPage) drawModuleOverview(results []Result) {
+// drawWaivedOutages says which services are down although the verdict does not count that.
+func (p *terminalPage) drawWaivedOutages(outages []*problemEntry) {
+	for _, outage := range p.describeWaivedOutages(outages) {
+		p.WriteParagraph(2, 4, statusSymbol(checks.Fail), plainSpan(" "+outage))
+	}
+}
+
+// drawSubjects draws a grid of the subjects (such as dns), each with its state.
+// A verbose page also names the subjects that do not apply.
+func (p *terminalPage) drawSubjects(overview *overview) {
 	var cells [][]terminal.Span
-	var blocked, inapplicable []string
-	for _, subject := range totalsByModule(results) {
-		switch {
-		case !subject.hasOnlySkips():
-			cells = append(cells, []terminal.Span{statusSymbol(subject.worstStatus()), plainSpan(" " + subject.Name)})
-		case subject.Blocked > 0:
-			blocked = append(blocked, subject.Name)
-		default:
+	var inapplicable []string
+	for _, subject := range overview.subjects {
+		if state := subject.State(); state == stateInapplicable {
 			inapplicable = append(inapplicable, subject.Name)
+		} else {
+			cells = append(cells, []terminal.Span{state.symbol(), plainSpan(" " + subject.Name)})
 		}
 	}
 
@@ -216,8 +220,8 @@ func (p *terminalPage) drawModuleOverview(results []Result) {
 		p.WriteNewline()
 		p.WriteGrid(2, cells)
 	}
-	if len(blocked) > 0 {
-		p.WriteParagraph(2, 4, dimSpan("– not checked because of a problem below: "+strings.Join(blocked, ", ")))
+	if overview.hasAffectedSubject() {
+		p.WriteParagraph(2, 4, dimSpan("("+affectedSymbol+" = affected by another problem)"))
 	}
 	if len(inapplicable) > 0 && p.isVerbose {
 		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(inapplicable, ", ")))

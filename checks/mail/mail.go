@@ -30,7 +30,8 @@ var Module = &checks.Module{
 		refusedClientsSetting, bouncedRecipientsSetting,
 		signatureAgeWarnSetting, signatureAgeFailSetting, testMailboxSetting, mailFlowSetting,
 	},
-	Judge: judge,
+	Judge:            judge,
+	NeedsMailService: true,
 }
 
 var allChecks = []*checks.Check{

@@ -232,5 +232,5 @@ func (c *Canvas) transliterate(text string) string {
 // symbolToASCIIReplacer replaces the symbols in carbonio-check's own output by ASCII equivalents.
 var symbolToASCIIReplacer = strings.NewReplacer(
 	"±", "+-", "✓", "+", "✗", "x", "–", "-", "—", "-", "…", "...", "×", "x", "→", "->", "≤", "<=", "≥", ">=",
-	"‘", "'", "’", "'", "“", `"`, "”", `"`,
+	"◌", "o", "‘", "'", "’", "'", "“", `"`, "”", `"`,
 )

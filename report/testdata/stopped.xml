@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<testsuites name="carbonio-check" tests="10" failures="2" errors="0" time="2.140">
-  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="10" failures="2" errors="0" skipped="3">
+<testsuites name="carbonio-check" tests="10" failures="4" errors="0" time="2.140">
+  <testsuite name="svc1.example.com" hostname="svc1.example.com" timestamp="2026-07-01T09:30:00" time="2.140" tests="10" failures="4" errors="0" skipped="1">
     <properties>
       <property name="run" value="0123456789abcdef"></property>
       <property name="version" value="0.1.0"></property>
@@ -25,14 +25,18 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
 </failure>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.quorum[kafka]" time="0.012">
-      <skipped type="kafka.quorum" message="the quorum is lost">a consequence of network.ping svc2.example.com
+      <failure type="kafka.quorum" message="the quorum is lost">the quorum is lost
 seen from: svc1.example.com
-</skipped>
+cause: network.ping svc2.example.com
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+</failure>
     </testcase>
     <testcase classname="carbonio.kafka" name="kafka.transactions[kafka]" time="0.012">
-      <skipped type="kafka.transactions" message="transactions cannot be committed">a consequence of network.ping svc2.example.com
+      <failure type="kafka.transactions" message="transactions cannot be committed">transactions cannot be committed
 seen from: svc1.example.com
-</skipped>
+cause: network.ping svc2.example.com
+source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
+</failure>
     </testcase>
     <testcase classname="carbonio.mesh" name="mesh.leader[mesh]" time="0.012">
       <failure type="mesh.leader" message="the mesh has no leader">the mesh has no leader

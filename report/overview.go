@@ -1,0 +1,105 @@
+package report
+
+// This file derives from a report's findings everything that more than one format shows, so that the formats agree.
+
+import (
+	"slices"
+	"sync"
+
+	"carbonio-check/checks"
+)
+
+// An overview holds the conclusions of a report. The formats share it, and must not modify it.
+type overview struct {
+	subjects []*resultTotals
+	// sections holds the sections that have at least one problem, the most serious first.
+	sections []overviewSection
+	// waivedOutages do not count, but the reader must still learn that a service is down.
+	waivedOutages []*problemEntry
+	counts        entryCounts
+}
+
+// An overviewSection is a section of a report with its entries.
+type overviewSection struct {
+	problemSection
+	entries []*problemEntry
+}
+
+// entryCounts holds how many entries of each kind a report lists.
+type entryCounts struct {
+	// problems counts the failures that need a fix, which includes an outage that has no other cause.
+	problems          int
+	outages           int
+	warnings, unknown int
+}
+
+// An overviewCache holds the overview of some findings, once a format has asked for it.
+type overviewCache struct {
+	findings []Result
+	once     sync.Once
+	overview *overview
+}
+
+// isFor reports whether the cache belongs to the very slice findings. It does not if a caller has replaced the findings
+// of a report, or has built the report without [New].
+func (c *overviewCache) isFor(findings []Result) bool {
+	return c != nil && len(findings) > 0 && len(c.findings) == len(findings) && &c.findings[0] == &findings[0]
+}
+
+// overview returns the report's conclusions. They are computed once for all formats.
+func (r Report) overview() *overview {
+	if !r.cache.isFor(r.Findings) {
+		return newOverview(r.Findings)
+	}
+
+	r.cache.once.Do(func() { r.cache.overview = newOverview(r.Findings) })
+	return r.cache.overview
+}
+
+func newOverview(results []Result) *overview {
+	o := &overview{
+		subjects:      totalsBySubject(results),
+		waivedOutages: collapseResults(results, checks.Fail, Result.isWaivedOutage),
+	}
+
+	for _, section := range problemSections {
+		entries := collapseResults(results, section.status, section.include)
+		for _, entry := range entries {
+			o.counts.add(section.status, entry)
+		}
+		if len(entries) > 0 {
+			o.sections = append(o.sections, overviewSection{section, entries})
+		}
+	}
+	return o
+}
+
+func (c *entryCounts) add(status checks.Status, entry *problemEntry) {
+	if entry.isOutage() {
+		c.outages++
+	}
+
+	switch {
+	case entry.isConsequence():
+	case status == checks.Fail:
+		c.problems++
+	case status == checks.Warn:
+		c.warnings++
+	default:
+		c.unknown++
+	}
+}
+
+// entries returns the entries of all sections, the most serious first.
+func (o *overview) entries() []*problemEntry {
+	var entries []*problemEntry
+	for _, section := range o.sections {
+		entries = append(entries, section.entries...)
+	}
+	return entries
+}
+
+// hasAffectedSubject reports whether any subject has the mark for "affected by another problem".
+func (o *overview) hasAffectedSubject() bool {
+	return slices.ContainsFunc(o.subjects, func(subject *resultTotals) bool { return subject.State() == stateAffected })
+}

@@ -1,0 +1,216 @@
+package report
+
+// This file decides the state of each subject and check.
+//
+// Suppose that an LDAP master is switched off. The runner turns the failure of directory.reachable into a skip, because
+// network.ping explains it. The subject directory is then left with passes and skips, yet it would fail if it ran
+// alone. So a state comes from the statuses that the judges gave, and the subject is "affected" by network.ping.
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/report/terminal"
+)
+
+// A subjectState sums up the results of a subject or a check. Its value is also its name in JSON, and its CSS class.
+type subjectState string
+
+const (
+	stateFailed       subjectState = "fail"
+	stateAffected     subjectState = "affected" // a problem that is reported elsewhere keeps it from passing
+	stateUnknown      subjectState = "unknown"
+	stateWarning      subjectState = "warn"
+	stateWaived       subjectState = "waived" // it has a waived outage, or nothing but waived results
+	statePassed       subjectState = "pass"
+	stateInapplicable subjectState = "skip"
+)
+
+// affectedSymbol marks a subject or a node that is affected by another problem.
+const affectedSymbol = "◌"
+
+// symbol returns the mark of the state, in its colour.
+func (s subjectState) symbol() terminal.Span {
+	switch s {
+	case stateAffected:
+		return terminal.Span{Text: affectedSymbol, Style: terminal.StyleYellow}
+	case stateWaived:
+		return statusSymbol(checks.Skip)
+	}
+	return statusSymbol(checks.Status(s))
+}
+
+// A resultTotals sums up the results of one subject or one check, from all nodes.
+type resultTotals struct {
+	Summary
+	Name   string          // the subject's name or the check's ID
+	Checks []*resultTotals // for a subject, the totals of each of its checks
+	// Causes are the problems of other subjects or checks that affect this one, including waived ones.
+	Causes []Ref
+
+	// foldedStatus is the worst status among the consequences of Causes that would count in a run of their own.
+	foldedStatus checks.Status
+	// hasFoldedFailure is set if a consequence of Causes is worse than a warning, even if it is waived.
+	hasFoldedFailure bool
+	hasWaivedOutage  bool
+	skipReason       string
+	passMessages     []string
+}
+
+// State returns the worst state that applies.
+func (t *resultTotals) State() subjectState {
+	switch {
+	case t.Fail > 0:
+		return stateFailed
+	case t.hasFoldedFailure:
+		return stateAffected
+	case t.Unknown > 0:
+		return stateUnknown
+	case t.Warn > 0:
+		return stateWarning
+	case len(t.Causes) > 0:
+		return stateAffected
+	case t.hasWaivedOutage, t.Waived > 0 && t.Pass == 0:
+		return stateWaived
+	case t.Pass > 0:
+		return statePassed
+	}
+	return stateInapplicable
+}
+
+// Applies reports whether there is a result other than "does not apply".
+func (t *resultTotals) Applies() bool { return t.State() != stateInapplicable }
+
+// alarmStatus returns the status that a monitoring system should get. Unlike [resultTotals.State], it leaves out what
+// the administrator has accepted.
+func (t *resultTotals) alarmStatus() checks.Status {
+	return worseStatus(t.worstStatus(), t.foldedStatus)
+}
+
+// CauseNames returns the first few causes as a list, such as "network.ping svc3.example.com".
+func (t *resultTotals) CauseNames() string {
+	if len(t.Causes) == 0 {
+		return ""
+	}
+	return listWithAnd(xslices.Map(t.Causes, Ref.String), maxDetailedItems)
+}
+
+// totalsBySubject returns the totals of each subject (such as dns), in the order in which the subjects first appear.
+func totalsBySubject(results []Result) []*resultTotals {
+	totalsByName := map[string]*resultTotals{}
+	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {
+		if totalsByName[name] == nil {
+			totalsByName[name] = &resultTotals{Name: name}
+			*siblings = append(*siblings, totalsByName[name])
+		}
+		return totalsByName[name]
+	}
+
+	var subjects []*resultTotals
+	var mailOutages []Result
+	needsMailService := map[*resultTotals]bool{}
+	maintenance := newMaintenanceIndex(results)
+	for _, result := range results {
+		subject := findOrAdd(result.Subject(), &subjects)
+		check := findOrAdd(result.Check, &subject.Checks)
+		subject.addResult(result)
+		check.addResult(result)
+
+		if result.Status == checks.Pass && result.Waived == nil {
+			check.passMessages = append(check.passMessages, result.Message)
+		}
+		if result.Waivable {
+			mailOutages = append(mailOutages, result)
+		}
+		if result.moduleDefinition().NeedsMailService {
+			needsMailService[subject] = true
+		}
+
+		// A cause within the same subject or check is among its results, and already decides its state.
+		if result.isFoldedProblem() && result.BlockedBy.Check != check.Name {
+			own, counted := result.foldedStatus(), maintenance.countedStatus(result)
+			check.addCause(*result.BlockedBy, own, counted)
+			if moduleNameOf(result.BlockedBy.Check) != subject.Name {
+				subject.addCause(*result.BlockedBy, own, counted)
+			}
+		}
+	}
+
+	for subject := range needsMailService {
+		if subject.Applies() {
+			subject.addOutages(mailOutages)
+		}
+	}
+	return subjects
+}
+
+func (t *resultTotals) addResult(result Result) {
+	t.add(result)
+	t.hasWaivedOutage = t.hasWaivedOutage || result.isWaivedOutage()
+	if result.Status == checks.Skip && t.skipReason == "" {
+		t.skipReason = result.Message
+	}
+}
+
+// addCause records the cause of a consequence, which has the status own and counts with the status counted.
+func (t *resultTotals) addCause(cause Ref, own, counted checks.Status) {
+	t.hasFoldedFailure = t.hasFoldedFailure || own != checks.Warn
+	t.foldedStatus = worseStatus(t.foldedStatus, counted)
+	if !slices.Contains(t.Causes, cause) {
+		t.Causes = append(t.Causes, cause)
+	}
+}
+
+// addOutages records outages that affect the subject although its own checks may pass.
+func (t *resultTotals) addOutages(outages []Result) {
+	for _, outage := range outages {
+		counted := checks.Fail
+		if outage.Waived != nil {
+			counted = checks.Skip
+		}
+		t.addCause(*cmp.Or(outage.CausedBy, new(outage.ref())), checks.Fail, counted)
+	}
+}
+
+func worseStatus(a, b checks.Status) checks.Status {
+	if severityOf(b) > severityOf(a) {
+		return b
+	}
+	return a
+}
+
+// A maintenanceIndex tells which consequences of a node under maintenance would also be waived without their cause.
+// Its keys are the failures from or about that node.
+type maintenanceIndex map[Ref]bool
+
+func newMaintenanceIndex(results []Result) maintenanceIndex {
+	index := maintenanceIndex{}
+	for _, result := range results {
+		if result.isOnNodeUnderMaintenance() && result.statusBeforeAttribution() == checks.Fail {
+			index[result.ref()] = true
+		}
+	}
+	return index
+}
+
+// countedStatus returns the status with which a consequence counts for its subject.
+//
+// A maintenance window waives the consequences of the node's failures. A run that lacks the cause cannot connect them
+// to the node, and fails. Such a consequence counts as a warning: it is not in order, but nobody needs to be woken.
+func (x maintenanceIndex) countedStatus(consequence Result) checks.Status {
+	explainsItInOwnSubject := func(cause checks.FindingRef) bool {
+		return moduleNameOf(cause.Check()) == consequence.Subject() && x[newRef(cause)]
+	}
+
+	switch {
+	case consequence.Waived == nil:
+		return consequence.foldedStatus()
+	case consequence.Waived.Node == "", consequence.isOnNodeUnderMaintenance():
+		return checks.Skip
+	case slices.ContainsFunc(consequence.possibleCauses, explainsItInOwnSubject):
+		return checks.Skip
+	}
+	return checks.Warn
+}
