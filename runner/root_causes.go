@@ -21,6 +21,7 @@ package runner
 // on a node under maintenance is a root cause, and its consequences are waived with it.
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -81,6 +82,11 @@ func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
 	cause := findingRefOf(rootCause)
 	finding.Cause = &cause
 	finding.Original = &checks.OriginalVerdict{Status: finding.Status, Message: finding.Message, Grouped: isGrouped}
+	if finding.Waivable {
+		// Whoever accepts the cause of such an outage accepts the outage too. A group reports it for its members.
+		finding.Waived = cmp.Or(rootCause.Waived, finding.Waived)
+		finding.Stopped = finding.Stopped && !isGrouped
+	}
 	if finding.Stopped {
 		return
 	}

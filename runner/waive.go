@@ -51,6 +51,7 @@ func (c *findingCollector) applyWaivers() []checks.Finding {
 	var warnings []checks.Finding
 	for k, waiver := range waivers {
 		if warning, ok := c.staleWaiverWarning(waiver, isMatched[k], now); ok {
+			fillNode(&warning, c.knownNodeNames())
 			warnings = append(warnings, warning.WithSources(platform.SourcePolicy))
 		}
 	}
@@ -72,9 +73,9 @@ func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
 }
 
 // waiveForMaintenance waives a finding from or about a node under maintenance.
-// A finding that reports a service outage is never waived.
+// An outage is not waived, unless it is one that an administrator may plan.
 func waiveForMaintenance(finding *checks.Finding, maintenance []checks.Waived) {
-	if finding.Stopped {
+	if finding.Stopped && !finding.Waivable {
 		return
 	}
 

@@ -39,6 +39,7 @@ var allowedImports = map[string][]string{
 	"internal/openfiles":  {"checks"},
 	"internal/probeerr":   {"checks"},
 	"internal/secrets":    {"checks", "platform"},
+	"internal/soleserver": {"checks", "platform"},
 	"machine":             {"platform", "checks", "machine"},
 	"platform":            {"platform/text"},
 	"report":              {"platform", "checks", "runner", "report"},

@@ -20,9 +20,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	// There is a result for every pair of nodes, so only those of one probing node are held in memory at a time.
 	vantage := &probingNode{networkDiagnosis: diagnosis, tally: tally}
 	isolated := map[string]bool{}
+	responses := newResponseLog()
 	for name, vantageObservations := range observations.ByVantage() {
 		vantage.loadProbeResults(name, vantageObservations)
 		vantage.judgePeersAndPorts()
+		responses.add(vantage)
 
 		outbound := judgeOutboundServices(scope, vantage.Vantage, vantageObservations)
 		tally.Add(vantage.judgeGateway(vantageObservations, outbound)...)
@@ -51,7 +53,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	findings := tally.Findings()
 	addIsolationCauses(findings, isolated)
-	return append(findings, diagnosis.rootCauseFindings()...), nil
+	findings = append(findings, diagnosis.rootCauseFindings()...)
+	responses.markOutages(scope, findings)
+	return findings, nil
 }
 
 // addIsolationCauses modifies the ping findings in place. If the source or the destination of a ping reaches no other

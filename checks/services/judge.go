@@ -33,6 +33,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			unit := checks.UnitOfMeshService(result.Target.Name)
 			finding = errorsByNode[result.Vantage].addTo(finding, unit).CausedBy(dataDiskRefs(unit, result.Vantage)...)
 		}
+		if nodes.isMailboxOutage(result) {
+			finding = finding.AsWaivableOutage()
+		}
 		findings = append(findings, finding)
 	}
 	for result := range meshRegistrationProbe.Results(observations) {

@@ -30,6 +30,8 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		finding := n.judgeDownService(service)
 		if indexOfUnit(downTogether, service.unit) >= 0 {
 			finding = finding.CausedBy(unitsCheck.Ref(n.Node))
+		} else if n.isOutage(service) {
+			finding = finding.AsWaivableOutage()
 		}
 		findings = append(findings, finding)
 	}
@@ -89,6 +91,9 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		Got("%s", strings.Join(units, ", ")).
 		Want("all services are running").
 		WithRemedy(n.startAllRemedy(down))
+	if slices.ContainsFunc(down, n.isOutage) {
+		finding = finding.AsWaivableOutage()
+	}
 	for _, service := range xslices.Filter(down, serviceStatus.mayHaveCrashed) {
 		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)
 	}

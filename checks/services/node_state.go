@@ -90,6 +90,8 @@ type nodeServices struct {
 	// enabledServices holds the values of zimbraServiceEnabled. It is empty if LDAP was not read.
 	enabledServices []string
 	services        []serviceStatus
+	// irreplaceableUnits are the units for which no other node can take over.
+	irreplaceableUnits []string
 
 	// addressCauses holds the finding that explains why nothing works at the node's address, if that address is in doubt.
 	addressCauses []checks.FindingRef
@@ -124,6 +126,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			enabledServices: enabledByNode[result.Vantage],
 			addressCauses:   ownAddressCauses(scope, result.Vantage),
 
+			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),
 			occupiedPortsByUnit: occupiedPorts,
 			frequentErrors:      errorsByNode[result.Vantage],
 		}

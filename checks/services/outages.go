@@ -1,0 +1,49 @@
+package services
+
+// This file decides which failures of a node's services leave the users without mail.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/soleserver"
+	"carbonio-check/platform"
+)
+
+// findIrreplaceableUnits returns the units of the node for which no other node can take over.
+func findIrreplaceableUnits(scope checks.Scope, node string) []string {
+	var units []string
+	if soleserver.Is(scope, node, platform.ComponentMailstore) {
+		units = append(units, mailboxUnit, mariaDBUnit)
+	}
+	if soleserver.Is(scope, node, platform.ComponentMTA) {
+		units = append(units, "carbonio-postfix")
+	}
+	if soleserver.Is(scope, node, platform.ComponentProxy) {
+		units = append(units, "carbonio-nginx")
+	}
+	return units
+}
+
+// isOutage reports whether users have lost their mail service because the service is down.
+// If the mailbox is down together with its database, that is one outage, which the database's finding reports.
+func (n *nodeServices) isOutage(service serviceStatus) bool {
+	isReportedByDatabase := service.unit == mailboxUnit && n.isDown(mariaDBUnit)
+	return slices.Contains(n.irreplaceableUnits, service.unit) && !isReportedByDatabase
+}
+
+func (n *nodeServices) isDown(unit string) bool {
+	return indexOfUnit(n.servicesInState(runStateDown), unit) >= 0
+}
+
+// isMailboxOutage reports whether the only mailbox service accepts no connection, although its unit is running.
+// A late response is not enough, because the health check allows only about a second.
+func (nodes servicesByNode) isMailboxOutage(result healthResult) bool {
+	node := nodes[result.Vantage]
+	reply, _ := result.Data()
+	if node == nil || checks.UnitOfMeshService(result.Target.Name) != mailboxUnit || reply.State != peer.Refused {
+		return false
+	}
+	return slices.Contains(node.irreplaceableUnits, mailboxUnit) && !node.isDown(mailboxUnit) && !node.isDown(mariaDBUnit)
+}
