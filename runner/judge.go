@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 )
 
@@ -22,17 +23,19 @@ type Judgement struct {
 }
 
 // Judge has each module judge its observations, and completes the findings. It skips the checks that do not
-// apply, reports a check without findings as unknown, applies waivers, and attributes findings to root causes.
+// apply, reports a check without findings as unknown, withdraws promises of redundancy that a failure refutes, applies
+// waivers, and attributes findings to root causes.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c := newFindingCollector(suite, run)
 	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.Has)
 	c.run.Scope.Identities = c.identifyNodes()
 	outputs := c.runJudges()
+	redundancy.Assess(c.run.Scope, outputs, failureVisibility{c})
 
 	// Findings are large, so growing the slice step by step would spend much time on copying.
 	capacity := len(suite.Checks()) * len(run.Scope.Vantages)
 	for _, output := range outputs {
-		capacity += len(output.findings)
+		capacity += len(output.Findings)
 	}
 	c.findings = slices.Grow(c.findings, capacity)
 
@@ -42,6 +45,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 
 	waiverWarnings := c.applyWaivers()
 	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
+	attributeWithdrawnPromises(findings)
 	findings = append(findings, waiverWarnings...)
 	sortFindings(suite, findings)
 	run.Scope.FitRemedies(findings)
@@ -49,7 +53,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 
 	return Judgement{
 		Findings: findings,
-		Clusters: c.clusters,
+		Clusters: redundancy.WithoutObstructedMembers(c.clusters),
 		Coverage: countCoverage(suite, run, findings),
 		Verdict:  decideVerdict(run, findings),
 		Modules:  suite.Modules(),
@@ -100,17 +104,11 @@ func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
 	return c
 }
 
-// A judgeOutput holds the return values of a module's Judge.
-type judgeOutput struct {
-	findings []checks.Finding
-	clusters []checks.Cluster
-}
-
 // runJudges returns the output of each module's judge, in module order.
 // The judges are independent of each other, so they run in parallel.
-func (c *findingCollector) runJudges() []judgeOutput {
+func (c *findingCollector) runJudges() []redundancy.Judged {
 	modules := c.suite.Modules()
-	outputs := make([]judgeOutput, len(modules))
+	outputs := make([]redundancy.Judged, len(modules))
 
 	var judges errgroup.Group
 	judges.SetLimit(runtime.GOMAXPROCS(0))
@@ -127,19 +125,19 @@ func (c *findingCollector) runJudges() []judgeOutput {
 
 // runJudge calls the module's Judge, if it has one and any of its checks is selected.
 // A panic makes all of the module's checks unknown.
-func (c *findingCollector) runJudge(module *checks.Module) (output judgeOutput) {
+func (c *findingCollector) runJudge(module *checks.Module) (output redundancy.Judged) {
 	isSelected := func(check *checks.Check) bool { return c.run.Asked.Has(check.ID) }
 	if module.Judge == nil || !slices.ContainsFunc(module.Checks, isSelected) {
-		return judgeOutput{}
+		return redundancy.Judged{}
 	}
 
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
-			output = judgeOutput{findings: findingsForPanic(module, panicValue)}
+			output = redundancy.Judged{Findings: findingsForPanic(module, panicValue)}
 		}
 	}()
 	observations := checks.NewObservations(c.observationsBySubject[module.Name])
-	output.findings, output.clusters = module.Judge(c.scopeFor(module), observations)
+	output.Findings, output.Clusters = module.Judge(c.scopeFor(module), observations)
 	return output
 }
 
@@ -170,11 +168,11 @@ func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
 }
 
 // collectModuleFindings adds the clusters and findings of the module's selected checks.
-func (c *findingCollector) collectModuleFindings(module *checks.Module, output judgeOutput) {
-	c.collectClusters(module, output.clusters)
+func (c *findingCollector) collectModuleFindings(module *checks.Module, output redundancy.Judged) {
+	c.collectClusters(module, output.Clusters)
 
 	tally := c.run.Scope.NewTally()
-	for _, finding := range c.runConclude(module, output.findings) {
+	for _, finding := range c.runConclude(module, output.Findings) {
 		if violation := c.findContractViolation(module, finding); violation != "" {
 			c.addJudgeBugFinding(module, violation)
 		} else {

@@ -26,6 +26,9 @@ func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
 			anyChecked = anyChecked || run.Asked.HasOnlyModules(moduleNameOfCheck(finding.Check.ID))
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
 			anyChecked = true
+		case finding.Status == checks.Skip && finding.Original != nil:
+			// A withdrawn promise of redundancy was checked, even if the run does not report its obstacle.
+			anyChecked = true
 		case finding.Status == checks.Fail:
 			anyFailed = true
 		case finding.Status == checks.Unknown:

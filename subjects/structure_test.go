@@ -38,6 +38,7 @@ var allowedImports = map[string][]string{
 	"internal/meshdef":    {"checks"},
 	"internal/openfiles":  {"checks"},
 	"internal/probeerr":   {"checks"},
+	"internal/redundancy": {"checks", "platform"},
 	"internal/secrets":    {"checks", "platform"},
 	"internal/soleserver": {"checks", "platform"},
 	"machine":             {"platform", "checks", "machine"},

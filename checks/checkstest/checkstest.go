@@ -21,6 +21,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/internal/redundancy"
 	"carbonio-check/checks"
 	"carbonio-check/checks/identity"
 )
@@ -80,7 +81,8 @@ func judgeCase(
 	return findings, clusters
 }
 
-// RunJudge calls a module's judge. The identities of the nodes rest on the facts of that module alone.
+// RunJudge calls a module's judge. The identities of the nodes rest on the facts of that module alone. As in a run,
+// a promise of redundancy is withdrawn if one of the module's failures refutes it.
 func RunJudge(
 	module *checks.Module, scope checks.Scope, observations []checks.Observation,
 ) ([]checks.Finding, []checks.Cluster) {
@@ -90,8 +92,18 @@ func RunJudge(
 	}
 
 	scope.Identities = identity.Resolve(scope.Topology, facts)
-	return module.Judge(scope, checks.NewObservations(observations))
+	findings, clusters := module.Judge(scope, checks.NewObservations(observations))
+
+	// Without probing nodes in the scope, a promise keeps the judge's own words.
+	redundancy.Assess(checks.Scope{}, []redundancy.Judged{{Findings: findings, Clusters: clusters}}, reportAll{})
+	return findings, clusters
 }
+
+// reportAll is the visibility of failures in a run of all checks without waivers.
+type reportAll struct{}
+
+func (reportAll) IsReported(checks.Finding) bool           { return true }
+func (reportAll) IsIgnored(checks.FindingRef, string) bool { return false }
 
 // RequireValidFindings fails the test if a judge's results break a rule of package checks that holds for all
 // observations.

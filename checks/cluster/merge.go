@@ -34,6 +34,13 @@ func mergeReportsOfService(reports []checks.Cluster) checks.Cluster {
 		merged.Needs = max(merged.Needs, report.Needs)
 		merged.Least = max(merged.Least, report.Least)
 
+		for member, obstacle := range report.Obstacles {
+			if merged.Obstacles == nil {
+				merged.Obstacles = map[string]checks.FindingRef{}
+			}
+			merged.Obstacles[member] = obstacle
+		}
+
 		for _, replicaSet := range report.Together {
 			isSameSet := func(known []string) bool { return slices.Equal(known, replicaSet) }
 			if !slices.ContainsFunc(merged.Together, isSameSet) {

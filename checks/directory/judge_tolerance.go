@@ -51,13 +51,14 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 
 	newCluster := func(service string, members []*serverState, able cluster.PollResult[*serverState]) checks.Cluster {
 		return checks.Cluster{
-			Check:   failureToleranceCheck,
-			Vantage: d.Vantage,
-			Service: service,
-			Needs:   1,
-			Members: cluster.NodeNames(members),
-			Able:    cluster.NodeNames(able.Yes),
-			Unseen:  cluster.NodeNames(able.Unseen),
+			Check:    failureToleranceCheck,
+			Vantage:  d.Vantage,
+			Service:  service,
+			Needs:    1,
+			Members:  cluster.NodeNames(members),
+			Able:     cluster.NodeNames(able.Yes),
+			Unseen:   cluster.NodeNames(able.Unseen),
+			Requires: failoverNeeds(d.Vantage).Of(cluster.NodeNames(members)),
 		}
 	}
 

@@ -139,6 +139,10 @@ func TestTolerance(t *testing.T) {
 			finding, clusters := stateWithInventory(t, test.members...).judgeFailureTolerance()
 			require.Equal(t, test.status, finding.Status, finding.Message)
 			require.Equal(t, test.wantOutage, finding.Stopped)
+
+			for i, want := range test.want {
+				test.want[i].Requires = failoverNeeds(want.Vantage).Of(want.Members)
+			}
 			require.Equal(t, test.want, clusters)
 		})
 	}

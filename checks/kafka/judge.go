@@ -25,6 +25,8 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 		}
 	}
 
+	standbyPort.Verify(observations, findings, clusters)
+
 	isOutageRefuted := func(check *checks.Check) bool { return check == failureToleranceCheck && worksFromSomeNode }
 	return cluster.ClearRefutedOutages(findings, isOutageRefuted), clusters
 }

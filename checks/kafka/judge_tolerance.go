@@ -87,6 +87,8 @@ func (c clusterState) brokerToleranceCluster() checks.Cluster {
 		Least:   1,
 	}
 
+	base.Requires = failoverNeeds().Of(base.Members)
+
 	voters := c.voterNodes()
 	if c.mode == modeKRaft {
 		base.Needs = cmp.Or(len(voters), len(c.Members))/2 + 1

@@ -229,6 +229,6 @@ var failureToleranceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     brokerProbeList,
+	Probes:     []checks.AnyProbe{brokerProbe, standbyPort.Probe},
 	Clusters:   true,
 }

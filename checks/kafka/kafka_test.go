@@ -153,6 +153,7 @@ func TestClusters(t *testing.T) {
 					w.Voters = map[string][]string{"Kafka": nodes}[w.Service]
 				}
 
+				w.Requires = failoverNeeds().Of(w.Members)
 				require.Equal(t, w, got[i])
 			}
 		})

@@ -21,6 +21,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/xslices"
 )
 
 // kraftRoles is the value of process.roles on Carbonio's brokers.
@@ -148,6 +149,7 @@ func newRedirectingHost(redirect func(address string) string) checks.Host {
 func TestObserve(t *testing.T) {
 	_, host := newFakeCluster(t, kraftRoles)
 	observations := checkstest.Observe(t, Module, threeBrokerScope(), host)
+	observations = xslices.Filter(observations, func(o checks.Observation) bool { return o.Kind == brokerProbe.Kind })
 	require.Len(t, observations, 3)
 
 	for _, o := range observations {

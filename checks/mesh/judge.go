@@ -27,6 +27,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, cluster.ClearRefutedOutages(state.judgeMesh(witnesses, servers), meshWorks)...)
 	}
 
+	standbyPort.Verify(observations, findings, clusters)
+
 	for result := range certificateProbe.Results(observations) {
 		findings = append(findings, judgeCertificate(scope, result))
 	}

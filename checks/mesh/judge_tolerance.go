@@ -61,6 +61,7 @@ func (s meshState) serverCluster() checks.Cluster {
 		Members: cluster.NodeNames(s.possibleVoters()),
 		Needs:   s.quorum(),
 	}
+	servers.Requires = failoverNeeds().Of(servers.Members)
 
 	leaderless := s.isLeaderless()
 	_, isRateLimited := s.findRequestError(codeRateLimited)

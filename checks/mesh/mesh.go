@@ -258,7 +258,7 @@ var failureToleranceCheck = &checks.Check{
 		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),
 	},
 	Phases:   healthPhaseList,
-	Probes:   []checks.AnyProbe{agentProbe, replicationProbe},
+	Probes:   []checks.AnyProbe{agentProbe, replicationProbe, standbyPort.Probe},
 	Clusters: true,
 }
 

@@ -74,6 +74,7 @@ func TestClusters(t *testing.T) {
 			}
 
 			got[i].Vantage = ""
+			got[i].Requires = nil
 			got[i].Leader = ""
 		}
 

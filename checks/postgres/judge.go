@@ -63,6 +63,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 			findings = append(findings, state.judgeHAProxyPort(result, port))
 		}
 	}
+	standbyPort.Verify(observations, findings, clusters)
 	return findings, clusters
 }
 

@@ -88,8 +88,8 @@ func (c clusterState) assessReplicaFreshness(
 		readiness.remedy = replication.Remedy
 		return readiness
 	case failed && c.replicationState(replica) == "" && (status.Timeline <= 0 || status.Timeline >= leader.Status.Timeline):
-		// The replica's lag is small enough for a failover now, but without streaming it may soon be too large.
-		return maybeReadyForFailover("it is not streaming from the leader")
+		// The replica's lag is small enough for a failover now. That it does not stream withdraws the promise.
+		return failoverReadiness{canTakeOver: cluster.Yes}
 	case failed:
 		return notReadyForFailover(replication.Message)
 	case replication.Status == checks.Unknown, status.isInTransition():
@@ -102,25 +102,23 @@ func (c clusterState) assessReplicaFreshness(
 	return failoverReadiness{canTakeOver: cluster.Yes}
 }
 
-// assessUnreachableReplica returns whether a replica could take over although its Patroni returned no status. It relies
-// on what the leader reports about the replica. If the replica streams but the probe could not reach its host, the
-// fault may lie only in the network path from the probing node. If the probe reached the host and got no response, the
-// replica's Patroni hangs.
+// assessUnreachableReplica returns whether Patroni would promote a replica whose API returned no status. It relies on
+// what the leader reports about the replica. If the probe reached the host and got no response, the replica's Patroni
+// hangs. If only the path to it is at fault, that failure withdraws the promise; see [failoverNeeds].
 func (c clusterState) assessUnreachableReplica(replica, leader clusterMember) failoverReadiness {
-	isStreaming := c.replicationState(replica) == stateStreaming
 	lag := leader.findListedMember(replica.Target).Lag
 	isCloseBehind := lag >= 0 && int64(lag) <= c.numericPatroniSetting("maximum_lag_on_failover")
 	problem := checks.Textf("its Patroni %s", replica.Contact)
 
 	switch {
-	case !isStreaming && replica.Contact.State == "":
+	case replica.Contact.State == "":
 		return maybeReadyForFailover("it could not be checked")
-	case !isStreaming, replica.Contact.State == peer.Refused:
+	case c.replicationState(replica) != stateStreaming, replica.Contact.State == peer.Refused:
 		return notReadyForFailover(problem)
-	case !replica.Contact.ReachedHost() && isCloseBehind:
-		return failoverReadiness{canTakeOver: cluster.Yes}
+	case replica.Contact.ReachedHost(), !isCloseBehind:
+		return maybeReadyForFailover(problem)
 	}
-	return maybeReadyForFailover(problem)
+	return failoverReadiness{canTakeOver: cluster.Yes}
 }
 
 // promotesOnlySynchronous reports whether Patroni restricts a failover to synchronous standbys.
@@ -168,6 +166,7 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 		Able:    cluster.NodeNames(available.Yes),
 		Unseen:  cluster.NodeNames(available.Unseen),
 	}
+	service.Requires = failoverNeeds(c.Vantage).Of(service.Members)
 	// In strict synchronous mode every commit waits for a second member.
 	if c.isStrictlySynchronous() {
 		service.Needs = 2
@@ -251,7 +250,8 @@ func (c clusterState) judgeFailureTolerance(
 	case survivesOneLoss == cluster.Yes:
 		spare, _ := cluster.FailureTolerance(service)
 		return failureToleranceCheck.Pass(c.provenance, clusterTarget,
-			"%d of %d database nodes are working, so PostgreSQL can lose %s", len(service.Able), len(service.Members), checks.CountOf(spare, "more node"))
+			"%d of %d database nodes are working, so PostgreSQL can lose %s if Consul keeps its quorum",
+			len(service.Able), len(service.Members), checks.CountOf(spare, "more node"))
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
 		return c.Unknown(failureToleranceCheck,
 			"redundancy is unknown because %s may also be a leader", formatNodes(leaders.Unseen)).

@@ -554,6 +554,6 @@ var failureToleranceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     patroniAndLoginProbes,
+	Probes:     []checks.AnyProbe{patroniProbe, loginProbe, standbyPort.Probe},
 	Clusters:   true,
 }

@@ -120,6 +120,10 @@ func TestTargets(t *testing.T) {
 			plan, err := probe.Plan(test.scope, test.host)
 			require.NoError(t, err)
 			for _, p := range plan {
+				// The package redundancy tests the targets of its own probe.
+				if probe == standbyPort.Probe {
+					continue
+				}
 				got = append(got, p.Kind+" "+p.Target.Name+" "+p.Target.Address)
 				require.NotContains(t, string(p.Target.Ask), `"password":""`)
 			}
@@ -210,6 +214,7 @@ func TestClusters(t *testing.T) {
 				Needs:   1,
 				Rests:   []string{"mesh"},
 			}
+			want.Requires = failoverNeeds(want.Vantage).Of(want.Members)
 
 			require.Equal(t, want.Members, got.Members, name)
 			require.ElementsMatch(t, want.Able, got.Able, name)

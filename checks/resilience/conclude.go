@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -78,7 +79,14 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 	if !scope.Topology.IsMembershipKnown() && !scope.IsSingleServer() {
 		conclusions = limitToKnownNodes(conclusions, provenance)
 	}
-	return append(conclusions, state.judgeRestartOrder(scope.Topology))
+	conclusions = append(conclusions, state.judgeRestartOrder(scope.Topology))
+
+	for i, conclusion := range conclusions {
+		if conclusion.Status == checks.Pass {
+			conclusions[i] = redundancy.SeenFrom(scope, conclusion)
+		}
+	}
+	return conclusions
 }
 
 // withDisplayNames returns a copy of the cluster in which the services have the names that messages use.
@@ -140,13 +148,19 @@ func placeholdersForMissingClusters(
 		members := platform.NodeNames(xslices.Filter(scope.Topology.Nodes, func(node platform.Node) bool {
 			return len(check.Components) == 0 || node.Has(check.Components...)
 		}))
+
+		// If the service may have further members, losing the known ones need not stop it.
+		quorum := 0
+		if xslices.All(check.Components, scope.Topology.KnowsAllNodesWith) && !scope.Topology.IsPartlyDiscovered() {
+			quorum = 1
+		}
 		placeholders = append(placeholders, checks.Cluster{
 			Check:   check,
 			Vantage: finding.Vantage,
 			Service: moduleName(check),
 			Members: members,
 			Unseen:  members,
-			Needs:   1,
+			Needs:   quorum,
 		})
 	}
 	return placeholders
@@ -274,6 +288,10 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 			return slices.Contains(partlyChecked, c.Service)
 		})
 		return p.addCausesOfUncheckedMembers(finding, clusters)
+	}
+
+	if obstacle, ok := p.services.withMember(node).firstObstacle(); ok {
+		return redundancy.Withdrawn(failureToleranceCheck, p.provenance, node, obstacle)
 	}
 
 	if certain.isEmpty() {

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -23,6 +24,10 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 	}
 	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
 		return restartOrderCheck.Skip(p.provenance, platformTarget, "no restart order can be determined until these nodes are repaired: %s", strings.Join(failed, ", "))
+	}
+
+	if obstacle, ok := p.services.firstObstacle(); ok {
+		return redundancy.Withdrawn(restartOrderCheck, p.provenance, platformTarget, obstacle)
 	}
 
 	// A discovery does not learn which nodes run Files, for example. Two nodes that restart together could be the only

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 )
 
@@ -53,15 +54,24 @@ func (s serviceSet) describeNodes(selectMembers func(checks.Cluster) []string) [
 	})
 }
 
+// withMember returns the services that node is a member of.
+func (s serviceSet) withMember(node string) serviceSet {
+	return xslices.Filter(s, func(service checks.Cluster) bool { return slices.Contains(service.Members, node) })
+}
+
 // servicesOn returns the names of the services that node is a member of.
 func (s serviceSet) servicesOn(node string) []string {
-	var names []string
+	return xslices.Map(s.withMember(node), func(service checks.Cluster) string { return service.Service })
+}
+
+// firstObstacle returns a failure that may keep one of the services from failing over, and whether there is one.
+func (s serviceSet) firstObstacle() (checks.FindingRef, bool) {
 	for _, service := range s {
-		if slices.Contains(service.Members, node) {
-			names = append(names, service.Service)
+		if obstacle, ok := redundancy.FirstObstacle(service); ok {
+			return obstacle, true
 		}
 	}
-	return names
+	return checks.FindingRef{}, false
 }
 
 // partlyCheckedServicesOn returns the names of the services that run on the node and have an unchecked member.
@@ -206,12 +216,16 @@ func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks
 		return checks.Textf("%s: unknown, because it depends on %s", name, dependencies)
 	}
 
+	obstacle, hasObstacle := redundancy.FirstObstacle(service)
+
 	var line checks.Text
 	switch {
 	case spare < 0:
 		line = checks.Textf("%s: stopped", name)
 	case spare == 0:
 		line = checks.Textf("%s: no redundancy", name)
+	case hasObstacle:
+		line = checks.Textf("%s: redundancy is not confirmed because of %s", name, obstacle)
 	default:
 		line = checks.Textf("%s: can lose %s", name, checks.CountOf(spare, "more node"))
 	}

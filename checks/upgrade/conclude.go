@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -24,7 +25,8 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 
 	// What stops with a single server is known without any check, so only a problem counts there.
 	nodeLosses = xslices.Filter(nodeLosses, func(loss checks.Finding) bool {
-		return loss.Status != checks.Skip && (loss.Status != checks.Unknown || !isSingleServer(scope))
+		_, isWithdrawn := redundancy.ObstacleOf(&loss)
+		return isWithdrawn || loss.Status != checks.Skip && (loss.Status != checks.Unknown || !isSingleServer(scope))
 	})
 
 	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.ClusterTransitionCheckIDs...))
@@ -110,6 +112,10 @@ func distinctMessages(findings []checks.Finding) checks.TextLines {
 func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
 	basis, node := checks.Inferred(loss.Vantage), loss.Target
 
+	if obstacle, ok := redundancy.ObstacleOf(&loss); ok {
+		return redundancy.Withdrawn(clustersSettledCheck, basis, node, obstacle)
+	}
+
 	switch loss.Status {
 	case checks.Pass:
 		return clustersSettledCheck.Pass(basis, node, "%s can be restarted (%s)", node, loss.Message)
@@ -180,11 +186,27 @@ func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 }
 
 // judgeMaintenanceWindow returns a finding whose evidence lists the order of the restarts, and the services that stop
-// with each.
+// with each. There is no order unless every node can be restarted.
 func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
 	if isSingleServer(scope) {
 		return maintenanceWindowCheck.Pass(checks.Inferred(""), allNodesTargetName,
 			"this is a single server, so all services stop during the upgrade")
+	}
+
+	basis := checks.Inferred("")
+	if unknown := findingsWithStatus(nodeLosses, checks.Unknown); len(unknown) > 0 || len(nodeLosses) == 0 {
+		return maintenanceWindowCheck.Unknown(basis, allNodesTargetName,
+			"the impact of each restart is unknown because some clusters were not checked").
+			CausedBy(findingRefs(unknown)...)
+	}
+	for _, loss := range nodeLosses {
+		if obstacle, ok := redundancy.ObstacleOf(&loss); ok {
+			return redundancy.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, obstacle)
+		}
+		if loss.Status != checks.Pass {
+			return maintenanceWindowCheck.Skip(basis, allNodesTargetName,
+				"no restart order can be determined until the clusters are repaired")
+		}
 	}
 
 	nonRedundantServices := func(node string) string {
@@ -202,13 +224,6 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) che
 		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(batch), " and "), impact))
 	}
 
-	basis := checks.Inferred("")
-	finding := maintenanceWindowCheck.Pass(basis, allNodesTargetName,
-		"the restart order and the impact of each restart are known")
-	if unknown := findingsWithStatus(nodeLosses, checks.Unknown); len(unknown) > 0 || len(nodeLosses) == 0 {
-		finding = maintenanceWindowCheck.Unknown(basis, allNodesTargetName,
-			"the impact of each restart is unknown because some clusters were not checked").
-			CausedBy(findingRefs(unknown)...)
-	}
-	return finding.Got("%s", strings.Join(lines, "\n"))
+	return maintenanceWindowCheck.Pass(basis, allNodesTargetName, "the restart order and the impact of each restart are known").
+		Got("%s", strings.Join(lines, "\n"))
 }

@@ -40,6 +40,8 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 		}
 	}
 
+	standbyPort.Verify(observations, findings, clusters)
+
 	// The ensemble is reported as down only if none of the probing nodes found a leader.
 	leaderFound := slices.ContainsFunc(states, ensembleState.hasOneLeader)
 	findings = cluster.ClearRefutedOutages(findings, func(*checks.Check) bool { return leaderFound })

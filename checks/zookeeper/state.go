@@ -160,6 +160,7 @@ func (e ensembleState) toToleranceCluster() checks.Cluster {
 		Able:    cluster.NodeNames(xslices.Filter(e.working.Yes, e.isVoter)),
 		Unseen:  cluster.NodeNames(e.working.Unseen),
 	}
+	summary.Requires = failoverNeeds().Of(summary.Members)
 	for _, host := range e.voterHosts() {
 		if !e.isPlatformHost(host) {
 			summary.Members = append(summary.Members, host)

@@ -98,6 +98,6 @@ var failureToleranceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbeList,
+	Probes:     []checks.AnyProbe{serverProbe, standbyPort.Probe},
 	Clusters:   true,
 }

@@ -1,0 +1,182 @@
+package redundancy
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+)
+
+// Judged holds the return values of one module's judge.
+type Judged struct {
+	Findings []checks.Finding
+	Clusters []checks.Cluster
+}
+
+// A Visibility tells what becomes of a failure in a run. A judge also returns the failures of checks that were not
+// selected.
+type Visibility interface {
+	// IsReported reports whether the failure will be in the report.
+	IsReported(failure checks.Finding) bool
+	// IsIgnored reports whether the user has skipped or waived the failure that the probing node would find.
+	IsIgnored(failure checks.FindingRef, vantage string) bool
+}
+
+// Assess records the obstacles in the clusters, and withdraws the promises that have one. It modifies the elements of
+// the slices in modules. If the user would not learn of the obstacle otherwise, the promise becomes a warning instead.
+func Assess(scope checks.Scope, modules []Judged, visibility Visibility) {
+	obstacles := map[*checks.Check]*checks.Finding{}
+	for _, s := range assessServices(modules) {
+		if obstacles[s.Check] == nil {
+			obstacles[s.Check] = s.firstObstacle()
+		}
+		recordObstacles(modules, s)
+	}
+
+	for _, module := range modules {
+		for i := range module.Findings {
+			if finding := &module.Findings[i]; finding.Check != nil && finding.Check.Clusters {
+				*finding = assessPromise(scope, *finding, obstacles[finding.Check], visibility)
+			}
+		}
+	}
+}
+
+// assessServices returns the clusters of all modules with their obstacles.
+func assessServices(modules []Judged) []*service {
+	var reports []checks.Cluster
+	failures := failureIndex{}
+	failuresByCheck := map[*checks.Check]*checks.Finding{}
+
+	for _, module := range modules {
+		reports = append(reports, module.Clusters...)
+		for i := range module.Findings {
+			finding := &module.Findings[i]
+			switch {
+			case finding.Check == nil, finding.Sums: // a group only repeats its members
+			case finding.Status == checks.Fail:
+				failures.add(finding, refOf(finding))
+				failures.add(finding, finding.Aliases...)
+				failuresByCheck[finding.Check] = cmp.Or(failuresByCheck[finding.Check], finding)
+			case finding.Status == checks.Warn && len(module.Clusters) > 0:
+				// A fault that does no harm until a failover may be only a warning. A cluster's module marks such a
+				// warning with an alias that the cluster requires.
+				failures.add(finding, finding.Aliases...)
+			}
+		}
+	}
+
+	services := mergeServices(reports, failuresByCheck)
+	findObstacles(services, failures)
+	return services
+}
+
+// recordObstacles adds the service's obstacles to every report of its cluster.
+func recordObstacles(modules []Judged, s *service) {
+	if len(s.obstacles) == 0 {
+		return
+	}
+
+	obstacles := map[string]checks.FindingRef{}
+	for member, failure := range s.obstacles {
+		obstacles[member] = refOf(failure)
+	}
+	for _, module := range modules {
+		for i := range module.Clusters {
+			if report := &module.Clusters[i]; report.Service == s.Service {
+				report.Obstacles = obstacles
+			}
+		}
+	}
+}
+
+// assessPromise returns a tolerance check's finding as the run reports it. The obstacle may be nil.
+func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.Finding, visibility Visibility) checks.Finding {
+	closedPort, isPathWarning := closedPortOf(finding)
+
+	switch {
+	case finding.Status != checks.Pass && !isPathWarning:
+		return finding
+	case obstacle != nil && (visibility.IsReported(*obstacle) || visibility.IsIgnored(refOf(obstacle), obstacle.Vantage)):
+		return withdraw(finding, refOf(obstacle))
+	case obstacle != nil:
+		return warnOfObstacle(finding, obstacle)
+	case isPathWarning && visibility.IsIgnored(closedPort, finding.Vantage):
+		return withdraw(finding, closedPort)
+	case isPathWarning:
+		return finding
+	}
+	return SeenFrom(scope, finding)
+}
+
+// warnOfObstacle returns a warning in place of a promise, for an obstacle that no other finding of the run reports.
+func warnOfObstacle(promise checks.Finding, obstacle *checks.Finding) checks.Finding {
+	return promise.Check.Warn(checks.Inferred(promise.Vantage), promise.Target,
+		"redundancy is not confirmed, because %s", obstacle.Message).
+		WithRemedy(checks.Fixf("Run the check that explains this, and fix the problem before you stop any node.").
+			RunOn(obstacle.Vantage, "carbonio-check %s", obstacle.Check.ID))
+}
+
+func withdraw(promise checks.Finding, obstacle checks.FindingRef) checks.Finding {
+	return Withdrawn(promise.Check, checks.Inferred(promise.Vantage), promise.Target, obstacle)
+}
+
+// Withdrawn returns the skip that stands in place of a pass that would promise redundancy.
+func Withdrawn(check *checks.Check, basis checks.Basis, target string, obstacle checks.FindingRef) checks.Finding {
+	finding := check.Skip(basis, target, "redundancy is not confirmed because of %s", obstacle).CausedBy(obstacle)
+	finding.Original = &checks.OriginalVerdict{Status: checks.Unknown, Message: finding.Message}
+	return finding
+}
+
+// ObstacleOf returns the obstacle of a finding that [Withdrawn] made, and whether it is such a finding.
+// Any other finding with an original verdict has been given a root cause by the runner.
+func ObstacleOf(finding *checks.Finding) (checks.FindingRef, bool) {
+	if finding.Original == nil || finding.Cause != nil || len(finding.Needs) == 0 {
+		return checks.FindingRef{}, false
+	}
+	return finding.Needs[0], true
+}
+
+// FirstObstacle returns the obstacle of the first member that has one, and whether there is such a member.
+func FirstObstacle(c checks.Cluster) (checks.FindingRef, bool) {
+	if len(c.Obstacles) == 0 {
+		return checks.FindingRef{}, false
+	}
+	return c.Obstacles[slices.Min(slices.Collect(maps.Keys(c.Obstacles)))], true
+}
+
+// WithoutObstructedMembers returns the clusters for the report, in which the state of a member with an obstacle is
+// unknown.
+func WithoutObstructedMembers(clusters []checks.Cluster) []checks.Cluster {
+	obstructed := map[string][]string{}
+	for _, merged := range cluster.Merge(clusters) {
+		obstructed[merged.Service] = slices.Collect(maps.Keys(merged.Obstacles))
+	}
+
+	clusters = slices.Clone(clusters)
+	for i, report := range clusters {
+		if members := obstructed[report.Service]; len(members) > 0 {
+			clusters[i].Able = cluster.Difference(report.Able, members)
+			clusters[i].Unseen = cluster.Union(report.Unseen, cluster.Difference(report.Able, clusters[i].Able))
+		}
+	}
+	return clusters
+}
+
+// SeenFrom returns a promise that says from where it was seen, unless every node took part in the run. A node sees only
+// its own paths to the members.
+func SeenFrom(scope checks.Scope, promise checks.Finding) checks.Finding {
+	vantages := scope.PlatformVantages()
+
+	switch {
+	case len(vantages) == 0 || len(vantages) >= len(scope.Topology.Nodes):
+	case len(vantages) == 1:
+		promise.Message = checks.Textf("as seen from %s, %s", vantages[0].Node, promise.Message)
+	default:
+		promise.Message = checks.Textf("as seen from %d of %d nodes, %s",
+			len(vantages), len(scope.Topology.Nodes), promise.Message)
+	}
+	return promise
+}

@@ -1,0 +1,179 @@
+package redundancy
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/platform"
+)
+
+// unneededPortTimeout limits the wait for a port that the probing node does not need, and that a firewall may therefore
+// drop on a healthy platform. It allows for one lost packet.
+const unneededPortTimeout = 1500 * time.Millisecond
+
+// A StandbyPort is a TCP port that a cluster needs on a member only after a failover, such as the port on which a
+// follower would lead. The cluster works without it until then, so the module's other probes do not notice if it is
+// closed. Its probe lets the tolerance check notice, even in a run without the module network.
+type StandbyPort struct {
+	// Probe belongs in the probes of the module's tolerance check.
+	Probe *checks.Probe[pathParams, peer.Contact]
+
+	component platform.Component
+	number    int
+}
+
+type pathParams struct {
+	// Needed is set if the probing node must reach the port itself.
+	Needed bool `json:"needed,omitempty"`
+}
+
+// NewStandbyPort returns the standby port with the given number on the nodes of a component.
+func NewStandbyPort(component platform.Component, number int) *StandbyPort {
+	port := &StandbyPort{component: component, number: number}
+	port.Probe = &checks.Probe[pathParams, peer.Contact]{
+		Kind:     "standby-port",
+		Optional: true,
+		Targets:  port.targets,
+		Observe:  observePath,
+	}
+	return port
+}
+
+// targets lists the port on every other member, if this release's members use it among themselves.
+func (p *StandbyPort) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[pathParams], error) {
+	members := scope.Topology.NodesWith(p.component)
+	if len(members) < 2 {
+		return nil, nil
+	}
+
+	self := scope.Self()
+	needsPort := func(from, to platform.Node) bool {
+		return slices.ContainsFunc(platform.EdgesBetween(from, to, self.Release), func(edge platform.Edge) bool {
+			return edge.Number == p.number
+		})
+	}
+
+	var targets []checks.Target[pathParams]
+	for _, member := range members {
+		if member.Name != self.Node && member.Address.IsValid() && needsPort(member, member) {
+			targets = append(targets, checks.Target[pathParams]{
+				Name:    member.Name,
+				Node:    member.Name,
+				Address: member.AddressWithPort(p.number),
+				Ask:     pathParams{Needed: needsPort(scope.Node(self.Node), member)},
+			})
+		}
+	}
+	return targets, nil
+}
+
+func observePath(ctx context.Context, host checks.Host, target checks.Target[pathParams]) (peer.Contact, error) {
+	if !target.Ask.Needed {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, unneededPortTimeout)
+		defer cancel()
+	}
+
+	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
+	if err == nil {
+		conn.Close()
+	}
+	return peer.ClassifyDialError(ctx, err)
+}
+
+// Verify turns a promise among the findings into a warning if its node could not connect to the port of a counted
+// member. It records the port as that member's obstacle, and withdraws the promises of the other nodes.
+// It modifies the elements of both slices.
+func (p *StandbyPort) Verify(observations checks.Observations, findings []checks.Finding, clusters []checks.Cluster) {
+	resultsByVantage := map[string][]pathResult{}
+	for result := range p.Probe.Results(observations) {
+		resultsByVantage[result.Vantage] = append(resultsByVantage[result.Vantage], result)
+	}
+
+	closedByVantage := map[string]pathResult{}
+	var obstacle checks.FindingRef
+	for i := range clusters {
+		report := &clusters[i]
+		if closed, ok := findClosedPort(resultsByVantage[report.Vantage], *report); ok {
+			closedByVantage[report.Vantage] = closed
+			obstacle = p.ref(closed)
+			report.Obstacles = map[string]checks.FindingRef{closed.Target.Node: obstacle}
+		}
+	}
+	if len(closedByVantage) == 0 {
+		return
+	}
+
+	for i := range findings {
+		finding := &findings[i]
+		if !finding.Check.Clusters || finding.Status != checks.Pass {
+			continue
+		}
+
+		if closed, ok := closedByVantage[finding.Vantage]; ok {
+			*finding = p.warnOfClosedPort(*finding, closed)
+		} else {
+			*finding = withdraw(*finding, obstacle)
+		}
+	}
+}
+
+type pathResult = checks.ProbeResult[pathParams, peer.Contact]
+
+// findClosedPort returns the first of one node's results in which a counted member's port is closed. A port that the
+// node does not need counts only if it is open on another member, because a firewall may keep the node from all of them.
+func findClosedPort(results []pathResult, report checks.Cluster) (pathResult, bool) {
+	isOpenOnSomeMember := slices.ContainsFunc(results, func(result pathResult) bool {
+		contact, _ := result.Data()
+		return contact.State == peer.Open
+	})
+
+	for _, result := range results {
+		contact, ok := result.Data()
+		member := result.Target.Node
+		isCounted := slices.Contains(report.Able, member) && (len(report.Voters) == 0 || slices.Contains(report.Voters, member))
+		if ok && contact.State != peer.Open && isCounted && (result.Target.Ask.Needed || isOpenOnSomeMember) {
+			return result, true
+		}
+	}
+	return pathResult{}, false
+}
+
+func (p *StandbyPort) ref(result pathResult) checks.FindingRef {
+	return checks.PortRef(result.Target.Node, p.number, "tcp")
+}
+
+func (p *StandbyPort) warnOfClosedPort(promise checks.Finding, closed pathResult) checks.Finding {
+	member, port := closed.Target.Node, strconv.Itoa(p.number)
+	contact, _ := closed.Data()
+
+	// The check network.port tests a port only from the nodes that need it.
+	remedy := checks.Fixf("Before you stop any node, make sure that the other members reach this port. " +
+		"To test it, run carbonio-check network.port on one of them.")
+	if closed.Target.Ask.Needed {
+		remedy = checks.Fixf("Find out why the port is closed, and open it before you stop any node.").
+			RunHere("carbonio-check network.port")
+	}
+
+	finding := promise.Check.Warn(closed, promise.Target,
+		"redundancy is not confirmed, because %s cannot connect to port %s on %s, which a failover needs",
+		closed.Vantage, port, member).
+		Got("%s %s", member, contact).
+		WithRemedy(remedy).
+		CausedBy(p.ref(closed))
+	finding.MayBeConsequence = true
+	return finding
+}
+
+// closedPortOf returns the finding on the port of which a tolerance check's finding warns, and whether it is such a
+// warning. No other finding of these checks may be a consequence although it only warns.
+func closedPortOf(finding checks.Finding) (checks.FindingRef, bool) {
+	if finding.Status != checks.Warn || !finding.MayBeConsequence || len(finding.Needs) == 0 {
+		return checks.FindingRef{}, false
+	}
+	return finding.Needs[0], true
+}

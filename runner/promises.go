@@ -1,0 +1,69 @@
+package runner
+
+// This file connects the package redundancy, which withdraws promises of redundancy, to the selection, the waivers and
+// the root causes of a run.
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/redundancy"
+)
+
+// A failureVisibility implements [redundancy.Visibility] for a run.
+type failureVisibility struct{ *findingCollector }
+
+func (v failureVisibility) IsReported(failure checks.Finding) bool {
+	i := slices.IndexFunc(v.vantages, func(vantage probingNode) bool { return vantage.Node == failure.Vantage })
+	applies := i < 0 || v.skipReason(v.suite.Module(failure.Check), failure.Check, v.vantages[i]) == ""
+	return applies && v.run.Asked.Has(failure.Check.ID)
+}
+
+func (v failureVisibility) IsIgnored(ref checks.FindingRef, vantage string) bool {
+	now := v.run.Run.Started
+	failure := checks.Finding{Check: &checks.Check{ID: ref.Check()}, Target: ref.Target(), Vantage: vantage, Status: checks.Fail}
+
+	isWaived := slices.ContainsFunc(checks.Waivers.Value(v.run.Scope), func(waiver checks.Waiver) bool {
+		return waiver.Matches(failure) && waiver.RefusalReason(failure, now) == ""
+	})
+	isUnderMaintenance := slices.ContainsFunc(v.activeMaintenance(now), func(window checks.Waived) bool {
+		return ref.IsAboutNode(window.Node)
+	})
+	return isWaived || isUnderMaintenance || namesIncludeCheck(v.run.Asked.skipped, ref.Check())
+}
+
+// attributeWithdrawnPromises makes each withdrawn promise a consequence of its obstacle's root cause, and waives it with
+// that cause. If the run does not report the obstacle, the promise has no cause. The other findings must already have
+// their root causes.
+func attributeWithdrawnPromises(findings []checks.Finding) {
+	// A problem that is waived on one node may stand on another, which is then the better cause.
+	problems := map[checks.FindingRef]*checks.Finding{}
+	for i := range findings {
+		finding := &findings[i]
+		status := finding.Status
+		if finding.Original != nil {
+			status = finding.Original.Status
+		}
+		if status != checks.Fail && status != checks.Warn {
+			continue
+		}
+
+		if known := problems[findingRefOf(finding)]; known == nil || known.Waived != nil {
+			problems[findingRefOf(finding)] = finding
+		}
+	}
+
+	for i := range findings {
+		promise := &findings[i]
+		ref, isWithdrawn := redundancy.ObstacleOf(promise)
+		if !isWithdrawn {
+			continue
+		}
+
+		if obstacle := problems[ref]; obstacle != nil {
+			promise.Cause = cmp.Or(obstacle.Cause, &ref)
+			promise.Waived = obstacle.Waived
+		}
+	}
+}
