@@ -510,6 +510,40 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 	}
 }
 
+func TestDamagedFilesHaveNoSayInTheInventory(t *testing.T) {
+	fileOf := func(name string) string {
+		node := newNodeRun(name)
+		node.Scope.Topology = platform.Topology{
+			Nodes:     []platform.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}},
+			Inventory: &platform.Inventory{File: "inventory", Groups: []platform.InventoryGroup{{Name: "kafka"}}},
+		}
+		return writeFile(t, node)
+	}
+	dropTrailer := func(file string) string { return file[:strings.Index(file, `{"trailer"`)] }
+
+	for name, damage := range map[string]func(string) string{
+		"another group":       strings.NewReplacer(`"kafka"`, `"other"`).Replace,
+		"another node":        strings.NewReplacer(`{"name":"n3"`, `{"name":"n4"`).Replace,
+		"another release":     strings.NewReplacer(`"25.6"`, `"25.9"`).Replace,
+		"a broken topology":   strings.NewReplacer(`{"topology":`, `{"topology":[`).Replace,
+		"edited and then cut": func(file string) string { return dropTrailer(strings.ReplaceAll(file, `"kafka"`, `"other"`)) },
+	} {
+		run := readAndMerge(t, damage(fileOf("n1"))+damage(fileOf("n2"))+fileOf("n3"))
+
+		assert.Equal(t, readFile(t, fileOf("n3"))[0].Scope.Topology, run.Scope.Topology, name)
+		assert.Equal(t, platform.Release25_6, run.Scope.Release, name)
+		require.Len(t, run.Notes, 2, name)
+		assert.Empty(t, run.nodes["n3"].Fault, name)
+		if name != "edited and then cut" {
+			assert.Regexp(t, "node n1.*(modified|unreadable)", run.Notes[0], name)
+		}
+	}
+
+	modified := strings.ReplaceAll(fileOf("n1"), `"kafka"`, `"other"`)
+	run := readAndMerge(t, modified+dropTrailer(fileOf("n2")))
+	assert.Equal(t, "kafka", run.Scope.Topology.Inventory.Groups[0].Name, "a truncated file counts if none is intact")
+}
+
 // A node that the inventory lacks is named in a note, and not judged.
 func TestNodeOutsideTheInventoryIsNotJudged(t *testing.T) {
 	nodes := []Node{newNodeRun("n1"), newNodeRun("stranger")}

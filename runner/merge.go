@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -38,7 +40,7 @@ func compareNodeNames(a, b Node) int { return strings.Compare(a.Name(), b.Name()
 func normalizeNodeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
 // Merge combines the runs of several nodes. If the runs differ in their inventory, or in the Carbonio release to
-// upgrade to, Merge follows the majority.
+// upgrade to, Merge follows the majority of the intact files.
 //
 // A bad run affects only its own node, whose missing observations become unknown. A run is bad if its file is truncated
 // or modified, if it disagrees with that majority, or if its node is not in the inventory.
@@ -54,7 +56,7 @@ func Merge(runs []Node) (MergedRun, error) {
 		return MergedRun{}, fmt.Errorf("the files hold %d nodes, but at most %d can be judged together", len(runs), MaxNodes)
 	}
 
-	reference, tieNotes := pickRunWithMajorityInventory(runs)
+	reference, tieNotes := pickRunWithMajorityInventory(leastDamagedRuns(runs))
 	merged := MergedRun{
 		Run:     mergeRunInfo(runs),
 		Asked:   mergeSelections(runs),
@@ -64,7 +66,7 @@ func Merge(runs []Node) (MergedRun, error) {
 		nodes:   map[string]Node{},
 	}
 	merged.Scope.Vantages = nil
-	merged.Scope.Topology = majorityTopology(runs, reference)
+	merged.Scope.Topology = majorityTopology(topologySources(runs, reference), reference)
 
 	for _, run := range runs {
 		if reason := reasonToExcludeRun(merged.Scope.Topology, run); reason != "" {
@@ -74,7 +76,9 @@ func Merge(runs []Node) (MergedRun, error) {
 		}
 
 		if mismatch := describeRunInputMismatch(run, reference); mismatch != "" {
-			run.Fault = mismatch
+			if run.damage() != fileModified {
+				run.Fault = mismatch
+			}
 			run.Cut = false
 			run.Planned = run.Planned.withAllProbesMarkedFailed()
 		}
@@ -84,14 +88,60 @@ func Merge(runs []Node) (MergedRun, error) {
 	if len(merged.nodes) == 0 {
 		return MergedRun{}, errors.New("none of the observed nodes can be evaluated: " + strings.Join(merged.Notes, "; "))
 	}
-	merged.Scope.Release = majorityRelease(merged.Scope.PlatformVantages())
+	merged.Scope.Release = merged.releaseOfLeastDamagedRuns()
 	return merged, nil
+}
+
+// A fileDamage says how far the file of a run can be trusted. A lower value is better.
+type fileDamage int
+
+const (
+	fileIntact    fileDamage = iota
+	fileTruncated            // the digest is lost, so a modification would go unnoticed
+	fileModified
+)
+
+func (n Node) damage() fileDamage {
+	switch {
+	case n.Fault == "":
+		return fileIntact
+	case n.Cut:
+		return fileTruncated
+	}
+	return fileModified
+}
+
+// leastDamagedRuns returns the runs that decide what the platform is: the intact ones, or else the truncated ones, or
+// else all.
+func leastDamagedRuns(runs []Node) []Node {
+	least := fileModified
+	for _, run := range runs {
+		least = min(least, run.damage())
+	}
+	return xslices.Filter(runs, func(run Node) bool { return run.damage() == least })
+}
+
+// topologySources returns the runs from which the platform's nodes and their addresses are taken. Without an inventory
+// a truncated file counts too, because its observations are judged, and it may be the only one that knows its node.
+func topologySources(runs []Node, reference Node) []Node {
+	return xslices.Filter(runs, func(run Node) bool {
+		return run.damage() == reference.damage() || run.damage() == fileTruncated && !run.hasInventory()
+	})
+}
+
+// releaseOfLeastDamagedRuns returns the Carbonio release that most of the platform's nodes with the best files have.
+func (m MergedRun) releaseOfLeastDamagedRuns() platform.Release {
+	runs := xslices.Map(m.Scope.PlatformVantages(), func(vantage checks.Vantage) Node { return m.nodes[vantage.Node] })
+	return majorityRelease(xslices.Map(leastDamagedRuns(runs), func(run Node) checks.Vantage { return run.Scope.Self() }))
 }
 
 // sortAndDeduplicateRuns returns a copy of the runs, sorted by node name. A file that was given twice is kept once,
 // with a note. Two different runs of one node cannot be judged together, and are an error.
 func sortAndDeduplicateRuns(runs []Node) (unique []Node, notes []string, err error) {
-	for _, run := range slices.SortedStableFunc(slices.Values(runs), compareNodeNames) {
+	// Of two files that differ only in their last line, the intact one is kept.
+	compare := func(a, b Node) int { return cmp.Or(compareNodeNames(a, b), cmp.Compare(a.damage(), b.damage())) }
+
+	for _, run := range slices.SortedStableFunc(slices.Values(runs), compare) {
 		if len(unique) == 0 || unique[len(unique)-1].Name() != run.Name() {
 			unique = append(unique, run)
 			continue
@@ -240,7 +290,7 @@ func reasonToExcludeRun(topology platform.Topology, run Node) string {
 		return ""
 	case !hasNode(topology, run.Name()):
 		return "is not in the inventory"
-	case !run.hasInventory():
+	case !run.hasInventory() && run.damage() != fileModified:
 		return "was observed without the inventory that the other nodes used"
 	}
 	return ""
