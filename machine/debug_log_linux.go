@@ -19,12 +19,11 @@ import (
 func isDebugEnabled(ctx context.Context) bool { return slog.Default().Enabled(ctx, slog.LevelDebug) }
 
 // withCommandLog returns a command that writes a debug record, including the arguments, after each run.
-// An empty username stands for the current user.
-func withCommandLog(command checks.Command, username string) checks.Command {
+func withCommandLog(command checks.Command) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
 		started := time.Now()
 		output, err := command(ctx, name, args...)
-		logCommand(ctx, username, name, args, started, err)
+		logCommand(ctx, "", name, args, started, err)
 		return output, err
 	}
 }
@@ -41,7 +40,7 @@ func newLoggedPluginCommand(username string, trustedUIDs ...string) checks.Comma
 }
 
 // logCommand writes the debug record for a command that has ended. It must never log the command's output or
-// environment, because they can hold secrets.
+// environment, because they can hold secrets. An empty username stands for the current user.
 func logCommand(ctx context.Context, username, name string, args []string, started time.Time, err error) {
 	if !isDebugEnabled(ctx) {
 		return

@@ -21,12 +21,14 @@ func Local(root string, connectTimeout time.Duration) (checks.Host, error) {
 	if root == "" || filepath.Clean(root) == "/" {
 		local := newLocalMachine()
 		guard := local.mounts
+		zextras, streamZextras := newZextrasCommands(guard)
 
 		host := checks.Host{
-			Files:   guardedFS{guard},
-			Run:     withCommandLog(guard.guardCommand(runCommand), ""),
-			Zextras: withCommandLog(guard.guardCommand(newZextrasCommand(), zextrasSearchPath...), zextrasUsername),
-			Plugin:  func(username string) checks.Command { return guard.guardCommand(newLoggedPluginCommand(username)) },
+			Files:         guardedFS{guard},
+			Run:           withCommandLog(guard.guardCommand(runCommand)),
+			Zextras:       zextras,
+			StreamZextras: streamZextras,
+			Plugin:        func(username string) checks.Command { return guard.guardCommand(newLoggedPluginCommand(username)) },
 			SudoCallerPlugin: func(username string) checks.Command {
 				return guard.guardCommand(newLoggedPluginCommand(username, SudoCallerUID()))
 			},

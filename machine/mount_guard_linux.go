@@ -181,16 +181,24 @@ func (f lstatHookFS) Lstat(name string) (fs.FileInfo, error) {
 // ReadLink implements [fs.ReadLinkFS].
 func (f lstatHookFS) ReadLink(name string) (string, error) { return fs.ReadLink(f.FS, name) }
 
-// guardCommand returns a Command that refuses to run a program on a hung mount. It also tests the directories dirs.
-func (g *mountGuard) guardCommand(run checks.Command, dirs ...string) checks.Command {
+// guardCommand returns a Command that refuses to run a program on a hung mount.
+func (g *mountGuard) guardCommand(run checks.Command) checks.Command {
 	return func(ctx context.Context, name string, args ...string) (string, error) {
-		for _, path := range append([]string{name}, dirs...) {
-			if err := g.checkAccess(ctx, path, finalLinkFollow); err != nil {
-				return "", err
-			}
+		if err := g.checkProgram(ctx, name, nil); err != nil {
+			return "", err
 		}
 		return run(ctx, name, args...)
 	}
+}
+
+// checkProgram returns an error if the program, or a directory in which it is looked up, is on a hung mount.
+func (g *mountGuard) checkProgram(ctx context.Context, name string, searchPath []string) error {
+	for _, path := range append([]string{name}, searchPath...) {
+		if err := g.checkAccess(ctx, path, finalLinkFollow); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // A guardedFS is this machine's file system. It refuses every path that leads through a hung mount.

@@ -88,16 +88,35 @@ func findExecutable(name string, searchPath []string) (string, error) {
 	return "", fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 }
 
-// runProgram runs the program at programPath and returns its standard output.
+// runProgram runs the program at programPath and returns its standard output, up to the environment's limit.
+func runProgram(
+	ctx context.Context, environment runEnvironment, programPath, name string, args []string,
+) (string, error) {
+	return captureOutput(name, environment.maxOutputBytes, func(stdout io.Writer) error {
+		return streamProgram(ctx, environment, stdout, programPath, name, args)
+	})
+}
+
+// captureOutput returns what a program writes to its standard output. More than maxBytes is an error.
+func captureOutput(name string, maxBytes int, run func(stdout io.Writer) error) (string, error) {
+	stdout := &headBuffer{limit: maxBytes}
+	err := run(stdout)
+	if stdout.isFull {
+		err = fmt.Errorf("%s: output larger than %d bytes", name, maxBytes)
+	}
+	return stdout.text.String(), err
+}
+
+// streamProgram runs the program at programPath and copies its standard output to stdout.
 //
 // The program gets no input. It gets a fixed environment, so that it behaves alike on every machine and inherits no
 // secrets. It runs in its own session, so that it cannot prompt on the terminal.
 //
 // When ctx ends, the program and all of its children are killed. The program's process group is also killed after the
 // program has exited, and when carbonio-check itself ends.
-func runProgram(
-	ctx context.Context, environment runEnvironment, programPath, name string, args []string,
-) (string, error) {
+func streamProgram(
+	ctx context.Context, environment runEnvironment, stdout io.Writer, programPath, name string, args []string,
+) error {
 	cmd := exec.CommandContext(ctx, programPath, args...)
 	cmd.Args[0] = name
 	cmd.Dir = "/"
@@ -105,10 +124,9 @@ func runProgram(
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: environment.credential, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
 
-	stdout := &headBuffer{limit: environment.maxOutputBytes}
 	stderr := &tailBuffer{limit: 8 * maxStderrLineBytes}
 	err := runAndCapture(cmd, environment.nice, stdout, stderr)
-	return stdout.text.String(), commandError(ctx, name, err, stdout, stderr)
+	return commandError(ctx, name, err, stderr)
 }
 
 // killSession kills a session leader and all processes in its session. That includes children in a process group
@@ -166,15 +184,13 @@ func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
 }
 
 // commandError converts the error from running a program into the error that checks.Command promises.
-func commandError(ctx context.Context, name string, runErr error, stdout *headBuffer, stderr *tailBuffer) error {
+func commandError(ctx context.Context, name string, runErr error, stderr *tailBuffer) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](runErr); ok && pathErr.Path == os.DevNull {
 		// The error is not wrapped, because callers take fs.ErrNotExist to mean that the program is not installed.
 		return fmt.Errorf("%s cannot start: %s", name, pathErr.Error())
 	}
 
 	switch {
-	case stdout.isFull:
-		return fmt.Errorf("%s: output larger than %d bytes", name, stdout.limit)
 	case runErr == nil:
 		return nil
 	case ctx.Err() != nil:

@@ -3,11 +3,13 @@ package machine
 import (
 	"context"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/user"
 	"strconv"
 	"syscall"
+	"time"
 
 	"carbonio-check/checks"
 )
@@ -49,35 +51,58 @@ var zextrasEnv = []string{
 	"JYTHONPATH=/opt/zextras/common/lib/jylibs",
 }
 
-// newZextrasCommand returns the [checks.Host.Zextras] of this machine, which runs a program as the user zextras.
-func newZextrasCommand() checks.Command {
+// A streamingCommand runs a program and copies its standard output to a writer.
+type streamingCommand = func(ctx context.Context, stdout io.Writer, name string, args ...string) error
+
+// newZextrasCommands returns the [checks.Host.Zextras] and the [checks.Host.StreamZextras] of this machine.
+// They share one limit on concurrent commands.
+func newZextrasCommands(guard *mountGuard) (checks.Command, streamingCommand) {
+	run := newZextrasRunner()
+
+	stream := func(ctx context.Context, stdout io.Writer, name string, args ...string) error {
+		started := time.Now()
+		err := guard.checkProgram(ctx, name, zextrasSearchPath)
+		if err == nil {
+			err = run(ctx, stdout, name, args...)
+		}
+		logCommand(ctx, zextrasUsername, name, args, started, err)
+		return err
+	}
+	capture := func(ctx context.Context, name string, args ...string) (string, error) {
+		return captureOutput(name, maxCarbonioOutputBytes, func(stdout io.Writer) error {
+			return stream(ctx, stdout, name, args...)
+		})
+	}
+	return capture, stream
+}
+
+// newZextrasRunner returns a command that runs a program as the user zextras.
+func newZextrasRunner() streamingCommand {
 	slots := make(chan struct{}, maxConcurrentCarbonioCommands)
 
-	return func(ctx context.Context, name string, args ...string) (string, error) {
+	return func(ctx context.Context, stdout io.Writer, name string, args ...string) error {
 		zextras, err := user.Lookup(zextrasUsername)
 		if err != nil {
-			return "", fmt.Errorf("%w: %w", err, fs.ErrNotExist)
+			return fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 		}
 		credential, err := credentialForUser(zextras, "Carbonio's commands run")
 		if err != nil {
-			return "", err
+			return err
 		}
 
 		select {
 		case slots <- struct{}{}:
 			defer func() { <-slots }()
 		case <-ctx.Done():
-			return "", fmt.Errorf("%s timed out waiting for other Carbonio commands: %w", name, ctx.Err())
+			return fmt.Errorf("%s timed out waiting for other Carbonio commands: %w", name, ctx.Err())
 		}
 
-		environment := runEnvironment{
-			searchPath:     zextrasSearchPath,
-			env:            zextrasEnv,
-			credential:     credential,
-			nice:           carbonioNiceness,
-			maxOutputBytes: maxCarbonioOutputBytes,
+		programPath, err := findExecutable(name, zextrasSearchPath)
+		if err != nil {
+			return err
 		}
-		return findAndRun(ctx, environment, name, args)
+		environment := runEnvironment{searchPath: zextrasSearchPath, env: zextrasEnv, credential: credential, nice: carbonioNiceness}
+		return streamProgram(ctx, environment, stdout, programPath, name, args)
 	}
 }
 

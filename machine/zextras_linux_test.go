@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"io"
 	"io/fs"
 	"os/user"
 	"testing"
@@ -38,6 +39,6 @@ func TestZextrasWithoutCarbonio(t *testing.T) {
 	if _, err := user.Lookup("zextras"); err == nil {
 		t.Skip("Carbonio is installed here")
 	}
-	_, err := newZextrasCommand()(t.Context(), "carbonio")
+	err := newZextrasRunner()(t.Context(), io.Discard, "carbonio")
 	require.ErrorIs(t, err, fs.ErrNotExist)
 }
