@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/logtail"
 	"carbonio-check/platform"
 )
 
@@ -115,7 +115,7 @@ func observeHabeat(ctx context.Context, host checks.Host, target targetWithoutPa
 	}
 	data.Timer = units[0]
 
-	if data.LastRun, err = findLastHabeatRun(host); err != nil {
+	if data.LastRun, err = findLastHabeatRun(ctx, host); err != nil {
 		data.LogError = err.Error()
 	}
 	if data.Locks, err = findHabeatLocks(host, config); err != nil || data.Role != habeatPromotingRole {
@@ -184,13 +184,19 @@ var habeatLogLinePattern = lazyregexp.New(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d)
 // findLastHabeatRun returns when habeat last finished a run, which is the time of the last STOP line in its log. The
 // log's timestamps have no time zone, so only differences between them are usable. The log's last line was written at
 // the file's modification time. The function subtracts from that time the gap between the STOP line and the last line.
-func findLastHabeatRun(host checks.Host) (time.Time, error) {
-	tail, modified, err := readLogTail(host, habeatLogPath)
+func findLastHabeatRun(ctx context.Context, host checks.Host) (time.Time, error) {
+	tail, err := logtail.Open(ctx, host.Files, habeatLogPath, maxLogTailBytes)
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer tail.Close()
+
+	text, err := tail.Text()
 	if err != nil {
 		return time.Time{}, err
 	}
 
-	lines := habeatLogLinePattern.FindAllStringSubmatch(tail, -1)
+	lines := habeatLogLinePattern.FindAllStringSubmatch(text, -1)
 	for _, line := range slices.Backward(lines) {
 		timestamp, message := line[1], line[2]
 		if !strings.Contains(message, "STOP Check HA habeat") {
@@ -199,31 +205,13 @@ func findLastHabeatRun(host checks.Host) (time.Time, error) {
 
 		stopTime, stopErr := time.Parse(time.DateTime, timestamp)
 		lastTime, lastErr := time.Parse(time.DateTime, lines[len(lines)-1][1])
-		return modified.Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
+		return tail.Modified.UTC().Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
+	}
+
+	if tail.IsCut {
+		return time.Time{}, fmt.Errorf("the last %d KiB of %s contain no completed run", maxLogTailBytes>>10, habeatLogPath)
 	}
 	return time.Time{}, fmt.Errorf("%s contains no completed run", habeatLogPath)
-}
-
-// readLogTail returns the last maxLogTailBytes of a file, and the file's modification time.
-func readLogTail(host checks.Host, path string) (string, time.Time, error) {
-	file, err := host.Files.Open(strings.TrimPrefix(path, "/"))
-	if err != nil {
-		return "", time.Time{}, err
-	}
-	defer file.Close()
-
-	info, err := file.Stat()
-	if err != nil {
-		return "", time.Time{}, err
-	}
-	if seeker, ok := file.(io.Seeker); ok && info.Size() > maxLogTailBytes {
-		if _, err := seeker.Seek(-maxLogTailBytes, io.SeekEnd); err != nil {
-			return "", time.Time{}, err
-		}
-	}
-
-	tail, err := io.ReadAll(io.LimitReader(file, maxLogTailBytes))
-	return string(tail), info.ModTime().UTC(), err
 }
 
 // queryMailstoreConsulStatus looks up the watched mailstore in Consul's member list, exactly as habeat does after a

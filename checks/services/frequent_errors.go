@@ -37,7 +37,7 @@ func observeFrequentErrors(ctx context.Context, host checks.Host, target targetW
 		if log.source.File == "" || log.unit == postgresService {
 			continue
 		}
-		if text, modified, err := readLogTail(host, log.source.File); err == nil && time.Since(modified) < 24*time.Hour {
+		if text, modified, err := readLogFile(ctx, host, log.source.File); err == nil && time.Since(modified) < 24*time.Hour {
 			// The hour ends with the last entry, because the service may have stopped long ago.
 			text = keepRecentLines(text, log.source, modified, modified.Add(-time.Hour))
 			found[log.unit] = append(found[log.unit], log.findErrors(text)...)

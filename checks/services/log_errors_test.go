@@ -104,7 +104,24 @@ func TestOldErrorsAreNoExhaustion(t *testing.T) {
 	}
 
 	const oneDigitHour = "2026-01-02  9:00:00 0 [ERROR] Aborting\n" // This is how MariaDB writes the time.
-	assert.Equal(t, oneDigitHour, dropLinesBefore(oneDigitHour, time.Date(2026, 1, 2, 8, 0, 0, 0, time.Local)))
+	assert.Equal(t, oneDigitHour, dropLinesBefore(oneDigitHour, time.Now(), time.Date(2026, 1, 2, 8, 0, 0, 0, time.Local)))
+}
+
+func TestServiceLogMayHaveAnotherZone(t *testing.T) {
+	for _, offset := range []time.Duration{-5 * time.Hour, 330 * time.Minute} {
+		line := func(age time.Duration, text string) string {
+			return time.Now().UTC().Add(offset-age).Format("2006/01/02 15:04:05") + " [crit] 9#0: " + text + "\n"
+		}
+
+		for age, want := range map[time.Duration]int{30 * time.Minute: 1, 2 * time.Hour: 0} {
+			text := line(age, "accept4() failed (24: Too many open files)") + line(0, "exiting")
+			host := checks.Host{Files: fstest.MapFS{"opt/zextras/log/nginx.log": {Data: []byte(text), ModTime: time.Now()}}}
+
+			matches, err := observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{File: "/opt/zextras/log/nginx.log"}})
+			require.NoError(t, err)
+			assert.Len(t, matches, want, "%s ago at %s", age, offset)
+		}
+	}
 }
 
 func TestFrequentErrorsKeepNoMessageText(t *testing.T) {

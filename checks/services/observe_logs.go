@@ -3,9 +3,7 @@ package services
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -14,14 +12,15 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/logtail"
 	"carbonio-check/internal/xslices"
 )
 
 const (
 	maxLogTailBytes = 2 << 20
 	maxJournalLines = "5000"
-	// logTimeLayout is the timestamp that starts a line in the logs of the mailbox and the databases, in the system's
-	// time zone.
+	// logTimeLayout is the timestamp that starts a line in the logs of the mailbox and the databases. Its zone is
+	// the one that the service started with, or is configured for.
 	logTimeLayout = "2006-01-02 15:04:05"
 )
 
@@ -94,7 +93,7 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 		text, err = readRecentJournal(ctx, host, source.Unit)
 	} else {
 		var modified time.Time
-		text, modified, err = readLogTail(host, source.File)
+		text, modified, err = readLogFile(ctx, host, source.File)
 		text = keepRecentLines(text, source, modified, since)
 	}
 	if err != nil {
@@ -130,44 +129,26 @@ func readRecentJournal(ctx context.Context, host checks.Host, unit string) (stri
 		"-u", unit, "--since", "-1h", "-n", maxJournalLines, "-o", "short-iso", "-q", "--no-pager")
 }
 
-// readLogTail returns the last maxLogTailBytes of a file, and when the file was modified.
+// readLogFile returns the last maxLogTailBytes of a file, and when the file was modified.
 // For a directory it reads the newest file.
-func readLogTail(host checks.Host, name string) (string, time.Time, error) {
+func readLogFile(ctx context.Context, host checks.Host, name string) (string, time.Time, error) {
 	name = strings.TrimPrefix(name, "/")
-	info, err := fs.Stat(host.Files, name)
-	if err != nil {
-		return "", time.Time{}, err
-	}
-
-	if info.IsDir() {
+	if info, err := fs.Stat(host.Files, name); err == nil && info.IsDir() {
 		entries, err := fs.ReadDir(host.Files, name)
 		if err != nil || len(entries) == 0 {
 			return "", time.Time{}, err
 		}
-		return readLogTail(host, path.Join("/", name, findNewestFile(entries)))
-	}
-	if !info.Mode().IsRegular() {
-		return "", time.Time{}, fmt.Errorf("/%s is not a regular file", name)
+		return readLogFile(ctx, host, path.Join(name, findNewestFile(entries)))
 	}
 
-	file, err := host.Files.Open(name)
+	tail, err := logtail.Open(ctx, host.Files, name, maxLogTailBytes)
 	if err != nil {
 		return "", time.Time{}, err
 	}
-	defer file.Close()
+	defer tail.Close()
 
-	if info.Size() > maxLogTailBytes {
-		seeker, ok := file.(io.Seeker)
-		if !ok {
-			return "", time.Time{}, errors.New("cannot seek to the end of the file")
-		}
-		if _, err := seeker.Seek(-maxLogTailBytes, io.SeekEnd); err != nil {
-			return "", time.Time{}, err
-		}
-	}
-
-	tail, err := io.ReadAll(io.LimitReader(file, maxLogTailBytes))
-	return string(tail), info.ModTime(), err
+	text, err := tail.Text()
+	return text, tail.Modified, err
 }
 
 // findNewestFile returns the name of the entry that was modified last. Among equals, the last one wins.
@@ -218,21 +199,39 @@ func keepRecentLines(text string, source logSource, modified, since time.Time) s
 	case source.File == pendingSetupsLogDir:
 		return text // The last run counts, however long ago it was.
 	case source.File != mailboxOutputPath:
-		return dropLinesBefore(text, since)
+		return dropLinesBefore(text, modified, since)
 	case modified.Before(since):
 		return ""
 	}
 	return text
 }
 
-// dropLinesBefore returns a log from its first line with a timestamp at or after since, or "" if there is none.
-func dropLinesBefore(text string, since time.Time) string {
+// dropLinesBefore returns a log from its first line that was written at or after since, or "" if there is none.
+func dropLinesBefore(text string, modified, since time.Time) string {
+	var stamps []logtail.Stamp
+	var starts []int
+	start := 0
 	for line := range strings.Lines(text) {
 		timestamp := strings.ReplaceAll(line[:min(len(line), len(logTimeLayout))], "/", "-") // nginx uses slashes.
-		loggedAt, err := time.ParseInLocation(logTimeLayout, timestamp, time.Local)
-		if err == nil && !loggedAt.Before(since) {
-			return text[strings.Index(text, line):]
+		if wall, err := time.Parse(logTimeLayout, timestamp); err == nil {
+			stamps = append(stamps, logtail.Stamp{Time: wall})
+			starts = append(starts, start)
 		}
+		start += len(line)
 	}
-	return ""
+	if len(stamps) == 0 {
+		return ""
+	}
+
+	clock := logtail.Clock{LastLine: stamps[len(stamps)-1], Modified: modified, Local: time.Local}
+	times := clock.Date(stamps)
+	if times[len(times)-1].IsZero() {
+		return text // The zone is unknown, so any line may be recent.
+	}
+
+	first := slices.IndexFunc(times, func(at time.Time) bool { return !at.Before(since) })
+	if first < 0 {
+		return ""
+	}
+	return text[starts[first]:]
 }
