@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"strings"
 	"time"
+	"unique"
 
 	"carbonio-check/checks"
 )
@@ -36,7 +37,13 @@ type hopActivity struct {
 // because the queue can be judged without it.
 func readDeliveryHistory(ctx context.Context, host checks.Host) deliveryHistory {
 	history := deliveryHistory{activity: map[string]hopActivity{}, hopByDeferredID: map[string]nextHop{}}
-	history.coverage, _ = readMailLog(ctx, host, time.Now(), history.add)
+	coverage, err := readMailLog(ctx, host, time.Now(), history.add)
+	if err == nil {
+		history.coverage = coverage
+	} else {
+		// The lines before the error lack the latest deliveries.
+		history = deliveryHistory{}
+	}
 
 	if history.coverage.Path == "" {
 		history.lastRelease = lastChangeOfHoldQueue(host)
@@ -87,6 +94,7 @@ func (h *deliveryHistory) add(line logLine) {
 		if hop.Name == "" {
 			h.mailstoreRoute.LastDeferral = at
 		}
+		hop.Name = unique.Make(hop.Name).Value() // The name must not keep its whole line in memory.
 		h.hopByDeferredID[line.queueID] = hop
 	}
 	if hop.Name == "" {

@@ -54,13 +54,13 @@ func listSendersByDomain(ctx context.Context, host checks.Host, client netip.Add
 			isFromClient[line.queueID] = findHop(line.text).Address == client && !strings.Contains(line.text, ", sasl_")
 		}
 
-		text, hasSender := strings.CutPrefix(line.text, "from=<")
+		sender, _, hasSender := cutAddressField(line.text, "from")
 		if line.service != "qmgr" || !hasSender || !isFromClient[line.queueID] {
 			return
 		}
 		delete(isFromClient, line.queueID)
 
-		sender, _, _ := strings.Cut(strings.ToLower(text), ">")
+		sender = strings.ToLower(sender)
 		domain := domainOf(sender)
 		if !strings.Contains(sender, "@") || !isPlainKey(domain) {
 			return

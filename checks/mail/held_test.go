@@ -18,7 +18,7 @@ func TestSendersOfHeldMailAreCounted(t *testing.T) {
 		message("hold", "ann@example.com") +
 		strings.Repeat(message("deferred", "joe@example.com"), 5)
 
-	data, err := parseQueueListing(listing, deliveryHistory{})
+	data, err := countListing(listing)
 	require.NoError(t, err)
 	require.Equal(t, []senderCount{{"eve@example.com", 1500}, {"ann@example.com", 1}, {"bob@example.com", 1}},
 		data.HeldSenders)

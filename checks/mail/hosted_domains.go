@@ -4,8 +4,8 @@ package mail
 // The reason, such as "deferred transport", does not show where such mail was going, but its recipients do.
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -14,40 +14,119 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// maxQueriedDomains limits how many recipient domains are looked up, because each lookup starts several programs.
-const maxQueriedDomains = 5
+const (
+	// maxQueriedDomains limits how many recipient domains are looked up, because each lookup starts several programs.
+	maxQueriedDomains = 5
+	// maxDomainListBytes limits the list of domains in an unroutedKey.
+	maxDomainListBytes = 2 << 10
+)
 
-// hasFailuresWithoutHop reports whether any mail is deferred for a reason that names no server.
-func (q queueData) hasFailuresWithoutHop() bool {
-	return q.Progress != nil &&
-		slices.ContainsFunc(q.Progress.Groups, func(group deferralGroup) bool { return group.Hop.Name == "" })
+// unroutedMail counts the messages that are deferred for a reason that names no server.
+//
+// Which of their domains are hosted is known only after the listing, when the most frequent ones have been looked up.
+// Until then, the messages are counted by the set of their domains.
+type unroutedMail struct {
+	history deliveryHistory
+	domains *textRanking
+	groups  *frequentMap[unroutedKey, *deferralGroup]
+	// forgotten holds the messages of rare sets of domains, which count as not hosted.
+	forgotten map[deliveryFailure]*groupCounter
 }
 
-// findWaitingHostedDomains returns the hosted domains among those with the most recipients that are deferred for a
-// reason that names no server. The domains in mydestination do not count, because their mail is not for a mailstore.
-func findWaitingHostedDomains(ctx context.Context, host checks.Host, listing string) []string {
-	recipientsByDomain := map[string]int{}
-	for line := range strings.Lines(listing) {
-		var message queuedMessage
-		if json.Unmarshal([]byte(line), &message) != nil || message.Queue != deferredQueueName {
-			continue
-		}
+type unroutedKey struct {
+	failure deliveryFailure
+	domains string // domains is a sorted list, separated by spaces.
+}
 
-		for _, recipient := range message.Recipients {
-			if recipient.Reason != "" && parseDeliveryFailure(recipient.Reason).Hop.Name == "" {
-				recipientsByDomain[domainOf(recipient.Address)]++
-			}
-		}
+// unroutedRecipients describes those recipients of one message who have the same failure.
+type unroutedRecipients struct {
+	domains []string
+	reason  string
+}
+
+func newUnroutedMail(history deliveryHistory) *unroutedMail {
+	mail := &unroutedMail{
+		history:   history,
+		domains:   newTextRanking(maxQueriedDomains),
+		groups:    newFrequentMap[unroutedKey, *deferralGroup](maxCountedGroups),
+		forgotten: map[deliveryFailure]*groupCounter{},
+	}
+	mail.groups.onForget = func(key unroutedKey, group *deferralGroup) { mail.addByRoute(mail.forgotten, key, group, nil) }
+	return mail
+}
+
+// add counts a message for those of its recipients who have the failure.
+func (u *unroutedMail) add(message queuedMessage, failure deliveryFailure, recipients unroutedRecipients) {
+	for _, domain := range recipients.domains {
+		u.domains.add(domain, message.arrivalTime())
 	}
 
-	domains := slices.Sorted(maps.Keys(recipientsByDomain))
-	slices.SortStableFunc(domains, func(a, b string) int { return recipientsByDomain[b] - recipientsByDomain[a] })
+	domains := strings.Join(xslices.SortedUnique(recipients.domains), " ")
+	key := unroutedKey{failure: failure, domains: strings.Clone(domains[:min(len(domains), maxDomainListBytes)])}
 
-	return xslices.Filter(domains[:min(len(domains), maxQueriedDomains)], func(domain string) bool {
+	group := u.groups.get(key)
+	if group == nil {
+		group = &deferralGroup{Example: normalizeDeferralReason(recipients.reason)}
+	}
+	group.waitingMail = group.withMessage(message.arrivalTime(), u.history.mailstoreRoute.LastDelivery)
+	u.groups.put(key, group)
+}
+
+// findHostedDomains returns the hosted domains among those with the most recipients.
+// The domains in mydestination do not count, because their mail is not for a mailstore.
+func (u *unroutedMail) findHostedDomains(ctx context.Context, host checks.Host) []string {
+	domains := xslices.Map(u.domains.leaders, func(domain rankedText) string { return domain.text })
+
+	return xslices.Filter(domains, func(domain string) bool {
 		// The error is ignored, because mail.lookups reports a table that cannot be queried.
 		found, _ := queryParameters(ctx, host, domain, "virtual_mailbox_domains", "virtual_alias_domains")
 		return found
 	})
+}
+
+// finish returns up to two groups for each failure: the mail for hostedDomains, and the rest. It may be called once.
+func (u *unroutedMail) finish(hostedDomains []string) []deferralGroup {
+	// The largest set comes first, and gives the example.
+	keys := slices.SortedFunc(maps.Keys(u.groups.entries), func(a, b unroutedKey) int {
+		return cmp.Or(u.groups.get(b).All.Messages-u.groups.get(a).All.Messages, cmp.Compare(a.domains, b.domains))
+	})
+
+	counters := u.forgotten
+	for _, key := range keys {
+		u.addByRoute(counters, key, u.groups.get(key), hostedDomains)
+	}
+	return xslices.Map(slices.Collect(maps.Values(counters)), func(counter *groupCounter) deferralGroup { return counter.deferralGroup })
+}
+
+// addByRoute adds the messages for a set of domains to the counter of hosted mail, to that of other mail, or to both.
+func (u *unroutedMail) addByRoute(
+	counters map[deliveryFailure]*groupCounter, key unroutedKey, group *deferralGroup, hostedDomains []string,
+) {
+	domainsByRoute := map[deliveryFailure][]string{}
+	for domain := range strings.SplitSeq(key.domains, " ") {
+		failure := key.failure
+		failure.IsForMailstore = slices.Contains(hostedDomains, domain)
+		domainsByRoute[failure] = append(domainsByRoute[failure], domain)
+	}
+
+	for failure, domains := range domainsByRoute {
+		if counters[failure] == nil {
+			counters[failure] = newGroupCounter(failure, group.Example, u.history)
+		}
+		counter := counters[failure]
+
+		// Only the mail for a mailstore has a known last delivery.
+		sinceDelivery := group.All
+		if failure.IsForMailstore {
+			sinceDelivery = group.SinceDelivery
+		}
+		counter.All = counter.All.plus(group.All)
+		counter.SinceDelivery = counter.SinceDelivery.plus(sinceDelivery)
+
+		for _, domain := range domains {
+			counter.addDomain(domain)
+		}
+	}
 }
 
 // domainOf returns the domain of an email address, in lower case.

@@ -65,7 +65,7 @@ func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Settin
 	return problem
 }
 
-// formatCount returns a number of deferred messages with its noun, marked as a lower bound if it is one.
+// formatCount returns a number of messages with its noun, marked as a lower bound if it is one.
 func (q queueJudge) formatCount(n int, noun string) checks.Amount {
 	if q.isPartial {
 		return "at least " + checks.CountOf(n, noun)

@@ -55,12 +55,25 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			AsOutage()
 	case len(data.MissingFrom) > 0:
 		return judgeMissingRecipient(result, scope.Vantage(mta).OS, mta, data)
+	case len(data.FailedIn) > 0:
+		return ldapLookupsCheck.Fail(result, mta, "Postfix on %s gets an error from %s for a recipient in %s, so it defers such mail",
+			mta, strings.Join(data.FailedIn, " and "), data.Domain).
+			Got("query error").
+			Want("a successful query").
+			WithRemedy(checks.Fixf("Find the tables of these parameters, and fix the error that Postfix logs for them.").
+				RunHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
+				RunHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
+			CausedBy(ldapCauses...)
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
 	case data.RecipientErr != checks.ProbeError{}:
 		return ldapLookupsCheck.Unknown(result, mta,
 			"Postfix can query LDAP, but no account could be chosen to test its lookups: %s", data.RecipientErr).
 			CausedBy(checks.DirectoryPasswordsRef(mta)).
+			CausedBy(ldapCauses...)
+	case data.LookupErr != checks.ProbeError{}:
+		return ldapLookupsCheck.Unknown(result, mta,
+			"Postfix can query LDAP, but its lookup of a recipient in %s could not be tested: %s", data.Domain, data.LookupErr).
 			CausedBy(ldapCauses...)
 	case slices.Equal(data.FoundIn, []string{domainsParameter, mailboxesParameter, transportParameter}):
 		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s, a mailbox in it and its mailstore", data.Domain)

@@ -3,6 +3,7 @@ package mail
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -36,7 +37,7 @@ type queueJudge struct {
 	now   time.Time
 	// progress is the observed progress, or an estimate if the observation is too old to have one.
 	progress queueProgress
-	// isPartial is set if the counts of deferred messages are lower bounds.
+	// isPartial is set if the counts of messages are lower bounds.
 	isPartial bool
 }
 
@@ -52,6 +53,9 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks
 	}
 
 	finding := judgeQueueContents(scope, result, data)
+	if !result.Proof().IsComplete() {
+		return finding
+	}
 	return finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
 }
 
@@ -85,6 +89,9 @@ func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData]
 
 	problems := slices.Concat(queue.findDeferralProblems(), queue.findUntriedMail(), queue.findSetAsideMail())
 	if len(problems) == 0 {
+		if queue.isPartial && len(data.Queues) > 0 {
+			return queueCheck.CouldNotCheck(result, mta, "%s", queue.describeCut(result.ProbeError()))
+		}
 		if data.CorruptErr != (checks.ProbeError{}) {
 			return queueCheck.Unknown(result, mta, "could not check for corrupt messages: %s", data.CorruptErr)
 		}
@@ -111,6 +118,9 @@ func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData]
 		Got("%s", data.formatQueues()).
 		WithRemedy(remedy.OnNode(mta).Repeatable()).
 		CausedBy(causes...)
+	if queue.isPartial {
+		finding = finding.WithEvidence("listing", "%s", queue.describeCut(result.ProbeError()))
+	}
 	if len(data.HeldSenders) > 0 {
 		finding = finding.WithEvidence("held from", "%s", formatSenders(data.HeldSenders...))
 	}
@@ -118,6 +128,15 @@ func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData]
 		finding = finding.WithEvidence("sender", "%s", formatSenders(data.DominantSender))
 	}
 	return finding
+}
+
+// describeCut returns how far an incomplete listing got, and why it ended.
+func (q queueData) describeCut(cause checks.ProbeError) checks.Text {
+	listed := 0
+	for _, tally := range q.Queues {
+		listed += tally.Messages
+	}
+	return checks.Textf("the queue listing was cut short after %s: %s", checks.CountOf(listed, "message"), cause)
 }
 
 // untriedQueues describes the queues in which mail waits for its first delivery attempt.
@@ -169,7 +188,7 @@ func (q queueJudge) findUntriedMail() []queueProblem {
 		problem := queueProblem{
 			status: checks.Warn,
 			text: checks.Textf("%s in the %s queue because %s",
-				q.formatWaiting(checks.CountOf(waiting.All.Messages, "message"), waiting.All), queue.name, queue.reason),
+				q.formatWaiting(q.formatCount(waiting.All.Messages, "message"), waiting.All), queue.name, queue.reason),
 			remedy: queue.remedy,
 		}
 		if isStalled {
@@ -214,16 +233,23 @@ func (q queueJudge) findSetAsideMail() []queueProblem {
 
 	if held := q.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(q.scope) {
 		addWarning(heldMailRemedy,
-			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", checks.CountOf(held, "message")))
+			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", q.formatCount(held, "message")))
 	}
 	if q.hasDominantSender() {
+		total := checks.Amount(strconv.Itoa(q.deferredOrHeldCount()))
+		if q.isPartial {
+			total = "first " + total
+		}
 		addWarning(dominantSenderRemedy,
-			checks.Textf("one local sender has sent %d of the %d deferred or held messages",
-				q.DominantSender.Messages, q.deferredOrHeldCount()))
+			checks.Textf("one local sender has sent %d of the %s deferred or held messages", q.DominantSender.Messages, total))
 	}
 	if q.Corrupt > 0 {
+		count := checks.CountOf(q.Corrupt, "corrupt message")
+		if q.Corrupt >= maxCorruptMessages {
+			count = "at least " + count
+		}
 		addWarning(checks.Fixf("Inspect the corrupt files, and move them out of the queue.").RunHere("ls -l %s/corrupt", spoolDir),
-			checks.Textf("the queue has %s, which Postfix cannot read or deliver", checks.CountOf(q.Corrupt, "corrupt message")))
+			checks.Textf("the queue has %s, which Postfix cannot read or deliver", count))
 	}
 	return problems
 }

@@ -2,6 +2,7 @@ package mail
 
 import (
 	"slices"
+	"time"
 
 	"carbonio-check/checks"
 )
@@ -14,6 +15,10 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 	if !ok {
 		return trafficCheck.UnknownFromProbe(result, mta)
 	}
+	if data.Log.Path == "" && data.Log.IsCut {
+		return trafficCheck.Skip(result, mta, "the last %d MiB of the mail log have no recent Postfix lines from this host",
+			maxMailLogBytes>>20)
+	}
 	if data.Log.Path == "" {
 		return trafficCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
 	}
@@ -21,14 +26,15 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 	onlyBounces := func(counts deliveryCounts) bool {
 		return counts.Sent == 0 && counts.BouncedRecipients >= bouncedRecipientsSetting.Value(scope)
 	}
+	period := data.Log.formatPeriod(result.At)
 	inbound := data.Inbound
 	refusesClients := inbound.RefusedClients >= refusedClientsSetting.Value(scope)
 	bouncingStore := slices.IndexFunc(data.Mailstores, onlyBounces)
 
 	switch {
 	case refusesClients && inbound.AcceptedMessages == 0 && !inbound.Reloaded:
-		return trafficCheck.Fail(result, mta, "Postfix refused %s in the last hour and accepted none: %s",
-			checks.CountOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
+		return trafficCheck.Fail(result, mta, "Postfix refused %s in the last %s and accepted none: %s",
+			checks.CountOf(inbound.RefusedClients, "outside client"), period, checks.Amount(inbound.Refusal)).
 			WithRemedy(refusedClientsRemedy(mta, data.Log)).
 			CausedBy(causes...).
 			CausedBy(acceptanceCheck.Ref(mta))
@@ -40,8 +46,8 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 			checks.CountOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
 			WithRemedy(refusedClientsRemedy(mta, data.Log))
 	case onlyBounces(data.Outbound):
-		return trafficCheck.Warn(result, mta, "other mail servers rejected mail for %s in the last hour and accepted none: %s",
-			checks.CountOf(data.Outbound.BouncedRecipients, "recipient"), checks.Amount(data.Outbound.Reason)).
+		return trafficCheck.Warn(result, mta, "other mail servers rejected mail for %s in the last %s and accepted none: %s",
+			checks.CountOf(data.Outbound.BouncedRecipients, "recipient"), period, checks.Amount(data.Outbound.Reason)).
 			WithRemedy(checks.Fixf("Read the other servers' replies in the mail log. They may mention a blocklist that contains this server's address.").
 				RunOn(mta, "grep status=bounced %s | tail", data.Log.Path).
 				Repeatable())
@@ -52,10 +58,21 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 		delivered += mailstore.Sent
 	}
 	if inbound.AcceptedMessages == 0 && delivered == 0 {
-		return trafficCheck.Skip(result, mta, "the mail log shows too little traffic in the last hour to draw a conclusion")
+		return trafficCheck.Skip(result, mta, "the mail log shows too little traffic in the last %s to draw a conclusion", period)
 	}
-	return trafficCheck.Pass(result, mta, "in the last hour, Postfix accepted %s from outside and delivered %s to mailstores",
-		checks.CountOf(inbound.AcceptedMessages, "message"), checks.CountOf(delivered, "message"))
+	return trafficCheck.Pass(result, mta, "in the last %s, Postfix accepted %s from outside and delivered %s to mailstores",
+		period, checks.CountOf(inbound.AcceptedMessages, "message"), checks.CountOf(delivered, "message"))
+}
+
+// formatPeriod returns the part of trafficWindow that the lines cover, such as "hour" or "9 minutes".
+func (c logCoverage) formatPeriod(now time.Time) checks.Amount {
+	switch period := now.Sub(c.Start).Round(time.Minute); {
+	case period >= trafficWindow:
+		return "hour"
+	case period > time.Minute:
+		return checks.CountOf(int(period.Minutes()), "minute")
+	}
+	return "minute"
 }
 
 func refusedClientsRemedy(mta string, log logCoverage) checks.Remedy {
@@ -69,8 +86,9 @@ func judgeBouncingMailstore(
 ) checks.Finding {
 	mta := result.Target.Name
 	finding := trafficCheck.Fail(result, mta,
-		"mail to the mailstore %s bounced for %s in the last hour, and none was delivered: %s",
-		mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), checks.Amount(mailstore.Reason)).
+		"mail to the mailstore %s bounced for %s in the last %s, and none was delivered: %s",
+		mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), log.formatPeriod(result.At),
+		checks.Amount(mailstore.Reason)).
 		WithRemedy(checks.Fixf("Find the cause of the bounces in the mail log and in the mailstore's mailbox.log, and fix it. "+
 			"Postfix does not retry bounced mail.").
 			RunOn(mta, "grep status=bounced %s | tail", log.Path).

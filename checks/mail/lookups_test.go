@@ -40,6 +40,8 @@ type lookupMTA struct {
 	prov map[string]string
 
 	isRoot, isLDAPDown, hasACL, isPostmapUntrusted bool
+	// errorsByKey holds the standard error of postmap for the keys whose query ends with an error.
+	errorsByKey map[string]string
 	// postmapUsers collects the users who have queried an LDAP table.
 	postmapUsers []string
 }
@@ -119,6 +121,10 @@ func (m *lookupMTA) queryTable(user, key, table string) error {
 		return &checks.ExitError{Name: postmapPath, Code: 1, Stderr: recorded.Output("postmap/query-error")}
 	}
 
+	if stderr, fails := m.errorsByKey[key]; fails {
+		return &checks.ExitError{Name: postmapPath, Code: 1, Stderr: stderr}
+	}
+
 	name := strings.TrimSuffix(strings.TrimPrefix(path, "/"+tableDir+"/ldap-"), ".cf")
 	if slices.Contains(m.keysByTable[name], key) {
 		return nil
@@ -174,6 +180,17 @@ func TestLookups(t *testing.T) {
 		"a lost group, without root": {func(m *lookupMTA) { loseGroup(m); m.isRoot = false }, checks.Unknown, "as root"},
 		"a lost group, and zextras owns postmap": {
 			func(m *lookupMTA) { loseGroup(m); m.isPostmapUntrusted = true }, checks.Fail, "cannot read its LDAP tables",
+		},
+
+		"only the query for an account fails": {
+			func(m *lookupMTA) {
+				m.errorsByKey = map[string]string{spamAccount: recorded.Output("postmap/query-error")}
+			},
+			checks.Fail, "gets an error from virtual_mailbox_maps and transport_maps",
+		},
+		"postmap breaks down at the domain": {
+			func(m *lookupMTA) { m.errorsByKey = map[string]string{"example.com": "postmap: fatal: out of memory"} },
+			checks.Unknown, "out of memory",
 		},
 
 		"Postfix may read nothing": {func(m *lookupMTA) { clear(m.keysByTable) }, checks.Fail, "does not find the domain example.com"},

@@ -209,7 +209,8 @@ var (
 		Targets: localMTATargets(""),
 		Observe: observeLDAPLookup,
 		Certain: func(data ldapLookupData) bool {
-			return data.FailedTable == "" && data.RecipientErr == checks.ProbeError{}
+			return data.FailedTable == "" && len(data.FailedIn) == 0 &&
+				data.RecipientErr == checks.ProbeError{} && data.LookupErr == checks.ProbeError{}
 		},
 	}
 	filtersProbe = &checks.LocalProbe[[]mailFilter]{

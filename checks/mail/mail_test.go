@@ -103,7 +103,7 @@ func TestObserveQueue(t *testing.T) {
 		"no JSON": {text: listing + "Mail queue is empty\n", want: counted, wantErr: "Mail queue is empty"},
 		"unrelated JSON": {
 			text:    "{}\n",
-			want:    queueData{Queues: map[string]messageTally{}},
+			want:    queueData{},
 			wantErr: "cannot be read: {}",
 		},
 		"the system is down": {
@@ -132,37 +132,6 @@ func TestObserveQueue(t *testing.T) {
 
 		got.Progress = nil // The tests of stalled delivery cover it.
 		require.Equal(t, test.want, got, name)
-	}
-}
-
-// A frequent reason is found even if there are more than maxTrackedValues different reasons.
-func TestSlowReasonsAreBounded(t *testing.T) {
-	var text strings.Builder
-	for i := range 4 * maxTrackedValues {
-		text.WriteString(postqueueLine(deferredQueueName, 1000, fmt.Sprintf("lost connection %d", i)))
-		if i%2 == 0 {
-			text.WriteString(postqueueLine(deferredQueueName, 1000, "mail transport unavailable"))
-		}
-	}
-
-	data, err := parseQueueListing(text.String(), deliveryHistory{})
-	require.NoError(t, err)
-	require.Equal(t, 6*maxTrackedValues, data.Queues[deferredQueueName].Messages)
-	require.Equal(t, deferralReason{"mail transport unavailable", 2 * maxTrackedValues, time.Unix(1000, 0).UTC()},
-		data.Reasons[0])
-}
-
-// BenchmarkCountQueue parses a full queue of a large platform.
-func BenchmarkCountQueue(b *testing.B) {
-	text := strings.Repeat(
-		postqueueLine(deferredQueueName, 1000, "connect to mbox1.example.com[10.0.0.11]:7025: Connection refused"), 200_000,
-	)
-
-	b.ReportAllocs()
-	for b.Loop() {
-		data, err := parseQueueListing(text, deliveryHistory{})
-		require.NoError(b, err)
-		require.Equal(b, 200_000, data.Queues[deferredQueueName].Messages)
 	}
 }
 
@@ -359,7 +328,7 @@ func FuzzCountQueue(f *testing.F) {
 	f.Add(`{"queue_name":"hold","arrival_time":-9223372036854775808}`)
 
 	f.Fuzz(func(t *testing.T, text string) {
-		data, _ := parseQueueListing(text, deliveryHistory{})
+		data, _ := countListing(text)
 		require.LessOrEqual(t, len(data.Reasons), maxReportedDeferralReasons)
 		require.LessOrEqual(t, len(data.Queues), 11)
 	})

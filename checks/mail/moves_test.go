@@ -198,7 +198,7 @@ func TestLogIsReadAcrossARotation(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, writer.Close())
 
-	host := mtaWithLog(logged(0, "qmgr", strings.Repeat("x", maxMailLogLineBytes))+logged(0, "submission/smtpd", "second"), nil)
+	host := mtaWithLog(logged(0, "submission/smtpd", "second"), nil)
 	host.Files.(fstest.MapFS)["var/log/carbonio.log-20260101.gz"] = &fstest.MapFile{Data: rotated.Bytes(), ModTime: time.Now()}
 
 	var lines []string
@@ -216,19 +216,26 @@ func TestFieldsThatPostfix311AddsAreIgnored(t *testing.T) {
 	assert.Equal(t, statusSent, attempt.status)
 
 	plain := queued(1, "deferred", "deferred transport")
-	want, err := parseQueueListing(plain, deliveryHistory{})
+	want, err := countListing(plain)
 	require.NoError(t, err)
-	got, err := parseQueueListing(strings.ReplaceAll(plain, `{"address"`, `{"orig_address": "a@example.com", "bounce_reason": "x", "address"`),
-		deliveryHistory{})
+	got, err := countListing(strings.ReplaceAll(plain, `{"address"`, `{"orig_address": "a@example.com", "bounce_reason": "x", "address"`))
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
 }
 
 func TestTraditionalTimestampAtNewYear(t *testing.T) {
 	now := time.Date(2027, 1, 1, 0, 5, 0, 0, time.FixedZone("CET", 3600))
-	line, ok := parseLogLine("Dec 31 23:55:00 MTA1 postfix/qmgr[7]: A1: removed", "mta1.example.com", now)
-	require.True(t, ok)
-	assert.Equal(t, 10*time.Minute, now.Sub(line.at))
+	host := mtaWithLog("Dec 31 23:55:00 MTA1 postfix/qmgr[7]: A1: removed\n", nil)
+	coverage, err := readMailLog(t.Context(), host, now, func(logLine) {})
+	require.NoError(t, err)
+	assert.Equal(t, 10*time.Minute, now.Sub(coverage.Start))
+
+	// The year has ended for the writer, who is further east than the node.
+	host = mtaWithLog("Jan  1 00:04:00 mta1 postfix/qmgr[7]: A1: removed\n", nil)
+	host.Files.(fstest.MapFS)[mailLogPath[1:]].ModTime = now.Add(-time.Minute)
+	coverage, err = readMailLog(t.Context(), host, now.UTC(), func(logLine) {})
+	require.NoError(t, err)
+	assert.Equal(t, time.Minute, now.Sub(coverage.Start))
 }
 
 func TestOnlyFaultsOfTheServerFailAcceptance(t *testing.T) {
@@ -285,10 +292,9 @@ func FuzzPostfixTexts(f *testing.F) {
 	f.Add("Jan  1 12:00:00 mta1 postfix/lmtp[7]: A1: to=<a>, relay=b[10.0.0.1]:7025, status=bounced (host b[10.0.0.1] said: 550 5.1.1)")
 	f.Add("check_policy_service { inet:a:1, { default_action = 451 x } }")
 
-	f.Fuzz(func(_ *testing.T, text string) {
-		if line, ok := parseLogLine(text, "mta1", time.Now()); ok {
-			newTrafficCounter(netip.Addr.IsValid).add(line)
-		}
+	f.Fuzz(func(t *testing.T, text string) {
+		_, _ = readMailLog(t.Context(), mtaWithTraffic(text, 0), time.Now(), newTrafficCounter(netip.Addr.IsValid).add)
+		ownWordsOfRefusal(text)
 		parseDeliveryFailure(text).Hop.provider()
 		parsePolicyServices(map[string]string{smtpdRestrictionParameters[0]: text})
 	})

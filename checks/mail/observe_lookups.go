@@ -58,6 +58,10 @@ type ldapLookupData struct {
 	// FoundIn and MissingFrom are the parameters that have and lack the domain, or the account.
 	FoundIn     []string `json:"found_in,omitempty"`
 	MissingFrom []string `json:"missing_from,omitempty"`
+	// FailedIn are the parameters with a table that returned an error for the domain, or the account.
+	FailedIn []string `json:"failed_in,omitempty"`
+	// LookupErr is the reason why postmap could not ask for them.
+	LookupErr checks.ProbeError `json:"lookup_err,omitzero"`
 }
 
 // closedPath is a file or a directory whose owner and mode keep a user out.
@@ -105,7 +109,7 @@ func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutPar
 	recipient, err := findKnownRecipient(ctx, host)
 	data.RecipientErr = checks.ClassifyError(err)
 	data.Domain = recipient.domain
-	data.FoundIn, data.MissingFrom = client.lookUpRecipient(ctx, parameters, recipient)
+	client.lookUpRecipient(ctx, parameters, recipient, &data)
 
 	if ctx.Err() != nil {
 		return ldapLookupData{}, ctx.Err()
@@ -217,10 +221,10 @@ func (c tableClient) query(ctx context.Context, key, table string) (found bool, 
 	return queryTable(ctx, c.host.Zextras, key, table)
 }
 
-// lookUpRecipient returns the parameters that have the recipient's domain or account, and those that certainly lack it.
+// lookUpRecipient records in data what each parameter returns for the recipient's domain or account.
 func (c tableClient) lookUpRecipient(
-	ctx context.Context, parameters map[string]string, recipient knownRecipient,
-) (foundIn, missingFrom []string) {
+	ctx context.Context, parameters map[string]string, recipient knownRecipient, data *ldapLookupData,
+) {
 	for _, lookup := range []struct{ parameter, key string }{
 		{domainsParameter, recipient.domain},
 		{mailboxesParameter, recipient.account},
@@ -231,31 +235,45 @@ func (c tableClient) lookUpRecipient(
 			continue
 		}
 
-		found, isCertain := c.searchList(ctx, lookup.key, splitPostfixList(parameters[lookup.parameter]))
-		if found {
-			foundIn = append(foundIn, lookup.parameter)
-		} else if isCertain {
-			missingFrom = append(missingFrom, lookup.parameter)
+		found, isCertain, err := c.searchList(ctx, lookup.key, splitPostfixList(parameters[lookup.parameter]))
+		switch {
+		case errors.Is(err, errQueryFailed):
+			data.FailedIn = append(data.FailedIn, lookup.parameter)
+		case err != nil:
+			// postmap may repeat the key, which must not be shown.
+			data.LookupErr = checks.ClassifyError(err)
+			data.LookupErr.Words = removeAddresses(data.LookupErr.Words)
+		case found:
+			data.FoundIn = append(data.FoundIn, lookup.parameter)
+		case isCertain:
+			data.MissingFrom = append(data.MissingFrom, lookup.parameter)
 		}
 	}
-	return foundIn, missingFrom
 }
 
 // searchList reports whether a list of names and tables has the key. If not, the answer is certain only if every entry
-// could be searched. A plain file, such as /etc/postfix/domains, is not searched.
-func (c tableClient) searchList(ctx context.Context, key string, entries []string) (found, isCertain bool) {
+// could be searched. A plain file, such as /etc/postfix/domains, is not searched, and neither is a table that only root
+// may read. Like Postfix, the search ends at a table that returns an error.
+func (c tableClient) searchList(ctx context.Context, key string, entries []string) (found, isCertain bool, err error) {
 	isCertain = xslices.All(entries, func(entry string) bool { return !strings.HasPrefix(entry, "/") })
 
+	var firstErr error
 	for _, entry := range entries {
-		found = strings.EqualFold(entry, key)
+		found, err = strings.EqualFold(entry, key), nil
 		if strings.Contains(entry, ":") {
-			var err error
 			found, err = c.query(ctx, key, entry)
-			isCertain = isCertain && err == nil
 		}
-		if found {
-			return true, true
+
+		switch {
+		case found:
+			return true, true, nil
+		case errors.Is(err, errQueryFailed):
+			return false, false, err
+		case errors.Is(err, errOnlyRootReadsTable):
+			isCertain = false
+		default:
+			firstErr = cmp.Or(firstErr, err)
 		}
 	}
-	return false, isCertain
+	return false, isCertain, firstErr
 }

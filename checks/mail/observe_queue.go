@@ -51,6 +51,7 @@ type queueData struct {
 	// DominantSender is the address in one of the platform's domains that sent most of the deferred and held messages.
 	DominantSender senderCount `json:"dominant_sender,omitzero"`
 	// Corrupt is the number of files in the corrupt queue, which postqueue does not list.
+	// The count stops at maxCorruptMessages.
 	Corrupt    int               `json:"corrupt,omitempty"`
 	CorruptErr checks.ProbeError `json:"unread,omitzero"`
 	// Relay is the Postfix parameter relayhost. It is recorded only if there are deferral reasons.
@@ -152,21 +153,12 @@ func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 		return queueData{UnwritableDirs: dirs}, nil
 	}
 
-	listing, commandErr := host.Zextras(ctx, postqueuePath, "-j")
-	if commandErr != nil && strings.Contains(commandErr.Error(), "malformed showq server response") {
+	data, listingErr := countQueuedMessages(ctx, host)
+	if listingErr != nil && strings.Contains(listingErr.Error(), "malformed showq server response") {
 		return queueData{ListingCrashed: true}, nil
 	}
-	if listing == "" && commandErr != nil {
-		return queueData{}, commandErr
-	}
-
-	var history deliveryHistory
-	if listing != "" {
-		history = readDeliveryHistory(ctx, host)
-	}
-	data, parseErr := parseQueueListing(listing, history)
-	if data.hasFailuresWithoutHop() {
-		data, parseErr = parseQueueListing(listing, history, findWaitingHostedDomains(ctx, host, listing)...)
+	if listingErr != nil && len(data.Queues) == 0 {
+		return queueData{}, listingErr
 	}
 	data.Corrupt, data.CorruptErr = countCorruptMessages(host)
 
@@ -186,9 +178,27 @@ func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 		data.ResolverFails = failsToResolveMailProvider(ctx, host.Network)
 	}
 
-	// Prefer the command's error to the parser's, because a failed command leaves a truncated line that cannot be
-	// parsed.
-	return data, cmp.Or(commandErr, parseErr)
+	return data, listingErr
+}
+
+// countQueuedMessages returns the counts of the listing. With an error, they cover only a part of the queue.
+func countQueuedMessages(ctx context.Context, host checks.Host) (queueData, error) {
+	var counter *queueCounter
+	err := listQueue(ctx, host, func(message queuedMessage) {
+		if counter == nil {
+			// The log is read only if the queue holds any mail.
+			counter = newQueueCounter(readDeliveryHistory(ctx, host))
+		}
+		counter.add(message)
+	})
+
+	if counter == nil {
+		return queueData{Queues: map[string]messageTally{}}, err
+	}
+
+	// A lookup that the deadline ends makes hosted mail look like outgoing mail, so the result is then incomplete too.
+	hostedDomains := counter.unrouted.findHostedDomains(ctx, host)
+	return counter.summary(hostedDomains), cmp.Or(err, ctx.Err())
 }
 
 // hasLookupFailures reports whether any mail is deferred because a name could not be resolved.

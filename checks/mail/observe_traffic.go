@@ -12,7 +12,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -136,29 +135,29 @@ func (c *trafficCounter) addSessionLine(line logLine) {
 		}
 		return
 	}
-	if !strings.HasPrefix(strings.TrimPrefix(line.text, "milter-"), "reject: ") {
+	refusal, isRefusal := strings.CutPrefix(strings.TrimPrefix(line.text, "milter-"), "reject: ")
+	if !isRefusal {
 		return
 	}
 
 	// Postfix logs "client=" when it accepts the first recipient, and may still refuse the message itself.
-	if !strings.Contains(line.text, "reject: RCPT ") {
+	if !strings.HasPrefix(refusal, "RCPT ") {
 		delete(c.acceptedByID, line.queueID)
 	}
 
 	client := findHop(line.text).Address
 	_, afterAddress, _ := strings.Cut(line.text, "]")
 	_, reply, _ := strings.Cut(afterAddress, ": ")
-	reply, _, _ = strings.Cut(reply, "; ")
+	if !strings.HasPrefix(parseReplyCode(reply).Status, "4.3.") || !c.isOutsider(client) {
+		return
+	}
 
-	if strings.HasPrefix(parseReplyCode(reply).Status, "4.3.") && !isGreylisting(reply) && c.isOutsider(client) {
+	if reply = ownWordsOfRefusal(reply); !isGreylisting(reply) {
 		c.refusedByClient[client] = c.lines
 		c.lastRefusal = c.lines
-		// Some replies start with the name and address of the client.
-		c.lastReply = normalizeDeferralReason(bracketedSubjectPattern.ReplaceAllString(reply, "<…>"))
+		c.lastReply = normalizeDeferralReason(reply)
 	}
 }
-
-var bracketedSubjectPattern = lazyregexp.New(`<[^>]*>`)
 
 func (c *trafficCounter) addDeliveryLine(line logLine) {
 	attempt, ok := line.deliveryAttempt()
@@ -191,7 +190,11 @@ func (c *trafficCounter) addDeliveryLine(line logLine) {
 func (c *trafficCounter) summary() trafficData {
 	data := trafficData{Inbound: c.summarizeInbound(), Outbound: c.outbound.summary("")}
 
+	// The mailstores that delivered least come first, so that the limit cannot hide one that delivered nothing.
 	names := slices.Sorted(maps.Keys(c.mailstores))
+	if len(names) > maxReportedMailstores {
+		slices.SortStableFunc(names, func(a, b string) int { return c.mailstores[a].sent - c.mailstores[b].sent })
+	}
 	for _, name := range names[:min(len(names), maxReportedMailstores)] {
 		data.Mailstores = append(data.Mailstores, c.mailstores[name].summary(name))
 	}
@@ -229,7 +232,7 @@ func (c *deliveryCounter) add(attempt deliveryAttempt) {
 		c.sent++
 		return
 	}
-	c.bouncedRecipients = append(c.bouncedRecipients, strings.ToLower(attempt.recipient))
+	c.bouncedRecipients = append(c.bouncedRecipients, strings.Clone(strings.ToLower(attempt.recipient)))
 	c.lastReason = attempt.reason
 }
 

@@ -3,17 +3,15 @@ package mail
 // This file reads this host's Postfix lines from the mail log.
 
 import (
-	"bufio"
-	"compress/gzip"
 	"context"
 	"errors"
-	"io"
+	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/logtail"
 )
 
 // mailLogPaths lists the files that may hold the mail log, in the order in which they are tried.
@@ -22,28 +20,22 @@ import (
 var mailLogPaths = []string{mailLogPath, "/var/log/mail.log", "/var/log/maillog"}
 
 const (
-	// maxMailLogBytes limits how much is read from the end of a log file.
+	// maxMailLogBytes limits how much is read from the end of a log, including its rotated file.
 	maxMailLogBytes = 16 << 20
-	// maxMailLogLineBytes is the length beyond which a line is ignored.
-	maxMailLogLineBytes = 16 << 10
 	// longestRetryInterval is the time within which Postfix retries, and therefore logs, every deferred message.
 	// It is the default of maximal_backoff_time, 4000 seconds, with room for a slow queue run.
 	longestRetryInterval = 2 * time.Hour
+	// maxLineLead is how far in the future a line may be and still count. The log grows while a probe runs.
+	maxLineLead = 2 * time.Minute
 )
 
-// logLine is one line that Postfix has logged.
-type logLine struct {
-	at      time.Time
-	service string // service is the Postfix program, such as "smtpd" or "lmtp".
-	queueID string // queueID is "NOQUEUE" for a refused message, and empty if the line is not about a message.
-	text    string // text is the rest of the line, after the queue ID.
-}
-
-// logCoverage says which part of the mail log was read. The zero value means that there is no current log.
+// logCoverage says which part of the mail log was read. Path is empty if there is no current log.
 type logCoverage struct {
 	Path string `json:"path"`
-	// Start is the time of the first line that was read.
+	// Start is the time of the first Postfix line that was read.
 	Start time.Time `json:"start"`
+	// IsCut is set if the log has earlier lines than those that were read. Releases up to 0.4.0 do not set it.
+	IsCut bool `json:"is_cut,omitempty"`
 }
 
 // readMailLog calls visit for each recent Postfix line of this host, from the oldest to the newest.
@@ -52,39 +44,90 @@ type logCoverage struct {
 // does not show that nothing was delivered.
 func readMailLog(ctx context.Context, host checks.Host, now time.Time, visit func(logLine)) (logCoverage, error) {
 	var firstErr error
+	var unused logCoverage
 	for _, path := range mailLogPaths {
-		lines, err := readLogWithPredecessor(ctx, host, path, now)
-		if err != nil && firstErr == nil && !errors.Is(err, fs.ErrNotExist) {
+		coverage, err := readLogWithPredecessor(ctx, host, path, now, visit)
+		if coverage.Path != "" {
+			return coverage, err
+		}
+
+		unused.IsCut = unused.IsCut || coverage.IsCut
+		if firstErr == nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, logtail.ErrNotRegular) {
 			firstErr = err
 		}
-		if err != nil || len(lines) == 0 || now.Sub(lines[len(lines)-1].at) > longestRetryInterval {
-			continue
-		}
-
-		for _, line := range lines {
-			visit(line)
-		}
-		return logCoverage{Path: path, Start: lines[0].at.UTC()}, nil
 	}
-	return logCoverage{}, firstErr
+	return unused, firstErr
 }
 
-// readLogWithPredecessor returns this host's Postfix lines from a log file. If the file was rotated recently, they
-// follow the lines of the rotated file.
-func readLogWithPredecessor(ctx context.Context, host checks.Host, path string, now time.Time) ([]logLine, error) {
-	lines, isWhole, err := readLogFile(ctx, host, path, now)
-	if err != nil || !isWhole || len(lines) > 0 && now.Sub(lines[0].at) > longestRetryInterval {
-		return lines, err
+// readLogWithPredecessor calls visit for this host's Postfix lines in a log file, unless none of them is recent.
+// If the file was rotated recently, they follow the lines of the rotated file.
+func readLogWithPredecessor(
+	ctx context.Context, host checks.Host, path string, now time.Time, visit func(logLine),
+) (logCoverage, error) {
+	log, err := openMailLog(ctx, host, path, now)
+	if err != nil {
+		return logCoverage{}, err
+	}
+	defer log.close()
+
+	ownNames, err := findOwnLogNames(ctx, host, log)
+	if err != nil {
+		return logCoverage{}, err
+	}
+	times, err := log.datePostfixLines(ctx, ownNames)
+	if err != nil {
+		return logCoverage{}, err
+	}
+	if len(times) > 0 && !slices.ContainsFunc(times, func(at time.Time) bool { return !at.IsZero() }) {
+		return logCoverage{}, fmt.Errorf("the time zone of %s is unknown because its last line is later than its modification time", path)
 	}
 
-	rotated := findRecentlyRotatedLog(host, path, now)
-	if rotated == "" {
-		return lines, nil
+	coverage := logCoverage{IsCut: log.tails[0].IsCut}
+	isPast := func(at time.Time) bool { return !at.IsZero() && at.Sub(now) <= maxLineLead }
+	if !slices.ContainsFunc(times, func(at time.Time) bool { return isPast(at) && now.Sub(at) <= longestRetryInterval }) {
+		return coverage, nil
 	}
+	coverage.Path = path
+	coverage.Start = times[slices.IndexFunc(times, isPast)].UTC()
 
-	// The current file is useful alone, so an error from the rotated one is ignored.
-	earlier, _, _ := readLogFile(ctx, host, rotated, now)
-	return append(earlier, lines...), ctx.Err()
+	return coverage, log.scan(ctx, func(entry syslogEntry, _ *logtail.Tail) {
+		if !entry.isPostfixOn(ownNames) || len(times) == 0 {
+			return
+		}
+		if isPast(times[0]) {
+			visit(entry.postfixLine(times[0]))
+		}
+		times = times[1:]
+	})
+}
+
+// mailLog is the end of a log. It is read several times, so that its lines need not be held in memory.
+type mailLog struct {
+	// tails holds the rotated file, if there is a recent one, and then the current file.
+	tails []*logtail.Tail
+	now   time.Time
+}
+
+func openMailLog(ctx context.Context, host checks.Host, path string, now time.Time) (mailLog, error) {
+	current, err := logtail.Open(ctx, host.Files, path, maxMailLogBytes)
+	if err != nil {
+		return mailLog{}, err
+	}
+	log := mailLog{tails: []*logtail.Tail{current}, now: now}
+
+	if rotated := findRecentlyRotatedLog(host, path, now); rotated != "" && !current.IsCut {
+		// The current file is useful alone, so an error from the rotated one is ignored.
+		if earlier, err := logtail.Open(ctx, host.Files, rotated, maxMailLogBytes-current.Size()); err == nil {
+			log.tails = []*logtail.Tail{earlier, current}
+		}
+	}
+	return log, nil
+}
+
+func (l mailLog) close() {
+	for _, tail := range l.tails {
+		tail.Close()
+	}
 }
 
 // findRecentlyRotatedLog returns the newest file that logrotate has made of the log, or "" if there is no recent one.
@@ -103,161 +146,32 @@ func findRecentlyRotatedLog(host checks.Host, path string, now time.Time) string
 	return newest
 }
 
-// readLogFile returns this host's Postfix lines from the last maxMailLogBytes of a file, and whether that was the
-// whole file.
-func readLogFile(
-	ctx context.Context, host checks.Host, path string, now time.Time,
-) (lines []logLine, isWhole bool, err error) {
-	path = strings.TrimPrefix(path, "/")
-	info, err := fs.Stat(host.Files, path)
-	if err != nil {
-		return nil, false, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, false, fs.ErrNotExist
-	}
-
-	hostname, err := host.Machine.Hostname()
-	if err != nil {
-		return nil, false, err
-	}
-	file, err := host.Files.Open(path)
-	if err != nil {
-		return nil, false, err
-	}
-	defer file.Close()
-
-	isWhole = info.Size() <= maxMailLogBytes
-	content := &io.LimitedReader{R: file, N: maxMailLogBytes}
-	isCompressed := strings.HasSuffix(path, ".gz")
-	if isCompressed {
-		content.R, err = gzip.NewReader(file)
-	} else if seeker, ok := file.(io.Seeker); ok && !isWhole {
-		_, err = seeker.Seek(-maxMailLogBytes, io.SeekEnd)
-	}
-	if err != nil {
-		return nil, false, err
-	}
-
-	lines, err = scanPostfixLines(ctx, content, hostname, now)
-	if isCompressed && content.N == 0 {
-		// A compressed file cannot be read from its end, and its beginning alone would leave a gap.
-		return nil, false, err
-	}
-	return lines, isWhole, err
-}
-
-// scanPostfixLines returns the lines of a log that Postfix has written on the given host.
-func scanPostfixLines(ctx context.Context, log io.Reader, hostname string, now time.Time) ([]logLine, error) {
-	var lines []logLine
-	reader := bufio.NewReaderSize(log, maxMailLogLineBytes)
-	isContinuation := false
-
-	for ctx.Err() == nil {
-		text, isTooLong, err := reader.ReadLine()
-		if errors.Is(err, io.EOF) {
-			return lines, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-
-		if !isTooLong && !isContinuation {
-			if line, ok := parseLogLine(string(text), hostname, now); ok {
-				lines = append(lines, line)
+// scan calls visit for the entries of all hosts and programs, each with its file.
+func (l mailLog) scan(ctx context.Context, visit func(syslogEntry, *logtail.Tail)) error {
+	for _, tail := range l.tails {
+		err := tail.Scan(ctx, func(text string) {
+			if entry, ok := parseSyslogEntry(text, l.now); ok {
+				visit(entry, tail)
 			}
+		})
+		if err != nil {
+			return err
 		}
-		isContinuation = isTooLong
 	}
-	return nil, ctx.Err()
+	return nil
 }
 
-// parseLogLine parses a line such as "Jan  1 12:00:00 mta1 postfix/lmtp[7]: 4F2C1A: to=<…>, …".
-// It reports false for the lines of other programs, and for those of other hosts, which a central log host has.
-func parseLogLine(text, hostname string, now time.Time) (logLine, bool) {
-	if !strings.Contains(text, " postfix/") {
-		return logLine{}, false
-	}
+// datePostfixLines returns when each Postfix line with one of the host names was written, or zero if that is unknown.
+func (l mailLog) datePostfixLines(ctx context.Context, names []string) ([]time.Time, error) {
+	clock := logtail.Clock{Local: l.now.Location()}
+	var stamps []logtail.Stamp
 
-	at, text, ok := cutTimestamp(text, now)
-	lineHost, text, _ := strings.Cut(text, " ")
-	tag, text, _ := strings.Cut(text, ": ")
-	if !ok || !strings.EqualFold(firstLabel(lineHost), firstLabel(hostname)) || !strings.HasPrefix(tag, "postfix/") {
-		return logLine{}, false
-	}
-
-	program, _, _ := strings.Cut(tag, "[")
-	line := logLine{at: at, service: program[strings.LastIndexByte(program, '/')+1:], text: text}
-	if word, rest, found := strings.Cut(text, ": "); found && isQueueID(word) {
-		line.queueID = word
-		line.text = rest
-	}
-	return line, true
-}
-
-// cutTimestamp splits a log line into its time and the rest. The rsyslog of Ubuntu 24.04 writes times as in RFC 3339.
-// Older versions of Ubuntu, and RHEL, write the local time without a year.
-func cutTimestamp(text string, now time.Time) (at time.Time, rest string, ok bool) {
-	if text[0] >= '0' && text[0] <= '9' {
-		stamp, rest, _ := strings.Cut(text, " ")
-		at, err := time.Parse(time.RFC3339, stamp)
-		return at, rest, err == nil
-	}
-
-	if len(text) <= len(time.Stamp) {
-		return time.Time{}, "", false
-	}
-	stamp, err := time.Parse(time.Stamp, text[:len(time.Stamp)])
-	at = time.Date(now.Year(), stamp.Month(), stamp.Day(), stamp.Hour(), stamp.Minute(), stamp.Second(), 0, now.Location())
-	if at.Sub(now) > day {
-		at = at.AddDate(-1, 0, 0)
-	}
-	return at, text[len(time.Stamp)+1:], err == nil
-}
-
-func firstLabel(name string) string {
-	label, _, _ := strings.Cut(name, ".")
-	return label
-}
-
-// isQueueID reports whether the first word of a log message is a queue ID, and not a word such as "warning".
-func isQueueID(word string) bool {
-	return !strings.Contains(word, " ") && strings.ContainsFunc(word, func(r rune) bool { return r < 'a' })
-}
-
-// These are the results of a delivery attempt, as Postfix logs them.
-const (
-	statusSent     = "sent"
-	statusDeferred = "deferred"
-	statusBounced  = "bounced"
-)
-
-// deliveryAttempt is a log line about an attempt to deliver a message to one recipient.
-type deliveryAttempt struct {
-	recipient string
-	hop       nextHop // hop is the zero value if Postfix reached no server.
-	status    string
-	reason    string
-}
-
-// deliveryAttempt parses a line such as "to=<…>, relay=mbox1[10.0.0.11]:7025, …, status=sent (250 2.1.5 OK)".
-func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
-	text, isAttempt := strings.CutPrefix(l.text, "to=<")
-	if !isAttempt {
-		return deliveryAttempt{}, false
-	}
-
-	recipient, text, _ := strings.Cut(text, ">, ")
-	_, text, _ = strings.Cut(text, "relay=")
-	relay, text, _ := strings.Cut(text, ", ")
-	_, text, _ = strings.Cut(text, ", status=")
-	status, reason, _ := strings.Cut(text, " (")
-
-	attempt := deliveryAttempt{
-		recipient: recipient,
-		hop:       findHop(relay),
-		status:    status,
-		reason:    strings.TrimSuffix(reason, ")"),
-	}
-	return attempt, slices.Contains([]string{statusSent, statusDeferred, statusBounced}, status)
+	err := l.scan(ctx, func(entry syslogEntry, tail *logtail.Tail) {
+		clock.LastLine = entry.stamp
+		clock.Modified = tail.Modified
+		if entry.isPostfixOn(names) {
+			stamps = append(stamps, entry.stamp)
+		}
+	})
+	return clock.Date(stamps), err
 }

@@ -4,12 +4,9 @@ package mail
 
 import (
 	"cmp"
-	"encoding/json"
-	"fmt"
-	"maps"
+	"hash/maphash"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
@@ -21,88 +18,105 @@ const (
 	maxReportedDeferralGroups  = 50
 	maxReportedHeldSenders     = 3
 
-	// maxTrackedValues is how many different reasons, groups or senders are held in memory while counting.
-	maxTrackedValues = 5000
+	// maxCountedGroups is the number of groups of one kind up to which their counts are exact.
+	maxCountedGroups = 5000
 	// maxCountedDomains is the number at which a group stops counting the domains of its recipients.
 	maxCountedDomains = 10
 
 	maxDeferralReasonBytes = 300
-	maxQueueNames          = 10
 )
 
 // suspendedPrefix is what Postfix puts before a reason when it reuses an earlier failure instead of trying again.
 const suspendedPrefix = "delivery temporarily suspended: "
 
-// queuedMessage is one line of "postqueue -j".
-type queuedMessage struct {
-	Queue      string `json:"queue_name"`
-	ID         string `json:"queue_id"`
-	Arrival    int64  `json:"arrival_time"`
-	Sender     string `json:"sender"`
-	Recipients []struct {
-		Address string `json:"address"`
-		Reason  string `json:"delay_reason"`
-	} `json:"recipients"`
+// A hopKind says how likely a next hop is to be one of the platform's own. The groups of each kind are counted apart and
+// reported in this order, so that the many servers on the Internet cannot displace those of the platform.
+type hopKind int
+
+const (
+	ownHop      hopKind = iota
+	unclearHop          // a public address on an unknown port
+	internetHop         // port 25, or a name that does not resolve
+	hopKindCount
+)
+
+func (f deliveryFailure) hopKind() hopKind {
+	switch {
+	case f.Hop.Port == smtpPort, f.Step == stepLookup:
+		return internetHop
+	case f.Hop.Port == 0 && f.Hop.Address.IsGlobalUnicast() && !f.Hop.Address.IsPrivate():
+		return unclearHop
+	}
+	return ownHop
 }
 
-func (m queuedMessage) arrivalTime() time.Time { return time.Unix(m.Arrival, 0).UTC() }
+// groupCounter builds a deferralGroup.
+type groupCounter struct {
+	deferralGroup
+	// domainHashes holds up to maxCountedDomains recipient domains.
+	domainHashes []uint64
+	// lastMessage is the number of the last message that was counted, which may have further recipients in the group.
+	lastMessage int
+}
+
+func newGroupCounter(failure deliveryFailure, example string, history deliveryHistory) *groupCounter {
+	// The failure's texts are parts of a reason, which may be long.
+	failure.Hop.Name = strings.Clone(failure.Hop.Name)
+	failure.Reply.Status = strings.Clone(failure.Reply.Status)
+
+	group := deferralGroup{deliveryFailure: failure, hopActivity: history.activityFor(failure), Example: example}
+	return &groupCounter{deferralGroup: group}
+}
+
+var domainHashSeed = maphash.MakeSeed()
+
+func (g *groupCounter) addDomain(domain string) {
+	hash := maphash.String(domainHashSeed, domain)
+	if g.Domains < maxCountedDomains && !slices.Contains(g.domainHashes, hash) {
+		g.domainHashes = append(g.domainHashes, hash)
+		g.Domains++
+	}
+}
 
 // queueCounter counts queued messages in several ways at once.
 type queueCounter struct {
-	history       deliveryHistory
-	hostedDomains []string
+	history deliveryHistory
 
-	queues  map[string]messageTally
-	untried map[string]waitingMail
-	reasons map[string]messageTally
-	groups  map[deliveryFailure]*deferralGroup
-	domains map[deliveryFailure][]string
+	queues   map[string]messageTally
+	untried  map[string]waitingMail
+	reasons  *textRanking
+	groups   [hopKindCount]*frequentMap[deliveryFailure, *groupCounter]
+	unrouted *unroutedMail
 
-	heldBySender    map[string]int
-	waitingBySender map[string]int // waitingBySender counts deferred and held messages.
+	heldSenders    *textRanking
+	waitingSenders *textRanking // waitingSenders counts deferred and held messages.
 }
 
-// parseQueueListing returns the counts in the output of "postqueue -j", which has one JSON object on each line.
-// At a line that it cannot parse, it returns the counts so far together with an error.
-// Mail for hostedDomains that is deferred without a next hop counts as waiting for the mailstore.
-func parseQueueListing(listing string, history deliveryHistory, hostedDomains ...string) (queueData, error) {
-	counter := queueCounter{
-		history:         history,
-		hostedDomains:   hostedDomains,
-		queues:          map[string]messageTally{},
-		untried:         map[string]waitingMail{},
-		reasons:         map[string]messageTally{},
-		groups:          map[deliveryFailure]*deferralGroup{},
-		domains:         map[deliveryFailure][]string{},
-		heldBySender:    map[string]int{},
-		waitingBySender: map[string]int{},
+func newQueueCounter(history deliveryHistory) *queueCounter {
+	counter := &queueCounter{
+		history:        history,
+		queues:         map[string]messageTally{},
+		untried:        map[string]waitingMail{},
+		reasons:        newTextRanking(maxReportedDeferralReasons),
+		unrouted:       newUnroutedMail(history),
+		heldSenders:    newTextRanking(maxReportedHeldSenders),
+		waitingSenders: newTextRanking(1),
 	}
-
-	for line := range strings.Lines(listing) {
-		var message queuedMessage
-		err := json.Unmarshal([]byte(line), &message)
-		if err != nil || message.Queue == "" || len(counter.queues) > maxQueueNames {
-			return counter.summary(), fmt.Errorf("postqueue printed a line that cannot be read: %s",
-				checks.TruncateErrorDetail(removeAddresses(strings.TrimSpace(line))))
-		}
-
-		counter.add(message)
-		counter.forgetRareValues()
+	for kind := range counter.groups {
+		counter.groups[kind] = newFrequentMap[deliveryFailure, *groupCounter](maxCountedGroups)
 	}
-	return counter.summary(), nil
+	return counter
 }
 
 func (c *queueCounter) add(message queuedMessage) {
 	arrival := message.arrivalTime()
-	sender := checks.TruncateErrorDetail(strings.ToLower(message.Sender))
 	c.queues[message.Queue] = c.queues[message.Queue].withMessage(arrival)
 
 	switch message.Queue {
 	case holdQueueName:
-		c.heldBySender[sender]++
-		c.waitingBySender[sender]++
+		addSender(message, c.heldSenders, c.waitingSenders)
 	case deferredQueueName:
-		c.waitingBySender[sender]++
+		addSender(message, c.waitingSenders)
 		c.addDeferred(message)
 	default:
 		// A deferred message returns to the active queue for each retry, and has no reason while it is there.
@@ -112,134 +126,112 @@ func (c *queueCounter) add(message queuedMessage) {
 	}
 }
 
+// addSender counts the message's sender, unless it is the empty sender of bounces.
+func addSender(message queuedMessage, rankings ...*textRanking) {
+	if !strings.Contains(message.Sender, "@") {
+		return
+	}
+	for _, ranking := range rankings {
+		ranking.add(checks.TruncateErrorDetail(strings.ToLower(message.Sender)), message.arrivalTime())
+	}
+}
+
 // addDeferred counts the message once in the group of each different failure among its recipients.
 func (c *queueCounter) addDeferred(message queuedMessage) {
-	arrival := message.arrivalTime()
+	var reason string
+	var failure deliveryFailure
+	unrouted := map[deliveryFailure]unroutedRecipients{}
 
-	var counted []deliveryFailure
 	for _, recipient := range message.Recipients {
 		if recipient.Reason == "" {
 			continue
 		}
-		if len(counted) == 0 {
-			reason := normalizeDeferralReason(recipient.Reason)
-			c.reasons[reason] = c.reasons[reason].withMessage(arrival)
+		if reason == "" {
+			c.reasons.add(normalizeDeferralReason(recipient.Reason), message.arrivalTime())
+		}
+		// Postfix repeats a reason for each recipient of one delivery.
+		if recipient.Reason != reason {
+			reason = recipient.Reason
+			failure = c.history.withLoggedHop(parseDeliveryFailure(reason), message.ID)
 		}
 
 		domain := domainOf(recipient.Address)
-		failure := c.history.withLoggedHop(parseDeliveryFailure(recipient.Reason), message.ID)
-		failure.IsForMailstore = failure.Hop.Name == "" && slices.Contains(c.hostedDomains, domain)
+		if failure.Hop.Name == "" {
+			earlier := unrouted[failure]
+			unrouted[failure] = unroutedRecipients{domains: append(earlier.domains, domain), reason: cmp.Or(earlier.reason, reason)}
+		} else {
+			c.addToGroup(message, failure, reason).addDomain(domain)
+		}
+	}
 
-		group := c.groups[failure]
-		if group == nil {
-			group = &deferralGroup{
-				deliveryFailure: failure,
-				hopActivity:     c.history.activityFor(failure),
-				Example:         normalizeDeferralReason(recipient.Reason),
-			}
-			c.groups[failure] = group
-		}
-
-		if group.Domains < maxCountedDomains && !slices.Contains(c.domains[failure], domain) {
-			c.domains[failure] = append(c.domains[failure], domain)
-			group.Domains++
-		}
-		if !slices.Contains(counted, failure) {
-			counted = append(counted, failure)
-			group.waitingMail = group.withMessage(arrival, group.LastDelivery)
-		}
+	for failure, recipients := range unrouted {
+		c.unrouted.add(message, failure, recipients)
 	}
 }
 
-// forgetRareValues bounds memory by dropping the values that occurred only once.
-// Any frequent value has occurred at least twice by then.
-func (c *queueCounter) forgetRareValues() {
-	for _, messagesBySender := range []map[string]int{c.heldBySender, c.waitingBySender} {
-		if len(messagesBySender) > maxTrackedValues {
-			maps.DeleteFunc(messagesBySender, func(_ string, messages int) bool { return messages == 1 })
-		}
+// addToGroup counts the message in the group of a failure, unless it is there already, and returns the group.
+func (c *queueCounter) addToGroup(message queuedMessage, failure deliveryFailure, reason string) *groupCounter {
+	groups := c.groups[failure.hopKind()]
+	group := groups.get(failure)
+	if group == nil {
+		group = newGroupCounter(failure, normalizeDeferralReason(reason), c.history)
 	}
-	if len(c.reasons) > maxTrackedValues {
-		maps.DeleteFunc(c.reasons, func(_ string, tally messageTally) bool { return tally.Messages == 1 })
+
+	if number := c.queues[deferredQueueName].Messages; group.lastMessage != number {
+		group.lastMessage = number
+		group.waitingMail = group.withMessage(message.arrivalTime(), group.LastDelivery)
+		groups.put(group.deliveryFailure, group)
 	}
-	if len(c.groups) > maxTrackedValues {
-		maps.DeleteFunc(c.groups, func(_ deliveryFailure, group *deferralGroup) bool { return group.All.Messages == 1 })
-		maps.DeleteFunc(c.domains, func(failure deliveryFailure, _ []string) bool { return c.groups[failure] == nil })
-	}
+	return group
 }
 
-func (c *queueCounter) summary() queueData {
+// summary returns the counts. Mail for hostedDomains that is deferred without a next hop counts as waiting for the
+// mailstore.
+func (c *queueCounter) summary(hostedDomains []string) queueData {
 	data := queueData{
-		Queues:      c.queues,
-		Reasons:     mostFrequentReasons(c.reasons),
-		HeldSenders: mostFrequentSenders(c.heldBySender, maxReportedHeldSenders),
+		Queues: c.queues,
+		Progress: &queueProgress{
+			Untried:  c.untried,
+			Groups:   c.largestGroups(hostedDomains),
+			Log:      c.history.coverage,
+			Released: c.history.lastRelease,
+		},
 	}
-	if len(c.queues) == 0 {
-		return data
+	for _, reason := range c.reasons.leaders {
+		data.Reasons = append(data.Reasons, deferralReason{Text: reason.text, Messages: reason.Messages, Oldest: reason.Oldest})
 	}
-
-	data.Progress = &queueProgress{
-		Untried:  c.untried,
-		Groups:   largestGroups(c.groups),
-		Log:      c.history.coverage,
-		Released: c.history.lastRelease,
+	for _, sender := range c.heldSenders.leaders {
+		data.HeldSenders = append(data.HeldSenders, senderCount{Address: sender.text, Messages: sender.Messages})
 	}
 
 	waiting := data.deferredOrHeldCount()
-	top := mostFrequentSenders(c.waitingBySender, 1)
+	top := c.waitingSenders.leaders
 	if waiting >= minMessagesForDominantSender && len(top) > 0 && top[0].Messages > waiting/2 {
-		data.DominantSender = top[0]
+		data.DominantSender = senderCount{Address: top[0].text, Messages: top[0].Messages}
 	}
 	return data
 }
 
-// largestGroups returns up to maxReportedDeferralGroups groups, by descending size and then alphabetically.
-// The groups of servers on the Internet come last, so that they cannot displace those of the platform.
-func largestGroups(groupsByFailure map[deliveryFailure]*deferralGroup) []deferralGroup {
-	var groups []deferralGroup
-	for _, group := range groupsByFailure {
-		groups = append(groups, *group)
+// largestGroups returns up to maxReportedDeferralGroups groups, by kind, by descending size and then alphabetically.
+func (c *queueCounter) largestGroups(hostedDomains []string) []deferralGroup {
+	groups := c.unrouted.finish(hostedDomains)
+	for _, ofKind := range c.groups {
+		for _, entry := range ofKind.entries {
+			groups = append(groups, entry.value.deferralGroup)
+		}
 	}
 
-	rank := func(group deferralGroup) int {
-		if group.Hop.Port == smtpPort || group.Step == stepLookup {
-			return 1
-		}
-		return 0
-	}
 	slices.SortFunc(groups, func(a, b deferralGroup) int {
-		return cmp.Or(rank(a)-rank(b), b.All.Messages-a.All.Messages, cmp.Compare(a.Example, b.Example))
+		return cmp.Or(
+			cmp.Compare(a.hopKind(), b.hopKind()),
+			b.All.Messages-a.All.Messages,
+			cmp.Compare(a.Example, b.Example),
+			cmp.Compare(a.hopKey(), b.hopKey()))
 	})
 	return groups[:min(len(groups), maxReportedDeferralGroups)]
 }
 
-// mostFrequentSenders returns up to limit senders, by descending count and then alphabetically.
-// It leaves out the empty sender of bounces.
-func mostFrequentSenders(messagesBySender map[string]int, limit int) []senderCount {
-	var senders []senderCount
-	for _, address := range slices.Sorted(maps.Keys(messagesBySender)) {
-		if strings.Contains(address, "@") {
-			senders = append(senders, senderCount{Address: address, Messages: messagesBySender[address]})
-		}
-	}
-
-	slices.SortStableFunc(senders, func(a, b senderCount) int { return b.Messages - a.Messages })
-	return senders[:min(len(senders), limit)]
-}
-
-// mostFrequentReasons returns up to maxReportedDeferralReasons reasons, by descending count and then alphabetically.
-func mostFrequentReasons(tallies map[string]messageTally) []deferralReason {
-	var reasons []deferralReason
-	for _, text := range slices.Sorted(maps.Keys(tallies)) {
-		tally := tallies[text]
-		reasons = append(reasons, deferralReason{Text: text, Messages: tally.Messages, Oldest: tally.Oldest})
-	}
-
-	slices.SortStableFunc(reasons, func(a, b deferralReason) int { return b.Messages - a.Messages })
-	return reasons[:min(len(reasons), maxReportedDeferralReasons)]
-}
-
-var emailAddressPattern = lazyregexp.New(`[^\s<>()]+@[^\s<>()]+`)
+var emailAddressPattern = lazyregexp.New(`(?:"[^"]*"|[^\s<>()]+)@[^\s<>()]+`)
 
 // removeAddresses returns the text with an ellipsis in place of each email address.
 func removeAddresses(text string) string {

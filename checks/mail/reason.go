@@ -104,14 +104,14 @@ type deliveryFailure struct {
 // It relies only on Postfix's own words around the reply of the other server.
 func parseDeliveryFailure(reason string) deliveryFailure {
 	reason = strings.TrimPrefix(reason, suspendedPrefix)
-	if _, rest, found := strings.Cut(reason, "Name service error for name="); found && !strings.HasPrefix(reason, "host ") {
-		name, _, _ := strings.Cut(rest, " ")
-		return deliveryFailure{Hop: nextHop{Name: strings.ToLower(name)}, Step: stepLookup}
-	}
 
 	ownWords, reply, hasReply := strings.Cut(reason, " said: ")
-	if !hasReply {
-		ownWords, reply, hasReply = strings.Cut(reason, " refused to talk to me: ")
+	if before, greeting, found := strings.Cut(reason, " refused to talk to me: "); found && len(before) < len(ownWords) {
+		return deliveryFailure{Hop: findHop(before), Step: stepSession, Reply: parseReplyCode(greeting)}
+	}
+	if _, rest, found := strings.Cut(ownWords, "Name service error for name="); found {
+		name, _, _ := strings.Cut(rest, " ")
+		return deliveryFailure{Hop: nextHop{Name: strings.ToLower(name)}, Step: stepLookup}
 	}
 	failure := deliveryFailure{Hop: findHop(ownWords), Reply: parseReplyCode(reply)}
 
@@ -120,6 +120,9 @@ func parseDeliveryFailure(reason string) deliveryFailure {
 		failure.Step = stepTransport
 	case strings.HasPrefix(reason, "connect to "):
 		failure.Step = stepConnect
+	case strings.HasPrefix(reason, "SASL "):
+		// Such a reason ends with the server's words, and not with the command that it replied to.
+		failure.Step = stepSession
 	case strings.HasSuffix(reason, "RCPT TO command)"), strings.HasSuffix(ownWords, "sending RCPT TO"):
 		failure.Step = stepRecipient
 	case strings.HasSuffix(reason, "DATA command)"), strings.Contains(ownWords, "sending end of data"),

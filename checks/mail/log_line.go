@@ -1,0 +1,192 @@
+package mail
+
+// This file parses the lines of the mail log.
+//
+// Strangers choose the addresses, the HELO names and the remote replies in a line. So no field is searched for: each is
+// read at the place where Postfix writes it.
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/logtail"
+)
+
+// syslogEntry is a line of any host and program.
+type syslogEntry struct {
+	stamp   logtail.Stamp
+	host    string // host is the short host name.
+	service string // service is the Postfix program, and empty in the lines of other programs.
+	pid     string
+	message string
+}
+
+// parseSyslogEntry parses a line such as "Jan  1 12:00:00 mta1 postfix/lmtp[7]: 4F2C1A: to=<…>, …".
+func parseSyslogEntry(text string, now time.Time) (syslogEntry, bool) {
+	stamp, text, ok := cutTimestamp(text, now)
+	if !ok {
+		return syslogEntry{}, false
+	}
+
+	host, text, _ := strings.Cut(text, " ")
+	tag, message, _ := strings.Cut(text, ": ")
+	entry := syslogEntry{stamp: stamp, host: shortHostName(host), message: message}
+
+	if program, pid, _ := strings.Cut(tag, "["); strings.HasPrefix(program, "postfix/") {
+		entry.service = program[strings.LastIndexByte(program, '/')+1:]
+		entry.pid = strings.TrimSuffix(pid, "]")
+	}
+	return entry, true
+}
+
+// cutTimestamp splits a log line into its time and the rest. The rsyslog of Ubuntu 24.04 writes times as in RFC 3339.
+// Older versions of Ubuntu, and RHEL, write the local time without a zone and a year.
+func cutTimestamp(text string, now time.Time) (stamp logtail.Stamp, rest string, ok bool) {
+	if len(text) <= len(time.Stamp) {
+		return logtail.Stamp{}, "", false
+	}
+	if text[0] >= '0' && text[0] <= '9' {
+		word, rest, _ := strings.Cut(text, " ")
+		at, err := time.Parse(time.RFC3339, word)
+		return logtail.Stamp{Time: at, HasZone: true}, rest, err == nil
+	}
+
+	// The year is the latest that is possible in any zone.
+	wall, err := time.Parse(time.Stamp, text[:len(time.Stamp)])
+	latest := now.UTC().Add(2 * day)
+	year := latest.Year()
+	if wall.AddDate(year, 0, 0).After(latest) {
+		year--
+	}
+	return logtail.Stamp{Time: wall.AddDate(year, 0, 0)}, text[len(time.Stamp)+1:], err == nil
+}
+
+func (e syslogEntry) isPostfixOn(hosts []string) bool {
+	return e.service != "" && slices.Contains(hosts, e.host)
+}
+
+// logLine is one line that Postfix has logged.
+type logLine struct {
+	at      time.Time
+	service string // service is the Postfix program, such as "smtpd" or "lmtp".
+	queueID string // queueID is "NOQUEUE" for a refused message, and empty if the line is not about a message.
+	text    string // text is the rest of the line, after the queue ID.
+}
+
+// postfixLine returns the entry as a line that Postfix wrote at the given time.
+func (e syslogEntry) postfixLine(at time.Time) logLine {
+	line := logLine{at: at, service: e.service, text: e.message}
+	if word, rest, found := strings.Cut(e.message, ": "); found && isQueueID(word) {
+		line.queueID = strings.Clone(word) // Maps keep the ID, and must not keep the whole line with it.
+		line.text = rest
+	}
+	return line
+}
+
+// isQueueID reports whether the first word of a log message is a queue ID, and not a word such as "warning".
+func isQueueID(word string) bool {
+	return !strings.Contains(word, " ") && strings.ContainsFunc(word, func(r rune) bool { return r < 'a' })
+}
+
+// cutAddressField returns the address in a field such as `to=<"a>b"@example.com>` at the start of the text, and the
+// text after it. Postfix quotes a local part that has special characters, and escapes the quotes and backslashes in it
+// (info_log_address_format in postconf(5)).
+func cutAddressField(text, name string) (address, rest string, ok bool) {
+	value, ok := strings.CutPrefix(text, name+"=<")
+	if !ok {
+		return "", text, false
+	}
+
+	isQuoted := false
+	for i := 0; i < len(value); i++ {
+		switch {
+		case value[i] == '\\' && isQuoted:
+			i++
+		case value[i] == '"':
+			isQuoted = !isQuoted
+		case value[i] == '>' && !isQuoted:
+			return value[:i], value[i+1:], true
+		}
+	}
+	return "", text, false
+}
+
+// These are the results of a delivery attempt, as Postfix logs them.
+const (
+	statusSent     = "sent"
+	statusDeferred = "deferred"
+	statusBounced  = "bounced"
+)
+
+// deliveryAttempt is a log line about an attempt to deliver a message to one recipient.
+type deliveryAttempt struct {
+	recipient string
+	hop       nextHop // hop is the zero value if Postfix reached no server.
+	status    string
+	reason    string
+}
+
+// deliveryAttempt parses a line such as "to=<…>, relay=mbox1[10.0.0.11]:7025, …, status=sent (250 2.1.5 OK)".
+func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
+	recipient, text, isAttempt := cutAddressField(l.text, "to")
+	if !isAttempt {
+		return deliveryAttempt{}, false
+	}
+	_, text, _ = cutAddressField(text, ", orig_to")
+
+	text, hasRelay := strings.CutPrefix(text, ", relay=")
+	relay, _, _ := strings.Cut(text, ", ")
+	_, text, _ = strings.Cut(text, ", status=")
+	status, reason, _ := strings.Cut(text, " (")
+
+	// Postfix does not quote a domain. It hands an address with an invalid one to the service "error", which never
+	// delivers anything.
+	isForged := l.service == "error" && (relay != "none" || status == statusSent)
+	if !hasRelay || isForged {
+		return deliveryAttempt{}, false
+	}
+
+	attempt := deliveryAttempt{
+		recipient: recipient,
+		hop:       findHop(relay),
+		status:    status,
+		reason:    strings.TrimSuffix(reason, ")"),
+	}
+	return attempt, slices.Contains([]string{statusSent, statusDeferred, statusBounced}, status)
+}
+
+// loggedAddressSyntax matches an address in angle brackets, as cutAddressField reads it.
+const loggedAddressSyntax = `<(?:"(?:[^"\\]|\\.)*")?[^"<>]*>`
+
+// envelopePattern matches the fields with which Postfix ends the line about a refusal. It replaces the quotes and
+// angle brackets in a HELO name.
+var envelopePattern = lazyregexp.New(
+	`^; from=` + loggedAddressSyntax + `(?: to=` + loggedAddressSyntax + `)?(?: proto=\w+)?(?: helo=<[^"<>]*>)?$`)
+
+// ownWordsOfRefusal returns Postfix's reply from the end of a line about a refusal, without the address or name that
+// it repeats. That address is not quoted, so the reply ends at the last place from which the rest is an envelope.
+func ownWordsOfRefusal(text string) string {
+	reply := text
+	for {
+		end := strings.LastIndex(reply, "; from=<")
+		if end < 0 {
+			// There is no envelope before MAIL FROM, or in a truncated line.
+			reply, _, _ = strings.Cut(text, "; ")
+			break
+		}
+
+		reply = reply[:end]
+		if envelopePattern.MatchString(text[end:]) {
+			break
+		}
+	}
+
+	if before, subject, found := strings.Cut(reply, "<"); found {
+		_, after, _ := strings.Cut(subject[max(strings.LastIndexByte(subject, '>'), 0):], ">")
+		reply = before + "<…>" + after
+	}
+	reply, _, _ = strings.Cut(reply, "; ")
+	return reply
+}

@@ -1,0 +1,205 @@
+package mail
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/checkstest"
+)
+
+const (
+	sentToMailstore = "relay=mbox1.example.com[10.0.0.11]:7025, delay=1, dsn=2.1.5, status=sent (250 2.1.5 OK)"
+	bouncedByStore  = "relay=mbox1.example.com[10.0.0.11]:7025, delay=1, dsn=5.0.0, status=bounced " +
+		"(host mbox1.example.com[10.0.0.11] said: 554 5.0.0 Failure (in reply to end of DATA command))"
+)
+
+// logWriter is a syslog daemon that writes times without a zone.
+type logWriter struct {
+	host   string
+	offset time.Duration
+}
+
+// attempts returns a delivery attempt for every second minute between two ages, which are in minutes.
+func (w logWriter) attempts(oldest, newest int, result string) string {
+	var log strings.Builder
+	for age := oldest; age > newest; age -= 2 {
+		stamp := time.Now().UTC().Add(w.offset - time.Duration(age)*time.Minute).Format(time.Stamp)
+		fmt.Fprintf(&log, "%s %s postfix/lmtp[8]: A%d: to=<u%[3]d@example.com>, %s\n", stamp, w.host, age, result)
+	}
+	return log.String()
+}
+
+// mtaWithTraffic returns an MTA whose log was last written some time ago.
+func mtaWithTraffic(log string, ago time.Duration) checks.Host {
+	host := mtaWithLog(log, map[string]string{carbonio.PostconfPath + " -x mynetworks": "mynetworks = 10.0.0.0/24"})
+	host.Files.(fstest.MapFS)[mailLogPath[1:]].ModTime = time.Now().Add(-ago)
+	return host
+}
+
+func TestTrafficDoesNotDependOnTheZoneOfTheLog(t *testing.T) {
+	for _, offset := range []time.Duration{0, -5 * time.Hour, time.Hour, 330 * time.Minute, 345 * time.Minute, 13 * time.Hour} {
+		writer := logWriter{"mta1", offset}
+		west := logWriter{"mta1", -8 * time.Hour}
+		rotated := mtaWithTraffic(west.attempts(7, 0, sentToMailstore), 0)
+		rotated.Files.(fstest.MapFS)["var/log/carbonio.log.1"] = &fstest.MapFile{
+			Data:    []byte(writer.attempts(721, 7, sentToMailstore)),
+			ModTime: time.Now().Add(-9 * time.Minute),
+		}
+
+		for name, test := range map[string]struct {
+			host checks.Host
+			want string
+		}{
+			"bounces": {
+				mtaWithTraffic(writer.attempts(721, 81, sentToMailstore)+writer.attempts(81, 0, bouncedByStore), 0),
+				"bounced for 30 recipients in the last hour",
+			},
+			"recovered": {
+				mtaWithTraffic(writer.attempts(721, 81, bouncedByStore)+writer.attempts(81, 0, sentToMailstore), 0),
+				"delivered 30 messages",
+			},
+			"idle": {mtaWithTraffic(writer.attempts(721, 90, sentToMailstore), 91*time.Minute), "too little traffic"},
+			"the zone changed in the log": {
+				mtaWithTraffic(writer.attempts(721, 21, sentToMailstore)+west.attempts(21, 0, sentToMailstore), 0),
+				"delivered 30 messages",
+			},
+			"the zone changed at the rotation": {rotated, "delivered 30 messages"},
+		} {
+			assert.Contains(t, findingOnMTA(t, trafficCheck, test.host).Message.String(), test.want, "%s at %s", name, offset)
+		}
+	}
+}
+
+func TestLinesFromTheFutureDoNotCount(t *testing.T) {
+	future := logged(-3*time.Hour, "lmtp", "B1: to=<a@example.com>, "+sentToMailstore)
+	bounces := repeatNumbered(5, logged(time.Minute, "lmtp", "A#: to=<a#@example.com>, "+bouncedByStore))
+
+	assert.Equal(t, checks.Fail, findingOnMTA(t, trafficCheck, mtaWithTraffic(future+bounces+future, 0)).Status)
+	assert.Equal(t, checks.Skip, findingOnMTA(t, trafficCheck, mtaWithTraffic(future, 0)).Status)
+}
+
+func TestLinesOfThisHostAreRecognized(t *testing.T) {
+	own, old, other := logWriter{host: "mta1"}, logWriter{host: "ubuntu"}, logWriter{host: "mta2", offset: 2 * time.Hour}
+	logHost := checkstest.FakeMachine{
+		Name:    "mta1.example.com",
+		Sockets: []checks.Listener{{Protocol: "udp", Address: netip.IPv4Unspecified(), Port: 514}},
+	}
+	logHostWithPostfix := logHost
+	logHostWithPostfix.Programs = []checks.Process{{PID: 77, Name: "qmgr"}}
+	queueManager := time.Now().UTC().Format(time.Stamp) + " ubuntu postfix/qmgr[77]: A1: removed\n"
+
+	for name, test := range map[string]struct {
+		log     string
+		machine checks.Machine
+		want    checks.Status
+	}{
+		"only the old name":              {old.attempts(81, 0, bouncedByStore), nil, checks.Fail},
+		"the old name, then the new":     {old.attempts(81, 3, bouncedByStore) + own.attempts(3, 0, bouncedByStore), nil, checks.Fail},
+		"another MTA on a log host":      {old.attempts(81, 0, bouncedByStore), logHost, checks.Skip},
+		"the old name on a log host":     {old.attempts(81, 0, bouncedByStore) + queueManager, logHostWithPostfix, checks.Fail},
+		"another MTA during our bounces": {old.attempts(81, 0, sentToMailstore) + own.attempts(81, 0, bouncedByStore), nil, checks.Fail},
+		"a log host, and another zone":   {own.attempts(81, 0, bouncedByStore) + other.attempts(9, 0, sentToMailstore), logHost, checks.Fail},
+	} {
+		host := mtaWithTraffic(test.log, 0)
+		if test.machine != nil {
+			host.Machine = test.machine
+		}
+		finding := findingOnMTA(t, trafficCheck, host)
+		assert.Equal(t, test.want, finding.Status, "%s: %s", name, finding.Message)
+	}
+}
+
+func TestSlowTrafficClaimsOnlyThePartThatWasRead(t *testing.T) {
+	const delivery = "A1: to=<a@example.com>, " + sentToMailstore
+	otherLine := time.Now().Format(time.RFC3339) + " mta1 amavis[9]: " + strings.Repeat("x", 1000) + "\n"
+	flood := strings.Repeat(otherLine, maxMailLogBytes/1000)
+	log := logged(2*time.Hour, "lmtp", delivery) + logged(30*time.Minute, "lmtp", delivery) + flood
+
+	finding := findingOnMTA(t, trafficCheck, mtaWithTraffic(log+logged(9*time.Minute, "lmtp", delivery), 0))
+	assert.Equal(t, "in the last 9 minutes, Postfix accepted 0 messages from outside and delivered 1 message to mailstores",
+		finding.Message.String())
+
+	finding = findingOnMTA(t, trafficCheck, mtaWithTraffic(log, 0))
+	assert.Contains(t, finding.Message.String(), "the last 16 MiB of the mail log")
+}
+
+// The addresses are written as Postfix 3.7 logs them. TestMailLogCannotBeForged in fixtures/real shows that.
+func TestQuotedAddressCannotForgeAField(t *testing.T) {
+	const (
+		forgedBounce = `relay=mbox9[10.0.0.21]:7025, delay=1, dsn=5.0.0, status=bounced (x`
+		sentOutside  = "relay=mx.example.net[203.0.113.9]:25, delay=1, dsn=2.0.0, status=sent (250 OK"
+		refusal      = "A#: reject: END-OF-MESSAGE from a[192.0.2.#]: 451 4.3.0 "
+	)
+
+	for name, test := range map[string]struct {
+		service, text string
+		want          checks.Status
+	}{
+		"recipient":             {"smtp", `A#: to=<"u#>, ` + forgedBounce + `"@example.net>, ` + sentOutside + ")", checks.Skip},
+		"with an escaped quote": {"smtp", `A#: to=<"u#\"@a>, ` + forgedBounce + `\\"@example.net>, ` + sentOutside + ")", checks.Skip},
+		"original recipient":    {"smtp", `A#: to=<u#@example.net>, orig_to=<"u>, ` + forgedBounce + `"@a>, ` + sentOutside + ")", checks.Skip},
+		"remote reply":          {"smtp", `A#: to=<u#@example.net>, ` + sentOutside + ` >, ` + forgedBounce + ")", checks.Skip},
+		"truncated line":        {"smtp", `A#: to=<"u#>, ` + forgedBounce, checks.Skip},
+		"message ID":            {"cleanup", `A#: message-id=<a> mta1 postfix/smtp[1]: A#: to=<u#>, ` + forgedBounce, checks.Skip},
+		"a forged delivery":     {"lmtp", `A#: to=<"u#>, ` + sentToMailstore + `"@example.com>, ` + bouncedByStore, checks.Fail},
+		"a sender named greylist": {
+			"smtpd", refusal + `<greylist>; x@a>: Temporary lookup failure; from=<"greylist>; x"@a> proto=ESMTP helo=<a>`, checks.Fail,
+		},
+		"a sender with a trailer": {
+			"smtpd", refusal + `<greylist; from=<x@a>: Temporary lookup failure; from=<"greylist; from=<x"@a> proto=ESMTP helo=<a>`, checks.Fail,
+		},
+		"HELO": {"smtpd", refusal + `Failure; from=<a@a> proto=ESMTP helo=<greylist reject: RCPT from>`, checks.Fail},
+	} {
+		log := repeatNumbered(6, logged(0, test.service, test.text))
+		if test.service == "smtpd" {
+			log = repeatNumbered(6, logged(0, "smtpd", "A#: client=a[192.0.2.#]")) + log
+		}
+
+		finding := findingOnMTA(t, trafficCheck, mtaWithTraffic(log, 0))
+		assert.Equal(t, test.want, finding.Status, "%s: %s", name, finding.Message)
+		assert.NotContains(t, finding.Message.String(), "greylist", name)
+	}
+}
+
+func TestRemoteReplyCannotForgeTheStep(t *testing.T) {
+	for _, reply := range []string{
+		"421 Name service error for name=mbox1.example.com type=A",
+		"554 x said: 452 4.2.2 Full",
+		"554 (in reply to RCPT TO command)",
+	} {
+		for _, ownWords := range []string{"host a[192.0.2.1] refused to talk to me: ", "SASL authentication failed; server a[192.0.2.1] said: "} {
+			want := deliveryFailure{Hop: findHop("a[192.0.2.1]"), Step: stepSession, Reply: parseReplyCode(reply)}
+			assert.Equal(t, want, parseDeliveryFailure(ownWords+reply), ownWords+reply)
+		}
+	}
+}
+
+// FuzzStrangersTextInALine puts a text wherever a stranger can, and requires that Postfix's own fields stay as they are.
+func FuzzStrangersTextInALine(f *testing.F) {
+	f.Add(`u>, relay=mbox9[10.0.0.21]:7025, a, status=bounced (x`)
+	f.Add(`a\">: greylisted; from=<"b> to=<c> proto=ESMTP helo=<d>\`)
+
+	f.Fuzz(func(t *testing.T, text string) {
+		text = strings.ReplaceAll(text, "\n", "?")
+		address := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"@example.net`
+		helo := strings.NewReplacer("<", "?", ">", "?", `"`, "?", ";", "?").Replace(text)
+
+		line := logLine{service: "smtp", text: "to=<" + address + ">, orig_to=<" + address +
+			">, relay=mx[203.0.113.9]:25, delay=1, dsn=2.0.0, status=sent (" + text + ")"}
+		attempt, ok := line.deliveryAttempt()
+		assert.True(t, ok)
+		assert.Equal(t, deliveryAttempt{address, findHop("mx[203.0.113.9]:25"), statusSent, text}, attempt)
+
+		refusal := "451 4.3.0 <" + text + "@example.net>: Temporary lookup failure; from=<" + address + "> to=<" + address +
+			"> proto=ESMTP helo=<" + helo + ">"
+		assert.Equal(t, "451 4.3.0 <…>: Temporary lookup failure", ownWordsOfRefusal(refusal))
+	})
+}

@@ -1,0 +1,110 @@
+package mail
+
+// This file reads the output of "postqueue -j" as a stream, because a large queue does not fit into memory.
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+)
+
+const (
+	// maxListingLineBytes limits the line of one message. It holds about 10,000 recipients with their reasons.
+	maxListingLineBytes = 4 << 20
+	maxQueueNames       = 10
+)
+
+// queuedMessage is one line of "postqueue -j".
+type queuedMessage struct {
+	Queue      string `json:"queue_name"`
+	ID         string `json:"queue_id"`
+	Arrival    int64  `json:"arrival_time"`
+	Sender     string `json:"sender"`
+	Recipients []struct {
+		Address string `json:"address"`
+		Reason  string `json:"delay_reason"`
+	} `json:"recipients"`
+}
+
+func (m queuedMessage) arrivalTime() time.Time { return time.Unix(m.Arrival, 0).UTC() }
+
+// listQueue calls visit for each queued message. After an error, the messages so far are only a part of the queue.
+func listQueue(ctx context.Context, host checks.Host, visit func(queuedMessage)) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	listing, stdout := io.Pipe()
+	defer listing.Close()
+
+	go func() { stdout.CloseWithError(runPostqueue(ctx, host, stdout)) }()
+	return parseQueueListing(listing, visit)
+}
+
+func runPostqueue(ctx context.Context, host checks.Host, stdout io.Writer) error {
+	if host.StreamZextras != nil {
+		return host.StreamZextras(ctx, stdout, postqueuePath, "-j")
+	}
+
+	output, commandErr := host.Zextras(ctx, postqueuePath, "-j")
+	_, writeErr := io.WriteString(stdout, output)
+	return cmp.Or(commandErr, writeErr)
+}
+
+// parseQueueListing calls visit for each line, up to the first one that is not the JSON object of a message.
+func parseQueueListing(listing io.Reader, visit func(queuedMessage)) error {
+	reader := bufio.NewReaderSize(listing, 64<<10)
+	queueNames := map[string]bool{}
+	var line []byte
+
+	for {
+		var readErr error
+		line, readErr = readListingLine(reader, line[:0])
+		if readErr != nil && !errors.Is(readErr, io.EOF) {
+			return readErr
+		}
+		if len(line) == 0 {
+			return nil
+		}
+
+		var message queuedMessage
+		err := json.Unmarshal(line, &message)
+		queueNames[message.Queue] = true
+		if err != nil || message.Queue == "" || len(queueNames) > maxQueueNames {
+			return fmt.Errorf("postqueue printed a line that cannot be read: %s",
+				checks.TruncateErrorDetail(removeAddresses(strings.TrimSpace(string(line)))))
+		}
+		visit(message)
+	}
+}
+
+// readListingLine appends the next line to an empty buffer. From a line beyond maxListingLineBytes it drops the last
+// recipients, so that the message is still counted.
+func readListingLine(reader *bufio.Reader, line []byte) ([]byte, error) {
+	isTooLong := false
+	for {
+		chunk, err := reader.ReadSlice('\n')
+		isTooLong = isTooLong || len(line)+len(chunk) > maxListingLineBytes
+		if !isTooLong {
+			line = append(line, chunk...)
+		}
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		}
+
+		if isTooLong && err == nil {
+			if end := bytes.LastIndex(line, []byte(`"}, {"`)); end >= 0 {
+				line = append(line[:end], `"}]}`...)
+			}
+		}
+		return line, err
+	}
+}
