@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/mountinfo"
 )
 
 const (
@@ -118,8 +119,8 @@ func (g *mountGuard) testFor(point string) *mountTest {
 // refresh reads the mount table, and keeps only the tests that are still running on its mounts.
 func (g *mountGuard) refresh() {
 	// Without /proc no mount is known, and all paths are accessed directly.
-	mountinfo, _ := os.ReadFile("/proc/self/mountinfo")
-	g.mountIDs = parseMountsThatCanHang(string(mountinfo))
+	table, _ := os.ReadFile(mountinfo.OwnTable)
+	g.mountIDs = parseMountsThatCanHang(string(table))
 	g.readAt = time.Now()
 
 	running := map[string]*mountTest{}
@@ -131,28 +132,20 @@ func (g *mountGuard) refresh() {
 	g.tests = running
 }
 
-var mountPointUnescaper = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-
 // parseMountsThatCanHang returns the IDs of the mounts in proc_pid_mountinfo(5), by mount point. It omits the file
 // systems in memory, and the root file system, without which nothing runs. It also omits automount points, because a
 // test would mount them.
-func parseMountsThatCanHang(mountinfo string) map[string]string {
-	type mount struct{ id, device, fsType string }
-
-	topmost := map[string]mount{}
-	for line := range strings.Lines(mountinfo) {
-		left, right, _ := strings.Cut(line, " - ")
-		fsType, _, _ := strings.Cut(right, " ")
-		if fields := strings.Fields(left); len(fields) >= 5 {
-			topmost[mountPointUnescaper.Replace(fields[4])] = mount{fields[0], fields[2], fsType}
-		}
+func parseMountsThatCanHang(table string) map[string]string {
+	topmost := map[string]mountinfo.Mount{}
+	for _, mount := range mountinfo.Parse(table) {
+		topmost[mount.Point] = mount
 	}
 
 	ids := map[string]string{}
 	for point, mount := range topmost {
-		isExempt := slices.Contains([]string{"tmpfs", "ramfs", "autofs"}, mount.fsType)
-		if !isExempt && !isKernelPath(point) && mount.device != topmost["/"].device {
-			ids[point] = mount.id
+		isExempt := slices.Contains([]string{"tmpfs", "ramfs", "autofs"}, mount.Type)
+		if !isExempt && !isKernelPath(point) && mount.Device != topmost["/"].Device {
+			ids[point] = mount.ID
 		}
 	}
 	return ids

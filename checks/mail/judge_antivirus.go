@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
 )
 
 const clamdLogCommand = "tail /opt/zextras/log/clamd.log"
@@ -66,7 +67,7 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	if age > time.Duration(signatureAgeFailSetting.Value(scope)) {
 		newFinding = antivirusCheck.Fail
 	}
-	return newFinding(result, mta, "the virus signatures are %s old", checks.CountOf(int(age/day), "day")).
+	return newFinding(result, mta, "the virus signatures are %s old", amount.Age(age)).
 		Got("%s", date).
 		Want("new signatures every day").
 		WithRemedy(updateRemedy)

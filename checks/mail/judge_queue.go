@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 )
 
@@ -283,19 +284,7 @@ func (q queueJudge) formatWaiting(count checks.Amount, tally messageTally) check
 	if tally.Messages == 1 {
 		verb = "has waited for"
 	}
-	return checks.Textf("%s %s %s", count, verb, q.formatWait(tally))
-}
-
-// formatWait returns how long the oldest message has waited, such as "16 minutes" or "3 hours".
-func (q queueJudge) formatWait(tally messageTally) checks.Amount {
-	wait := q.now.Sub(tally.Oldest)
-	switch {
-	case wait < 2*time.Hour:
-		return checks.CountOf(int(wait/time.Minute), "minute")
-	case wait < 2*day:
-		return checks.CountOf(int(wait/time.Hour), "hour")
-	}
-	return checks.CountOf(int(wait/day), "day")
+	return checks.Textf("%s %s %s", count, verb, amount.Age(q.now.Sub(tally.Oldest)))
 }
 
 // formatSenders returns a line for each sender with its number of messages. The lines may change between runs.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 )
 
 // judgeTraffic returns a finding on whether the mail log of the last hour shows that mail gets through.
@@ -16,8 +17,8 @@ func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], ca
 		return trafficCheck.UnknownFromProbe(result, mta)
 	}
 	if data.Log.Path == "" && data.Log.IsCut {
-		return trafficCheck.Skip(result, mta, "the last %d MiB of the mail log have no recent Postfix lines from this host",
-			maxMailLogBytes>>20)
+		return trafficCheck.Skip(result, mta, "the last %s of the mail log have no recent Postfix lines from this host",
+			amount.BinarySize(maxMailLogBytes))
 	}
 	if data.Log.Path == "" {
 		return trafficCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
@@ -70,7 +71,7 @@ func (c logCoverage) formatPeriod(now time.Time) checks.Amount {
 	case period >= trafficWindow:
 		return "hour"
 	case period > time.Minute:
-		return checks.CountOf(int(period.Minutes()), "minute")
+		return checks.Amount(amount.Age(period).String())
 	}
 	return "minute"
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"net/netip"
-	"net/smtp"
 	"slices"
 	"strings"
 	"time"
@@ -176,7 +175,7 @@ func offerMessage(ctx context.Context, host checks.Host, address netip.Addr, mai
 
 // sendAndResetEnvelope sends EHLO, MAIL, RCPT, RSET and QUIT. With an error, it returns the step that failed.
 func sendAndResetEnvelope(conn net.Conn, hostname, mailbox string) (failedCommand string, err error) {
-	client, err := smtp.NewClient(&readLimitedConn{Conn: conn, remaining: maxSMTPReplyBytes}, "")
+	client, err := newSMTPClient(conn)
 	if err != nil {
 		return commandConnect, err
 	}

@@ -128,7 +128,7 @@ func TestSlowTrafficClaimsOnlyThePartThatWasRead(t *testing.T) {
 		finding.Message.String())
 
 	finding = findingOnMTA(t, trafficCheck, mtaWithTraffic(log, 0))
-	assert.Contains(t, finding.Message.String(), "the last 16 MiB of the mail log")
+	assert.Contains(t, finding.Message.String(), "MiB of the mail log have no recent")
 }
 
 // The addresses are written as Postfix 3.7 logs them. TestMailLogCannotBeForged in fixtures/real shows that.

@@ -22,6 +22,17 @@ func countListing(listing string) (queueData, error) {
 	return counter.summary(nil), err
 }
 
+func TestRemoveAddresses(t *testing.T) {
+	for text, want := range map[string]string{
+		"no address":                        "no address",
+		"<a@example.com> (b@example.com) x": "<…> (…) x",
+		`for <"a b>"@example.com>: full`:    "for <…>: full",
+		"a@b@c d@e":                         "… …",
+	} {
+		assert.Equal(t, want, removeAddresses(text))
+	}
+}
+
 func TestFrequentKeyIsKeptHoweverLateItComes(t *testing.T) {
 	const capacity = 100
 	counts := newFrequentMap[int, int](capacity)

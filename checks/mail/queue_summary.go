@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
 )
 
 const (
@@ -231,14 +230,30 @@ func (c *queueCounter) largestGroups(hostedDomains []string) []deferralGroup {
 	return groups[:min(len(groups), maxReportedDeferralGroups)]
 }
 
-var emailAddressPattern = lazyregexp.New(`(?:"[^"]*"|[^\s<>()]+)@[^\s<>()]+`)
-
 // removeAddresses returns the text with an ellipsis in place of each email address.
+// It runs for every queued message, for which a regular expression is too slow.
 func removeAddresses(text string) string {
-	if !strings.Contains(text, "@") {
-		return text
+	const delimiters = " \t\r\n\f<>()"
+
+	var result strings.Builder
+	for {
+		before, after, found := strings.Cut(text, "@")
+		if !found {
+			return result.String() + text
+		}
+
+		start := strings.LastIndexAny(before, delimiters) + 1
+		if quoted, isQuoted := strings.CutSuffix(before, `"`); isQuoted && strings.Contains(quoted, `"`) {
+			start = min(start, strings.LastIndexByte(quoted, '"'))
+		}
+		end := strings.IndexAny(after, delimiters)
+		if end < 0 {
+			end = len(after)
+		}
+
+		result.WriteString(before[:start] + "…")
+		text = after[end:]
 	}
-	return emailAddressPattern.ReplaceAllString(text, "…")
 }
 
 // normalizeDeferralReason returns a reason without email addresses and suspendedPrefix, which differ between messages.

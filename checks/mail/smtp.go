@@ -10,32 +10,22 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/limitconn"
 )
 
 // maxSMTPReplyBytes limits the total size of an MTA's replies on one connection.
 const maxSMTPReplyBytes = 64 << 10
 
-// readLimitedConn is a connection that fails after a number of bytes have been read. An SMTP reply may have any
-// number of lines, and net/smtp keeps them all in memory.
-type readLimitedConn struct {
-	net.Conn
-	remaining int
-}
-
-func (c *readLimitedConn) Read(buffer []byte) (int, error) {
-	if c.remaining == 0 {
-		return 0, textproto.ProtocolError("the replies are too long")
-	}
-
-	n, err := c.Conn.Read(buffer[:min(len(buffer), c.remaining)])
-	c.remaining -= n
-	return n, err
+// newSMTPClient returns a client that has read the greeting. It fails after maxSMTPReplyBytes, because a reply may have
+// any number of lines, and net/smtp keeps them all in memory.
+func newSMTPClient(conn net.Conn) (*smtp.Client, error) {
+	return smtp.NewClient(limitconn.New(conn, maxSMTPReplyBytes, textproto.ProtocolError("the replies are too long")), "")
 }
 
 // sendEnvelope sends EHLO, MAIL and RCPT, and returns a client that is ready for DATA.
 // The sender is empty, so that the message can cause no bounce or automatic reply.
 func sendEnvelope(conn net.Conn, host checks.Host, recipient string) (*smtp.Client, error) {
-	client, err := smtp.NewClient(&readLimitedConn{Conn: conn, remaining: maxSMTPReplyBytes}, "")
+	client, err := newSMTPClient(conn)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/logtail"
 	"carbonio-check/platform"
@@ -209,7 +210,7 @@ func findLastHabeatRun(ctx context.Context, host checks.Host) (time.Time, error)
 	}
 
 	if tail.IsCut {
-		return time.Time{}, fmt.Errorf("the last %d KiB of %s contain no completed run", maxLogTailBytes>>10, habeatLogPath)
+		return time.Time{}, fmt.Errorf("the last %s of %s contain no completed run", amount.BinarySize(maxLogTailBytes), habeatLogPath)
 	}
 	return time.Time{}, fmt.Errorf("%s contains no completed run", habeatLogPath)
 }
