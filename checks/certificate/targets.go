@@ -35,7 +35,7 @@ const (
 	meshCertsDir    = "/var/lib/service-discover"
 )
 
-// maxFilesPerDir limits how many entries of a certificate directory are examined.
+// maxFilesPerDir limits how many certificates in one directory are examined.
 const maxFilesPerDir = 100
 
 type certFilesTarget = checks.Target[certFilesParams]
@@ -97,8 +97,8 @@ func listFilesBySuffix(host checks.Host, dir, suffix string) []string {
 	}
 
 	var paths []string
-	for _, entry := range entries[:min(len(entries), maxFilesPerDir)] {
-		if strings.HasSuffix(entry.Name(), suffix) {
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), suffix) && len(paths) < maxFilesPerDir {
 			paths = append(paths, dir+"/"+entry.Name())
 		}
 	}

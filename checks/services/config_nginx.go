@@ -59,8 +59,11 @@ func readNginxSettings(ctx context.Context, host checks.Host) (settingValueCount
 				return nil, err
 			}
 			for _, file := range included {
-				if !slices.Contains(files, file) && len(files) < maxNginxFiles {
+				if !slices.Contains(files, file) {
 					files = append(files, file)
+				}
+				if len(files) > maxNginxFiles {
+					return nil, fmt.Errorf("the nginx configuration has more than %d files", maxNginxFiles)
 				}
 			}
 		}

@@ -62,9 +62,8 @@ func TestNginxFileCountIsLimited(t *testing.T) {
 		files[fmt.Sprintf("opt/zextras/conf/domains/%03d", i)] = "gzip on;"
 	}
 
-	got, err := readNginxSettings(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)})
-	require.NoError(t, err)
-	assert.Len(t, got, maxNginxFiles, "each file has one directive")
+	_, err := readNginxSettings(t.Context(), checks.Host{Files: checkstest.FakeFiles(files)})
+	require.ErrorContains(t, err, "more than 200 files", "a part must not be compared as if it were the whole")
 }
 
 func TestNginxConfigMustBeARegularFile(t *testing.T) {

@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -66,7 +67,10 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 	if len(names) == 0 {
 		return unitsData{}, errors.New("no Carbonio units were found in /usr/lib/systemd/system")
 	}
-	units, err := systemd.ShowDetails(ctx, host, names[:min(len(names), maxUnits)]...)
+	if len(names) > maxUnits {
+		return unitsData{}, fmt.Errorf("there are more than %d Carbonio units", maxUnits)
+	}
+	units, err := systemd.ShowDetails(ctx, host, names...)
 	if err != nil {
 		return unitsData{Units: units}, err
 	}

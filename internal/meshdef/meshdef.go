@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -66,12 +67,10 @@ func Read(host checks.Host) ([]Service, error) {
 		return nil, err
 	}
 
+	entries = slices.DeleteFunc(entries, func(entry fs.DirEntry) bool { return path.Ext(entry.Name()) != ".hcl" })
+
 	var services []Service
 	for _, entry := range entries[:min(len(entries), maxFiles)] {
-		if path.Ext(entry.Name()) != ".hcl" {
-			continue
-		}
-
 		file := path.Join("/", Dir, entry.Name())
 		content, err := host.ReadFile(file)
 		if err != nil {
@@ -82,6 +81,9 @@ func Read(host checks.Host) ([]Service, error) {
 
 	for _, secret := range Secrets(services) {
 		host.RegisterSecret(secret)
+	}
+	if len(entries) > maxFiles {
+		return services, fmt.Errorf("/%s contains more than %d definitions", Dir, maxFiles)
 	}
 
 	slices.SortStableFunc(services, func(a, b Service) int { return strings.Compare(a.Name, b.Name) })

@@ -1,6 +1,7 @@
 package meshdef
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -35,6 +36,19 @@ func TestParseFile(t *testing.T) {
 	assert.Empty(t, parseFile("", "datacenter = \"dc1\"\nacl { name = \"x\" }"))
 	assert.Empty(t, parseFile("", `service { name = "x; reboot" }`))
 	assert.Empty(t, parseFile("", "service = "+strings.Repeat("[", checks.MaxFileSize)))
+}
+
+func TestOnlyDefinitionsCountTowardsTheLimit(t *testing.T) {
+	for suffix, isTooMany := range map[string]bool{".env": false, ".hcl": true} {
+		files := map[string]string{Dir + "/z.hcl": twoChecksHCL}
+		for i := range maxFiles {
+			files[fmt.Sprint(Dir, "/", i, suffix)] = ""
+		}
+
+		services, err := Read(checks.Host{Files: checkstest.FakeFiles(files)})
+		assert.Equal(t, isTooMany, err != nil, suffix)
+		assert.NotEmpty(t, services, suffix)
+	}
 }
 
 func TestRead(t *testing.T) {
