@@ -292,7 +292,7 @@ func (q queueJudge) hasMany(tally messageTally) bool {
 
 // describeWaiting returns how many messages of a group have waited, and for how long.
 func (q queueJudge) describeWaiting(group deferralGroup) checks.Text {
-	q.isPartial = q.isPartial || q.estimatedCount(group.All) > group.All.Messages
+	q.isPartial = q.isPartial || q.progress.HasMoreGroups || q.estimatedCount(group.All) > group.All.Messages
 	return q.formatWaiting(q.formatCount(group.All.Messages, "message"), group.All)
 }
 

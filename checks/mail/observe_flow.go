@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -33,6 +34,8 @@ type testMailAccount struct {
 	User     string             `yaml:"user" json:"user"`
 	Password platform.SecretRef `yaml:"password" json:"password"`
 }
+
+var emailAddressPattern = lazyregexp.New(`[^\s<>()]+@[^\s<>()]+`)
 
 // validate returns an error if the account is configured incompletely. An unconfigured account is valid.
 func (a testMailAccount) validate() error {

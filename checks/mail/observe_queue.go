@@ -81,7 +81,9 @@ type queueProgress struct {
 	// Untried counts, for maildrop, incoming and active, the messages that the log does not show as deferred before.
 	Untried map[string]waitingMail `json:"untried,omitempty"`
 	Groups  []deferralGroup        `json:"groups,omitempty"`
-	Log     logCoverage            `json:"log,omitzero"`
+	// HasMoreGroups is set if Groups lacks the smallest groups. Releases up to 0.4.0 do not set it.
+	HasMoreGroups bool        `json:"has_more_groups,omitempty"`
+	Log           logCoverage `json:"log,omitzero"`
 	// Released is when messages were last released from hold, or requeued.
 	Released time.Time `json:"released,omitzero"`
 }

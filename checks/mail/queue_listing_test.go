@@ -124,6 +124,12 @@ func TestSlowRareValuesAreCountedAmongManyOthers(t *testing.T) {
 	assert.Equal(t, []any{refused, 3}, []any{data.Progress.Groups[0].Example, data.Progress.Groups[0].All.Messages})
 }
 
+func TestSumOfTheLargestGroupsIsALowerBound(t *testing.T) {
+	listing := queued(2*maxReportedDeferralGroups, "deferred", "host mx#.example.net[192.0.2.1] said: 421 4.7.28 Slow down")
+	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{postqueuePath + " -j": listing}))
+	assert.Contains(t, finding.Message.String(), "at least 50 messages have waited")
+}
+
 func TestMessageWithoutAHopCountsOnceInEachGroup(t *testing.T) {
 	local, outside := listedRecipient("a@example.com", "deferred transport"), listedRecipient("a@example.net", "deferred transport")
 	lines := []string{

@@ -187,13 +187,15 @@ func (c *queueCounter) addToGroup(message queuedMessage, failure deliveryFailure
 // summary returns the counts. Mail for hostedDomains that is deferred without a next hop counts as waiting for the
 // mailstore.
 func (c *queueCounter) summary(hostedDomains []string) queueData {
+	groups := c.sortedGroups(hostedDomains)
 	data := queueData{
 		Queues: c.queues,
 		Progress: &queueProgress{
-			Untried:  c.untried,
-			Groups:   c.largestGroups(hostedDomains),
-			Log:      c.history.coverage,
-			Released: c.history.lastRelease,
+			Untried:       c.untried,
+			Groups:        groups[:min(len(groups), maxReportedDeferralGroups)],
+			HasMoreGroups: len(groups) > maxReportedDeferralGroups,
+			Log:           c.history.coverage,
+			Released:      c.history.lastRelease,
 		},
 	}
 	for _, reason := range c.reasons.leaders {
@@ -211,8 +213,8 @@ func (c *queueCounter) summary(hostedDomains []string) queueData {
 	return data
 }
 
-// largestGroups returns up to maxReportedDeferralGroups groups, by kind, by descending size and then alphabetically.
-func (c *queueCounter) largestGroups(hostedDomains []string) []deferralGroup {
+// sortedGroups returns the groups by kind, by descending size and then alphabetically.
+func (c *queueCounter) sortedGroups(hostedDomains []string) []deferralGroup {
 	groups := c.unrouted.finish(hostedDomains)
 	for _, ofKind := range c.groups {
 		for _, entry := range ofKind.entries {
@@ -227,7 +229,7 @@ func (c *queueCounter) largestGroups(hostedDomains []string) []deferralGroup {
 			cmp.Compare(a.Example, b.Example),
 			cmp.Compare(a.hopKey(), b.hopKey()))
 	})
-	return groups[:min(len(groups), maxReportedDeferralGroups)]
+	return groups
 }
 
 // removeAddresses returns the text with an ellipsis in place of each email address.
