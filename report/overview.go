@@ -49,16 +49,16 @@ func (c *overviewCache) isFor(findings []Result) bool {
 // overview returns the report's conclusions. They are computed once for all formats.
 func (r Report) overview() *overview {
 	if !r.cache.isFor(r.Findings) {
-		return newOverview(r.Findings)
+		return newOverview(r.Findings, r.modules)
 	}
 
-	r.cache.once.Do(func() { r.cache.overview = newOverview(r.Findings) })
+	r.cache.once.Do(func() { r.cache.overview = newOverview(r.Findings, r.modules) })
 	return r.cache.overview
 }
 
-func newOverview(results []Result) *overview {
+func newOverview(results []Result, modules []*checks.Module) *overview {
 	o := &overview{
-		subjects:      totalsBySubject(results),
+		subjects:      totalsBySubject(results, modules),
 		waivedOutages: collapseResults(results, checks.Fail, Result.isWaivedOutage),
 	}
 

@@ -24,6 +24,7 @@ type Report struct {
 
 	options    Options
 	metricDocs map[string]string // the description of each measured metric, by name
+	modules    []*checks.Module  // the modules that were judged; nil for a report that was read from a file
 	cache      *overviewCache
 }
 
@@ -88,6 +89,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 		Verdict:    judgement.Verdict,
 		Coverage:   sanitizeCoverage(judgement.Coverage),
 		Findings:   make([]Result, len(judgement.Findings)),
+		modules:    judgement.Modules,
 		options:    options,
 		metricDocs: map[string]string{},
 	}

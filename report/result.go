@@ -288,6 +288,9 @@ func (r Result) nodeName() string {
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
 
+// causeOrSelf returns the finding under which the report lists the result's problem.
+func (r Result) causeOrSelf() Ref { return *cmp.Or(r.rootCause(), new(r.ref())) }
+
 // isBlocked reports whether the result is skipped because of a cause that is not waived.
 func (r Result) isBlocked() bool {
 	return r.BlockedBy != nil && r.Status == checks.Skip && r.Waived == nil
@@ -307,7 +310,7 @@ func (r Result) statusBeforeAttribution() checks.Status {
 	return r.OwnStatus
 }
 
-// foldedStatus returns the status that the judge gave a consequence, or unknown if its release did not record that.
+// foldedStatus returns the status that the judge gave the result, or unknown if its release did not record that.
 func (r Result) foldedStatus() checks.Status {
 	return cmp.Or(r.statusBeforeAttribution(), checks.Unknown)
 }

@@ -82,7 +82,6 @@ var moduleTraitsForStoredResults = map[string]*checks.Module{
 	"clock":      {Local: true},
 	"hosts":      {Local: true},
 	"inventory":  {SharedFiles: true},
-	"mail":       {NeedsMailService: true},
 	"network":    {ChecksPaths: true},
 	"repository": {Local: true},
 	"resilience": {BlamesNoNode: true},

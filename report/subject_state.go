@@ -7,10 +7,10 @@ package report
 // alone. So a state comes from the statuses that the judges gave, and the subject is "affected" by network.ping.
 
 import (
-	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/derived"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -98,7 +98,7 @@ func (t *resultTotals) CauseNames() string {
 }
 
 // totalsBySubject returns the totals of each subject (such as dns), in the order in which the subjects first appear.
-func totalsBySubject(results []Result) []*resultTotals {
+func totalsBySubject(results []Result, modules []*checks.Module) []*resultTotals {
 	totalsByName := map[string]*resultTotals{}
 	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {
 		if totalsByName[name] == nil {
@@ -109,48 +109,77 @@ func totalsBySubject(results []Result) []*resultTotals {
 	}
 
 	var subjects []*resultTotals
-	var mailOutages []Result
-	needsMailService := map[*resultTotals]bool{}
 	maintenance := newMaintenanceIndex(results)
 	for _, result := range results {
 		subject := findOrAdd(result.Subject(), &subjects)
-		check := findOrAdd(result.Check, &subject.Checks)
-		subject.addResult(result)
-		check.addResult(result)
+		subject.addResult(result, maintenance)
 
+		check := findOrAdd(result.Check, &subject.Checks)
+		check.addResult(result, maintenance)
 		if result.Status == checks.Pass && result.Waived == nil {
 			check.passMessages = append(check.passMessages, result.Message)
 		}
-		if result.Waivable {
-			mailOutages = append(mailOutages, result)
-		}
-		if result.moduleDefinition().NeedsMailService {
-			needsMailService[subject] = true
-		}
-
-		// A cause within the same subject or check is among its results, and already decides its state.
-		if result.isFoldedProblem() && result.BlockedBy.Check != check.Name {
-			own, counted := result.foldedStatus(), maintenance.countedStatus(result)
-			check.addCause(*result.BlockedBy, own, counted)
-			if moduleNameOf(result.BlockedBy.Check) != subject.Name {
-				subject.addCause(*result.BlockedBy, own, counted)
-			}
-		}
 	}
 
-	for subject := range needsMailService {
-		if subject.Applies() {
-			subject.addOutages(mailOutages)
+	for _, module := range modules {
+		subject := totalsByName[module.Name]
+		if subject == nil || !subject.Applies() {
+			continue
+		}
+
+		subject.addInputs(results, derived.Inputs(modules, subject.includes), maintenance)
+		if module.NeedsMailService {
+			subject.addMailOutages(results)
 		}
 	}
 	return subjects
 }
 
-func (t *resultTotals) addResult(result Result) {
+// includes reports whether the totals are those of the check, or of its subject.
+func (t *resultTotals) includes(checkID string) bool {
+	return t.Name == checkID || t.Name == moduleNameOf(checkID)
+}
+
+func (t *resultTotals) addResult(result Result, maintenance maintenanceIndex) {
 	t.add(result)
 	t.hasWaivedOutage = t.hasWaivedOutage || result.isWaivedOutage()
 	if result.Status == checks.Skip && t.skipReason == "" {
 		t.skipReason = result.Message
+	}
+
+	// A cause within the same subject or check is among its results, and already decides its state.
+	if result.isFoldedProblem() && !t.includes(result.BlockedBy.Check) {
+		t.addCause(*result.BlockedBy, result.foldedStatus(), maintenance.countedStatus(result, t.includes))
+	}
+}
+
+// addInputs records the failures and unknowns of the checks of other subjects from which this subject is derived.
+// A run of the subject alone includes those checks.
+func (t *resultTotals) addInputs(results []Result, inputs []string, maintenance maintenanceIndex) {
+	if len(inputs) == 0 {
+		return
+	}
+
+	for i := range results {
+		result := &results[i]
+		isOpen := result.IsProblem() || result.isFoldedProblem()
+		if !isOpen || result.foldedStatus() == checks.Warn || t.includes(result.Check) || !slices.Contains(inputs, result.Check) {
+			continue
+		}
+		t.addCause(result.causeOrSelf(), result.foldedStatus(), maintenance.countedStatus(*result, t.includes))
+	}
+}
+
+// addMailOutages records the loss of the only mailstore, MTA or proxy, although the subject's own checks may pass.
+func (t *resultTotals) addMailOutages(results []Result) {
+	for i := range results {
+		switch outage := &results[i]; {
+		case !outage.Waivable:
+		case outage.Waived == nil:
+			t.addCause(outage.causeOrSelf(), checks.Fail, checks.Fail)
+		default:
+			t.addCause(outage.causeOrSelf(), checks.Fail, checks.Skip)
+		}
 	}
 }
 
@@ -160,17 +189,6 @@ func (t *resultTotals) addCause(cause Ref, own, counted checks.Status) {
 	t.foldedStatus = worseStatus(t.foldedStatus, counted)
 	if !slices.Contains(t.Causes, cause) {
 		t.Causes = append(t.Causes, cause)
-	}
-}
-
-// addOutages records outages that affect the subject although its own checks may pass.
-func (t *resultTotals) addOutages(outages []Result) {
-	for _, outage := range outages {
-		counted := checks.Fail
-		if outage.Waived != nil {
-			counted = checks.Skip
-		}
-		t.addCause(*cmp.Or(outage.CausedBy, new(outage.ref())), checks.Fail, counted)
 	}
 }
 
@@ -195,21 +213,19 @@ func newMaintenanceIndex(results []Result) maintenanceIndex {
 	return index
 }
 
-// countedStatus returns the status with which a consequence counts for its subject.
+// countedStatus returns the status with which a consequence counts in a run of only the checks isInRun.
 //
 // A maintenance window waives the consequences of the node's failures. A run that lacks the cause cannot connect them
 // to the node, and fails. Such a consequence counts as a warning: it is not in order, but nobody needs to be woken.
-func (x maintenanceIndex) countedStatus(consequence Result) checks.Status {
-	explainsItInOwnSubject := func(cause checks.FindingRef) bool {
-		return moduleNameOf(cause.Check()) == consequence.Subject() && x[newRef(cause)]
-	}
+func (x maintenanceIndex) countedStatus(consequence Result, isInRun func(checkID string) bool) checks.Status {
+	connectsItToNode := func(cause checks.FindingRef) bool { return isInRun(cause.Check()) && x[newRef(cause)] }
 
 	switch {
 	case consequence.Waived == nil:
 		return consequence.foldedStatus()
 	case consequence.Waived.Node == "", consequence.isOnNodeUnderMaintenance():
 		return checks.Skip
-	case slices.ContainsFunc(consequence.possibleCauses, explainsItInOwnSubject):
+	case slices.ContainsFunc(consequence.possibleCauses, connectsItToNode):
 		return checks.Skip
 	}
 	return checks.Warn

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/derived"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -110,7 +111,7 @@ func PredictSkipReasons(
 	reasons := map[*checks.Check]string{}
 	for check, outcome := range outcomes {
 		// A check that is derived from other checks has no meaningful findings in a dry run, so they are ignored.
-		if isDerivedFromOtherChecks(check) {
+		if derived.Is(check) {
 			reasons[check] = self.skipReason(suite.Module(check), check, selection, scope)
 		} else if !outcome.judged && !outcome.unknown {
 			reasons[check] = outcome.skipReason

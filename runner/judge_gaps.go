@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/derived"
 	"carbonio-check/internal/xslices"
 )
 
@@ -118,7 +119,7 @@ func (c *findingCollector) allProbesPlanned(module *checks.Module, check *checks
 // fallbackFinding returns the finding for a check and node for which the judge returned none. The status is Unknown,
 // with the probe error if there is one. The status is Skip only if there was nothing to probe.
 func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.Check, node string) checks.Finding {
-	if isDerivedFromOtherChecks(check) {
+	if derived.Is(check) {
 		return c.emptyDerivedCheckFinding(check, node)
 	}
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/derived"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -32,7 +33,7 @@ func Select(suite checks.Suite, names []string) (Selection, error) {
 	}
 
 	selection := Selection{requested: names}
-	selection.dependencies = findDependencies(suite, selection)
+	selection.dependencies = derived.Inputs(suite.Modules(), selection.Has)
 	selection.runsAnywhere = selection.HasOnlyModules(listOffPlatformModules(suite)...)
 	return selection, nil
 }
@@ -73,35 +74,6 @@ func unknownNameError(name string, known []string) error {
 	}
 	return fmt.Errorf("unknown %s %q; see carbonio-check %s", noun, name, listCommand)
 }
-
-// findDependencies returns the IDs of the checks whose findings the selected checks are derived from. A check lists
-// those source checks in Check.From. A derived check with an empty list gets default sources from all earlier modules:
-// the checks that describe a cluster, and the checks that are derived too.
-func findDependencies(suite checks.Suite, selection Selection) []string {
-	var dependencies, earlierInputs []string
-	for _, module := range suite.Modules() {
-		for _, check := range module.Checks {
-			if !selection.Has(check.ID) {
-				continue
-			}
-			dependencies = append(dependencies, check.From...)
-			if isDerivedFromOtherChecks(check) && len(check.From) == 0 {
-				dependencies = append(dependencies, earlierInputs...)
-			}
-		}
-
-		for _, check := range module.Checks {
-			if check.Clusters || isDerivedFromOtherChecks(check) {
-				earlierInputs = append(earlierInputs, check.ID)
-			}
-		}
-	}
-	return dependencies
-}
-
-// isDerivedFromOtherChecks reports whether the check has no probes, and so is concluded from the findings of other
-// checks.
-func isDerivedFromOtherChecks(check *checks.Check) bool { return len(check.Probes) == 0 }
 
 func listOffPlatformModules(suite checks.Suite) []string {
 	var subjects []string

@@ -31,6 +31,7 @@ var allowedImports = map[string][]string{
 	"internal":            nil,
 	"internal/cli":        everyPackage,
 	"internal/connection": {"checks", "platform"},
+	"internal/derived":    {"checks"},
 	"internal/dnfconf":    {"platform/text"},
 	"internal/httpproxy":  {"checks"},
 	"internal/journal":    {"checks"},
